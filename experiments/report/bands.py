@@ -1,4 +1,4 @@
-"""The faults of a run as bands over its charts, and what each of them did."""
+"""The faults of a run as shaded bands on its charts, with the impact of each."""
 
 from typing import Any
 
@@ -25,22 +25,22 @@ class Told(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def told(source: Source) -> list[Told]:
-    """Every injection in order. Only operations that were not ok are loaded from the history as objects."""
+    """List every injection in order, with its impact. Only operations that were not ok are loaded as objects."""
     run = before_final_wait(source.recording)
     measured = f"invoke_ns <= {run.end_ns}"
     if isinstance(run.history, LongHistory) or not run.faults:
         rows = zip(run.faults, hits(run), recoveries(run), strict=True)
     else:
-        not_ok = [one for _, one in source.placed(f"{measured} AND outcome <> 'ok'")]
-        asked = [Asked(*row) for row in source.rows("node, intended_ns, ended_ns, answered", measured)]
+        not_ok = [operation for _, operation in source.placed(f"{measured} AND outcome <> 'ok'")]
+        requests = [Asked(*row) for row in source.rows("node, intended_ns, ended_ns, answered", measured)]
         answers = source.rows("invoke_ns, return_ns", f"{measured} AND answered")
-        recovered = recoveries_of(run, ServedColumns(asked), answers)
+        recovered = recoveries_of(run, ServedColumns(requests), answers)
         rows = zip(run.faults, hits(msgspec.structs.replace(run, history=not_ok)), recovered, strict=True)
     return [Told(fault=fault, hit=hit, recovery=recovery) for fault, hit, recovery in rows]
 
 
 def bands(rows: list[Told], topology: Topology, end_ns: int) -> list[dict[str, Any]]:
-    """The injections for the charts; times in ns."""
+    """The injections as data for the page's charts; times in ns."""
     return [
         {
             "number": row.fault.number,

@@ -7,7 +7,7 @@ from splitbrain.experiments.report.markup import Markup, h
 
 
 def steps(boxes: Sequence[Box], arrows: Sequence[Arrow], saturated: Mapping[str, str]) -> Markup:
-    """A list of boxes; those of saturated services have a thick border, and say so."""
+    """Render the boxes as a list. Saturated services get a thick border and a note."""
     return h("ol", [_step(box, arrows, saturated.get(box.key)) for box in boxes], cls="call-steps")
 
 

@@ -1,4 +1,4 @@
-"""Notes beside figures: what each one leaves out."""
+"""Notes shown beside metrics, on what each one leaves out."""
 
 from collections.abc import Iterator, Mapping, Sequence
 
@@ -9,39 +9,42 @@ from splitbrain.experiments.report.words import duration, references
 from splitbrain.experiments.store.summary import Effects
 
 SERVED = ("availability", "uptime", "throughput_ops_s", "ok", "unanswered")
-"""Metrics in which too few clients look like a cluster that does not answer."""
-NAMED = 4  # metrics in a line
+"""Metrics in which a shortage of clients looks like an unresponsive cluster."""
+NAMED = 4  # the most metric names in one line
 
 
 def caveats(text: str, metrics: Mapping[str, float | None]) -> Iterator[str]:
-    """Notes on the figures that an expectation names, given all metrics of the run."""
-    for one in references(text):
-        if one.name not in METRICS:
+    """Notes on the metrics that an expectation uses, given all metrics of the run."""
+    for metric in references(text):
+        if metric.name not in METRICS:
             continue
-        unsent = metrics.get(f"unsent{one.labels}") or metrics.get("unsent")
-        if one.name in SERVED and unsent:
+        unsent = metrics.get(f"unsent{metric.labels}") or metrics.get("unsent")
+        if metric.name in SERVED and unsent:
             yield (
                 f"{unsent:,.0f} operations were never sent, as all clients were busy: "
                 "with more `clients` they might have been answered"
             )
-        lost = metrics.get(f"unanswered{one.labels}")
-        if one.name.startswith("latency_") and lost:
-            yield f"{lost:,.0f} operations that got no answer or an error are left out"
-        unrecovered = metrics.get(f"unrecovered{one.labels}")
-        if one.name.startswith("recovery_") and unrecovered:
+        unanswered = metrics.get(f"unanswered{metric.labels}")
+        if metric.name.startswith("latency_") and unanswered:
+            yield f"{unanswered:,.0f} operations that got no answer or an error are left out"
+        unrecovered = metrics.get(f"unrecovered{metric.labels}")
+        if metric.name.startswith("recovery_") and unrecovered:
             yield f"after {unrecovered:,.0f} of the faults operations did not go well again before the end"
 
 
 def of_latencies(metrics: Mapping[str, float | None], effects: Effects | None = None) -> str:
     """A note on the operations that the latencies of a run leave out; empty if there are none."""
-    lost, every = metrics.get("unanswered"), (metrics.get("operations") or 0) + (metrics.get("unsent") or 0)
-    if not lost:
+    unanswered, total = metrics.get("unanswered"), (metrics.get("operations") or 0) + (metrics.get("unsent") or 0)
+    if not unanswered:
         return ""
-    note, errors = f"latencies leave out {lost:,.0f} of {every:,.0f} operations", effects.errors if effects else None
+    note, errors = (
+        f"latencies leave out {unanswered:,.0f} of {total:,.0f} operations",
+        effects.errors if effects else None,
+    )
     if not errors:
         return f"{note}, which got no answer{' or an error' if errors is None else ''}"
     parts = [f"{count:,} ended with {error}" for error, count in errors.items()]
-    silent = lost - sum(errors.values())
+    silent = unanswered - sum(errors.values())
     return f"{note}: {', '.join(parts)}" + (f", {silent:,.0f} got no answer" if silent > 0 else "")
 
 
@@ -49,7 +52,8 @@ def of_missing_values(no_value: Mapping[str, str], *, labelled: bool = False) ->
     """A line for each reason why metrics have no value, with their names.
 
     Args:
-        labelled: name all labelled forms, not only those of a whole service; but none with its metric's own reason.
+        labelled: list all labelled forms, not only those per service. A form is always omitted if its reason
+            is the same as that of the unlabelled metric.
     """
     by_reason: dict[str, list[str]] = {}
     for name, reason in no_value.items():
@@ -69,18 +73,18 @@ def _first_of(names: Sequence[str]) -> str:
 
 
 def of_recoveries(workloads: Sequence[Workload], recoveries: Sequence[Recovery], hits: Sequence[Hit]) -> str:
-    """A note that recoveries include the time for which clients stay with a server that is down; empty if none do."""
-    patience_ns = min((_patience_ns(one) for one in workloads), default=0)
-    felled = zip(recoveries, hits, strict=True)
-    nearly_ns = patience_ns * 0.9  # the wait began with the request, which may have been sent before the fault
-    if not any(row.recovery_ns >= nearly_ns and hit.nodes and not row.open for row, hit in felled):
+    """A note that recovery times include the clients' timeout on a server that is down; empty if none does."""
+    timeout_ns = min((_server_timeout_ns(workload) for workload in workloads), default=0)
+    pairs = zip(recoveries, hits, strict=True)
+    threshold_ns = timeout_ns * 0.9  # the wait began with the request, which may have been sent before the fault
+    if not any(row.recovery_ns >= threshold_ns and hit.nodes and not row.open for row, hit in pairs):
         return ""
     return (
-        f"recovery counts the wait for a silent server, which clients leave after {duration(patience_ns)} "
+        f"recovery counts the wait for a silent server, which clients leave after {duration(timeout_ns)} "
         "(`timeout` and `retry` of the workload)"
     )
 
 
-def _patience_ns(workload: Workload) -> int:
+def _server_timeout_ns(workload: Workload) -> int:
     """How long a client waits for one server."""
     return workload.retry.after_ns if workload.retry.attempts > 1 else workload.timeout_ns

@@ -1,4 +1,4 @@
-"""What was measured of a claim, as text: the same in the terminal, in reports and in the course."""
+"""Describes a claim's measurements in words, for the terminal, reports and the course."""
 
 from splitbrain.experiments import expect
 from splitbrain.experiments.expect.grammar import UNITS, Arithmetic, Expression, Number, Reference, VerdictIs
@@ -15,7 +15,7 @@ ORDINALS = ("first", "second", "third", "fourth", "fifth")
 
 
 class OwnStatement(JudgedClaim, frozen=True, kw_only=True):
-    """A statement that a function judged, because no metric can. Its `shown_by` is the finding in words."""
+    """A statement judged by a custom function, because no metric covers it. `shown_by` holds the finding as text."""
 
 
 def measured_text(claim: JudgedClaim) -> str:
@@ -45,12 +45,15 @@ def with_range(one: Measured) -> str:
 
 
 def subject_text(claim: JudgedClaim) -> str:
-    """What the measured value is a value of: in the file's words, or else its metrics and variants."""
+    """Name what was measured: the file's description, or else the metrics and variants."""
     if claim.measures or isinstance(claim, OwnStatement):
         return claim.measures
     line = expect.parse(claim.shown_by) if claim.shown_by else None
     references = dict.fromkeys(line.references) if line else (expect.reference(claim.metric),)
-    names = [one.name + one.labels + (f" of {one.variant}" if one.variant else "") for one in references]
+    names = [
+        reference.name + reference.labels + (f" of {reference.variant}" if reference.variant else "")
+        for reference in references
+    ]
     subject = (" against " if len(names) == 2 else ", ").join(names) or "the history"
     return f"{subject} of {', '.join(line.variants)}" if line and line.variants else subject
 
@@ -80,7 +83,7 @@ def condition_text(claim: JudgedClaim) -> str:
 
 
 def _written(expression: Expression, names: dict[Reference, str]) -> str:
-    """An expression with these names for its metrics."""
+    """Format an expression, with `names` substituted for its metrics."""
     if isinstance(expression, Number):
         return f"{expression.value / UNITS[expression.unit][0]:.12g}{expression.unit}"
     if isinstance(expression, Reference):

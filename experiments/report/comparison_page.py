@@ -3,7 +3,7 @@
 from collections.abc import Callable, Sequence
 from math import log
 
-from splitbrain.experiments.compare import words as said
+from splitbrain.experiments.compare import words as wording
 from splitbrain.experiments.compare.comparison import Comparison, JudgedRow, MetricRow, ShiftRow
 from splitbrain.experiments.compare.sentence import headline, result
 from splitbrain.experiments.report import verdicts
@@ -18,7 +18,7 @@ SHIFT_WIDTH, SHIFT_HEIGHT, SHIFT_LEFT, SHIFT_RIGHT = 800, 300, 84, 10
 
 CLOSE = (0.7, 0.8, 0.9, 0.95, 0.98, 1.02, 1.05, 1.1, 1.2, 1.5, 3.0)
 RATIOS = sorted({*CLOSE, *(digit * 10.0**power for power in range(-3, 4) for digit in (1, 2, 5))})
-"""Where the shift function's axis may have a line."""
+"""Candidate ratios for the grid lines of the shift function's axis."""
 
 
 def comparison_page(comparison: Comparison, commands: dict[str, str]) -> Page:
@@ -31,7 +31,7 @@ def comparison_page(comparison: Comparison, commands: dict[str, str]) -> Page:
     ]
     names = [comparison.title(side.letter) for side in comparison.sides]
     title = f"{', '.join(names[1:])} against {names[0]}"
-    sides = zip(names, map(said.side_facts, comparison.sides), strict=True)
+    sides = zip(names, map(wording.side_facts, comparison.sides), strict=True)
     head = h(
         "header",
         h("div", h("span", "comparison"), h("span", f"{len(comparison.sides)} sides"), cls="eyebrow"),
@@ -47,13 +47,13 @@ def _outcome(comparison: Comparison) -> Markup:
     others = comparison.sides[1:] if len(comparison.sides) > 2 else ()
     state, words = _state(comparison)
     return verdicts.banner(
-        state, words, result(comparison), [h("p", headline(comparison, one.letter)) for one in others]
+        state, words, result(comparison), [h("p", headline(comparison, side.letter)) for side in others]
     )
 
 
 def _state(comparison: Comparison) -> tuple[State, str]:
-    """The colour and the few words above the result."""
-    metrics = {said.assessment(row) for row in comparison.shown}
+    """The state and the short title of the result banner."""
+    metrics = {wording.assessment(row) for row in comparison.shown}
     better = "better" in metrics | {row.word for row in comparison.judged}
     if comparison.worse:
         return "bad", "Better and worse" if better else "Worse"
@@ -63,10 +63,10 @@ def _state(comparison: Comparison) -> tuple[State, str]:
         return "ok", "Identical"
     if metrics - {"not comparable"} == {"no noise estimate"}:
         return "unsure", "One seed: no noise estimate"
-    undecided = metrics - {"no detectable change", "identical", said.SMALL}
+    undecided = metrics - {"no detectable change", "identical", wording.SMALL}
     if undecided or not metrics or any(row.note for row in comparison.judged):
         return "unsure", "Not known"
-    return "ok", "Only small changes" if said.SMALL in metrics else "No change found"
+    return "ok", "Only small changes" if wording.SMALL in metrics else "No change found"
 
 
 def _against(comparison: Comparison, of: str) -> str:
@@ -74,14 +74,14 @@ def _against(comparison: Comparison, of: str) -> str:
 
 
 def _changes(comparison: Comparison, commands: dict[str, str]) -> Markup:
-    """The changes of each side from the first: its metrics, grouped by their words."""
+    """The section with each side's metrics against those of the baseline."""
     parts: list[Child] = [h("h2", "Metrics")]
     letters = [side.letter for side in comparison.sides[1:]]
     for letter in letters:
         if len(letters) > 1:
             parts.append(h("h3", _against(comparison, letter), style="margin-top:24px"))
         parts.append(_metrics(comparison, comparison.shown, letter))
-        note = said.footnote(comparison, letter)
+        note = wording.footnote(comparison, letter)
         parts.append(h("p", note, cls="note") if note else None)
     parts += [h("p", f"Note: {note}", cls="note") for note in comparison.notes]
     others = [row for row in comparison.metrics if not row.shown and "[" not in row.name]
@@ -98,11 +98,14 @@ def _metrics(comparison: Comparison, among: Sequence[MetricRow], of: str) -> Mar
     cells: list[list[Child]] = [
         [
             row.name,
-            [_word(said.assessment(row)), h("span", said.remark(row), cls="more") if said.remark(row) else None],
-            said.format_value(row.a, row.unit),
-            said.format_value(row.b, row.unit),
-            said.change(row),
-            said.interval(row),
+            [
+                _word(wording.assessment(row)),
+                h("span", wording.remark(row), cls="more") if wording.remark(row) else None,
+            ],
+            wording.format_value(row.a, row.unit),
+            wording.format_value(row.b, row.unit),
+            wording.change(row),
+            wording.interval(row),
             _forest(row, edge),
         ]
         for row in rows
@@ -139,14 +142,14 @@ def _forest(row: MetricRow, edge: float) -> Markup | str:
     if row.low is not None and row.high is not None:
         parts.append(h("line", x1=f"{x(row.low):.1f}", x2=f"{x(row.high):.1f}", y1=11, y2=11, cls="interval-line"))
     parts.append(h("circle", cx=f"{x(row.ratio):.1f}", cy=11, r=4.5))
-    label = f"{said.change(row)} {said.interval(row)}".strip()
+    label = f"{wording.change(row)} {wording.interval(row)}".strip()
     state = STATES.get(row.word, "plain")
     return h("svg", parts, width=FOREST_PX, height=22, role="img", aria_label=label, cls=f"forest {state}")
 
 
 def _shift(comparison: Comparison) -> Markup:
     """The shift function: the change at each percentile of the latencies (Rousselet and others, 2017)."""
-    about = (
+    introduction = (
         "Each point is a percentile of the latency of answered operations: how much longer or shorter it is than in "
         f"{comparison.title('a')}, with its own 95% interval. On a level line all operations changed alike, on a "
         "rising one the slow ones."
@@ -161,7 +164,7 @@ def _shift(comparison: Comparison) -> Markup:
     return h(
         "div",
         h("h2", "Shift of the latencies"),
-        h("p", about, cls="lead"),
+        h("p", introduction, cls="lead"),
         pictures,
         h("details", h("summary", "The same as a table"), tables),
     )
@@ -170,27 +173,27 @@ def _shift(comparison: Comparison) -> Markup:
 def _shift_picture(rows: Sequence[ShiftRow]) -> Markup:
     ends = [value for row in rows for value in (row.ratio, row.low, row.high) if value is not None and value > 0]
     low, high = min(log(min(ends)), -0.02), max(log(max(ends)), 0.02)
-    room = (high - low) * 0.08
-    low, high = low - room, high + room
+    padding = (high - low) * 0.08
+    low, high = low - padding, high + padding
     bottom = SHIFT_HEIGHT - 34
 
-    def x(place: int) -> float:
-        return SHIFT_LEFT + (place + 0.5) * (SHIFT_WIDTH - SHIFT_LEFT - SHIFT_RIGHT) / len(rows)
+    def x(index: int) -> float:
+        return SHIFT_LEFT + (index + 0.5) * (SHIFT_WIDTH - SHIFT_LEFT - SHIFT_RIGHT) / len(rows)
 
     def y(ratio: float) -> float:
         return 10 + (bottom - 10) * (1 - (log(max(ratio, 1e-9)) - low) / (high - low))
 
     parts: list[Child] = [_shift_axis(low, high, y)]
-    line = "".join(f"{'L' if place else 'M'}{x(place):.1f} {y(row.ratio):.1f}" for place, row in enumerate(rows))
-    for place, row in enumerate(rows):
-        at = f"{x(place):.1f}"
+    line = "".join(f"{'L' if index else 'M'}{x(index):.1f} {y(row.ratio):.1f}" for index, row in enumerate(rows))
+    for index, row in enumerate(rows):
+        at = f"{x(index):.1f}"
         if row.low is not None and row.high is not None and row.low > 0:
             parts.append(h("line", x1=at, x2=at, y1=f"{y(row.low):.1f}", y2=f"{y(row.high):.1f}", cls="interval-line"))
-        title = h("title", f"{_percentile(row.per_mille)}: {_ms(row.a)} to {_ms(row.b)}, {said.relative(row.ratio)}")
+        title = h("title", f"{_percentile(row.per_mille)}: {_ms(row.a)} to {_ms(row.b)}, {wording.relative(row.ratio)}")
         parts.append(h("circle", title, cx=at, cy=f"{y(row.ratio):.1f}", r=5))
         parts.append(h("text", _percentile(row.per_mille), x=at, y=SHIFT_HEIGHT - 12, cls="middle"))
     parts.append(h("path", d=line, cls="line", style="stroke:var(--series-1)"))
-    drawn = h(
+    svg = h(
         "svg",
         parts,
         viewBox=f"0 0 {SHIFT_WIDTH} {SHIFT_HEIGHT}",
@@ -198,28 +201,28 @@ def _shift_picture(rows: Sequence[ShiftRow]) -> Markup:
         aria_label="Change of each percentile; the table below has the figures",
         cls="shift",
     )
-    return h("div", drawn, cls="scroll", tabindex="0", role="region", aria_label="Shift function")
+    return h("div", svg, cls="scroll", tabindex="0", role="region", aria_label="Shift function")
 
 
 def _shift_axis(low: float, high: float, y: Callable[[float], float]) -> Markup:
-    """Lines at round ratios, as far as there is room between them; the dotted one is no change."""
+    """Grid lines at round ratios, skipping those that would be too close. The dotted line marks no change."""
     inside = [ratio for ratio in RATIOS if low <= log(ratio) <= high]
-    drawn, last = [], float("inf")
+    elements, last = [], float("inf")
     for ratio in inside:
         at = y(ratio)
         if ratio != 1.0 and (last - at < 22 or abs(at - y(1.0)) < 22):
             continue
         last = at
         cls = "middle-line" if ratio == 1.0 else "grid-line"
-        drawn.append(h("line", x1=SHIFT_LEFT, x2=SHIFT_WIDTH - SHIFT_RIGHT, y1=f"{at:.1f}", y2=f"{at:.1f}", cls=cls))
+        elements.append(h("line", x1=SHIFT_LEFT, x2=SHIFT_WIDTH - SHIFT_RIGHT, y1=f"{at:.1f}", y2=f"{at:.1f}", cls=cls))
         text = "no change" if ratio == 1.0 else _round(ratio)
-        drawn.append(h("text", text, x=SHIFT_LEFT - 8, y=f"{at + 4:.1f}", text_anchor="end"))
-    return h("g", drawn)
+        elements.append(h("text", text, x=SHIFT_LEFT - 8, y=f"{at + 4:.1f}", text_anchor="end"))
+    return h("g", elements)
 
 
 def _round(ratio: float) -> str:
     """A ratio on an axis, as a change in whole per cent."""
-    return said.relative(round(ratio, 2)).replace(".0%", "%")
+    return wording.relative(round(ratio, 2)).replace(".0%", "%")
 
 
 def _percentile(per_mille: int) -> str:
@@ -236,8 +239,10 @@ def _shift_table(comparison: Comparison, of: str) -> Markup:
             _percentile(row.per_mille),
             _ms(row.a),
             _ms(row.b),
-            said.relative(row.ratio),
-            "" if row.low is None or row.high is None else f"{said.relative(row.low)} to {said.relative(row.high)}",
+            wording.relative(row.ratio),
+            ""
+            if row.low is None or row.high is None
+            else f"{wording.relative(row.low)} to {wording.relative(row.high)}",
         ]
         for row in comparison.shift
         if row.of == of
@@ -258,7 +263,7 @@ def _judged(comparison: Comparison) -> Markup:
 
 
 def _judgement(row: JudgedRow) -> list[Child]:
-    return [row.name, _word(said.verdict_word(row)), said.judgement(row, "a"), said.judgement(row, "b")]
+    return [row.name, _word(wording.verdict_word(row)), wording.judgement(row, "a"), wording.judgement(row, "b")]
 
 
 def _differences(comparison: Comparison) -> Markup:
@@ -268,7 +273,11 @@ def _differences(comparison: Comparison) -> Markup:
         return h("div", title, h("p", text, cls="empty"))
     letters = [side.letter for side in comparison.sides]
     rows: list[list[Child]] = [
-        [one.path, one.kind, *(said.value_text(one.path, one.values.get(letter)) for letter in letters)]
-        for one in comparison.differs
+        [
+            difference.path,
+            difference.kind,
+            *(wording.value_text(difference.path, difference.values.get(letter)) for letter in letters),
+        ]
+        for difference in comparison.differs
     ]
     return h("div", title, table(["setting", "kind", *map(comparison.title, letters)], rows))

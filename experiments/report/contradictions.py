@@ -21,7 +21,7 @@ NEIGHBOURS = 6  # nearby operations on the same key
 
 
 class Interval(NamedTuple):
-    """A bar: an operation or a leadership over time. Times in ns; `to_ns` is None if it never ended."""
+    """A bar in the picture: an operation, or a time as leader. `to_ns` is None if it never ended."""
 
     owner: str
     text: str
@@ -32,7 +32,7 @@ class Interval(NamedTuple):
 
 
 class Contradiction(NamedTuple):
-    """One thing that a checker found wrong."""
+    """A violation that a checker found, with the intervals that show it."""
 
     check: str
     about: str  # the key or the term that it is about; "" if it is about several
@@ -41,26 +41,26 @@ class Contradiction(NamedTuple):
 
     @property
     def named(self) -> list[Interval]:
-        return [one for one in self.intervals if one.mark != "beside"]
+        return [interval for interval in self.intervals if interval.mark != "beside"]
 
     @property
     def from_ns(self) -> int:
-        return min(one.from_ns for one in self.named)
+        return min(interval.from_ns for interval in self.named)
 
     @property
     def to_ns(self) -> int:
-        return max(one.from_ns if one.to_ns is None else one.to_ns for one in self.named)
+        return max(interval.from_ns if interval.to_ns is None else interval.to_ns for interval in self.named)
 
     @property
     def focus_ns(self) -> int:
         """The time to look at first: the start of the unexplained operation, else of the last named one."""
-        stuck = [one.from_ns for one in self.named if one.mark == "stuck"]
-        return stuck[0] if stuck else max(one.from_ns for one in self.named)
+        stuck = [interval.from_ns for interval in self.named if interval.mark == "stuck"]
+        return stuck[0] if stuck else max(interval.from_ns for interval in self.named)
 
 
 def contradictions(source: Source) -> tuple[list[Contradiction], int]:
     """The contradictions that invalid verdicts name, and the number of those that are not shown."""
-    found: list[Contradiction] = []
+    shown: list[Contradiction] = []
     left_out = 0
     verdicts = source.stored.summary.verdicts if source.stored.summary else {}
     for check, verdict in verdicts.items():
@@ -77,8 +77,8 @@ def contradictions(source: Source) -> tuple[list[Contradiction], int]:
             else:
                 about, intervals = _operations(judged, violation)
             if intervals:
-                found.append(Contradiction(check, about, violation.text or verdict.reason, intervals))
-    return found[:ALL], left_out + max(0, len(found) - ALL)
+                shown.append(Contradiction(check, about, violation.text or verdict.reason, intervals))
+    return shown[:ALL], left_out + max(0, len(shown) - ALL)
 
 
 def _services(source: Source, check: str, verdict: Verdict) -> set[str]:
@@ -89,9 +89,9 @@ def _services(source: Source, check: str, verdict: Verdict) -> set[str]:
 
 
 def _as_judged(source: Source, check: str, services: Collection[str]) -> Source:
-    """The operations of these services' clients, with the numbers that the checker gave them.
+    """Restrict the source to these services' clients, with operations numbered as the checker numbered them.
 
-    It counts those that it is given, unless it reads a long history from its file.
+    A checker numbers only the operations that it is given, unless it reads a long history from its file.
     """
     run, checker = source.recording, CHECKERS.get(parted(check)[0])
     clients = [node for node in run.topology.clients if run.topology.service_of(node) in services]
@@ -105,9 +105,16 @@ def _leaders(source: Source, term: int, services: Collection[str]) -> list[Inter
     """The servers that believed they led in a term, each with the time for which it did."""
     run = source.recording
     return [
-        Interval(run.topology.name(one.node), f"leads in term {term}", one.node, one.start_ns, one.end_ns, "stuck")
-        for one in beliefs(run.events, run.end_ns)
-        if one.term == term and run.topology.service_of(one.node) in services
+        Interval(
+            run.topology.name(belief.node),
+            f"leads in term {term}",
+            belief.node,
+            belief.start_ns,
+            belief.end_ns,
+            "stuck",
+        )
+        for belief in beliefs(run.events, run.end_ns)
+        if belief.term == term and run.topology.service_of(belief.node) in services
     ]
 
 
@@ -116,50 +123,60 @@ def _operations(source: Source, violation: Violation) -> tuple[str, list[Interva
     references = (*violation.window, *violation.operations)
     times_ns = [reference.invoke_ns for reference in references]
     candidates = dict(source.placed("list_contains(?, invoke_ns)", times_ns)) if references else {}
-    places = located(references, candidates.items())  # the history lacks the calls between services
-    if not places:
+    rows_by_reference = located(references, candidates.items())  # the history lacks the calls between services
+    if not rows_by_reference:
         return "", []
-    named = {place: candidates[place] for place in places.values()}
-    numbers = {place: reference.index for reference, place in places.items()}  # as in the violation's text
-    stuck = places.get(references[-1], max(named))
+    named = {index: candidates[index] for index in rows_by_reference.values()}
+    numbers = {index: reference.index for reference, index in rows_by_reference.items()}  # as in the violation's text
+    stuck = rows_by_reference.get(references[-1], max(named))
     named |= _winner(source, named, stuck)
     rows = [*named.items(), *_neighbours(source, named, stuck)]
     rows.sort(key=lambda row: (row[1].invoke_ns, row[0]))
-    keys = {one.key for one in named.values()}
+    keys = {operation.key for operation in named.values()}
     about = keys.pop() if len(keys) == 1 else ""
-    return about, [_interval(source, numbers.get(place, place), one, _mark(place, stuck, named)) for place, one in rows]
+    return about, [
+        _interval(source, numbers.get(index, index), operation, _mark(index, stuck, named)) for index, operation in rows
+    ]
 
 
 def _winner(source: Source, named: Mapping[int, Operation], stuck: int) -> dict[int, Operation]:
     """The write that replaced a lost one: the first put from then on that had not read it."""
-    lost = next((one for place, one in named.items() if one.function == "put" and place != stuck), None)
+    lost = next(
+        (operation for index, operation in named.items() if operation.function == "put" and index != stuck), None
+    )
     if lost is None or named[stuck].function != "get":
         return {}
-    meanwhile = "key = ? AND function = 'put' AND outcome <> 'fail' AND coalesce(ended_ns, invoke_ns) >= ?"
-    puts = source.placed(meanwhile, lost.key, lost.invoke_ns)
-    others = [(place, one) for place, one in puts if value_of(lost) not in (value_of(one), *seen_by(one))]
+    condition = "key = ? AND function = 'put' AND outcome <> 'fail' AND coalesce(ended_ns, invoke_ns) >= ?"
+    puts = source.placed(condition, lost.key, lost.invoke_ns)
+    others = [
+        (index, operation)
+        for index, operation in puts
+        if value_of(lost) not in (value_of(operation), *seen_by(operation))
+    ]
     return dict(sorted(others, key=lambda row: row[1].invoke_ns)[:1])
 
 
-def _mark(place: int, stuck: int, named: Mapping[int, Operation]) -> str:
-    return "stuck" if place == stuck else "named" if place in named else "beside"
+def _mark(index: int, stuck: int, named: Mapping[int, Operation]) -> str:
+    return "stuck" if index == stuck else "named" if index in named else "beside"
 
 
 def _neighbours(source: Source, named: Mapping[int, Operation], stuck: int) -> list[tuple[int, Operation]]:
-    """Operations on the same keys at that time that changed or read a value, not those that failed or got no answer."""
-    keys = sorted({one.key for one in named.values()})
-    begin_ns = min(one.invoke_ns for one in named.values())
-    end_ns = max(one.ended_ns or one.invoke_ns for one in named.values())
+    """Concurrent operations on the same keys that may have written or did read a value. Failed ones are excluded."""
+    keys = sorted({operation.key for operation in named.values()})
+    begin_ns = min(operation.invoke_ns for operation in named.values())
+    end_ns = max(operation.ended_ns or operation.invoke_ns for operation in named.values())
     near = f"arg_min(place, abs(invoke_ns - {named[stuck].invoke_ns}), {NEIGHBOURS})"
-    wanted = (
+    condition = (
         f"list_contains((SELECT {near} FROM history WHERE list_contains(?, key) AND invoke_ns <= ? "
         "AND coalesce(ended_ns, invoke_ns) >= ? AND NOT list_contains(?, place) AND outcome <> 'fail' "
         "AND (outcome = 'ok' OR value <> 'null')), place)"
     )
-    return source.placed(wanted, keys, end_ns, begin_ns, list(named))
+    return source.placed(condition, keys, end_ns, begin_ns, list(named))
 
 
-def _interval(source: Source, place: int, one: Operation, mark: str) -> Interval:
-    text = in_words(one) if mark == "beside" else f"operation {place} ({one.function}): {in_words(one)}"
-    owner = f"{source.recording.topology.name(one.node)} · process {one.process}"
-    return Interval(owner, text, one.node, one.invoke_ns, one.return_ns, mark)
+def _interval(source: Source, index: int, operation: Operation, mark: str) -> Interval:
+    text = (
+        in_words(operation) if mark == "beside" else f"operation {index} ({operation.function}): {in_words(operation)}"
+    )
+    owner = f"{source.recording.topology.name(operation.node)} · process {operation.process}"
+    return Interval(owner, text, operation.node, operation.invoke_ns, operation.return_ns, mark)

@@ -8,7 +8,7 @@ from splitbrain.experiments.report.series import in_ms
 from splitbrain.experiments.report.source import Ints, Operations
 
 FUNCTIONS = 5  # the most curves; the most called functions are kept
-POINTS = 160  # of a curve, at most
+POINTS = 160  # the maximum number of points of a curve
 
 
 def curves(operations: Operations, warm_up_ns: int) -> list[dict[str, Any]]:
@@ -19,13 +19,13 @@ def curves(operations: Operations, warm_up_ns: int) -> list[dict[str, Any]]:
     """
     counted = operations.answered & (operations.ended_ns >= 0) & (operations.intended_ns >= warm_up_ns)
     took_ns = operations.ended_ns - operations.intended_ns
-    found = []
+    result = []
     for number, name in enumerate(operations.functions):
-        found.append(_curve(name, took_ns[counted & (operations.function == number)], operations.one_in))
-    found = sorted((one for one in found if one["count"]), key=lambda one: -one["count"])
-    if len(found) > 1:
-        found = [_curve("all", took_ns[counted], operations.one_in), *found[:FUNCTIONS]]
-    return found
+        result.append(_curve(name, took_ns[counted & (operations.function == number)], operations.one_in))
+    result = sorted((curve for curve in result if curve["count"]), key=lambda curve: -curve["count"])
+    if len(result) > 1:
+        result = [_curve("all", took_ns[counted], operations.one_in), *result[:FUNCTIONS]]
+    return result
 
 
 def _curve(name: str, took_ns: Ints, one_in: int) -> dict[str, Any]:

@@ -1,10 +1,10 @@
-"""The frames that the page's script draws into: headings, keys and tools."""
+"""The empty frames that the page's script draws charts into, with their headings, legends and controls."""
 
 from typing import Any, NamedTuple, TypeAlias
 
 from splitbrain.experiments.report.markup import Child, Markup, h
 
-Columns: TypeAlias = tuple[tuple[str, str | None], ...]  # names, and "figure" for those that hold figures
+Columns: TypeAlias = tuple[tuple[str, str | None], ...]  # each name, with the CSS class "figure" for numbers
 TABLE: Columns = (("sent", None), ("kind", None), ("from, to", None), ("", None), ("size", "figure"))
 STORY: Columns = (("at", None), ("what happened", None))
 
@@ -13,7 +13,7 @@ class Key(NamedTuple):
     """A legend entry: the meaning of a colour or a dash."""
 
     kind: str  # box, line, dash, dots, point or cross
-    colour: str  # a variable of the style sheet
+    colour: str  # a CSS variable
     text: str
 
 
@@ -37,7 +37,7 @@ OPERATION_KEYS = {
     1: Key("cross", "--faint", "one that failed"),
     2: Key("cross", "--bad", "one with no answer or an error"),
 }
-"""By the outcome in the data of the latency chart's dots."""
+"""Legend entries for the latency chart's dots, by the outcome code in their data."""
 PANELS = "Charts over time. Left and right move, up and down zoom, 0 shows all, shift with an arrow reads values."
 DIAGRAM = (
     "Messages between nodes. Left and right move, up and down zoom, 0 shows all, shift with an arrow moves the cursor."
@@ -71,28 +71,30 @@ def over_time(drawn: dict[str, Any]) -> Markup:
     )
 
 
-def _latency_key(drawn: dict[str, Any]) -> tuple[Key, ...]:
+def _latency_key(charts: dict[str, Any]) -> tuple[Key, ...]:
     """The legend of the latency chart, for the lines that it has."""
-    levels = drawn["levels"]
+    levels = charts["levels"]
     few = any(0 < count < 100 for level in levels for count in level["answered"])
-    key = [
+    entries = [
         Key("line", "--series-1", "p50"),
         Key("dash", "--series-2", "p99" + (", or the largest value where a bin holds fewer than 100" if few else "")),
     ]
     if any(value is not None for level in levels for value in level["p999"]):
-        key.append(Key("dots", "--series-3", "p99.9, where a bin holds 1,000"))
-    outcomes = set(drawn["dots"]["outcome"]) if drawn["dots"] else set()
-    return (*key, *(sign for outcome, sign in OPERATION_KEYS.items() if outcome in outcomes))
+        entries.append(Key("dots", "--series-3", "p99.9, where a bin holds 1,000"))
+    outcomes = set(charts["dots"]["outcome"]) if charts["dots"] else set()
+    return (*entries, *(entry for outcome, entry in OPERATION_KEYS.items() if outcome in outcomes))
 
 
-def _queues_key(drawn: dict[str, Any]) -> tuple[Key, ...]:
-    """The services whose queues are drawn, each line with a dash of its own."""
-    kinds = zip(drawn["load"]["queues"], ("line", "dash", "dots"), strict=False)
-    return tuple(Key(kind, f"--series-{place}", f"{name}, its longest") for place, (name, kind) in enumerate(kinds, 1))
+def _queues_key(charts: dict[str, Any]) -> tuple[Key, ...]:
+    """The legend of the queue chart: one dash pattern per service."""
+    kinds = zip(charts["load"]["queues"], ("line", "dash", "dots"), strict=False)
+    return tuple(
+        Key(kind, f"--series-{number}", f"{name}, its longest") for number, (name, kind) in enumerate(kinds, 1)
+    )
 
 
 def spread(curves: list[dict[str, Any]], *, more: str = "") -> Markup:
-    """The distribution of latencies."""
+    """The frame for the latency distribution."""
     if not curves:
         return h("p", "No operation was answered after the warm-up.", cls="empty")
     about = (
@@ -104,7 +106,7 @@ def spread(curves: list[dict[str, Any]], *, more: str = "") -> Markup:
 
 
 def space_time(command: str | None, recorded: dict[str, Any] | None) -> Markup:
-    """The diagram of messages; without any, how to record them.
+    """The frame for the space-time diagram, or instructions for recording messages if there are none.
 
     Args:
         command: the command that repeats the run and records messages, if there is one.
@@ -141,8 +143,8 @@ def space_time(command: str | None, recorded: dict[str, Any] | None) -> Markup:
 def _listed(part: str, title: str, columns: Columns) -> Markup:
     """An empty table that the script fills with what is in view."""
     head = h("tr", [h("th", name, scope="col", cls=cls) for name, cls in columns])
-    whole = h("table", h("thead", head), h("tbody"))
-    body = h("div", whole, cls="scroll", tabindex="0", role="region", aria_label=title)
+    table = h("table", h("thead", head), h("tbody"))
+    body = h("div", table, cls="scroll", tabindex="0", role="region", aria_label=title)
     return h("details", h("summary", title), body, data_part=part)
 
 
@@ -156,7 +158,7 @@ def chart(name: str, title: str, keys: tuple[Key, ...]) -> Markup:
 
 
 def key_entry(key: Key) -> Markup:
-    """One entry of a chart's key."""
+    """Render one entry of a chart's legend."""
     if key.kind == "box":
         sign = h("rect", width=12, height=10, y=1, rx=2, style=f"fill:var({key.colour})")
     elif key.kind == "point":

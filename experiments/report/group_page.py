@@ -37,7 +37,7 @@ from splitbrain.experiments.store.summary import GroupExpected
 
 RUNS_SHOWN = 2_000
 REASONS = 10  # variants whose failures are listed in the header
-STRIPS = 10  # distributions that are drawn, at most
+STRIPS = 10  # the maximum number of distributions that are drawn
 CURVES, CURVES_OF = 6, 200  # the most variants, and runs, for which latency curves are drawn
 
 
@@ -50,9 +50,9 @@ def group_page(runs: Sequence[StoredRun], commands: dict[str, str], pages: Mappi
     """
     judged = [(run.plan, run.summary) for run in runs if run.summary is not None]
     lost = lost_runs(runs)
-    whole = not lost and len(judged) == len(runs) and all(run.state == "complete" for run in runs)
-    expected = judge_group(judged) if whole else ()
-    claims = judge_claims(judged) if whole else ()
+    is_complete = not lost and len(judged) == len(runs) and all(run.state == "complete" for run in runs)
+    expected = judge_group(judged) if is_complete else ()
+    claims = judge_claims(judged) if is_complete else ()
     metrics, curves = metrics_of(runs), latency_curves(runs)
     about = " Of each percentile the median over the runs." if len(runs) > len(by_point(runs)) else ""
     points = {side.name: [run.summary.verdicts for run in side.runs if run.summary] for side in by_point(runs)}
@@ -100,9 +100,9 @@ def _outcome(
     pages: Mapping[str, str],
     lost: Sequence[str],
 ) -> Markup:
-    good = sum(run.summary is not None and run.summary.ok for run in runs)
+    ok_count = sum(run.summary is not None and run.summary.ok for run in runs)
     unfinished = sum(run.state != "complete" for run in runs)
-    parts = [f"{good} of {len(runs)} runs are ok"]
+    parts = [f"{ok_count} of {len(runs)} runs are ok"]
     if unfinished:
         parts.append(f"{unfinished} did not finish, so the group is not judged as a whole")
     parts += lost[:REASONS]
@@ -112,7 +112,7 @@ def _outcome(
         )
     if claims:
         parts.append(f"{sum(claim.as_declared for claim in claims)} of {len(claims)} claims are as the file says")
-    violated = good < len(runs) or any(line.holds is False for line in expected)
+    violated = ok_count < len(runs) or any(line.holds is False for line in expected)
     unknown = any(line.holds is not True for line in expected)
     if unfinished or lost:
         return verdicts.banner("unsure", "Not complete", f"{'; '.join(parts)}.")
@@ -147,19 +147,19 @@ def _together(expected: Sequence[GroupExpected], claims: Sequence[JudgedClaim]) 
     return h("div", parts)
 
 
-value_of = measured_text  # its name in earlier releases
+value_of = measured_text  # the released name
 
 
 def _files(runs: Sequence[StoredRun]) -> list[Markup]:
-    """The file of each experiment, for a reader who has nothing but this page."""
+    """The file of each experiment, so that the page is complete without the store."""
     firsts = {run.plan.experiment: run for run in reversed(runs)}
     return [given for run in firsts.values() if (given := file_given(run)) is not None]
 
 
 def _over_matrix(judged: Sequence[tuple[Plan, Summary]]) -> Markup | None:
     """Each metric that the file uses, over the two settings of its matrix."""
-    found = [drawn(surface) for surface in surfaces(judged)]
-    return h("div", h("h2", "Over the matrix"), found) if found else None
+    tables = [drawn(surface) for surface in surfaces(judged)]
+    return h("div", h("h2", "Over the matrix"), tables) if tables else None
 
 
 def _claims(claims: Sequence[JudgedClaim]) -> Markup:
@@ -187,7 +187,7 @@ def side_by_side(runs: Sequence[StoredRun], metrics: list[str], commands: dict[s
     for name in metrics:
         values = [_values(side.runs, name) for side in columns]
         meaning = METRICS[name.partition("[")[0]].formula if name.partition("[")[0] in METRICS else ""
-        medians = (str(figure(name, median(value for _, value in those))) if those else "" for those in values)
+        medians = (str(figure(name, median(value for _, value in pairs))) if pairs else "" for pairs in values)
         rows.append([[name, h("span", meaning, cls="more")], *medians])
     head = ["median over the runs", *(side.name for side in columns)]
     more = verdicts.command_list(commands) if len(columns) > 1 else None
@@ -211,9 +211,12 @@ def latency_curves(runs: Sequence[StoredRun]) -> list[dict[str, Any]]:
         return []
     curves = []
     for side in columns:
-        known = [percentiles_ms(run) for run in side.runs]
-        common = [per_mille for per_mille in PER_MILLE if all(per_mille in one for one in known)]
-        points = [[median(one[per_mille] for one in known), round(1 - per_mille / 1000, 4)] for per_mille in common]
+        by_run = [percentiles_ms(run) for run in side.runs]
+        common = [per_mille for per_mille in PER_MILLE if all(per_mille in percentiles for percentiles in by_run)]
+        points = [
+            [median(percentiles[per_mille] for percentiles in by_run), round(1 - per_mille / 1000, 4)]
+            for per_mille in common
+        ]
         operations = sum(run.summary.metrics.get("operations", 0) for run in side.runs if run.summary)
         if points:
             curves.append({"name": side.name, "count": operations, "points": points})
@@ -247,7 +250,7 @@ def strip_of(runs: Sequence[StoredRun], metric: str) -> Markup:
 
 
 def _check(name: str, valid: bool | str) -> Markup:
-    """A check as its sign and its name; a screen reader and a tooltip give its verdict."""
+    """A check's name with a symbol for its verdict, which a tooltip and screen readers spell out."""
     verdict = {"ok": "valid", "bad": "invalid", "unsure": "unknown"}[state_of(valid)]
     return h(
         "span",

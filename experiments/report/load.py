@@ -7,7 +7,7 @@ import numpy as np
 from splitbrain.experiments.report.series import COARSE, bins_for
 from splitbrain.experiments.report.source import Source
 
-MOST = 3  # queues that are drawn: the longest ones
+MOST = 3  # only this many of the longest queues are drawn
 
 
 def load(source: Source) -> dict[str, Any]:
@@ -29,9 +29,9 @@ def _queues(source: Source, width_ns: int) -> dict[str, list[int | None]]:
     topology = source.recording.topology
     bins = -(-source.recording.end_ns // width_ns)
     queues: dict[str, list[int | None]] = {}
-    for node, place, waiting in source.connection.execute(query, [width_ns]).fetchall():
+    for node, index, waiting in source.connection.execute(query, [width_ns]).fetchall():
         line = queues.setdefault(topology.service_of(node), [None] * bins)
-        place = min(place, bins - 1)
-        line[place] = max(line[place] or 0, waiting)
-    longest = sorted(queues, key=lambda name: (-max(one or 0 for one in queues[name]), name))[:MOST]
+        index = min(index, bins - 1)
+        line[index] = max(line[index] or 0, waiting)
+    longest = sorted(queues, key=lambda name: (-max(length or 0 for length in queues[name]), name))[:MOST]
     return {name: queues[name] for name in longest if any(queues[name])}

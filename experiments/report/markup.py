@@ -26,12 +26,12 @@ Child: TypeAlias = "str | int | float | Iterable[Child] | None"
 
 
 def h(tag: str, *children: Child, **attributes: str | int | float | bool | None) -> Markup:
-    """An element.
+    """Build an HTML element.
 
     Args:
-        children: texts and figures, which are escaped; markup; None, which is nothing; or several of them.
-        attributes: `cls` is class, `for_` is for, and an underscore is a hyphen; None and False leave one out, True
-            is one without a value.
+        children: text and numbers, which are escaped; markup; None, which is skipped; or iterables of these.
+        attributes: `cls` means class, `for_` means for, and an underscore becomes a hyphen. None and False omit the
+            attribute; True writes it without a value.
     """
     assert NAME.fullmatch(tag), tag
     given = "".join(_attribute(name, value) for name, value in attributes.items())
@@ -41,7 +41,7 @@ def h(tag: str, *children: Child, **attributes: str | int | float | bool | None)
 
 
 def join(children: Child) -> Markup:
-    """Several children as one."""
+    """Concatenate children into markup, escaping text."""
     if children is None:
         return Markup("")
     if isinstance(children, Markup):

@@ -14,11 +14,11 @@ from splitbrain.experiments.report.contradictions import Contradiction, Interval
 from splitbrain.experiments.report.source import Ints, Source
 from splitbrain.experiments.report.words import at
 
-KEPT = 120_000  # messages in a page, at most
+KEPT = 120_000  # the maximum number of messages in a page
 LEAST, MOST = 16, 250  # messages in the window around an anomaly or a fault
-TRIPS = 50  # a window's preferred length in message trips, so that arrows visibly slope
-FAULTS = 100  # the most faults that get a stop
-NEVER = 0xFFFFFFFF  # in place of an arrival: lost
+TRIPS = 50  # a window's preferred length in one-way message delays, so that arrows visibly slope
+FAULTS = 100  # the most faults that the diagram can jump to
+NEVER = 0xFFFFFFFF  # the arrival time of a lost message
 SENT = """
     SELECT time_ns, node, (fields->>'$.target')::INTEGER AS target, fields->>'$.kind' AS kind,
            (fields->>'$.bytes')::BIGINT AS bytes, unnest(
@@ -40,9 +40,12 @@ class Stop(NamedTuple):
     to_ns: int
 
     def plain(self) -> dict[str, Any]:
-        """For the page's script."""
+        """The window as JSON data for the page's script."""
         named = {"title": self.title, "words": self.words, "anomaly": self.is_anomaly}
-        bars = [[one.node, one.from_ns, one.to_ns, one.text, one.mark] for one in self.intervals]
+        bars = [
+            [interval.node, interval.from_ns, interval.to_ns, interval.text, interval.mark]
+            for interval in self.intervals
+        ]
         return named | {"focus": self.focus_ns, "from": self.from_ns, "to": self.to_ns, "operations": bars}
 
 
@@ -53,28 +56,28 @@ class Sent(NamedTuple):
     due_ns: Ints  # -1: lost
     source: Ints
     target: Ints
-    kind: Ints  # places in `kinds`
+    kind: Ints  # indexes into `kinds`
     bytes: Ints
     kinds: tuple[str, ...]  # the most frequent first
 
 
 def sent(source: Source) -> Sent | None:
     """The messages that were sent; None if the run did not record them."""
-    found = source.columns(SENT)
-    if not len(found["time_ns"]):
+    columns = source.columns(SENT)
+    if not len(columns["time_ns"]):
         return None
-    names, kind, counts = np.unique(found["kind"].astype(str), return_inverse=True, return_counts=True)
+    names, kind, counts = np.unique(columns["kind"].astype(str), return_inverse=True, return_counts=True)
     order = np.argsort(-counts, kind="stable")
     rank = np.empty_like(order)
     rank[order] = np.arange(len(order))
     return Sent(
-        time_ns=found["time_ns"],
-        due_ns=found["due_ns"],
-        source=found["node"].astype(np.int64),
-        target=found["target"].astype(np.int64),
+        time_ns=columns["time_ns"],
+        due_ns=columns["due_ns"],
+        source=columns["node"].astype(np.int64),
+        target=columns["target"].astype(np.int64),
         kind=rank[kind],
-        bytes=found["bytes"],
-        kinds=tuple(str(names[place]) for place in order),
+        bytes=columns["bytes"],
+        kinds=tuple(str(names[index]) for index in order),
     )
 
 
@@ -84,30 +87,31 @@ def stops(found: Sequence[Contradiction], told: Sequence[Told], messages: Sent |
     Args:
         told: the injections of faults, in order.
     """
-    wanted = [
-        (f"{one.check} {number}", one.words, True, one.focus_ns, one.intervals) for number, one in enumerate(found, 1)
+    targets = [
+        (f"{anomaly.check} {number}", anomaly.words, True, anomaly.focus_ns, anomaly.intervals)
+        for number, anomaly in enumerate(found, 1)
     ]
     faults = (row.fault for row in told[:FAULTS])
-    wanted += [
+    targets += [
         (
-            f"{one.step or one.fault} at {at(one.injected_ns)}",
-            shown_detail(one),
+            f"{fault.step or fault.fault} at {at(fault.injected_ns)}",
+            shown_detail(fault),
             False,
-            one.injected_ns,
+            fault.injected_ns,
             [],
         )
-        for one in faults
+        for fault in faults
     ]
     trip_ns = _trip_ns(messages)
-    return [Stop(*one, *_window(one[3], messages, end_ns, trip_ns=trip_ns)) for one in wanted]
+    return [Stop(*target, *_window(target[3], messages, end_ns, trip_ns=trip_ns)) for target in targets]
 
 
 def _trip_ns(messages: Sent | None) -> int:
-    """The median time that a message was on its way."""
+    """The median one-way delay of the delivered messages; 0 if there are none."""
     if messages is None or not (messages.due_ns >= 0).any():
         return 0
-    there = messages.due_ns >= 0
-    return int(np.median((messages.due_ns - messages.time_ns)[there]))
+    delivered = messages.due_ns >= 0
+    return int(np.median((messages.due_ns - messages.time_ns)[delivered]))
 
 
 def _window(focus_ns: int, messages: Sent | None, end_ns: int, *, trip_ns: int) -> tuple[int, int]:
@@ -121,21 +125,21 @@ def _window(focus_ns: int, messages: Sent | None, end_ns: int, *, trip_ns: int) 
 
 def _holding(count: int, focus_ns: int, times_ns: Ints) -> int:
     """The length of a window around a time that holds about `count` messages."""
-    place = int(np.searchsorted(times_ns, focus_ns))
-    first, last = max(0, place - count // 3), min(len(times_ns) - 1, place + 2 * count // 3)
+    index = int(np.searchsorted(times_ns, focus_ns))
+    first, last = max(0, index - count // 3), min(len(times_ns) - 1, index + 2 * count // 3)
     return max(int(times_ns[last] - times_ns[first]), 1_000)
 
 
 def kept(messages: Sent, windows: Sequence[Stop]) -> NDArray[np.bool_]:
-    """The messages that a page holds: all, or else an equal number around each stop, then the first others."""
+    """Select the messages for the page: all if they fit, else an equal number around each window, then the earliest."""
     total = len(messages.time_ns)
     if total <= KEPT:
         return np.ones(total, dtype=np.bool_)
     chosen = np.zeros(total, dtype=np.bool_)
     share = KEPT // max(1, len(windows))
     for stop in windows:
-        place = int(np.searchsorted(messages.time_ns, stop.focus_ns))
-        chosen[max(0, place - share // 3) : place + share - share // 3] = True
+        index = int(np.searchsorted(messages.time_ns, stop.focus_ns))
+        chosen[max(0, index - share // 3) : index + share - share // 3] = True
     chosen[: max(0, KEPT - int(chosen.sum()))] = True
     return chosen
 
@@ -169,7 +173,7 @@ def packed(messages: Sent, windows: Sequence[Stop], topology: Topology, end_ns: 
 
 
 def _stretches(times_ns: Ints, chosen: NDArray[np.bool_], end_ns: int) -> list[list[int]]:
-    """The stretches of time in which every message was chosen."""
+    """The time ranges in which every message was selected."""
     if chosen.all():
         return [[0, end_ns]]
     edges = np.flatnonzero(np.diff(np.concatenate(([0], chosen.astype(np.int8), [0]))))

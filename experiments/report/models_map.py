@@ -28,11 +28,14 @@ def models_map(systems: Mapping[str, Iterable[Mapping[str, Verdict]]]) -> Markup
     cells: list[list[Child]] = [
         [
             f"{model}, each key" if model == LINEARIZABLE else model,
-            *(word(one, yes="kept", no="ruled out", unknown="open") for one in outcomes),
+            *(word(outcome, yes="kept", no="ruled out", unknown="open") for outcome in outcomes),
         ]
         for model, outcomes in rows
     ]
-    boxes = [Box(model, SHORT.get(model, model), "  ".join(SIGNS[one] for one in outcomes)) for model, outcomes in rows]
+    boxes = [
+        Box(model, SHORT.get(model, model), "  ".join(SIGNS[outcome] for outcome in outcomes))
+        for model, outcomes in rows
+    ]
     arrows = [(source, target, ("", "", "")) for source, target in implications()]
     about = f"In each box, from left to right: {', '.join(systems)}. An arrow leads to what a model implies."
     return h(

@@ -16,22 +16,22 @@ def in_words(one: Operation) -> str:
     if one.outcome == "fail":
         return one_line(f"{one.function} {_value(value_of(one))} failed")
     if one.outcome == "ok":
-        return one_line(_done(one))
-    return one_line(f"{_done(one)}, {'no answer' if one.error in (None, *WITHOUT_REPLY) else _value(one.error)}")
+        return one_line(_action(one))
+    return one_line(f"{_action(one)}, {'no answer' if one.error in (None, *WITHOUT_REPLY) else _value(one.error)}")
 
 
-def _done(one: Operation) -> str:
-    if one.function in READS:
-        return f"returned {_value(one.result)}" if one.outcome == "ok" else one.function
-    if one.function == "put":
-        return f"wrote {_value(value_of(one))}{_had_read(one)}"
-    if one.function == "delete":
-        return f"deleted{_had_read(one)}"
-    if one.function == "write":
-        return f"wrote {_value(one.value)}"
-    if one.function == "cas" and isinstance(one.value, tuple) and len(one.value) == 2:
-        return f"changed {_value(one.value[0])} to {_value(one.value[1])}"
-    return f"{one.function} {_value(one.value)}"
+def _action(operation: Operation) -> str:
+    if operation.function in READS:
+        return f"returned {_value(operation.result)}" if operation.outcome == "ok" else operation.function
+    if operation.function == "put":
+        return f"wrote {_value(value_of(operation))}{_had_read(operation)}"
+    if operation.function == "delete":
+        return f"deleted{_had_read(operation)}"
+    if operation.function == "write":
+        return f"wrote {_value(operation.value)}"
+    if operation.function == "cas" and isinstance(operation.value, tuple) and len(operation.value) == 2:
+        return f"changed {_value(operation.value[0])} to {_value(operation.value[1])}"
+    return f"{operation.function} {_value(operation.value)}"
 
 
 def _had_read(write: Operation) -> str:

@@ -39,7 +39,7 @@ class Page(NamedTuple):
     title: str
     head: Markup
     sections: list[Section]
-    data: dict[str, Any]  # by the id that the script asks for
+    data: dict[str, Any]  # JSON blocks, by the id under which the script looks them up
 
     def html(self) -> str:
         """The whole document.
@@ -65,7 +65,7 @@ class Page(NamedTuple):
             h(
                 "main",
                 self.head,
-                [h("section", one.body, id=one.anchor) for one in self.sections],
+                [h("section", section.body, id=section.anchor) for section in self.sections],
                 _foot(),
                 id="content",
             ),
@@ -75,7 +75,7 @@ class Page(NamedTuple):
         return f"<!doctype html>\n{h('html', head, body, lang='en')}\n"
 
     def _bar(self) -> Markup:
-        links = [h("li", h("a", one.title, href=f"#{one.anchor}")) for one in self.sections]
+        links = [h("li", h("a", section.title, href=f"#{section.anchor}")) for section in self.sections]
         theme = h("button", "Theme: auto", type="button", id="theme", hidden=True)
         brand = h("a", "splitbrain", href="#content", cls="brand")
         return h("div", h("div", brand, h("nav", h("ul", links), aria_label="Parts of this page"), theme), cls="bar")

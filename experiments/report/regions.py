@@ -1,4 +1,4 @@
-"""Where the regions of a run lie and how far they are apart: a map with round trips, and the matrix of them."""
+"""The regions of a run: a map with round-trip times, and the matrix of them."""
 
 from collections.abc import Callable, Iterator
 from functools import cache
@@ -15,9 +15,9 @@ from splitbrain.experiments.report.places import PLACES
 from splitbrain.experiments.report.words import plain
 
 WIDTH, LEAST_HEIGHT, MOST_HEIGHT, MARGIN = 1000, 260, 500, 70  # px
-LABELLED = 6  # regions whose arcs carry their round trips; with more, only the matrix has them
+LABELLED = 6  # up to this many regions, arcs are labelled with their round trips
 DEGREES = 30  # between the lines of the grid
-LETTER_PX, NAME_PX = 8.4, 17  # of a region's name
+LETTER_PX, NAME_PX = 8.4, 17  # character width and line height of a region's name
 
 Box: TypeAlias = tuple[float, float, float, float]  # left, top, width, height
 
@@ -32,21 +32,21 @@ class Spot(NamedTuple):
 
     @property
     def radius(self) -> int:
-        """Of its disc, in px."""
+        """The radius of the region's disc, in px."""
         return 5 + min(self.servers, 6)
 
 
 def section(plan: Plan) -> Markup:
-    """The regions: a map if at least two of them are known places, and the matrix of round trips."""
+    """The section on regions: a map if at least two have known coordinates, and the matrix of round trips."""
     names = list(dict.fromkeys(plan.cluster.regions))
     try:
         profile = profile_of(plan.cluster.latency)
     except UnknownProfile:
         return h("div", h("h2", "Regions"), h("p", "The latency profile is not known here.", cls="empty"))
-    known = [name for name in names if name in PLACES]
+    located = [name for name in names if name in PLACES]
     parts = [h("h2", "Regions"), h("p", _about(plan, profile, names), cls="lead")]
-    if len(known) > 1:
-        parts.append(_map(plan, profile, known))
+    if len(located) > 1:
+        parts.append(_map(plan, profile, located))
     if len(names) > 1:
         parts.append(_matrix(plan, profile, names))
     return h("div", parts)
@@ -62,7 +62,7 @@ def rtt_ms(plan: Plan, profile: Profile, source: str, target: str) -> float | No
 
 def _about(plan: Plan, profile: Profile, names: list[str]) -> str:
     inside = sorted({rtt_ms(plan, profile, name, name) or 0.0 for name in names})
-    trips = " to ".join(f"{one:g}" for one in dict.fromkeys((inside[0], inside[-1])))
+    trips = " to ".join(f"{rtt:g}" for rtt in dict.fromkeys((inside[0], inside[-1])))
     source = f" Source: {profile.source} ({profile.date})." if profile.source else ""
     where = f"{len(names)} regions" if len(names) > 1 else f"One region, {names[0]}"
     return (
@@ -80,19 +80,19 @@ def _map(plan: Plan, profile: Profile, names: list[str]) -> Markup:
     height = min(MOST_HEIGHT, max(LEAST_HEIGHT, spread_lat * scale + 2 * MARGIN))
     middle_lon, middle_lat = (max(lon) + min(lon)) / 2, (max(lat) + min(lat)) / 2
 
-    def place(latitude: float, longitude: float) -> tuple[float, float]:
+    def project(latitude: float, longitude: float) -> tuple[float, float]:
         return WIDTH / 2 + (longitude - middle_lon) * scale, height / 2 - (latitude - middle_lat) * scale
 
-    spots = [Spot(name, *place(*PLACES[name]), plan.cluster.regions.count(name)) for name in names]
-    arcs = [_arc(plan, profile, one, other, len(names)) for one, other in combinations(spots, 2)]
-    left, top = place(0, 0)
+    spots = [Spot(name, *project(*PLACES[name]), plan.cluster.regions.count(name)) for name in names]
+    arcs = [_arc(plan, profile, spot, other, len(names)) for spot, other in combinations(spots, 2)]
+    left, top = project(0, 0)
     to_px = f"translate({left:.1f} {top:.1f}) scale({scale:.4f} {-scale:.4f})"
     return h(
         "div",
         h(
             "svg",
             h("path", d=_land(), transform=to_px, cls="land"),
-            _grid(place, height),
+            _grid(project, height),
             [arc[0] for arc in arcs],
             [arc[1] for arc in arcs],
             _spots(spots, height),
@@ -117,46 +117,46 @@ def _land() -> str:
     return Path(__file__).with_name("page").joinpath("land.path").read_text(encoding="ascii").strip()
 
 
-def _grid(place: Callable[[float, float], tuple[float, float]], height: float) -> Markup:
+def _grid(project: Callable[[float, float], tuple[float, float]], height: float) -> Markup:
     """Parallels and meridians, every thirty degrees."""
     lines = []
     for longitude in range(-180, 181, DEGREES):
-        x, _ = place(0, longitude)
+        x, _ = project(0, longitude)
         if 0 <= x <= WIDTH:
             lines.append(h("line", x1=f"{x:.0f}", x2=f"{x:.0f}", y1=0, y2=f"{height:.0f}"))
     for latitude in range(-60, 61, DEGREES):
-        _, y = place(latitude, 0)
+        _, y = project(latitude, 0)
         if 0 <= y <= height:
             lines.append(h("line", x1=0, x2=WIDTH, y1=f"{y:.0f}", y2=f"{y:.0f}", cls=None if latitude else "equator"))
     return h("g", lines, cls="grid")
 
 
-def _arc(plan: Plan, profile: Profile, one: Spot, other: Spot, regions: int) -> tuple[Markup, Markup | None]:
+def _arc(plan: Plan, profile: Profile, spot: Spot, other: Spot, regions: int) -> tuple[Markup, Markup | None]:
     """An arc between two regions, and its round trip if there is room for a label."""
-    rtt = rtt_ms(plan, profile, one.region, other.region)
-    length = hypot(other.x - one.x, other.y - one.y)
-    top_x, top_y = (one.x + other.x) / 2, (one.y + other.y) / 2 - length * 0.22
-    path = h("path", d=f"M{one.x:.1f} {one.y:.1f}Q{top_x:.1f} {top_y:.1f} {other.x:.1f} {other.y:.1f}", cls="arc")
-    back = rtt_ms(plan, profile, other.region, one.region)
+    rtt = rtt_ms(plan, profile, spot.region, other.region)
+    length = hypot(other.x - spot.x, other.y - spot.y)
+    top_x, top_y = (spot.x + other.x) / 2, (spot.y + other.y) / 2 - length * 0.22
+    path = h("path", d=f"M{spot.x:.1f} {spot.y:.1f}Q{top_x:.1f} {top_y:.1f} {other.x:.1f} {other.y:.1f}", cls="arc")
+    back = rtt_ms(plan, profile, other.region, spot.region)
     there, back_again = ("not measured" if value is None else f"{plain(value)} ms" for value in (rtt, back))
-    title = f"{one.region} to {other.region}: {there}; back: {back_again}"
+    title = f"{spot.region} to {other.region}: {there}; back: {back_again}"
     if regions > LABELLED or rtt is None or length < 60:
         return h("g", h("title", title), path), None
-    x, y = (one.x + other.x + 2 * top_x) / 4, (one.y + other.y + 2 * top_y) / 4
+    x, y = (spot.x + other.x + 2 * top_x) / 4, (spot.y + other.y + 2 * top_y) / 4
     label = h("text", f"{rtt:.0f} ms", x=f"{x:.0f}", y=f"{y - 7:.0f}", cls="middle arc-label")
     return h("g", h("title", title), path), label
 
 
 def _spots(spots: list[Spot], height: float) -> list[Markup]:
-    """The regions: a disc each, and its name where there is room for it, else only in the disc's title."""
+    """A disc for each region, labelled if there is room. The name is always in the disc's tooltip."""
     taken: list[Box] = [
         (spot.x - spot.radius, spot.y - spot.radius, 2 * spot.radius, 2 * spot.radius) for spot in spots
     ]
-    drawn = []
+    elements = []
     for spot in spots:
         servers = counted(spot.servers, "server")
         name = None
-        for box, anchor, x in _places_for(spot):
+        for box, anchor, x in _label_positions(spot):
             left, top, width, tall = box
             if left < 4 or top < 4 or left + width > WIDTH - 4 or top + tall > height - 4 or _overlaps(box, taken):
                 continue
@@ -164,11 +164,11 @@ def _spots(spots: list[Spot], height: float) -> list[Markup]:
             name = h("text", spot.region, x=f"{x:.1f}", y=f"{top + 13:.1f}", text_anchor=anchor, cls="strong place")
             break
         disc = h("circle", cx=f"{spot.x:.1f}", cy=f"{spot.y:.1f}", r=spot.radius)
-        drawn.append(h("g", h("title", f"{spot.region}: {servers}"), disc, name, cls="spot"))
-    return drawn
+        elements.append(h("g", h("title", f"{spot.region}: {servers}"), disc, name, cls="spot"))
+    return elements
 
 
-def _places_for(spot: Spot) -> Iterator[tuple[Box, str, float]]:
+def _label_positions(spot: Spot) -> Iterator[tuple[Box, str, float]]:
     """Candidate positions for a region's name: below, above, right, left, then the corners."""
     width, away = LETTER_PX * len(spot.region), spot.radius + 4
     for across, down in ((0, 1), (0, -1), (1, 0), (-1, 0), (1, 1), (1, -1), (-1, 1), (-1, -1)):
@@ -187,17 +187,17 @@ def _overlaps(box: Box, others: list[Box]) -> bool:
 
 def _matrix(plan: Plan, profile: Profile, names: list[str]) -> Markup:
     """Round trips from row to column, in ms, the longer the darker."""
-    values = {(one, other): rtt_ms(plan, profile, one, other) for one in names for other in names}
+    values = {(source, target): rtt_ms(plan, profile, source, target) for source in names for target in names}
     greatest = max((value for value in values.values() if value is not None), default=1.0)
     rows = []
-    for one in names:
+    for source in names:
         cells = []
-        for other in names:
-            value = values[one, other]
+        for target in names:
+            value = values[source, target]
             share = 0 if value is None else round(100 * value / greatest)
             text = "?" if value is None else plain(value)
             cells.append(h("td", text, cls="figure heat", style=f"--heat:{share}%"))
-        rows.append(h("tr", h("th", one, scope="row"), cells))
+        rows.append(h("tr", h("th", source, scope="row"), cells))
     head = h("tr", h("th", "from, to", scope="col"), [h("th", name, scope="col", cls="figure") for name in names])
     caption = h("caption", h("span", "Median round trips in ms, from row to column."))
     return h(

@@ -46,10 +46,10 @@ OPEN = 3  # contradictions that are shown at first; the others are collapsed
 
 
 class Commands(NamedTuple):
-    """Commands that show more of a run, as they can be typed."""
+    """Shell commands that show more of a run."""
 
     shown: dict[str, str]  # what a command does -> the command
-    recording: str | None  # runs it again and records messages
+    recording: str | None  # repeats the run with its messages recorded
 
 
 class Gathered(NamedTuple):
@@ -64,22 +64,22 @@ class Gathered(NamedTuple):
 
 def run_page(source: Source, commands: Commands) -> Page:
     """The whole page of one run."""
-    stored, found = source.stored, _gather(source)
+    stored, gathered = source.stored, _gather(source)
     summary = stored.summary
-    skipped = [(one.fault, one.planned_ns, one.reason) for one in source.recording.skipped]
+    skipped = [(skip.fault, skip.planned_ns, skip.reason) for skip in source.recording.skipped]
     sections = [
         Section("verdicts", "Verdicts", verdicts.section(summary, commands.shown)),
-        *([Section("violations", "Violations", _violations(found))] if found.wrong else []),
-        Section("time", "Over time", figures.over_time(found.drawn)),
-        Section("latency", "Latency", _latency(source, found.drawn["curves"])),
-        Section("messages", "Messages", figures.space_time(commands.recording, found.recorded)),
+        *([Section("violations", "Violations", _violations(gathered))] if gathered.wrong else []),
+        Section("time", "Over time", figures.over_time(gathered.drawn)),
+        Section("latency", "Latency", _latency(source, gathered.drawn["curves"])),
+        Section("messages", "Messages", figures.space_time(commands.recording, gathered.recorded)),
         *_services(source),
-        Section("faults", "Faults", setup_view.faults_section(found.injections, stored, skipped)),
+        Section("faults", "Faults", setup_view.faults_section(gathered.injections, stored, skipped)),
         Section("regions", "Regions", regions.section(stored.plan)),
         Section("plan", "Plan", setup_view.plan_section(stored)),
         Section("machine", "Machine", setup_view.machine_section(stored)),
     ]
-    data = {"run": found.drawn} | ({"messages": found.recorded} if found.recorded else {})
+    data = {"run": gathered.drawn} | ({"messages": gathered.recorded} if gathered.recorded else {})
     title = f"{stored.plan.title}, run {stored.origin.run}"
     return Page(title=title, head=_head(source), sections=sections, data=data)
 
@@ -91,7 +91,7 @@ def over_time(source: Source) -> tuple[Section, dict[str, Any]]:
 
 
 def _services(source: Source) -> list[Section]:
-    """The part on services, of a run that has several and was judged."""
+    """The section on services; empty unless the run has several and was judged."""
     summary, plan = source.stored.summary, source.plan
     if summary is None or len(plan.parts) < 2:
         return []
@@ -102,11 +102,11 @@ def _gather(source: Source) -> Gathered:
     """Read the page's data from the recording."""
     run, operations = source.recording, source.operations()
     injections = bands.told(source)
-    wrong, left_out = contradictions.contradictions(source)
+    violations, left_out = contradictions.contradictions(source)
     unsent = series.unsent_of(operations, run.abandoned, run.topology.regions)
     metrics = source.stored.summary.metrics if source.stored.summary else {}
     sent = messages.sent(source)
-    stops = messages.stops(wrong, injections, sent, run.end_ns)
+    stops = messages.stops(violations, injections, sent, run.end_ns)
     drawn = {
         "end": run.end_ns,
         "warmUp": run.warm_up_ns,
@@ -121,7 +121,7 @@ def _gather(source: Source) -> Gathered:
         "stops": [stop.plain() for stop in stops],
     }
     recorded = messages.packed(sent, stops, run.topology, run.end_ns) if sent is not None else None
-    return Gathered(drawn, recorded, injections, wrong, left_out)
+    return Gathered(drawn, recorded, injections, violations, left_out)
 
 
 def _head(source: Source) -> Markup:
@@ -136,14 +136,14 @@ def _head(source: Source) -> Markup:
     variant = h("span", f" {plan.variant}", cls="variant") if plan.variant else None
     if source.drawn_one_in() > 1:
         facts.append(f"charts draw 1 in {source.drawn_one_in()} operations")
-    place = [h("span", f"{path} = {value_text(path, value)}", cls="chip") for path, value in plan.params.items()]
+    chips = [h("span", f"{path} = {value_text(path, value)}", cls="chip") for path, value in plan.params.items()]
     metrics = stored.summary.metrics if stored.summary else {}
     return h(
         "header",
         h("div", [h("span", fact) for fact in facts], cls="eyebrow"),
         h("h1", plan.experiment, variant),
         h("p", plan.description, cls="about") if plan.description else None,
-        h("div", place, cls="params") if place else None,
+        h("div", chips, cls="params") if chips else None,
         verdicts.outcome(stored),
         _tiles(metrics) if metrics else None,
         cls="head",
@@ -151,34 +151,40 @@ def _head(source: Source) -> Markup:
 
 
 def _tiles(metrics: dict[str, float]) -> Markup:
-    """The most important figures."""
+    """The key metrics, as tiles."""
     shown = [(SHORT.get(name, name), figure(name, metrics[name])) for name in KEY_METRICS if name in metrics]
     return h(
         "dl",
-        [h("div", h("dt", label), h("dd", one.number, h("span", one.unit, cls="unit"))) for label, one in shown],
+        [h("div", h("dt", label), h("dd", value.number, h("span", value.unit, cls="unit"))) for label, value in shown],
         cls="tiles",
     )
 
 
-def _violations(found: Gathered) -> Markup:
+def _violations(gathered: Gathered) -> Markup:
     """The operations around each violation, drawn as intervals."""
     about = (
         "Each bar is an operation, from its call to its return, on the line of its client process, or the time for "
         "which a node led. Operations that overlap may have happened in either order. Outlined in red is what can't be "
         "explained, in blue what it contradicts. Drawn by order, not to scale."
     )
-    cases = [_case(number, one, bool(found.recorded)) for number, one in enumerate(found.wrong)]
+    cases = [
+        _case(number, contradiction, bool(gathered.recorded)) for number, contradiction in enumerate(gathered.wrong)
+    ]
     rest = h("details", h("summary", f"{len(cases) - OPEN} more of them"), cases[OPEN:]) if len(cases) > OPEN else None
-    more = f"At least {found.wrong_left_out:,} more are not drawn." if found.wrong_left_out else None
+    more = f"At least {gathered.wrong_left_out:,} more are not drawn." if gathered.wrong_left_out else None
     parts = (cases[:OPEN], rest, h("p", more, cls="note") if more else None)
     return h("div", h("h2", "What contradicts what"), h("p", about, cls="lead"), parts)
 
 
-def _case(number: int, one: Contradiction, recorded: bool) -> Markup:
+def _case(number: int, contradiction: Contradiction, recorded: bool) -> Markup:
     """One contradiction: in words, as a picture, and with a button that jumps to its messages."""
-    title = h("h3", one.check, h("span", f" · {one.about}", cls="variant") if one.about else None)
+    title = h(
+        "h3",
+        contradiction.check,
+        h("span", f" · {contradiction.about}", cls="variant") if contradiction.about else None,
+    )
     button = h("button", "See its messages", type="button", data_stop=number, hidden=True) if recorded else None
-    return h("div", title, h("p", one.words), intervals.picture(one), button, cls="case")
+    return h("div", title, h("p", contradiction.words), intervals.picture(contradiction), button, cls="case")
 
 
 def _latency(source: Source, curves: list[dict[str, Any]]) -> Markup:
@@ -186,9 +192,9 @@ def _latency(source: Source, curves: list[dict[str, Any]]) -> Markup:
     parts: list[Child] = [h("h2", "Latency"), figures.spread(curves)]
     summary, topology = source.stored.summary, source.recording.topology
     if summary is not None and summary.metrics:
-        places = list(dict.fromkeys(topology.regions[client] for client in topology.clients))
-        rows = [_by_region(summary.metrics, place, f"[region={place}]") for place in places]
-        if len(places) > 1:
+        client_regions = list(dict.fromkeys(topology.regions[client] for client in topology.clients))
+        rows = [_by_region(summary.metrics, region, f"[region={region}]") for region in client_regions]
+        if len(client_regions) > 1:
             rows.append(_by_region(summary.metrics, "all", ""))
         parts.append(table(["clients in", *BY_REGION], rows, figures=1))
         left_out = of_latencies(summary.metrics, summary.effects)

@@ -9,13 +9,13 @@ BUSY = 0.9  # share of the time; above it a server's queue sometimes grows witho
 
 def saturated(services: Iterable[str], metrics: Mapping[str, float]) -> dict[str, str]:
     """Service -> why it counts as saturated: its processor was busy, or requests waited longer than they ran."""
-    found = {}
+    reasons = {}
     for service in services:
         label = f"[service={service}]"
         busy = metrics.get(f"utilisation_max{label}", 0)
         waited, worked = (metrics.get(f"{name}{label}", 0) for name in ("queue_p99_ms", "work_p99_ms"))
         if busy >= BUSY:
-            found[service] = f"saturated: {busy:.0%} busy"
+            reasons[service] = f"saturated: {busy:.0%} busy"
         elif waited > worked:
-            found[service] = f"saturated: a wait of {figure('queue_p99_ms', waited)}"
-    return found
+            reasons[service] = f"saturated: a wait of {figure('queue_p99_ms', waited)}"
+    return reasons

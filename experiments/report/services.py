@@ -39,21 +39,23 @@ class Asks(NamedTuple):
 
     caller: str
     service: str
-    box: str  # the caller's, in the picture
+    box: str  # the key of the caller's box in the picture
 
     @property
     def label(self) -> str:
-        """As metrics have it."""
+        """The suffix that selects this pair's metrics."""
         return f"[workload={self.caller},service={self.service}]"
 
 
 def asks(plan: Plan, metrics: Mapping[str, float]) -> list[Asks]:
     """The callers and their services in a run, clients first."""
     names = [part.name for part in plan.parts]
-    clients = [Asks(one.called, one.service or names[0], f"clients {one.called}") for one in plan.workloads]
-    workloads = [one.called for one in plan.workloads]
+    clients = [
+        Asks(workload.called, workload.service or names[0], f"clients {workload.called}") for workload in plan.workloads
+    ]
+    workloads = [workload.called for workload in plan.workloads]
     calls = [Asks(caller(name, workloads), service, name) for name in names for service in names]
-    return [one for one in (*clients, *calls) if metrics.get(f"operations{one.label}")]
+    return [edge for edge in (*clients, *calls) if metrics.get(f"operations{edge.label}")]
 
 
 def by_service(
@@ -73,24 +75,24 @@ def by_service(
 
 def section(plan: Plan, metrics: Mapping[str, float]) -> Markup:
     """The picture of calls, and a table by service."""
-    found = asks(plan, metrics)
-    boxes = [Box(f"clients {one.called}", one.called, f"{plain(one.settings.get('clients', 1))} clients")
-             for one in plan.workloads]  # fmt: skip
-    full = saturated([part.name for part in plan.parts], metrics)
+    edges = asks(plan, metrics)
+    boxes = [Box(f"clients {load.called}", load.called, f"{plain(load.settings.get('clients', 1))} clients")
+             for load in plan.workloads]  # fmt: skip
+    saturation = saturated([part.name for part in plan.parts], metrics)
     boxes += [
-        Box(part.name, part.name, counted(part.servers, "server"), full.get(part.name, "")) for part in plan.parts
+        Box(part.name, part.name, counted(part.servers, "server"), saturation.get(part.name, "")) for part in plan.parts
     ]
-    arrows = [(one.box, one.service, _arrow_label(one, metrics)) for one in found]
+    arrows = [(edge.box, edge.service, _arrow_label(edge, metrics)) for edge in edges]
     labels, columns = by_service(plan, metrics, BY_SERVICE)
     services = [[name, *_cells(metrics, columns, label)] for name, label in labels.items()]
-    callers = [[f"{one.caller} → {one.service}", *_cells(metrics, BY_CALLER, one.label)] for one in found]
+    callers = [[f"{edge.caller} → {edge.service}", *_cells(metrics, BY_CALLER, edge.label)] for edge in edges]
     about = "Requests after the warm-up, from clients and from other services. A latency is what the caller saw."
     return h(
         "div",
         h("h2", "Services"),
         h("p", about, cls="lead"),
         h("div", picture(boxes, arrows), cls="calls-wide"),
-        steps(boxes, arrows, full),
+        steps(boxes, arrows, saturation),
         table(["service", *columns], services, figures=1),
         h("details", h("summary", "By caller"), table(["caller and service", *BY_CALLER], callers, figures=1)),
     )
@@ -100,16 +102,16 @@ def _cells(metrics: Mapping[str, float], columns: Mapping[str, str], label: str)
     return [str(figure(metric, metrics.get(metric + label))) for metric in columns.values()]
 
 
-def _arrow_label(one: Asks, metrics: Mapping[str, float]) -> tuple[str, str, str]:
-    """The label of an arrow: answers a second, the p99 (of few answers the largest latency), and errors."""
+def _arrow_label(edge: Asks, metrics: Mapping[str, float]) -> tuple[str, str, str]:
+    """An arrow's label: responses per second, p99 latency (the maximum if there are few), and errors."""
 
     def of(metric: str) -> float | None:
-        return metrics.get(metric + one.label)
+        return metrics.get(metric + edge.label)
 
-    p99, most, wrong = of("latency_p99_ms"), of("latency_max_ms"), of("unanswered")
+    p99, most, unanswered = of("latency_p99_ms"), of("latency_max_ms"), of("unanswered")
     slowest = f"p99 {figure('latency_p99_ms', p99)}" if p99 is not None else f"max {figure('latency_max_ms', most)}"
     return (
         str(figure("throughput_ops_s", of("throughput_ops_s"))),
         slowest,
-        f"{plain(wrong)} unanswered" if wrong else "",
+        f"{plain(unanswered)} unanswered" if unanswered else "",
     )

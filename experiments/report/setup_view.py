@@ -19,8 +19,8 @@ from splitbrain.experiments.store import StoredRun, checksums
 from splitbrain.experiments.store.folder import EXPERIMENT
 
 FAULTS_SHOWN = 200
-FILE_BYTES = 200_000  # of an experiment file, at most
-WELL_KNOWN = ("experiment", "variant", "fabric", "seed", "duration")  # the page's head has them
+FILE_BYTES = 200_000  # the most bytes of an experiment file that are shown
+WELL_KNOWN = ("experiment", "variant", "fabric", "seed", "duration")  # already in the page's header
 
 
 def faults_section(rows: list[Told], stored: StoredRun, skipped: list[tuple[str, int, str]]) -> Markup:
@@ -31,8 +31,8 @@ def faults_section(rows: list[Told], stored: StoredRun, skipped: list[tuple[str,
     else:
         parts.append(_faults(rows[:FAULTS_SHOWN]))
         workloads = workloads_of(stored.plan)
-        patience = of_recoveries(workloads, [row.recovery for row in rows], [row.hit for row in rows])
-        parts.append(h("p", f"{patience[0].upper()}{patience[1:]}.", cls="note") if patience else None)
+        timeout_note = of_recoveries(workloads, [row.recovery for row in rows], [row.hit for row in rows])
+        parts.append(h("p", f"{timeout_note[0].upper()}{timeout_note[1:]}.", cls="note") if timeout_note else None)
         if len(rows) > FAULTS_SHOWN:
             parts.append(h("p", f"And {len(rows) - FAULTS_SHOWN:,} more, not listed here.", cls="note"))
     idle = [f"{row.fault.fault} at {at(row.fault.injected_ns)}" for row in rows if row.hit.nothing]
@@ -40,12 +40,14 @@ def faults_section(rows: list[Told], stored: StoredRun, skipped: list[tuple[str,
         words = ", ".join(idle[:20]) + (f" and {len(idle) - 20} more" if len(idle) > 20 else "")
         parts.append(h("p", f"Hit no message, no operation and no node: {words}.", cls="note"))
     parts += [
-        h("p", f"Not injected: {name} at {at(time_ns)}: {why}", cls="note") for name, time_ns, why in skipped[:20]
+        h("p", f"Not injected: {name} at {at(time_ns)}: {reason}", cls="note") for name, time_ns, reason in skipped[:20]
     ]
     injected = {row.fault.fault for row in rows}
     waiting = [step for step in stored.plan.chaos if step.when is not None or step.after is not None]
-    in_vain = [step for step in waiting if (faults := set(_faults_of(step))) and not faults & injected]
-    parts += [h("p", f"Never triggered: {timeline.conditional(step, stored.plan)}.", cls="note") for step in in_vain]
+    untriggered = [step for step in waiting if (faults := set(_faults_of(step))) and not faults & injected]
+    parts += [
+        h("p", f"Never triggered: {timeline.conditional(step, stored.plan)}.", cls="note") for step in untriggered
+    ]
     parts += [h("p", f"{line[0].upper()}{line[1:]}.", cls="note") for line in timeline.limits(stored.plan)]
     return h("div", parts)
 
@@ -106,7 +108,7 @@ def plan_section(stored: StoredRun) -> Markup:
 
 def _groups(stored: StoredRun) -> dict[str, list[tuple[str, str]]]:
     """The settings in groups: the cluster, the system, each workload; and the schedule in words."""
-    found: dict[str, list[tuple[str, str]]] = {}
+    groups: dict[str, list[tuple[str, str]]] = {}
     for path, value in parameters_of(stored.plan).items():
         first, _, rest = path.partition(".")
         if path in WELL_KNOWN or first == "chaos" or value in (None, "none", "", [], (), {}):
@@ -116,11 +118,11 @@ def _groups(stored: StoredRun) -> dict[str, list[tuple[str, str]]]:
             part, _, inner = rest.partition(".")
             name = f"{first} {part}"
         if rest and inner:
-            found.setdefault(name, []).append((inner, _text(value)))
+            groups.setdefault(name, []).append((inner, _text(value)))
         elif first not in ("system", "workload"):
-            found.setdefault("run", []).append((path, _text(value)))
+            groups.setdefault("run", []).append((path, _text(value)))
     steps = [(_time_of(step), timeline.describe(step, stored.plan)) for step in stored.plan.chaos]
-    return found | ({"chaos": steps} if steps else {})
+    return groups | ({"chaos": steps} if steps else {})
 
 
 def _time_of(step: Step) -> str:
@@ -137,8 +139,8 @@ def _group(name: str, rows: list[tuple[str, str]]) -> Markup:
 
 
 def file_given(stored: StoredRun) -> Markup | None:
-    """The experiment file of a run, to be opened; None if there was none. Raises StoreError."""
-    if (stored.path / EXPERIMENT).is_symlink():  # in a folder from elsewhere it may lead to any file of the reader
+    """A collapsible copy of the run's experiment file; None if there was none. Raises StoreError."""
+    if (stored.path / EXPERIMENT).is_symlink():  # in an untrusted folder, it could point at any local file
         return None
     given = checksums.read(stored.path, EXPERIMENT, checksums.load(stored.path)) or b""
     text = decoded(given[:FILE_BYTES], "replace")

@@ -1,4 +1,4 @@
-"""The tables of a run's record. The page of a million operations is made by SQL, without an object for each."""
+"""SQL access to a run's recording, so that a page of a million operations needs no object for each."""
 
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
@@ -68,10 +68,10 @@ class Operations(NamedTuple):
 
     intended_ns: Ints
     ended_ns: Ints  # when the client knew the outcome or gave up; -1: never
-    outcome: Ints  # places in OUTCOMES
+    outcome: Ints  # indexes into OUTCOMES
     answered: NDArray[np.bool_]
-    region: Ints  # places in `regions`
-    function: Ints  # places in `functions`
+    region: Ints  # indexes into `regions`
+    function: Ints  # indexes into `functions`
     regions: tuple[str, ...]
     functions: tuple[str, ...]
     one_in: int = 1
@@ -91,15 +91,15 @@ class Source(NamedTuple):
 
     def columns(self, query: str, *values: Any) -> dict[str, Any]:
         """A query's columns as numpy arrays."""
-        found: dict[str, Any] = self.connection.execute(query, list(values)).fetchnumpy()
-        return found
+        arrays: dict[str, Any] = self.connection.execute(query, list(values)).fetchnumpy()
+        return arrays
 
     def operations(self) -> Operations:
         """The history in a few columns."""
         names = "SELECT list_sort(list(DISTINCT region)), list_sort(list(DISTINCT function)) FROM history"
         [(regions, functions)] = self.connection.execute(names).fetchall()
         one_in = self.drawn_one_in()
-        found = self.columns(
+        arrays = self.columns(
             "SELECT intended_ns, coalesce(ended_ns, -1) AS ended_ns, answered, "
             f"list_position({list(OUTCOMES)}, outcome) - 1 AS outcome, "
             "list_position(?, region) - 1 AS region, list_position(?, function) - 1 AS function "
@@ -109,12 +109,12 @@ class Source(NamedTuple):
             one_in,
         )
         return Operations(
-            intended_ns=found["intended_ns"],
-            ended_ns=found["ended_ns"],
-            outcome=found["outcome"].astype(np.int64),
-            answered=found["answered"],
-            region=found["region"].astype(np.int64),
-            function=found["function"].astype(np.int64),
+            intended_ns=arrays["intended_ns"],
+            ended_ns=arrays["ended_ns"],
+            outcome=arrays["outcome"].astype(np.int64),
+            answered=arrays["answered"],
+            region=arrays["region"].astype(np.int64),
+            function=arrays["function"].astype(np.int64),
             regions=tuple(regions or ()),
             functions=tuple(functions or ()),
             one_in=one_in,
@@ -130,16 +130,18 @@ class Source(NamedTuple):
         return self.connection.execute(f"SELECT {columns} FROM history WHERE {where} ORDER BY place").fetchall()
 
     def of_clients(self, nodes: Iterable[int], *, numbered_anew: bool) -> "Source":
-        """The same, but `placed` finds only the operations of these client nodes."""
-        place = "row_number() OVER (ORDER BY place) - 1" if numbered_anew else "place"
-        those = f"SELECT * REPLACE ({place} AS place) FROM main.history WHERE list_contains({list(nodes)}, node)"
-        return self._replace(part=f"WITH history AS ({those}) ")
+        """A copy whose `placed` finds only the operations of these client nodes."""
+        row_number = "row_number() OVER (ORDER BY place) - 1" if numbered_anew else "place"
+        subquery = (
+            f"SELECT * REPLACE ({row_number} AS place) FROM main.history WHERE list_contains({list(nodes)}, node)"
+        )
+        return self._replace(part=f"WITH history AS ({subquery}) ")
 
     def placed(self, where: str, *values: Any) -> list[tuple[int, Operation]]:
-        """The operations for which a condition holds, with their places in the history."""
+        """The operations that match an SQL condition, each with its index in the history."""
         query = f"{self.part}SELECT place, {', '.join(OPERATION)} FROM history WHERE {where} ORDER BY place"
         rows = self.connection.execute(query, list(values)).fetchall()
-        return [(place, operation_of(row)) for place, *row in rows]
+        return [(index, operation_of(row)) for index, *row in rows]
 
 
 @contextmanager
@@ -148,8 +150,8 @@ def opened(stored: StoredRun) -> Iterator[Source]:
 
     Raises: StoreError if the record can't be read.
     """
-    with tabled(stored) as whole, small_connection() as connection:
-        folder = whole.path
+    with tabled(stored) as with_tables, small_connection() as connection:
+        folder = with_tables.path
         try:
             for name, file in (("history", tables.HISTORY), ("events", tables.EVENTS)):
                 rows = connection.read_parquet(

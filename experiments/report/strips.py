@@ -21,14 +21,14 @@ def strip(metric: str, rows: Mapping[str, Sequence[tuple[str, float]]]) -> Marku
     Args:
         rows: variant -> (run and seed in words, value).
     """
-    values = [value for those in rows.values() for _, value in those]
+    values = [value for runs in rows.values() for _, value in runs]
     low, high = min(values), max(values)
-    known = METRICS.get(metric.partition("[")[0])
-    if known is not None and high - low < known.least * (abs(high) if known.least_is == "share" else 1):
+    definition = METRICS.get(metric.partition("[")[0])
+    if definition is not None and high - low < definition.least * (abs(high) if definition.least_is == "share" else 1):
         low = high = median(values)  # a difference that does not matter must not look large
     scale = Scale(low, high)
-    drawn = [_row(metric, name, those, scale) for name, those in rows.items()]
-    return h("div", drawn, _axis(metric, scale), cls="strip")
+    strips = [_row(metric, name, runs, scale) for name, runs in rows.items()]
+    return h("div", strips, _axis(metric, scale), cls="strip")
 
 
 class Scale:
@@ -39,13 +39,13 @@ class Scale:
         self.logarithmic = low > 0 and high / low > WIDE
 
     def __call__(self, value: float) -> str:
-        low, at, high = (log10(one) if self.logarithmic else one for one in (self.low, value, self.high))
+        low, at, high = (log10(number) if self.logarithmic else number for number in (self.low, value, self.high))
         share = 0.5 if high == low else (at - low) / (high - low)
         return f"{share * 100:.2f}%"
 
 
 def _row(metric: str, name: str, runs: Sequence[tuple[str, float]], scale: Scale) -> Markup:
-    """A variant: its name, its runs on the axis, and its median in figures."""
+    """One variant's row: its name, its runs as dots on the axis, and its median as a number."""
     y = ROW_PX // 2
     dots = [
         h("circle", h("title", f"{run}: {figure(metric, value)}"), cx=scale(value), cy=y, r=4.5) for run, value in runs

@@ -1,7 +1,7 @@
-"""Metrics over a matrix of two settings: a table with a row for each value of one and a column for each of the other.
+"""Metrics over a matrix of two settings, as a table with one setting in the rows and the other in the columns.
 
-Where a text claims a figure for the metric, a line goes through the table: on one side are smaller values, on the other
-larger ones. This shows when a claim holds only for some settings.
+If a claim gives a value for the metric, a line through the table separates the cells below it from those that reach it.
+This shows when a claim holds only for some settings.
 """
 
 import math
@@ -28,29 +28,29 @@ class Surface(NamedTuple):
     variant: str | None
     axes: tuple[str, str]
     cells: Mapping[Place, Sequence[float]]  # a value for each run, sorted
-    figures: tuple[float, ...]  # that a text claims, sorted
+    figures: tuple[float, ...]  # the claimed values, sorted
 
     @property
     def title(self) -> str:
-        """What it shows."""
+        """The variant and the metric."""
         return f"{self.variant + ': ' if self.variant else ''}{self.metric}"
 
     def values(self, axis: int) -> list[str]:
         """The values of a setting, in the order of the file."""
-        return list(dict.fromkeys(place[axis] for place in self.cells))
+        return list(dict.fromkeys(cell[axis] for cell in self.cells))
 
     def words(self, place: Place) -> str:
         """The median over the runs, and their range if they differ."""
         values = self.cells.get(place)
         if not values:
             return ""
-        low, middle, high = (str(figure(self.metric, one)) for one in (values[0], median(values), values[-1]))
+        low, middle, high = (str(figure(self.metric, value)) for value in (values[0], median(values), values[-1]))
         return middle if low == high else f"{middle} ({low} to {high})"
 
     def passed(self, place: Place) -> int:
-        """How many of the claimed figures the median has reached."""
+        """How many of the claimed values the cell's median reaches."""
         values = self.cells.get(place)
-        return sum(median(values) >= one for one in self.figures) if values else 0
+        return sum(median(values) >= claimed for claimed in self.figures) if values else 0
 
 
 def surfaces(runs: Sequence[tuple[Plan, Summary]]) -> Iterator[Surface]:
@@ -60,38 +60,42 @@ def surfaces(runs: Sequence[tuple[Plan, Summary]]) -> Iterator[Surface]:
         return
     claims = dict.fromkeys(claim for plan, _ in runs for claim in plan.claims if claim.metric)
     lines = dict.fromkeys(text for plan, _ in runs for text in (*plan.expect, *plan.group_expect))
-    claimed = [(expect.reference(one.metric), expect.quantity(text).value) for one in claims for text in one.figures]
-    named = [one for one, _ in claimed] + [one for text in lines for one in references(text)]
-    for name in dict.fromkeys(one.name + one.labels for one in named):
-        meant = [(one, value) for one, value in claimed if one.name + one.labels == name]
+    claimed = [
+        (expect.reference(claim.metric), expect.quantity(text).value) for claim in claims for text in claim.figures
+    ]
+    named = [metric for metric, _ in claimed] + [metric for text in lines for metric in references(text)]
+    for name in dict.fromkeys(metric.name + metric.labels for metric in named):
+        matching = [(metric, value) for metric, value in claimed if metric.name + metric.labels == name]
         for variant in dict.fromkeys(plan.variant for plan, _ in runs):
             cells: dict[Place, list[float]] = {}
             for plan, summary in runs:
                 value = trusted(summary.metrics, too_small=summary.too_small).get(name)
                 if plan.variant == variant and value is not None:
-                    place: Any = tuple(plain_text(plan.matrix[path]) for path in axes)
-                    cells.setdefault(place, []).append(value)
-            figures = sorted({value / one.in_base_units(1.0) for one, value in meant if one.variant in (None, variant)})
+                    cell: Any = tuple(plain_text(plan.matrix[path]) for path in axes)
+                    cells.setdefault(cell, []).append(value)
+            thresholds = sorted(
+                {value / metric.in_base_units(1.0) for metric, value in matching if metric.variant in (None, variant)}
+            )
             if len({median(values) for values in cells.values()}) > 1:
-                ordered = {place: sorted(values) for place, values in cells.items()}
-                yield Surface(name, variant, (axes[0], axes[1]), ordered, tuple(figures))
+                ordered = {cell: sorted(values) for cell, values in cells.items()}
+                yield Surface(name, variant, (axes[0], axes[1]), ordered, tuple(thresholds))
 
 
 def drawn(surface: Surface) -> Markup:
-    """A surface as a table: the larger the darker, by orders of magnitude if the values span more than one."""
+    """Render a surface as a heat map. Shading is logarithmic if the values span an order of magnitude or more."""
     rows, columns = surface.values(0), surface.values(1)
     body = []
     for number, row in enumerate(rows):
         cells = []
         for column_number, column in enumerate(columns):
-            place, passed = (row, column), surface.passed((row, column))
+            cell, passed = (row, column), surface.passed((row, column))
             above = number and surface.passed((rows[number - 1], column)) != passed
             before = column_number and surface.passed((row, columns[column_number - 1])) != passed
             cls = f"figure heat{' edge-above' if above else ''}{' edge-before' if before else ''}"
-            cells.append(h("td", surface.words(place), cls=cls, style=f"--heat:{_shade(surface, place)}%"))
+            cells.append(h("td", surface.words(cell), cls=cls, style=f"--heat:{_shade(surface, cell)}%"))
         body.append(h("tr", h("th", f"{last_word(surface.axes[0])} {row}", scope="row"), cells))
     heads = [h("th", f"{last_word(surface.axes[1])} {column}", scope="col", cls="figure") for column in columns]
-    lines = " and ".join(str(figure(surface.metric, one)) for one in surface.figures)
+    lines = " and ".join(str(figure(surface.metric, claimed)) for claimed in surface.figures)
     about = f" A line marks where it passes {lines}, as claimed in a text." if lines else ""
     return h(
         "div",
@@ -105,12 +109,12 @@ def drawn(surface: Surface) -> Markup:
     )
 
 
-def _shade(surface: Surface, place: Place) -> int:
+def _shade(surface: Surface, cell: Place) -> int:
     """How dark a cell is, in percent."""
-    medians = {one: median(values) for one, values in surface.cells.items()}
-    if place not in medians:
+    medians = {key: median(values) for key, values in surface.cells.items()}
+    if cell not in medians:
         return 0
-    low, high, value = min(medians.values()), max(medians.values()), medians[place]
+    low, high, value = min(medians.values()), max(medians.values()), medians[cell]
     if low > 0 and high >= 10 * low:
         low, high, value = math.log(low), math.log(high), math.log(value)
     return round(100 * (value - low) / (high - low))

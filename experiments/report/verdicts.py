@@ -24,11 +24,11 @@ from splitbrain.experiments.store import Expected, StoredRun, Summary
 
 CHECKS = ("check", "is valid", "are valid", "is not valid")
 EXPECTATIONS = ("expectation", "holds", "hold", "does not hold")
-NAMED = 3  # checks and expectations in the head of a page
+NAMED = 3  # the most failed checks and expectations named in a page's header
 
 
 def ending(stored: StoredRun) -> tuple[State, str, str]:
-    """How a run ended: its state, two words, and a sentence on why."""
+    """How a run ended: its display state, a short title, and a sentence with the reason."""
     summary = stored.summary
     if summary is None:
         return (
@@ -43,7 +43,7 @@ def ending(stored: StoredRun) -> tuple[State, str, str]:
     counted = _counted(stored, summary)
     if summary.ok:
         return "ok", "Ok", counted
-    if not any(one.valid is False for one in summary.verdicts.values()) and all(
+    if not any(verdict.valid is False for verdict in summary.verdicts.values()) and all(
         line.holds is not False for line in summary.expect
     ):
         return "unsure", "Unknown", f"{counted} Something could not be judged, and unknown does not count as passed."
@@ -53,10 +53,10 @@ def ending(stored: StoredRun) -> tuple[State, str, str]:
 def _counted(stored: StoredRun, summary: Summary) -> str:
     """The number of checks and expectations that hold. A check that an expectation names is judged by that alone."""
     named = set(named_checkers(stored.plan))
-    own = [verdict.valid is True for name, verdict in summary.verdicts.items() if name not in named]
+    results = [verdict.valid is True for name, verdict in summary.verdicts.items() if name not in named]
     parts = []
-    if own:
-        parts.append(_share(own, CHECKS))
+    if results:
+        parts.append(_share(results, CHECKS))
     if summary.expect:
         parts.append(_share([line.holds is True for line in summary.expect], EXPECTATIONS))
     shown = sorted(name for name in named if summary.ok and summary.verdicts[name].valid is False)
@@ -65,30 +65,32 @@ def _counted(stored: StoredRun, summary: Summary) -> str:
     return " ".join(parts) or "Nothing was checked or expected of this run."
 
 
-def _share(well: Sequence[bool], words: tuple[str, str, str, str]) -> str:
-    """A sentence on how many hold."""
-    noun, one, many, not_one = words
-    if len(well) == 1:
-        return f"The {noun} {one if well[0] else not_one}."
-    if all(well):
-        return f"All {len(well)} {noun}s {many}."
-    return f"{sum(well)} of {len(well)} {noun}s {one if sum(well) == 1 else many}."
+def _share(results: Sequence[bool], words: tuple[str, str, str, str]) -> str:
+    """A sentence on how many checks or expectations hold."""
+    noun, singular, plural, negated = words
+    if len(results) == 1:
+        return f"The {noun} {singular if results[0] else negated}."
+    if all(results):
+        return f"All {len(results)} {noun}s {plural}."
+    return f"{sum(results)} of {len(results)} {noun}s {singular if sum(results) == 1 else plural}."
 
 
 def outcome(stored: StoredRun) -> Markup:
-    """The head of the page: how the run ended, what failed, and why."""
+    """The banner at the top of a page: how the run ended, what failed, and why."""
     state, words, sentence = ending(stored)
     broken = all_broken(stored.summary) if stored.summary is not None else []
     if broken and state != "ok":
-        names = [one.name for one in broken]
+        names = [failure.name for failure in broken]
         more = f" and {len(names) - NAMED} more" if len(names) > NAMED else ""
         words = f"{words}: {', '.join(names[:NAMED])}{more}"
-    reasons: list[Child] = [h("p", h("b", f"{one.name} is {one.outcome}: "), one.because) for one in broken]
+    reasons: list[Child] = [
+        h("p", h("b", f"{failure.name} is {failure.outcome}: "), failure.because) for failure in broken
+    ]
     return banner(state, words, sentence, reasons)
 
 
 def banner(state: State, words: str, sentence: str, reasons: Sequence[Child] = ()) -> Markup:
-    """A state in two words, a sentence, and the reasons."""
+    """A coloured banner with a short title, a sentence, and the reasons."""
     sign = h("span", SIGNS[state], cls="sign", aria_hidden="true")
     body = h("div", h("strong", words), h("p", sentence), reasons)
     return h("div", sign, body, cls=f"outcome {state}", id="outcome", data_state=state)
@@ -117,15 +119,15 @@ def _checks(summary: Summary) -> Markup:
         [
             name,
             word(verdict.valid),
-            [verdict.reason or _looked_at(verdict), h("span", _checker_lines().get(name, ""), cls="more")],
+            [verdict.reason or _checked_text(verdict), h("span", _checker_lines().get(name, ""), cls="more")],
         ]
         for name, verdict in summary.verdicts.items()
     ]
     return table(["check", "verdict", "because"], rows, stack=True)
 
 
-def _looked_at(verdict: Verdict) -> str:
-    """The number of things that a checker looked at without finding an error."""
+def _checked_text(verdict: Verdict) -> str:
+    """A sentence on how many items a checker examined."""
     method = f" by {verdict.method}" if verdict.method else ""
     return f"{verdict.checked:,} checked{method}."
 
@@ -141,7 +143,7 @@ def expectations(lines: Sequence[Expected], metrics: Mapping[str, float] = Mappi
             line.text,
             word(line.holds, yes="holds", no="violated"),
             h("span", value_words(line), cls="still"),
-            [_meaning(line.text), [h("span", f"{one}.", cls="more") for one in _remarks(line, metrics)]],
+            [_meaning(line.text), [h("span", f"{remark}.", cls="more") for remark in _remarks(line, metrics)]],
         ]
         for line in lines
     ]
@@ -153,7 +155,7 @@ def _remarks(line: Expected, metrics: Mapping[str, float]) -> list[str]:
 
 
 def _meaning(text: str) -> str:
-    """The meaning of an expectation: the formulas of its metrics, or what its checker looks at."""
+    """The meaning of an expectation: the formulas of its metrics, or what its checker verifies."""
     names = dict.fromkeys(reference.name for reference in references(text))
     formulas = [f"{name}: {METRICS[name].formula}" for name in names if name in METRICS]
     checker = checker_of(text)
@@ -166,7 +168,7 @@ def _checker_lines() -> dict[str, str]:
 
 
 def command_list(commands: dict[str, str]) -> Markup:
-    """Commands as they can be typed, each with a button that copies it."""
+    """Shell commands, each with a button that copies it."""
     shown = [
         (
             h("div", label, cls="command-label"),

@@ -1,4 +1,4 @@
-"""Figures and verdicts as a reader of a page sees them."""
+"""Formats numbers, verdicts and tables for reports and the terminal."""
 
 import time
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -24,7 +24,7 @@ SHORT = {
     "recovery_max_ms": "slowest recovery",
     "longest_outage_ms": "longest outage",
 }
-"""Short names of metrics, for narrow places where the unit is shown beside the figure."""
+"""Short names of metrics, for narrow columns where the unit is shown beside the value."""
 
 
 class Figure(NamedTuple):
@@ -38,13 +38,13 @@ class Figure(NamedTuple):
 
 
 def figure(metric: str, value: float | None) -> Figure:
-    """A metric's value in a unit that suits its size.
+    """Format a metric's value in a unit that suits its size.
 
     Args:
         metric: its name, with labels or without. An unknown one is shown as a plain number.
     """
-    known = METRICS.get(metric.partition("[")[0])
-    unit = known.unit if known is not None else "count"
+    definition = METRICS.get(metric.partition("[")[0])
+    unit = definition.unit if definition is not None else "count"
     if value is None:
         return Figure("–", "")  # noqa: RUF001 - a dash
     if unit == "ms":
@@ -59,7 +59,7 @@ def figure(metric: str, value: float | None) -> Figure:
 
 
 def duration(time_ns: float) -> Figure:
-    """A length of time."""
+    """Format a duration in a unit that suits its size."""
     if time_ns == 0:
         return Figure("0", "s")
     for unit, in_ns in (("s", 1e9), ("ms", 1e6), ("µs", 1e3)):
@@ -69,7 +69,7 @@ def duration(time_ns: float) -> Figure:
 
 
 def seconds(time_ns: int) -> str:
-    """A length or a moment of a run, in seconds."""
+    """Format a duration or a time of the run in seconds."""
     if time_ns >= 999e9:
         return f"{time_ns / 1e9:,.0f} s"  # three digits would take an exponent
     return f"{time_ns / 1e9:.3g} s" if time_ns >= 100_000 else "0 s"
@@ -83,7 +83,7 @@ def recovery_text(row: Recovery | FaultEffect) -> str:
 
 
 def size(value_bytes: float) -> Figure:
-    """A number of bytes."""
+    """Format a number of bytes in decimal units."""
     for unit in ("bytes", "kB", "MB", "GB"):
         if abs(value_bytes) < KB or unit == "GB":
             return Figure(plain(value_bytes), unit)
@@ -99,7 +99,7 @@ def plain(value: float) -> str:
 
 
 def at(time_ns: int) -> str:
-    """A moment of the run."""
+    """Format a time of the run in seconds, to the millisecond."""
     return f"{time_ns / 1e9:.3f} s"
 
 
@@ -116,13 +116,13 @@ def word(value: bool | str | None, *, yes: str = "valid", no: str = "invalid", u
 
 
 def value_words(line: Expected) -> str:
-    """The value that an expectation was judged by; of many runs or pairs, their range."""
+    """Format the value that an expectation was judged by; for many runs or pairs, their range."""
     value, metric = line.value, _left_metric(line.text)
     if value is None:
         return "no value"
 
-    def number(one: float) -> str:
-        return plain(one) if metric is None else str(figure(metric, one))
+    def number(amount: float) -> str:
+        return plain(amount) if metric is None else str(figure(metric, amount))
 
     if isinstance(value, list):
         return expect.range_of(value, number)
@@ -140,7 +140,7 @@ def _left_metric(text: str) -> str | None:
 
 
 def judged_by(line: Expected, metrics: Mapping[str, float | None]) -> str:
-    """The value that an expectation was judged by; of many runs or pairs, their range."""
+    """Explain an expectation's outcome: the value that it was judged by, or why there is none."""
     if isinstance(line.reason, str):
         return line.reason
     value_text, metrics_named = value_words(line), references(line.text)
@@ -159,56 +159,58 @@ class Broken(NamedTuple):
     name: str
     outcome: str  # invalid, violated or unknown
     because: str
-    text: str  # all of it, for one run
+    text: str  # name and reason together, for a single run
 
 
 def all_broken(judged: Summary | Judged) -> list[Broken]:
     """The checks and expectations that failed; if none did and the run is not ok, the verdicts that are unknown."""
-    found, unknown = [], []
+    failed, unknown = [], []
     for name, verdict in judged.verdicts.items():
         if verdict.valid is False:
-            found.append(Broken(name, "invalid", verdict.reason, f"{name}: {verdict.reason or 'invalid'}"))
+            failed.append(Broken(name, "invalid", verdict.reason, f"{name}: {verdict.reason or 'invalid'}"))
         elif verdict.valid == "unknown":
             unknown.append(Broken(name, "unknown", verdict.reason, f"{name}: unknown, {verdict.reason}"))
     for line in judged.expect:
         if line.holds is not True:
             because = judged_by(line, judged.metrics)
             outcome = "violated" if line.holds is False else "unknown"
-            found.append(Broken(line.text, outcome, because, f"{line.text} ({because})"))
-    return found or ([] if judged.ok else unknown)
+            failed.append(Broken(line.text, outcome, because, f"{line.text} ({because})"))
+    return failed or ([] if judged.ok else unknown)
 
 
 def what_broke(judged: Summary | Judged) -> str:
     """What failed, in words: invalid verdicts, and what keeps the run from being ok. Empty if nothing did."""
-    found = all_broken(judged)
-    return "; ".join(one.text for one in found) + (" (as this file expects)" if judged.ok and found else "")
+    failures = all_broken(judged)
+    return "; ".join(failure.text for failure in failures) + (
+        " (as this file expects)" if judged.ok and failures else ""
+    )
 
 
 def broken_lines(summaries: Sequence[Summary]) -> list[str]:
     """What failed in runs of one variant: a line for each check and expectation, with a count and the first reason.
 
-    The notes that this run would give by itself are added.
+    The notes of the first failed run that has any are appended.
     """
-    from splitbrain.experiments.report.caveats import caveats  # here: it imports this module
+    from splitbrain.experiments.report.caveats import caveats  # avoids an import cycle
 
-    found: dict[tuple[str, str], list[tuple[Summary, Broken]]] = {}
+    by_outcome: dict[tuple[str, str], list[tuple[Summary, Broken]]] = {}
     for summary in summaries:
         for broken in all_broken(summary):
-            found.setdefault((broken.name, broken.outcome), []).append((summary, broken))
+            by_outcome.setdefault((broken.name, broken.outcome), []).append((summary, broken))
     lines = []
-    for (name, outcome), those in found.items():
-        first, broken = those[0]
-        expected = ", as this file expects" if all(summary.ok for summary, _ in those) else ""
+    for (name, outcome), failures in by_outcome.items():
+        first, broken = failures[0]
+        expected = ", as this file expects" if all(summary.ok for summary, _ in failures) else ""
         # An expectation has its own verb, so it is quoted.
         is_check = name in first.verdicts
         judged = f"{name} is {outcome}" if is_check else f'the expectation "{name}" is {outcome}'
         because = "; ".join((broken.because, *(() if is_check else caveats(name, first.metrics))))
-        lines.append(f"{judged} in {counted(len(those), 'run')}{expected} (run {first.run}: {because})")
+        lines.append(f"{judged} in {counted(len(failures), 'run')}{expected} (run {first.run}: {because})")
     return [*lines, *_notes([summary for summary in summaries if all_broken(summary)])]
 
 
 def _notes(summaries: Sequence[Summary]) -> list[str]:
-    """The notes of the first of these runs that has any. Those of the others differ in little but their figures."""
+    """The notes of the first of these runs that has any. Those of the others mostly differ only in their numbers."""
     noted = [summary for summary in summaries if summary.notes]
     return [f"note on run {first.run}: {note}" for first in noted[:1] for note in first.notes]
 
@@ -226,16 +228,18 @@ NOTICED_OUTAGE_MS = 2_000
 
 def metrics_named(runs: Iterable[tuple[Plan, Mapping[str, float]]]) -> list[str]:
     """The metrics that the files of these runs name, then the usual ones; only those that some run has."""
-    every = list(runs)
-    lines = dict.fromkeys(text for plan, _ in every for text in (*plan.expect, *plan.group_expect))
-    asked = [one.name + one.labels for text in lines for one in references(text)]
-    still_open = ["unrecovered"] if any(metrics.get("unrecovered") for _, metrics in every) else []
-    names = dict.fromkeys((*asked, *KEY_METRICS, *still_open, *_regional_outages(metrics for _, metrics in every)))
-    return [name for name in names if any(name in metrics for _, metrics in every)]
+    all_runs = list(runs)
+    lines = dict.fromkeys(text for plan, _ in all_runs for text in (*plan.expect, *plan.group_expect))
+    referenced = [reference.name + reference.labels for text in lines for reference in references(text)]
+    still_open = ["unrecovered"] if any(metrics.get("unrecovered") for _, metrics in all_runs) else []
+    names = dict.fromkeys(
+        (*referenced, *KEY_METRICS, *still_open, *_regional_outages(metrics for _, metrics in all_runs))
+    )
+    return [name for name in names if any(name in metrics for _, metrics in all_runs)]
 
 
 def _regional_outages(runs: Iterable[Mapping[str, float]]) -> Iterator[str]:
-    """The outages of single regions that a run's own figure hides, since other regions were answered meanwhile."""
+    """The metrics of regional outages that the run's overall metric hides, because other regions were served."""
     for metrics in runs:
         hidden_ms = metrics.get("longest_outage_ms", 0) + NOTICED_OUTAGE_MS
         regional = (name for name in metrics if name.startswith("longest_outage_ms[region=") and "," not in name)
@@ -251,7 +255,7 @@ def checker_of(text: str) -> str | None:
 
 
 def when(stored: StoredRun) -> str:
-    """When a run was started, in universal time."""
+    """A run's start time, in UTC."""
     return time.strftime("%Y-%m-%d %H:%M:%S UTC", time.gmtime(stored.origin.created_ns // 1_000_000_000))
 
 
@@ -261,23 +265,29 @@ def table(
     """A table whose first column names its rows.
 
     Args:
-        figures: this column and all after it hold figures.
+        figures: the index of the first numeric column; it and all later ones are right-aligned.
         stack: on a phone a row becomes a paragraph, for columns of sentences.
     """
-    cls = ["figure" if figures is not None and place >= figures else None for place in range(len(head))]
-    whole = h(
+    cls = ["figure" if figures is not None and index >= figures else None for index in range(len(head))]
+    element = h(
         "table",
         h("caption", h("span", caption)) if caption else None,
-        h("thead", h("tr", [h("th", text, scope="col", cls=one) for text, one in zip(head, cls, strict=True)])),
+        h(
+            "thead",
+            h(
+                "tr",
+                [h("th", text, scope="col", cls=column_class) for text, column_class in zip(head, cls, strict=True)],
+            ),
+        ),
         h("tbody", [_row(row, cls, head if stack else [None] * len(head)) for row in rows]),
         cls="stack" if stack else None,
     )
-    return h("div", whole, cls="scroll", tabindex="0", role="region", aria_label=caption or f"Table: {head[0]}")
+    return h("div", element, cls="scroll", tabindex="0", role="region", aria_label=caption or f"Table: {head[0]}")
 
 
 def _row(cells: list[Child], cls: list[str | None], names: Sequence[str | None]) -> Markup:
     """A row; `names` label its cells on a phone, where a stacked table has no head."""
     first, *rest = cells
     described = zip(rest, cls[1:], names[1:], strict=True)
-    data_cells = [h("td", cell, cls=one, data_name=name or None) for cell, one, name in described]
+    data_cells = [h("td", cell, cls=column_class, data_name=name or None) for cell, column_class, name in described]
     return h("tr", h("th", first, scope="row"), data_cells)

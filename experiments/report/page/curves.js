@@ -11,9 +11,9 @@ function curvesChart(host, curves) {
   const root = svg("svg", { role: "img", "aria-label": "Distribution of latencies by function" });
   host.append(root);
   const render = () => {
-    const whole = host.clientWidth, narrow = whole < NARROW;
-    if (!whole) return;
-    const left = narrow ? 50 : 112, right = narrow ? 12 : 70, top = 10, height = 250, width = whole - left - right;
+    const hostWidth = host.clientWidth, narrow = hostWidth < NARROW;
+    if (!hostWidth) return;
+    const left = narrow ? 50 : 112, right = narrow ? 12 : 70, top = 10, height = 250, width = hostWidth - left - right;
     const all = curves.flatMap((curve) => curve.points);
     let low = Math.min(...all.map((point) => point[0])), high = Math.max(...all.map((point) => point[0]));
     low = Math.max(low * 0.85, 1e-6);
@@ -27,17 +27,17 @@ function curvesChart(host, curves) {
       grid.append(svg("line", { x1: 0, x2: width, y1: y(share), y2: y(share) }));
       axis.append(svg("text", { x: -8, y: y(share) + 4, "text-anchor": "end", text: percentileName(share) }));
     }
-    let free = -40;
+    let lastLabelX = -40;
     for (const tick of logTicks(low, high)) {
       grid.append(svg("line", { x1: x(tick), x2: x(tick), y1: 0, y2: height }));
-      if (x(tick) - free < 46) continue;
-      free = x(tick);
+      if (x(tick) - lastLabelX < 46) continue;
+      lastLabelX = x(tick);
       axis.append(svg("text", { x: x(tick), y: height + 18, "text-anchor": "middle", text: ms(tick) }));
     }
     axis.append(svg("line", { x1: 0, x2: width, y1: height, y2: height }));
     inner.append(grid, axis);
-    curves.forEach((curve, place) => {
-      const [stroke, dash] = CURVES[place % CURVES.length];
+    curves.forEach((curve, index) => {
+      const [stroke, dash] = CURVES[index % CURVES.length];
       const path = curve.points.map(([took, share], at) => `${at ? "L" : "M"}${x(took).toFixed(1)} ${y(share).toFixed(1)}`).join("");
       inner.append(svg("path", { class: "line", "data-curve": curve.name, d: path, style: `stroke:${stroke}`, "stroke-dasharray": dash }));
     });
@@ -49,10 +49,10 @@ function curvesChart(host, curves) {
       cross.setAttribute("y1", y(at));
       cross.setAttribute("y2", y(at));
       const rows = curves.map((curve) => {
-        const point = [...curve.points].reverse().find((one) => one[1] >= at * 0.999);
+        const point = [...curve.points].reverse().find((candidate) => candidate[1] >= at * 0.999);
         return [curve.name, point && at >= 1 / curve.count * 0.999 ? ms(point[0]) : "–"];
       });
-      showTip(clientX, clientY, `${percentileName(at)}: ${figure(at * 100, 3)}% took as long or longer`, rows);
+      showTip(clientX, clientY, `${percentileName(at)}: ${formatNumber(at * 100, 3)}% took as long or longer`, rows);
     };
     surface.addEventListener("pointermove", (event) => {
       const box = surface.getBoundingClientRect();
@@ -60,7 +60,7 @@ function curvesChart(host, curves) {
     });
     surface.addEventListener("pointerleave", () => { hideTip(); cross.setAttribute("visibility", "hidden"); });
     inner.append(cross, surface);
-    root.setAttribute("viewBox", `0 0 ${whole} ${top + height + 26}`);
+    root.setAttribute("viewBox", `0 0 ${hostWidth} ${top + height + 26}`);
     root.setAttribute("height", top + height + 26);
     root.replaceChildren(inner);
   };
@@ -70,9 +70,9 @@ function curvesChart(host, curves) {
 }
 
 function curveKeys(caption, curves) {
-  curves.forEach((curve, place) => {
-    const [stroke, dash] = CURVES[place % CURVES.length];
+  curves.forEach((curve, index) => {
+    const [stroke, dash] = CURVES[index % CURVES.length];
     const sign = svg("svg", { width: 22, height: 12, "aria-hidden": "true" }, svg("path", { d: "M0 6h22", style: `stroke:${stroke};stroke-width:2`, "stroke-dasharray": dash }));
-    caption.append(html("span", { class: "key" }, sign, `${curve.name} (${figure(curve.count, 9)})`));
+    caption.append(html("span", { class: "key" }, sign, `${curve.name} (${formatNumber(curve.count, 9)})`));
   });
 }

@@ -1,4 +1,4 @@
-// Elements, figures and times. Texts from the run reach the page through textContent and attributes alone.
+// DOM builders, number formats and the tooltip. Texts from the run reach the page through textContent and attributes only.
 
 const SVG = "http://www.w3.org/2000/svg";
 
@@ -29,25 +29,25 @@ function dataOf(id) {
 }
 
 /** A number with a limit on its significant digits, and thousands separators. */
-function figure(value, digits = 3) {
+function formatNumber(value, digits = 3) {
   if (value === null || value === undefined) return "–";
   if (value === 0) return "0";
   const size = Math.floor(Math.log10(Math.abs(value)));
   return value.toLocaleString("en", { maximumFractionDigits: Math.max(0, digits - 1 - size), useGrouping: true });
 }
 
-/** A length of time in the unit that suits it. */
-function span(ns) {
+/** A duration in a unit that suits its size. */
+function formatDuration(ns) {
   if (ns === null || ns === undefined) return "–";
   const size = Math.abs(ns);
-  if (size >= 1e9) return `${figure(ns / 1e9, 4)} s`;
-  if (size >= 1e6) return `${figure(ns / 1e6, 3)} ms`;
-  if (size >= 1e3) return `${figure(ns / 1e3, 3)} µs`;
-  return `${figure(ns, 3)} ns`;
+  if (size >= 1e9) return `${formatNumber(ns / 1e9, 4)} s`;
+  if (size >= 1e6) return `${formatNumber(ns / 1e6, 3)} ms`;
+  if (size >= 1e3) return `${formatNumber(ns / 1e3, 3)} µs`;
+  return `${formatNumber(ns, 3)} ns`;
 }
 
 /** A time since the start in seconds, with enough digits to distinguish times that are `step` ns apart. */
-function moment(ns, step) {
+function formatTime(ns, step) {
   const digits = Math.max(0, Math.min(9, 9 - Math.floor(Math.log10(Math.max(1, step)) + 1e-9)));
   return (ns / 1e9).toFixed(digits);
 }
@@ -56,30 +56,30 @@ function moment(ns, step) {
 function roundTicks(low, high, most) {
   const rough = Math.max((high - low) / Math.max(1, most), Number.MIN_VALUE);
   const power = 10 ** Math.floor(Math.log10(rough));
-  const step = [1, 2, 5, 10].map((one) => one * power).find((one) => one >= rough);
+  const step = [1, 2, 5, 10].map((digit) => digit * power).find((candidate) => candidate >= rough);
   const ticks = [];
-  for (let place = Math.ceil(low / step - 1e-9); place * step <= high * (1 + 1e-12); place += 1) ticks.push(place * step);
+  for (let index = Math.ceil(low / step - 1e-9); index * step <= high * (1 + 1e-12); index += 1) ticks.push(index * step);
   return { ticks, step };
 }
 
-/** Powers of ten from low to high, and the twos and fives between them where they span little. */
+/** Powers of ten from low to high, and the twos and fives between them if the range is small. */
 function logTicks(low, high) {
   const from = Math.floor(Math.log10(low) + 1e-9), to = Math.ceil(Math.log10(high) - 1e-9);
   const steps = Math.log10(high / low) <= 2.6 ? [1, 2, 5] : [1];
   const ticks = [];
-  for (let power = from; power <= to; power += 1) for (const one of steps) ticks.push(one * 10 ** power);
+  for (let power = from; power <= to; power += 1) for (const digit of steps) ticks.push(digit * 10 ** power);
   return ticks.filter((tick) => tick >= low * 0.999 && tick <= high * 1.001);
 }
 
 const reducedMotion = window.matchMedia("(prefers-reduced-motion: reduce)").matches;
 
-/** One tip for the whole page; shown beside the pointer, or beside an element. */
+/** One tooltip for the whole page; shown beside the pointer, or beside an element. */
 const tip = html("div", { class: "tip", role: "status", hidden: true });
 
-function showTip(x, y, title, rows = [], said = []) {
+function showTip(x, y, title, rows = [], notes = []) {
   const list = html("dl");
   for (const [name, value] of rows) list.append(html("dt", { text: name }), html("dd", { text: value }));
-  const parts = said.map((text) => html("div", { class: "said", text }));
+  const parts = notes.map((text) => html("div", { class: "said", text }));
   tip.replaceChildren(html("b", { text: title }), ...(rows.length ? [list] : []), ...parts);
   tip.hidden = false;
   const box = tip.getBoundingClientRect();

@@ -10,17 +10,17 @@ function rolesChart(host, run) {
     height: () => lanes.length * laneStep(lanes.length, LANE) + 4,
     draw(panel) {
       const step = laneStep(lanes.length, LANE), over = step > 16 ? 4 : 2, [from, to] = panel.view.domain;
-      lanes.forEach((lane, place) => {
-        const top = place * step + over, height = step - 2 * over;
-        if (step >= 13 || place % 2 === 0) panel.inner.append(svg("text", { class: "strong", x: -10, y: top + height / 2 + 4, "text-anchor": "end", text: lane.name }));
+      lanes.forEach((lane, index) => {
+        const top = index * step + over, height = step - 2 * over;
+        if (step >= 13 || index % 2 === 0) panel.inner.append(svg("text", { class: "strong", x: -10, y: top + height / 2 + 4, "text-anchor": "end", text: lane.name }));
         const group = svg("g", { class: "role-lane", "data-node": lane.name });
         panel.marks.append(group);
-        for (const [start, end, what, term] of lane.spans) {
+        for (const [start, end, role, term] of lane.spans) {
           if (end < from || start > to) continue;
           const left = Math.max(-2, panel.x(start)), width = Math.max(1, Math.min(panel.width + 2, panel.x(end)) - left);
-          const thin = what === "follower" || what === "up";
-          group.append(svg("rect", { class: `role ${what}`, x: left, y: thin ? top + height / 2 - height / 6 : top, width, height: thin ? height / 3 : height, rx: thin ? 1 : 3 }));
-          if (what === "leader" && width > 48 && height > 13) group.append(svg("text", { class: "term", x: left + 7, y: top + height / 2 + 4, text: `term ${term}` }));
+          const thin = role === "follower" || role === "up";
+          group.append(svg("rect", { class: `role ${role}`, x: left, y: thin ? top + height / 2 - height / 6 : top, width, height: thin ? height / 3 : height, rx: thin ? 1 : 3 }));
+          if (role === "leader" && width > 48 && height > 13) group.append(svg("text", { class: "term", x: left + 7, y: top + height / 2 + 4, text: `term ${term}` }));
         }
         for (const [start, end] of lane.pauses) {
           if (end < from || start > to) continue;

@@ -4,11 +4,11 @@ const LITTLE = new Uint8Array(new Uint16Array([1]).buffer)[0] === 1;
 
 /** Little-endian unsigned integers of two or four bytes each. */
 function column(text, kind) {
-  const letters = atob(text), bytes = new Uint8Array(letters.length), kinds = { u2: Uint16Array, u4: Uint32Array };
-  for (let place = 0; place < letters.length; place += 1) bytes[place] = letters.charCodeAt(place);
+  const binary = atob(text), bytes = new Uint8Array(binary.length), kinds = { u2: Uint16Array, u4: Uint32Array };
+  for (let index = 0; index < binary.length; index += 1) bytes[index] = binary.charCodeAt(index);
   if (LITTLE) return new kinds[kind](bytes.buffer);
   const size = kind === "u2" ? 2 : 4, view = new DataView(bytes.buffer);
-  return kinds[kind].from({ length: bytes.length / size }, (_, place) => (size === 2 ? view.getUint16(place * 2, true) : view.getUint32(place * 4, true)));
+  return kinds[kind].from({ length: bytes.length / size }, (_, index) => (size === 2 ? view.getUint16(index * 2, true) : view.getUint32(index * 4, true)));
 }
 
 const NEVER = 0xffffffff;
@@ -26,20 +26,20 @@ class Messages {
     this.kind = column(data.kind, "u2");
     this.bytes = column(data.bytes, "u4");
     this.longest = 0;
-    for (let place = 0; place < this.count; place += 1) {
-      if (this.due[place] !== NEVER) this.longest = Math.max(this.longest, this.due[place] - this.at[place]);
+    for (let index = 0; index < this.count; index += 1) {
+      if (this.due[index] !== NEVER) this.longest = Math.max(this.longest, this.due[index] - this.at[index]);
     }
   }
 
-  sentNs(place) {
-    return this.at[place] * this.unit;
+  sentNs(index) {
+    return this.at[index] * this.unit;
   }
 
-  dueNs(place) {
-    return this.due[place] === NEVER ? null : this.due[place] * this.unit;
+  dueNs(index) {
+    return this.due[index] === NEVER ? null : this.due[index] * this.unit;
   }
 
-  /** The first message that was sent at this moment or later. */
+  /** The first message that was sent at this time or later. */
   after(ns) {
     const wanted = ns / this.unit;
     let low = 0, high = this.count;
@@ -50,22 +50,22 @@ class Messages {
     return low;
   }
 
-  /** The places of the messages on their way between two moments that pass the filter. */
+  /** The indexes of the messages in flight between two times that pass the filter. */
   between(from, to, filter) {
-    const found = [], last = this.after(to);
-    for (let place = this.after(from - this.longest * this.unit); place < last; place += 1) {
-      const due = this.dueNs(place) ?? this.sentNs(place);
-      if (due >= from && filter.passes(this, place)) found.push(place);
+    const indexes = [], last = this.after(to);
+    for (let index = this.after(from - this.longest * this.unit); index < last; index += 1) {
+      const due = this.dueNs(index) ?? this.sentNs(index);
+      if (due >= from && filter.passes(this, index)) indexes.push(index);
     }
-    return found;
+    return indexes;
   }
 
   /** A message in words. */
-  words(place) {
-    const due = this.dueNs(place), sent = this.sentNs(place);
-    const route = `${this.nodes[this.from[place]].name} → ${this.nodes[this.to[place]].name}`;
-    const outcome = due === null ? "lost" : `arrived after ${span(due - sent)}`;
-    return { kind: this.kinds[this.kind[place]], route, outcome, bytes: this.bytes[place] };
+  words(index) {
+    const due = this.dueNs(index), sent = this.sentNs(index);
+    const route = `${this.nodes[this.from[index]].name} → ${this.nodes[this.to[index]].name}`;
+    const outcome = due === null ? "lost" : `arrived after ${formatDuration(due - sent)}`;
+    return { kind: this.kinds[this.kind[index]], route, outcome, bytes: this.bytes[index] };
   }
 }
 
@@ -78,12 +78,12 @@ class Filter {
     this.text = "";
   }
 
-  passes(messages, place) {
-    if (!this.kinds.has(messages.kind[place])) return false;
-    if (!this.nodes.has(messages.from[place]) || !this.nodes.has(messages.to[place])) return false;
-    if (this.lostOnly && messages.due[place] !== NEVER) return false;
+  passes(messages, index) {
+    if (!this.kinds.has(messages.kind[index])) return false;
+    if (!this.nodes.has(messages.from[index]) || !this.nodes.has(messages.to[index])) return false;
+    if (this.lostOnly && messages.due[index] !== NEVER) return false;
     if (!this.text) return true;
-    const { kind, route } = messages.words(place);
+    const { kind, route } = messages.words(index);
     return this.text.split(/\s+/).every((part) => kind.toLowerCase().includes(part) || route.toLowerCase().includes(part));
   }
 }

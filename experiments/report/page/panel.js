@@ -5,18 +5,18 @@ const NARROW = 560; // px
 class Panel {
   /**
    * options.height px; options.draw(panel) fills panel.inner; options.tip(ns) gives rows of [name, value] at a moment;
-   * options.axis: whether times stand below.
+   * options.axis: whether to draw the time axis.
    */
   constructor(host, run, options) {
     Object.assign(this, { host, run, options, view: run.view });
     this.root = svg("svg", { role: "img", "aria-label": options.label });
     host.append(this.root);
-    this.view.watch((what) => (what === "domain" ? this.later() : this.drawCursor()));
+    this.view.watch((change) => (change === "domain" ? this.later() : this.drawCursor()));
     this.render();
-    new ResizeObserver(() => { if (host.clientWidth !== this.whole) this.later(); }).observe(host);
+    new ResizeObserver(() => { if (host.clientWidth !== this.hostWidth) this.later(); }).observe(host);
   }
 
-  /** Render once before the next paint, however often it is asked for. */
+  /** Render once before the next paint, however often this is called. */
   later() {
     if (this.waiting) return;
     this.waiting = true;
@@ -27,20 +27,20 @@ class Panel {
   }
 
   render() {
-    const whole = this.host.clientWidth;
-    this.whole = whole;
-    if (!whole) return;
-    this.narrow = whole < NARROW;
+    const hostWidth = this.host.clientWidth;
+    this.hostWidth = hostWidth;
+    if (!hostWidth) return;
+    this.narrow = hostWidth < NARROW;
     this.left = this.narrow ? 54 : 112;
     this.right = this.narrow ? 8 : 70;
     this.top = this.options.top ?? 8;
-    this.width = Math.max(60, whole - this.left - this.right);
+    this.width = Math.max(60, hostWidth - this.left - this.right);
     this.height = typeof this.options.height === "function" ? this.options.height(this) : this.options.height;
     const total = this.top + this.height + (this.options.axis ? 24 : 6);
     const [from, to] = this.view.domain;
     this.x = (ns) => ((ns - from) / (to - from)) * this.width;
     this.invert = (x) => from + (x / this.width) * (to - from);
-    this.root.setAttribute("viewBox", `0 0 ${whole} ${total}`);
+    this.root.setAttribute("viewBox", `0 0 ${hostWidth} ${total}`);
     this.root.setAttribute("height", total);
     this.inner = svg("g", { transform: `translate(${this.left},${this.top})` });
     this.clip = this.clip ?? `clip-${(Panel.made = (Panel.made ?? 0) + 1)}`;
@@ -87,12 +87,12 @@ class Panel {
   drawTimes() {
     const { ticks, step } = roundTicks(...this.view.domain, this.width / 86);
     const grid = svg("g", { class: "grid" }), axis = svg("g", { class: "axis" });
-    ticks.forEach((tick, place) => {
+    ticks.forEach((tick, index) => {
       const x = this.x(tick);
       grid.append(svg("line", { x1: x, x2: x, y1: 0, y2: this.height }));
       if (!this.options.axis) return;
-      const last = place === ticks.length - 1;
-      axis.append(svg("text", { x, y: this.height + 18, "text-anchor": "middle", text: moment(tick, step) + (last ? " s" : "") }));
+      const last = index === ticks.length - 1;
+      axis.append(svg("text", { x, y: this.height + 18, "text-anchor": "middle", text: formatTime(tick, step) + (last ? " s" : "") }));
     });
     axis.append(svg("line", { x1: 0, x2: this.width, y1: this.height, y2: this.height }));
     this.inner.prepend(grid);
@@ -117,18 +117,18 @@ class Panel {
 
   tipAt(ns, x, y) {
     const [from, to] = this.view.domain;
-    const said = this.run.faults
+    const notes = this.run.faults
       .filter((fault) => fault.from <= ns && ns <= fault.to)
       .map((fault) => `${fault.fault}: ${fault.detail}`);
-    showTip(x, y, `${moment(ns, (to - from) / 400)} s`, this.options.tip ? this.options.tip(ns, this) : [], said.slice(0, 6));
+    showTip(x, y, `${formatTime(ns, (to - from) / 400)} s`, this.options.tip ? this.options.tip(ns, this) : [], notes.slice(0, 6));
   }
 
   drawCursor() {
     if (!this.cursorLine) return;
     const at = this.view.cursor, [from, to] = this.view.domain;
-    const there = at !== null && at >= from && at <= to;
-    this.cursorLine.setAttribute("visibility", there ? "visible" : "hidden");
-    if (!there) return;
+    const inView = at !== null && at >= from && at <= to;
+    this.cursorLine.setAttribute("visibility", inView ? "visible" : "hidden");
+    if (!inView) return;
     this.cursorLine.setAttribute("x1", this.x(at));
     this.cursorLine.setAttribute("x2", this.x(at));
   }
@@ -139,7 +139,7 @@ function laneStep(count, wanted, most = 640) {
   return Math.max(11, Math.min(wanted, Math.floor(most / Math.max(1, count))));
 }
 
-/** The bins to draw: the finest level of which the view holds no more than a few hundred. */
+/** The bins to draw: the finest level with at most a few hundred bins in view. */
 function levelOf(run) {
   const [from, to] = run.view.domain;
   const fitting = run.levels.filter((level) => (to - from) / level.width <= 420);
@@ -149,13 +149,13 @@ function levelOf(run) {
   return { level, first, last };
 }
 
-/** The bin of a moment, or -1. */
+/** The bin of a time, or -1. */
 function binAt(level, ns) {
   const bin = Math.floor(ns / level.width);
   return bin >= 0 && bin < level.count ? bin : -1;
 }
 
-/** A path through values at the middles of their bins; it breaks where there is none. */
+/** A path through values at the middles of their bins; it has a gap where a bin has no value. */
 function linePath(panel, { level, first, last }, values, y) {
   let path = "", on = false;
   for (let bin = first; bin < last; bin += 1) {

@@ -1,4 +1,4 @@
-// Starts the page: passes each figure its data.
+// Starts the page: passes each chart its data.
 
 const CHARTS = { faults: faultTrack, latency: latencyChart, throughput: throughputChart, availability: availabilityChart, retries: loadChart, queues: loadChart, roles: rolesChart };
 
@@ -13,9 +13,9 @@ function runPage() {
   run.view.read = (ns) => readOut(run, drawn.latency, ns);
   drawCurves(run.curves);
   const diagram = spaceTime(run);
-  const look = (ns) => lookAt(run, diagram, ns);
-  timeTools(run, diagram, look);
-  storyTable(run, look);
+  const jumpTo = (ns) => showTime(run, diagram, ns);
+  timeTools(run, diagram, jumpTo);
+  storyTable(run, jumpTo);
   for (const scroll of document.querySelectorAll(".intervals")) showMarked(scroll);
 }
 
@@ -26,9 +26,9 @@ function drawCurves(curves) {
   curvesChart(chart, curves);
 }
 
-function timeTools(run, diagram, look) {
+function timeTools(run, diagram, jumpTo) {
   const tools = document.querySelector("[data-tools=time]");
-  tools.append(...viewButtons(run.view), momentField(look));
+  tools.append(...viewButtons(run.view), momentField(jumpTo));
   if (diagram) {
     const button = html("button", { type: "button", text: "Messages at this time ↓", title: "Show the messages about the cursor" });
     button.addEventListener("click", () => {
@@ -42,7 +42,7 @@ function timeTools(run, diagram, look) {
 }
 
 /** Move all drawings to a time, and describe the state at that time. */
-function lookAt(run, diagram, ns) {
+function showTime(run, diagram, ns) {
   const [from, to] = run.view.domain, [first, last] = run.view.full;
   const at = Math.min(last, Math.max(first, ns)), width = Math.min(to - from, (last - first) / 6);
   if (at < from || at > to || to - from > width) run.view.set(at - width / 2, at + width / 2);
@@ -51,7 +51,7 @@ function lookAt(run, diagram, ns) {
   if (diagram) diagram.around(at);
 }
 
-/** Scroll a picture so that the operation that can't be explained is in sight. */
+/** Scroll a picture so that the operation that can't be explained is visible. */
 function showMarked(scroll) {
   const marked = scroll.querySelector(".interval.stuck rect");
   if (!marked) return;
@@ -60,10 +60,10 @@ function showMarked(scroll) {
 
 /** The values under the cursor as text, for keyboard users and after a jump to a time. */
 function readOut(run, panel, ns) {
-  const figures = panel.options.tip(ns, panel).map(([name, value]) => `${name} ${value}`);
+  const values = panel.options.tip(ns, panel).map(([name, value]) => `${name} ${value}`);
   const faults = run.faults.filter((fault) => fault.from <= ns && ns <= fault.to).map((fault) => `${fault.fault} ${fault.detail}`);
   const [from, to] = run.view.domain;
-  document.querySelector("[data-part=reading]").textContent = [`At ${moment(ns, (to - from) / 400)} s`, ...figures, ...rolesAt(run, ns), ...faults].join("; ");
+  document.querySelector("[data-part=reading]").textContent = [`At ${formatTime(ns, (to - from) / 400)} s`, ...values, ...rolesAt(run, ns), ...faults].join("; ");
 }
 
 /** The diagram, and the buttons elsewhere on the page that lead to a window of it. Returns null without messages. */

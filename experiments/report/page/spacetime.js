@@ -1,7 +1,7 @@
 // The space-time diagram: a line per node, time from left to right, an arrow per message (Lamport, 1978).
 
 const EACH = 3000; // messages drawn one by one; with more in view their number over time is drawn instead
-const COLOURS = 6; // kinds with a colour of their own; as many more have it dashed; the rest is grey
+const COLOURS = 6; // message kinds with a solid colour; as many again are dashed; the rest are grey
 const NODES = 14; // nodes shown at first in a larger cluster
 const FEW = 4; // nodes that are shown however many messages they have
 const MANY = 250; // with this many messages, arrows are drawn fainter
@@ -31,7 +31,7 @@ class SpaceTime {
       tip: (ns, panel) => this.tipRows(ns, panel),
     });
     this.panel.pointAt = (ns, event) => this.pointAt(ns, event);
-    this.view.watch((what) => { if (what === "domain") this.showTimes(); });
+    this.view.watch((change) => { if (change === "domain") this.showTimes(); });
     this.showTimes();
   }
 
@@ -45,15 +45,15 @@ class SpaceTime {
     if (nodes.length <= NODES || this.chosen) return;
     this.showNodes(this.order);
     const counts = nodes.map(() => new Array(nodes.length).fill(0)), all = new Array(nodes.length).fill(0);
-    for (const place of this.messages.between(from, to, this.filter)) {
-      for (const [one, other] of [[source[place], target[place]], [target[place], source[place]]]) {
-        counts[one][other] += 1;
-        all[one] += 1;
+    for (const index of this.messages.between(from, to, this.filter)) {
+      for (const [node, peer] of [[source[index], target[index]], [target[index], source[index]]]) {
+        counts[node][peer] += 1;
+        all[node] += 1;
       }
     }
-    const loudest = [...this.order].sort((one, other) => all[other] - all[one] || one - other), few = [];
+    const busiest = [...this.order].sort((a, b) => all[b] - all[a] || a - b), few = [];
     let arrows = 0;
-    for (const node of loudest) {
+    for (const node of busiest) {
       const more = few.reduce((sum, other) => sum + counts[node][other], 0);
       if (few.length >= FEW && (!more || arrows + more > MANY || few.length >= NODES)) continue;
       few.push(node);
@@ -80,8 +80,8 @@ class SpaceTime {
     this.select = html("select", { "aria-label": "Go to an anomaly or a fault" });
     for (const [title, anomaly] of [["Anomalies", true], ["Faults", false]]) {
       const group = html("optgroup", { label: title });
-      this.stops.forEach((stop, place) => {
-        if (stop.anomaly === anomaly) group.append(html("option", { value: place, text: `${stop.title}: ${shortened(stop.words, 60)}` }));
+      this.stops.forEach((stop, index) => {
+        if (stop.anomaly === anomaly) group.append(html("option", { value: index, text: `${stop.title}: ${shortened(stop.words, 60)}` }));
       });
       if (group.childElementCount) this.select.append(group);
     }
@@ -94,23 +94,23 @@ class SpaceTime {
     stops.append(step("‹ Previous", "Previous anomaly or fault", -1), step("Next ›", "Next anomaly or fault", 1), this.select);
   }
 
-  go(place) {
-    this.stop = place;
-    const stop = this.stops[place];
-    if (this.select) this.select.value = String(place);
+  go(index) {
+    this.stop = index;
+    const stop = this.stops[index];
+    if (this.select) this.select.value = String(index);
     this.open(stop.focus, stop.to - stop.from);
   }
 
   /** A window around any time, as wide as those around faults and anomalies. */
   around(ns) {
-    const widths = this.stops.map((stop) => stop.to - stop.from).sort((one, other) => one - other);
+    const widths = this.stops.map((stop) => stop.to - stop.from).sort((a, b) => a - b);
     const width = widths.length ? widths[widths.length >> 1] : this.run.end / 100;
     this.stop = -1;
     if (this.select) this.select.selectedIndex = -1;
     this.open(ns, width);
   }
 
-  /** Show a window with a moment at its first third; a narrow screen has room for less. */
+  /** Show a window with the time `ns` a third of the way in; a shorter one on a narrow screen. */
   open(ns, width) {
     const length = this.parts.chart.clientWidth < NARROW ? width / 3 : width;
     this.view.set(ns - length / 3, ns + (2 * length) / 3);
@@ -149,8 +149,8 @@ class SpaceTime {
 
   showTimes() {
     const [from, to] = this.view.domain, step = (to - from) / 1000;
-    this.fromField.value = moment(from, step);
-    this.toField.value = moment(to, step);
+    this.fromField.value = formatTime(from, step);
+    this.toField.value = formatTime(to, step);
   }
 
   /** One chip per kind, which shows and hides it. */
@@ -159,13 +159,13 @@ class SpaceTime {
     for (const kind of this.messages.kind) counts[kind] += 1;
     this.messages.kinds.forEach((name, kind) => {
       const sign = svg("svg", { width: 16, height: 10, "aria-hidden": "true" }, svg("path", { d: "M0 5h16", style: `stroke:${colourOf(kind)};stroke-width:2.4`, "stroke-dasharray": dashOf(kind) }));
-      this.parts.kinds.append(this.chip([sign, `${name} ${figure(counts[kind], 9)}`], this.filter.kinds, kind, this.messages.kinds.length));
+      this.parts.kinds.append(this.chip([sign, `${name} ${formatNumber(counts[kind], 9)}`], this.filter.kinds, kind, this.messages.kinds.length));
     });
   }
 
   makeNodes() {
-    this.messages.nodes.forEach((node, place) => {
-      const chip = this.chip([node.name], this.filter.nodes, place, this.messages.nodes.length);
+    this.messages.nodes.forEach((node, index) => {
+      const chip = this.chip([node.name], this.filter.nodes, index, this.messages.nodes.length);
       chip.title = node.region;
       chip.addEventListener("click", () => { this.chosen = true; });
       this.parts.nodes.append(chip);
@@ -185,7 +185,7 @@ class SpaceTime {
       if (event.altKey) {
         const alone = set.size === 1 && set.has(item);
         set.clear();
-        if (alone) for (let one = 0; one < total; one += 1) set.add(one); else set.add(item);
+        if (alone) for (let other = 0; other < total; other += 1) set.add(other); else set.add(item);
       } else if (set.has(item)) set.delete(item); else set.add(item);
       sync();
     });
@@ -195,7 +195,7 @@ class SpaceTime {
   draw(panel) {
     const lanes = this.lanes(), [from, to] = panel.view.domain;
     const step = this.step();
-    this.laneY = new Map(lanes.map((node, place) => [node, place * step + Math.min(18, step / 2 + 3)]));
+    this.laneY = new Map(lanes.map((node, index) => [node, index * step + Math.min(18, step / 2 + 3)]));
     for (const node of lanes) this.drawLane(panel, node, this.laneY.get(node));
     this.drawOperations(panel);
     this.shown = this.messages.between(from, to, this.filter);
@@ -205,19 +205,19 @@ class SpaceTime {
 
   drawLane(panel, node, y) {
     const { name, region } = this.messages.nodes[node], [from, to] = panel.view.domain;
-    const roomy = this.step() >= 30 && !panel.narrow && new Set(this.messages.nodes.map((one) => one.region)).size > 1;
-    const said = svg("text", { class: "strong", x: -10, y: roomy ? y - 1 : y + 4, "text-anchor": "end", text: name });
-    said.append(svg("title", { text: region }));
-    panel.inner.append(said);
+    const roomy = this.step() >= 30 && !panel.narrow && new Set(this.messages.nodes.map((other) => other.region)).size > 1;
+    const label = svg("text", { class: "strong", x: -10, y: roomy ? y - 1 : y + 4, "text-anchor": "end", text: name });
+    label.append(svg("title", { text: region }));
+    panel.inner.append(label);
     if (roomy) panel.inner.append(svg("text", { class: "region", x: -10, y: y + 11, "text-anchor": "end", text: shortened(region, 16) }));
     panel.marks.append(svg("line", { class: "node", "data-node": name, x1: 0, x2: panel.width, y1: y, y2: y }));
-    const lane = this.run.lanes.lanes.find((one) => one.name === name);
+    const lane = this.run.lanes.lanes.find((candidate) => candidate.name === name);
     if (!lane) return;
-    for (const [start, end, what, term] of lane.spans) {
-      if (end < from || start > to || what === "follower" || what === "up") continue;
+    for (const [start, end, role, term] of lane.spans) {
+      if (end < from || start > to || role === "follower" || role === "up") continue;
       const left = Math.max(-2, panel.x(start)), width = Math.max(1, Math.min(panel.width + 2, panel.x(end)) - left);
-      const bar = svg("rect", { class: `role ${what}`, x: left, y: y - 3, width, height: 6, rx: 1 });
-      bar.append(svg("title", { text: `${name} ${ROLES[what] ?? what}${term === null ? "" : `, term ${term}`}` }));
+      const bar = svg("rect", { class: `role ${role}`, x: left, y: y - 3, width, height: 6, rx: 1 });
+      bar.append(svg("title", { text: `${name} ${ROLES[role] ?? role}${term === null ? "" : `, term ${term}`}` }));
       panel.marks.append(bar);
     }
   }
@@ -235,9 +235,9 @@ class SpaceTime {
     }
   }
 
-  ends(panel, place) {
-    const { messages } = this, y1 = this.laneY.get(messages.from[place]), y2 = this.laneY.get(messages.to[place]);
-    const x1 = panel.x(messages.sentNs(place)), due = messages.dueNs(place);
+  ends(panel, index) {
+    const { messages } = this, y1 = this.laneY.get(messages.from[index]), y2 = this.laneY.get(messages.to[index]);
+    const x1 = panel.x(messages.sentNs(index)), due = messages.dueNs(index);
     if (due !== null) return { x1, y1, x2: panel.x(due), y2, lost: false };
     return { x1, y1, x2: x1 + 13, y2: y1 + Math.max(-20, Math.min(20, (y2 - y1) * 0.45 || 14)), lost: true };
   }
@@ -246,8 +246,8 @@ class SpaceTime {
   drawArrows(panel) {
     const lines = new Map(), heads = new Map(), lost = [];
     const withHeads = this.shown.length <= 700;
-    for (const place of this.shown) {
-      const end = this.ends(panel, place), kind = Math.min(this.messages.kind[place], 2 * COLOURS);
+    for (const index of this.shown) {
+      const end = this.ends(panel, index), kind = Math.min(this.messages.kind[index], 2 * COLOURS);
       const clipped = clip(end, panel.width);
       const stroke = `M${clipped.x1.toFixed(1)} ${clipped.y1.toFixed(1)}L${clipped.x2.toFixed(1)} ${clipped.y2.toFixed(1)}`;
       if (end.lost) lost.push(`${stroke}m-3-3l6 6m0-6l-6 6`);
@@ -268,8 +268,8 @@ class SpaceTime {
   /** For too many messages to draw: how many each node sends, as columns on its line. */
   drawDensity(panel) {
     const bins = Math.floor(panel.width / 4), counts = new Map(), { messages } = this;
-    for (const place of this.shown) {
-      const bin = Math.floor((panel.x(messages.sentNs(place)) / panel.width) * bins), node = messages.from[place];
+    for (const index of this.shown) {
+      const bin = Math.floor((panel.x(messages.sentNs(index)) / panel.width) * bins), node = messages.from[index];
       if (bin < 0 || bin >= bins) continue;
       if (!counts.has(node)) counts.set(node, new Array(bins).fill(0));
       counts.get(node)[bin] += 1;
@@ -288,9 +288,9 @@ class SpaceTime {
   describe() {
     const { shown, messages } = this, many = shown.length > EACH, [from, to] = this.view.domain;
     const missing = !this.whole.some(([start, end]) => start <= from + messages.unit && to - messages.unit <= end);
-    const lost = shown.filter((place) => messages.due[place] === NEVER).length;
+    const lost = shown.filter((index) => messages.due[index] === NEVER).length;
     const nodes = this.filter.nodes.size, all = messages.nodes.length;
-    let text = `${figure(shown.length, 9)} message${shown.length === 1 ? "" : "s"} in ${span(to - from)}, ${figure(lost, 9)} lost.`;
+    let text = `${formatNumber(shown.length, 9)} message${shown.length === 1 ? "" : "s"} in ${formatDuration(to - from)}, ${formatNumber(lost, 9)} lost.`;
     if (nodes < all) text += ` Between ${nodes} of ${all} nodes.`;
     if (many) text += " Too many to draw each: columns show how many each node sends. Zoom in for arrows.";
     if (missing) text += " This page holds the messages around anomalies and faults; here some are missing.";
@@ -301,11 +301,11 @@ class SpaceTime {
 
   /** The same messages as a table, for reading and searching. */
   list() {
-    const rows = this.shown.slice(0, LISTED).map((place) => {
-      const { kind, route, outcome, bytes } = this.messages.words(place), sent = this.messages.sentNs(place);
-      const button = html("button", { type: "button", class: "link", text: `${moment(sent, 1000)} s` });
-      button.addEventListener("click", () => { this.view.point(sent); this.highlight(place); });
-      return html("tr", {}, html("td", {}, button), html("td", { text: kind }), html("td", { text: route }), html("td", { text: outcome }), html("td", { class: "figure", text: `${figure(bytes, 9)} B` }));
+    const rows = this.shown.slice(0, LISTED).map((index) => {
+      const { kind, route, outcome, bytes } = this.messages.words(index), sent = this.messages.sentNs(index);
+      const button = html("button", { type: "button", class: "link", text: `${formatTime(sent, 1000)} s` });
+      button.addEventListener("click", () => { this.view.point(sent); this.highlight(index); });
+      return html("tr", {}, html("td", {}, button), html("td", { text: kind }), html("td", { text: route }), html("td", { text: outcome }), html("td", { class: "figure", text: `${formatNumber(bytes, 9)} B` }));
     });
     this.parts.list.querySelector("tbody").replaceChildren(...rows);
     const more = this.shown.length - rows.length;
@@ -316,28 +316,28 @@ class SpaceTime {
     if (this.shown.length > EACH) return null;
     const box = this.panel.root.getBoundingClientRect(), x = event.clientX - box.left - this.panel.left, y = event.clientY - box.top - this.panel.top;
     let best = null, least = 8;
-    for (const place of this.shown) {
-      const away = distance(this.ends(this.panel, place), x, y);
-      if (away < least) { least = away; best = place; }
+    for (const index of this.shown) {
+      const away = distance(this.ends(this.panel, index), x, y);
+      if (away < least) { least = away; best = index; }
     }
     return best;
   }
 
   pointAt(ns, event) {
     this.view.point(ns);
-    const place = this.nearest(event);
-    this.highlight(place);
-    if (place === null) return this.panel.tipAt(ns, event.clientX, event.clientY);
-    const { kind, route, outcome, bytes } = this.messages.words(place), sent = this.messages.sentNs(place), due = this.messages.dueNs(place);
-    const rows = [["sent", `${moment(sent, 1000)} s`], ["arrives", due === null ? "never" : `${moment(due, 1000)} s`], ["took", due === null ? "–" : span(due - sent)], ["size", `${figure(bytes, 9)} bytes`]];
+    const index = this.nearest(event);
+    this.highlight(index);
+    if (index === null) return this.panel.tipAt(ns, event.clientX, event.clientY);
+    const { kind, route, outcome, bytes } = this.messages.words(index), sent = this.messages.sentNs(index), due = this.messages.dueNs(index);
+    const rows = [["sent", `${formatTime(sent, 1000)} s`], ["arrives", due === null ? "never" : `${formatTime(due, 1000)} s`], ["took", due === null ? "–" : formatDuration(due - sent)], ["size", `${formatNumber(bytes, 9)} bytes`]];
     return showTip(event.clientX, event.clientY, `${kind}  ${route}`, rows, due === null ? [outcome] : []);
   }
 
-  highlight(place) {
+  highlight(index) {
     if (this.bright) this.bright.remove();
     this.bright = null;
-    if (place === null) return;
-    const end = clip(this.ends(this.panel, place), this.panel.width);
+    if (index === null) return;
+    const end = clip(this.ends(this.panel, index), this.panel.width);
     this.bright = svg("path", { class: "bright", d: `M${end.x1} ${end.y1}L${end.x2} ${end.y2}` });
     this.panel.marks.append(this.bright);
   }

@@ -1,4 +1,4 @@
-// Light, dark or what the system says; and the buttons that copy commands.
+// The theme button (light, dark or the system's preference), and the buttons that copy commands.
 
 function themeButton() {
   const button = document.getElementById("theme"), order = ["auto", "light", "dark"];

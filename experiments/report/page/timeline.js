@@ -6,7 +6,7 @@ const SERIES = [
   { name: "p999", label: "p99.9", values: (level) => level.p999, stroke: "var(--series-3)", dash: "2 3" },
 ];
 
-const ms = (value) => (value === null || value === undefined ? "–" : span(value * 1e6));
+const ms = (value) => (value === null || value === undefined ? "–" : formatDuration(value * 1e6));
 
 function faultTrack(host, run) {
   const rows = [];
@@ -21,16 +21,16 @@ function faultTrack(host, run) {
     height: Math.max(1, rows.length) * 21,
     draw(panel) {
       const [from, to] = panel.view.domain;
-      run.faults.forEach((fault, place) => {
+      run.faults.forEach((fault, index) => {
         if (fault.to < from || fault.from > to) return;
         const left = Math.max(-2, panel.x(fault.from)), right = Math.min(panel.width + 2, panel.x(fault.to));
-        const y = rowOf[place] * 21 + 1, width = Math.max(3, right - left);
+        const y = rowOf[index] * 21 + 1, width = Math.max(3, right - left);
         const bar = svg("rect", { class: "fault", x: left, y, width, height: 18, rx: 3 });
         bar.append(svg("title", { text: `${fault.fault}: ${fault.detail}` }));
         panel.marks.append(bar);
         const text = fault.step || fault.fault, room = text.length * 6.6 + 10;
-        const next = Math.min(panel.width, ...run.faults.filter((one, other) => rowOf[other] === rowOf[place] && one.from >= fault.to).map((one) => panel.x(one.from)));
-        const x = width > room ? left + 6 : next - right > room ? right + 5 : null; // in the bar, or else behind it
+        const next = Math.min(panel.width, ...run.faults.filter((later, other) => rowOf[other] === rowOf[index] && later.from >= fault.to).map((later) => panel.x(later.from)));
+        const x = width > room ? left + 6 : next - right > room ? right + 5 : null; // in the bar, or else to its right
         if (x !== null) panel.marks.append(svg("text", { class: "fault-name", x, y: y + 13, text }));
       });
     },
@@ -38,14 +38,14 @@ function faultTrack(host, run) {
 }
 
 function latencyChart(host, run) {
-  const low = (level) => Math.min(...level.p50.filter((one) => one !== null));
-  const high = (level) => Math.max(...level.max.filter((one) => one !== null));
-  const answered = run.levels.some((level) => level.max.some((one) => one !== null));
+  const low = (level) => Math.min(...level.p50.filter((value) => value !== null));
+  const high = (level) => Math.max(...level.max.filter((value) => value !== null));
+  const answered = run.levels.some((level) => level.max.some((value) => value !== null));
   let bottom = answered ? Math.min(...run.levels.map(low)) : 1, top = answered ? Math.max(...run.levels.map(high)) : 10;
   if (run.dots) {
-    run.dots.took.forEach((took, place) => {
+    run.dots.took.forEach((took, index) => {
       if (took < 0) return;
-      if (run.dots.outcome[place] === 0) bottom = Math.min(bottom, Math.max(took, 1) / 1e3);
+      if (run.dots.outcome[index] === 0) bottom = Math.min(bottom, Math.max(took, 1) / 1e3);
       top = Math.max(top, took / 1e3);
     });
   }
@@ -78,7 +78,7 @@ function latencyChart(host, run) {
       return [
         ["p50", ms(level.p50[bin])], [many ? "p99" : "max", ms(many ? level.p99[bin] : level.max[bin])],
         ...(level.p999[bin] !== null ? [["p99.9", ms(level.p999[bin])]] : []),
-        ["answered", `${figure(level.answered[bin], 9)} in ${span(level.width)}`],
+        ["answered", `${formatNumber(level.answered[bin], 9)} in ${formatDuration(level.width)}`],
       ];
     },
   });
@@ -87,22 +87,22 @@ function latencyChart(host, run) {
 /** Every operation: answered as dots, the others as crosses at the time when they failed or were given up. */
 function drawDots(panel, run, y) {
   const [from, to] = panel.view.domain, paths = ["", "", ""];
-  run.dots.at.forEach((at, place) => {
-    const ns = at * 1e3, took = run.dots.took[place], kind = run.dots.outcome[place];
+  run.dots.at.forEach((at, index) => {
+    const ns = at * 1e3, took = run.dots.took[index], kind = run.dots.outcome[index];
     if (ns < from || ns > to || took < 0) return;
     const x = panel.x(ns).toFixed(1), height = y(took / 1e3).toFixed(1);
     paths[kind] += kind ? `M${x} ${height}m-3-3l6 6m0-6l-6 6` : `M${x} ${height}h.01`;
   });
   const style = run.dots.at.length < 100 ? "stroke-width:6" : null; // larger dots if there are few, or they would be overlooked
-  ["answered", "failed", "unknown"].forEach((kind, place) => {
-    if (paths[place]) panel.marks.append(svg("path", { class: `dots ${kind}`, d: paths[place], style: place ? null : style }));
+  ["answered", "failed", "unknown"].forEach((kind, index) => {
+    if (paths[index]) panel.marks.append(svg("path", { class: `dots ${kind}`, d: paths[index], style: index ? null : style }));
   });
 }
 
 /** Labels at the right ends of lines, pushed apart where they would touch. */
 function endLabels(panel, ends) {
-  ends.sort((one, other) => one.y - other.y);
-  ends.forEach((end, place) => { if (place) end.y = Math.max(end.y, ends[place - 1].y + 14); });
+  ends.sort((a, b) => a.y - b.y);
+  ends.forEach((end, index) => { if (index) end.y = Math.max(end.y, ends[index - 1].y + 14); });
   for (const end of ends) panel.inner.append(svg("text", { x: panel.width + 8, y: end.y + 4, text: end.text, style: `fill:${end.fill}` }));
 }
 
@@ -116,15 +116,15 @@ function loadChart(host, run) {
     label: rate ? "Retries a second over time" : "Requests that wait for a worker over time", height: 90,
     draw(panel) {
       const y = (value) => panel.height * (1 - value / top);
-      panel.drawValues(roundTicks(0, top, 3).ticks.map((tick) => [y(tick), tick ? `${figure(tick)}${rate}` : "0"]));
-      lines.forEach(([name, values], place) => {
+      panel.drawValues(roundTicks(0, top, 3).ticks.map((tick) => [y(tick), tick ? `${formatNumber(tick)}${rate}` : "0"]));
+      lines.forEach(([name, values], index) => {
         const path = linePath(panel, { level: { width }, first: 0, last: count }, values, y);
-        panel.marks.append(svg("path", { class: "line", "data-series": name, d: path, style: `stroke:var(--series-${place + 1})`, "stroke-dasharray": DASHES[place] }));
+        panel.marks.append(svg("path", { class: "line", "data-series": name, d: path, style: `stroke:var(--series-${index + 1})`, "stroke-dasharray": DASHES[index] }));
       });
     },
     tip(ns) {
       const bin = binAt(run.load, ns);
-      return bin < 0 ? [] : lines.map(([name, values]) => [name, values[bin] === null ? "–" : `${figure(values[bin])}${rate}`]);
+      return bin < 0 ? [] : lines.map(([name, values]) => [name, values[bin] === null ? "–" : `${formatNumber(values[bin])}${rate}`]);
     },
   });
 }
@@ -141,7 +141,7 @@ function throughputChart(host, run) {
       top = (top || 1) / seconds * 1.08;
       const y = (value) => panel.height * (1 - value / top);
       const { ticks } = roundTicks(0, top, 4);
-      panel.drawValues(ticks.map((tick) => [y(tick), tick ? `${figure(tick)}/s` : "0"]));
+      panel.drawValues(ticks.map((tick) => [y(tick), tick ? `${formatNumber(tick)}/s` : "0"]));
       const base = new Array(last).fill(0);
       for (const [name, fill] of SHARES) {
         let path = "";
@@ -157,7 +157,7 @@ function throughputChart(host, run) {
     },
     tip(ns) {
       const { level } = levelOf(run), bin = binAt(level, ns);
-      return bin < 0 ? [] : SHARES.map(([name, , label]) => [label, `${figure(level[name][bin] / (level.width / 1e9))}/s`]);
+      return bin < 0 ? [] : SHARES.map(([name, , label]) => [label, `${formatNumber(level[name][bin] / (level.width / 1e9))}/s`]);
     },
   });
 }
@@ -168,8 +168,8 @@ function availabilityChart(host, run) {
     height: (panel) => run.regions.length * (panel.narrow ? 50 : 38),
     draw(panel) {
       const { level, first, last } = levelOf(run), row = panel.narrow ? 50 : 38, over = panel.narrow ? 18 : 4;
-      run.regions.forEach((region, place) => {
-        const top = place * row + over, height = row - over - 6, values = level.available[place];
+      run.regions.forEach((region, index) => {
+        const top = index * row + over, height = row - over - 6, values = level.available[index];
         laneName(panel, region, top + (panel.narrow ? -5 : height / 2 + 4));
         let good = "", bad = "";
         for (let bin = first; bin < last; bin += 1) {
@@ -184,21 +184,21 @@ function availabilityChart(host, run) {
           svg("path", { class: "away", d: bad }),
           svg("line", { class: "base", x1: 0, x2: panel.width, y1: top + height, y2: top + height }),
         );
-        if (!panel.narrow && run.availability[place] !== null) panel.inner.append(svg("text", { x: panel.width + 8, y: top + height / 2 + 4, text: `${figure(run.availability[place] * 100, 4)}%` }));
+        if (!panel.narrow && run.availability[index] !== null) panel.inner.append(svg("text", { x: panel.width + 8, y: top + height / 2 + 4, text: `${formatNumber(run.availability[index] * 100, 4)}%` }));
       });
     },
     tip(ns) {
       const { level } = levelOf(run), bin = binAt(level, ns);
       if (bin < 0) return [];
-      return run.regions.map((region, place) => [region, level.available[place][bin] === null ? "nothing asked" : `${figure(level.available[place][bin] * 100, 4)}%`]);
+      return run.regions.map((region, index) => [region, level.available[index][bin] === null ? "nothing asked" : `${formatNumber(level.available[index][bin] * 100, 4)}%`]);
     },
   });
 }
 
 /** A lane's name: before it, or above it if there is no room. */
 function laneName(panel, text, y) {
-  const place = panel.narrow ? { x: -50, "text-anchor": "start" } : { x: -10, "text-anchor": "end" };
-  panel.inner.append(svg("text", { class: "strong", ...place, y, text: shortened(text, panel.narrow ? 40 : 16) }));
+  const anchor = panel.narrow ? { x: -50, "text-anchor": "start" } : { x: -10, "text-anchor": "end" };
+  panel.inner.append(svg("text", { class: "strong", ...anchor, y, text: shortened(text, panel.narrow ? 40 : 16) }));
 }
 
 const shortened = (text, most) => (text.length <= most ? text : `${text.slice(0, most - 1)}…`);

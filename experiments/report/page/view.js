@@ -1,4 +1,4 @@
-// A stretch of time that several drawings share: zoomed and moved by pointer, buttons and keys.
+// The time window that several charts share, zoomed and panned by pointer, buttons and keys.
 
 class View {
   /** Times in ns. */
@@ -14,8 +14,8 @@ class View {
     this.watchers.push(watcher);
   }
 
-  notify(what) {
-    for (const watcher of this.watchers) watcher(what);
+  notify(change) {
+    for (const watcher of this.watchers) watcher(change);
   }
 
   set(from, to) {
@@ -25,7 +25,7 @@ class View {
     this.notify("domain");
   }
 
-  /** Zoom by a factor (below 1: closer) about a moment. */
+  /** Zoom by a factor (below 1: zoom in) around a time. */
   zoom(factor, about = (this.domain[0] + this.domain[1]) / 2) {
     const [from, to] = this.domain;
     this.set(about - (about - from) * factor, about + (to - about) * factor);
@@ -86,17 +86,17 @@ function viewButtons(view) {
     return button;
   };
   return [
-    make("←", "Earlier", (one) => one.pan(-0.5)),
-    make("→", "Later", (one) => one.pan(0.5)),
-    make("+", "Zoom in", (one) => one.zoom(0.5)),
-    make("−", "Zoom out", (one) => one.zoom(2)),
-    make("All", "Show the whole run", (one) => one.reset()),
+    make("←", "Earlier", (target) => target.pan(-0.5)),
+    make("→", "Later", (target) => target.pan(0.5)),
+    make("+", "Zoom in", (target) => target.zoom(0.5)),
+    make("−", "Zoom out", (target) => target.zoom(2)),
+    make("All", "Show the whole run", (target) => target.reset()),
   ];
 }
 
 /**
- * Pointer: a drag marks a stretch and zooms to it, a double click shows all, ctrl and the wheel zoom, moving points. A
- * finger moves the view sideways, and a tap points.
+ * Pointer: dragging zooms to the selected range, a double click resets, ctrl with the wheel zooms, and hovering moves
+ * the cursor. Touch: dragging pans, and a tap moves the cursor.
  */
 function pointing(surface, view, frame, { onMove = null, onLeave = null } = {}) {
   let began = null, brush = null, touched = false;
