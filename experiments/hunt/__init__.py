@@ -1,9 +1,10 @@
 """The hunt: search fault schedules and seeds on the simulator for a run that fails a checker or an expectation.
 
-Read `hunting.py` first: it runs a whole hunt. A "document" is an experiment file as a plain dict.
+Read `hunting.py` first: it runs a whole hunt. A "document" is an experiment file as a plain dict. A run has a safety
+phase, in which faults are injected, and then a recovery phase without new faults (`calm` in files and in the code).
 
-swarm         draws a document from a seed
+swarm.py      draws a document from a seed
 adversaries/  draws its faults
-search        runs many documents (`experiments/run/trial.py`), on all cores or a Ray cluster
-findings      stores a failing document as a counterexample
+search.py     runs many documents (`experiments/run/trial.py`), on all cores or a Ray cluster
+findings.py   stores a failing document as a counterexample
 """

@@ -20,7 +20,7 @@ BLOCKS = ("sequence", "together", "one_of")
 
 
 def bounds_of(system: Mapping[str, Any]) -> tuple[Bound, ...]:
-    """How much of a fault the system of a document claims to survive."""
+    """The limits on fault strength that a document's system declares for its settings."""
     if "use" in system:
         kind, given = own_system(system["use"]), system.get("with")
     else:
@@ -31,12 +31,12 @@ def bounds_of(system: Mapping[str, Any]) -> tuple[Bound, ...]:
 
 def borne(step: dict[str, Any], bounds: Sequence[Bound]) -> dict[str, Any]:
     """The step, and the steps nested in it, clamped to these bounds."""
-    found = {key: [borne(one, bounds) for one in step[key]] if key in BLOCKS else step[key] for key in step}
+    result = {key: [borne(inner, bounds) for inner in step[key]] if key in BLOCKS else step[key] for key in step}
     for bound in bounds:
-        settings, key = found.get(bound.fault), file_key(bound.field)
+        settings, key = result.get(bound.fault), file_key(bound.field)
         if isinstance(settings, dict) and key in settings:
-            found[bound.fault] = {**settings, key: _within(settings[key], bound, key)}
-    return found
+            result[bound.fault] = {**settings, key: _within(settings[key], bound, key)}
+    return result
 
 
 def _within(value: Any, bound: Bound, key: str) -> Any:

@@ -23,7 +23,7 @@ FOLDER = "found"
 
 
 class Found(msgspec.Struct, frozen=True, kw_only=True):
-    """A failing run, kept as a file."""
+    """A failing run, saved as a file."""
 
     file: str
     seed: int
@@ -46,7 +46,7 @@ def keep(
     shrink_runs: int,
     told: Callable[[Progress], None] | None = None,
 ) -> Found:
-    """Write the document of a found run as it was drawn; then with its faults as explicit steps; then shrunk.
+    """Save a failing run's document three times: as drawn, with its faults as explicit steps, and shrunk.
 
     Each version replaces the one before, so a failure or an interrupt on the way leaves a file that replays the run.
 
@@ -57,11 +57,11 @@ def keep(
     Raises: StoreError if the store can't be written to.
     """
     broken = [name for name in attempt.violated if name not in attempt.right_violated]
-    violation = min(broken, key=lambda name: name in OF_ANSWERS)  # a wrong answer needs clients, too
+    violation = min(broken, key=lambda name: name in OF_ANSWERS)  # prefer another checker: a wrong result needs clients
     document = {**drawn_for(target, attempt.seed), "name": name_of(target, attempt.seed)}
     path = store / FOLDER / f"{document['name']}.yaml"
     origin = f"Found in run {runs:,} of a hunt with {target.swarm.name}, with seed {attempt.seed}."
-    found = Found(
+    finding = Found(
         file=str(path),
         seed=attempt.seed,
         violation=violation,
@@ -73,16 +73,16 @@ def keep(
     try:
         if (reason := why_not_repeatable(plan_of_drawn(document))) is not None:
             note = f"Not shrunk: {reason}, so another run of this file may pass."
-            return _write(replace(found, note=note, is_repeatable=False), document, f"{origin} {note}")
-        found = _write(found, document, origin)
+            return _write(replace(finding, note=note, is_repeatable=False), document, f"{origin} {note}")
+        finding = _write(finding, document, origin)
         resolved = resolve_document(document, violation=violation)
-        found = _write(replace(found, note=resolved.note), resolved.document, origin)
+        finding = _write(replace(finding, note=resolved.note), resolved.document, origin)
         if not shrink_runs:
-            return found
+            return finding
         shrunk = counterexample.keep(
             resolved.document, path, violation=violation, found=origin, budget_runs=shrink_runs, on_progress=told
         )
-        return replace(found, reason=shrunk.reason, faults_after=shrunk.faults_after, shrink_runs=shrunk.runs)
+        return replace(finding, reason=shrunk.reason, faults_after=shrunk.faults_after, shrink_runs=shrunk.runs)
     except OSError as error:
         raise StoreError(f"{path} can't be written: {error.strerror or error}") from error
     except OutOfBudget:
@@ -91,18 +91,18 @@ def keep(
         why = str(reason)
     except Exception as error:  # the finding matters more than its size
         why = f"Not shrunk, because shrinking failed with {type(error).__name__}: {one_line(str(error))}"
-    return replace(found, note=f"{found.note} {why}".strip())
+    return replace(finding, note=f"{finding.note} {why}".strip())
 
 
 def _write(found: Found, document: dict[str, Any], origin: str) -> Found:
     """Write a document that is not shrunk, and return the finding with its number of faults. Raises OSError."""
     path, faults = Path(found.file), len(document["chaos"])
     path.parent.mkdir(parents=True, exist_ok=True)
-    head = f"# {origin}\n# {found.violation} is violated: {one_line(found.reason)}\n"
-    write_atomically(path, (head + counterexample.yaml_of(document)).encode())
+    header = f"# {origin}\n# {found.violation} is violated: {one_line(found.reason)}\n"
+    write_atomically(path, (header + counterexample.yaml_of(document)).encode())
     return replace(found, faults_before=faults, faults_after=faults)
 
 
 def name_of(target: HuntTarget, seed: int) -> str:
-    """The name of a found run's experiment and of its file."""
+    """The name of a failing run's experiment and of its file."""
     return f"{target.name}-{seed}"[:80]

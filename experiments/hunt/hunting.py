@@ -26,24 +26,24 @@ from splitbrain.experiments.spec.systems import short_name
 
 REMEMBER_EVERY_S = 2.0
 NO_FAULT = "no fault was injected in any run"
-LOOKED_AT = 40  # drawn documents, before a mutant is said to do nothing in any
+LOOKED_AT = 40  # documents to draw before reporting that a mutant has no effect
 
 
 class Outcome(msgspec.Struct, frozen=True, kw_only=True):
     """The result of a hunt."""
 
     found: list[Found]
-    runs: int  # of this hunt in all, those before an interruption included
+    runs: int  # in total, including those before an interruption
     never_seen: list[str]  # lines of `sometimes` that no run satisfied
     runs_s: float  # runs per second, in this call
     faults: int  # injected in all runs
     accused: list[Attempt]  # runs that the correct code fails too: a bug of splitbrain or of the system
-    lost: list[Attempt]  # seeds that could not be tried
+    lost: list[Attempt]  # seeds whose worker failed
     cut_off: list[int]  # seeds of runs that took too many steps and were not checked
     interrupted: bool = False
     never_judged: dict[str, str] = {}  # checker -> why; its verdict was unknown in every run
     judged: bool = True  # False: every checker's verdict was unknown in every run, or every run was cut off
-    notes: tuple[str, ...] = ()  # on the faults that were drawn
+    notes: tuple[str, ...] = ()  # remarks on the faults that were drawn
 
 
 def quarry_of(file: Path, *, sets: Mapping[str, str] | None = None, mutant: str | None = None) -> HuntTarget:
@@ -59,40 +59,40 @@ def target_in(swarm: Swarm, mutant: str | None) -> HuntTarget:
     system = swarm.spaces[0].system
     if mutant is None:
         return HuntTarget(swarm)
-    from splitbrain.chaos.zoo import MUTANTS, is_own  # here: the zoo imports every system, and most hunts need one
+    from splitbrain.chaos.zoo import MUTANTS, is_own  # imported here: the zoo loads every system
 
     if not system:
-        return _own_target(swarm, mutant, ("services", _service_of(swarm, mutant)))
+        return _custom_target(swarm, mutant, ("services", _service_of(swarm, mutant)))
     if is_own(mutant):
-        return _own_target(swarm, mutant)
-    known = MUTANTS.get(system, {})
-    if mutant not in known:
-        there = did_you_mean(mutant, known) if known else "the zoo has none of it; write path/to/file.py:ClassName"
-        raise BadRequest(f"--mutant {mutant}: {short_name(system)} has no such mutant; {there}")
+        return _custom_target(swarm, mutant)
+    mutants = MUTANTS.get(system, {})
+    if mutant not in mutants:
+        hint = did_you_mean(mutant, mutants) if mutants else "the zoo has none of it; write path/to/file.py:ClassName"
+        raise BadRequest(f"--mutant {mutant}: {short_name(system)} has no such mutant; {hint}")
     judges = judges_of(system, mutant)
-    return _where_it_shows(HuntTarget(judged_by(with_mutant(swarm, mutant), judges), mutant, judges))
+    return _without_idle_variants(HuntTarget(judged_by(with_mutant(swarm, mutant), judges), mutant, judges))
 
 
-def _where_it_shows(target: HuntTarget) -> HuntTarget:
+def _without_idle_variants(target: HuntTarget) -> HuntTarget:
     """Drop the variants in which the mutant has no effect, unless that is all of them."""
     alone = [target.swarm._replace(spaces=(space,)) for space in target.swarm.spaces]
-    able = [one.spaces[0] for one in alone if idle_in(target._replace(swarm=one)) is None]
-    return target._replace(swarm=target.swarm._replace(spaces=tuple(able) or target.swarm.spaces))
+    effective = [swarm.spaces[0] for swarm in alone if idle_in(target._replace(swarm=swarm)) is None]
+    return target._replace(swarm=target.swarm._replace(spaces=tuple(effective) or target.swarm.spaces))
 
 
-def _own_target(swarm: Swarm, mutant: str, place: Place = ("system",)) -> HuntTarget:
+def _custom_target(swarm: Swarm, mutant: str, path: Place = ("system",)) -> HuntTarget:
     """The target for a user's class, or a mutant of one of several services. All checkers count.
 
     The property that such a mutant breaks is not known.
 
     Args:
-        place: the path of the system or service that the mutant replaces.
+        path: the key path of the system or service that the mutant replaces.
     """
     from splitbrain.chaos.zoo import mutant_class  # here, as in `target_in`
 
-    mutated = with_mutant(swarm, mutant, place)
+    mutated = with_mutant(swarm, mutant, path)
     try:
-        for name in at(swarm.spaces[0].base, place):
+        for name in at(swarm.spaces[0].base, path):
             if name in SYSTEMS:
                 mutant_class(name, mutant)
         for space in mutated.spaces:
@@ -103,7 +103,7 @@ def _own_target(swarm: Swarm, mutant: str, place: Place = ("system",)) -> HuntTa
 
 
 def _service_of(swarm: Swarm, mutant: str) -> str:
-    """The service that a mutant is a wrong variant of. Raises BadRequest if that is none of them, or several."""
+    """The name of the service that a mutant applies to. Raises BadRequest if there is none, or several."""
     from splitbrain.chaos.zoo import MUTANTS, is_own  # here, as in `target_in`
 
     systems = systems_of(file_model().model_validate(swarm.spaces[0].base))
@@ -112,21 +112,21 @@ def _service_of(swarm: Swarm, mutant: str) -> str:
     except NoSuchClass as error:
         raise BadRequest(f"--mutant {mutant}: {error}") from error
     if kind is None:
-        fitting = [name for name, system in systems.items() if mutant in MUTANTS.get(system.name, {})]
+        matching = [name for name, system in systems.items() if mutant in MUTANTS.get(system.name, {})]
     else:
-        made_of = {written_at(one) for one in kind.__mro__[1:]}
-        fitting = [name for name, system in systems.items() if written_at(system.kind) in made_of]
-    if len(fitting) == 1:
-        return fitting[0]
-    if fitting:
-        which = "say in the file which one has it, as services: {db: {raft: {mutant: ...}}}"
-        raise BadRequest(f"--mutant {mutant}: it goes with {' and '.join(fitting)}; {which}")
-    must = "write path/to/file.py:ClassName" if kind is None else "derive it from the class of one of them"
-    raise BadRequest(f"--mutant {mutant}: it is no wrong variant of {' or '.join(systems)}; {must}")
+        bases = {written_at(base) for base in kind.__mro__[1:]}
+        matching = [name for name, system in systems.items() if written_at(system.kind) in bases]
+    if len(matching) == 1:
+        return matching[0]
+    if matching:
+        hint = "say in the file which one has it, as services: {db: {raft: {mutant: ...}}}"
+        raise BadRequest(f"--mutant {mutant}: it goes with {' and '.join(matching)}; {hint}")
+    remedy = "write path/to/file.py:ClassName" if kind is None else "derive it from the class of one of them"
+    raise BadRequest(f"--mutant {mutant}: it is no wrong variant of {' or '.join(systems)}; {remedy}")
 
 
 def idle_in(target: HuntTarget) -> str | None:
-    """A message that the mutant has no effect in any drawn run, and what it needs; None if it has an effect."""
+    """If the mutant has no effect in any drawn run, a message with the setting that it needs; else None."""
     reason = None
     for seed in range(LOOKED_AT if target.mutant is not None else 0):
         reason = idle_mutant(file_model().model_validate(draw_document(target.swarm, seed, calm=has_calm(target))))
@@ -146,11 +146,11 @@ def hunt(
     told: Callable[[Progress], None],
     told_of_shrinking: Callable[[Shrinking], None] | None = None,
 ) -> Outcome:
-    """Hunt, and keep a file of each run that is found (of the first one if one is enough).
+    """Run a hunt and save each failing run as a file; with `effort.until_found`, only the first.
 
     Args:
         first: the first seed.
-        resume: go on where an earlier hunt of the same file, mutant and first seed stopped.
+        resume: continue where an earlier hunt of the same file, mutant and first seed stopped.
         shrink_runs: the budget of runs for shrinking; only the first run that breaks each property is shrunk.
 
     Raises: StoreError; splitbrain.cluster.fabric.FabricError if the Ray cluster is unavailable.
@@ -177,11 +177,11 @@ def hunt(
     took_s = time.monotonic() - began_s
     attempts = progress.found[:1] if effort.until_found else progress.found
     kept: list[Found] = []
-    for one in attempts:
-        new = not interrupted and not any(set(one.violated) & {found.violation} for found in kept)
-        runs = one.seed - first + 1
-        budget = shrink_runs if new else 0
-        kept.append(keep(target, one, runs=runs, store=store, shrink_runs=budget, told=told_of_shrinking))
+    for attempt in attempts:
+        is_new = not interrupted and not any(set(attempt.violated) & {finding.violation} for finding in kept)
+        runs = attempt.seed - first + 1
+        budget = shrink_runs if is_new else 0
+        kept.append(keep(target, attempt, runs=runs, store=store, shrink_runs=budget, told=told_of_shrinking))
     return Outcome(
         found=kept,
         runs=progress.done,

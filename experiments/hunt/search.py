@@ -24,12 +24,12 @@ from splitbrain.experiments.spec.oddities import idle_mutant
 
 LEVELS = ("read-committed", "repeatable-read", "snapshot-isolation", "serializable", "strict-serializable")
 AT_ONCE = frozenset(("raft-safety", "linearizable", "invariants", "cursor-stability", *LEVELS))
-"""Checkers that detect a violation when it happens. All others may need the calm phase to detect it."""
+"""Checkers that detect a violation when it happens. All others may need the recovery phase to detect it."""
 
-DRAWN_ANEW = 20  # most redraws; some mutants need a value that is seldom drawn, such as a kind of reads
-CHUNK = 8  # seeds that a worker tries in one go
-MAX_JOBS = 1_024  # processes; asking for more changes no result
-CLUSTER_CHUNK = 64  # the same for a Ray task
+DRAWN_ANEW = 20  # maximum; some mutants need a value that is seldom drawn, such as a kind of reads
+CHUNK = 8  # seeds per batch of a worker process
+MAX_JOBS = 1_024  # processes; more would change no result
+CLUSTER_CHUNK = 64  # seeds per batch of a Ray task
 
 
 class Attempt(msgspec.Struct, frozen=True, kw_only=True):
@@ -42,14 +42,14 @@ class Attempt(msgspec.Struct, frozen=True, kw_only=True):
     faults: int = 0
     met: tuple[str, ...] = ()  # lines of `sometimes` that it satisfied
     wall_s: float = 0.0
-    lost: str = ""  # why it could not be tried
+    lost: str = ""  # the error, if its worker failed
     is_cut_off: bool = False  # it took too many steps to be judged
     unknown: dict[str, str] = {}  # checker -> why it could not judge the run
     decided: tuple[str, ...] = ()  # the checkers that found it valid or invalid
 
     @property
     def is_found(self) -> bool:
-        """Whether a property is violated that the correct code keeps."""
+        """Whether a property is violated that holds for the correct code."""
         return bool(set(self.violated) - set(self.right_violated))
 
     @property
@@ -72,7 +72,7 @@ class HuntTarget(NamedTuple):
 
 
 class SeedBatch(NamedTuple):
-    """Seeds for a worker."""
+    """The seeds that a worker tries in one task."""
 
     target: HuntTarget
     seeds: range
@@ -96,7 +96,7 @@ def try_seeds(batch: SeedBatch) -> list[Attempt]:
 
 
 def has_calm(target: HuntTarget) -> bool:
-    """Whether a run needs its calm: one of the properties that count is judged there."""
+    """Whether runs need the recovery phase, because a relevant property may only be judged there."""
     return target.properties is None or not target.properties <= AT_ONCE
 
 
@@ -111,11 +111,11 @@ def read_for(target: HuntTarget, seed: int) -> tuple[dict[str, Any], Any]:
     file = file_model().model_validate(document)
     if target.mutant is None:
         return document, file
-    others = stream(seed, "hunt", "anew")
+    rng = stream(seed, "hunt", "anew")
     for _ in range(DRAWN_ANEW):
         if idle_mutant(file) is None:
             break
-        document = draw_document(target.swarm, others.randrange(1 << 62), calm=has_calm(target)) | {"seed": seed}
+        document = draw_document(target.swarm, rng.randrange(1 << 62), calm=has_calm(target)) | {"seed": seed}
         file = file_model().model_validate(document)
     return document, file
 
@@ -127,15 +127,15 @@ def try_seed(target: HuntTarget, seed: int, unseen: tuple[str, ...] = ()) -> Att
     if target.properties is not None:  # only these are judged
         plan = msgspec.structs.replace(plan, check=tuple(name for name in plan.check if name in target.properties))
     trial = try_plan(plan, with_digest=False, sometimes=unseen)
-    wanted = {name for name in trial.violated if target.properties is None or name in target.properties}
-    right: frozenset[str] = frozenset()
-    if wanted and (twin := right_twin(document)) is not None:
-        right = try_plan(plan_of_drawn(twin), with_digest=False).violated
+    relevant = {name for name in trial.violated if target.properties is None or name in target.properties}
+    also_without_mutant: frozenset[str] = frozenset()
+    if relevant and (twin := right_twin(document)) is not None:
+        also_without_mutant = try_plan(plan_of_drawn(twin), with_digest=False).violated
     return Attempt(
         seed=seed,
-        violated={name: trial.reasons[name] for name in sorted(wanted)},
-        beside={name: trial.reasons[name] for name in sorted(trial.violated - wanted)},
-        right_violated=tuple(sorted(wanted & right)),
+        violated={name: trial.reasons[name] for name in sorted(relevant)},
+        beside={name: trial.reasons[name] for name in sorted(trial.violated - relevant)},
+        right_violated=tuple(sorted(relevant & also_without_mutant)),
         faults=trial.faults,
         met=trial.met,
         wall_s=trial.wall_s,
@@ -160,7 +160,7 @@ class Progress(msgspec.Struct, kw_only=True):
     never_judged: dict[str, str] = {}  # the other checkers -> why the first run could not be judged
 
     def take(self, attempt: Attempt) -> None:
-        """Count one more seed."""
+        """Add the result of the next seed."""
         self.decided += [name for name in attempt.decided if name not in self.decided]
         unknown = attempt.unknown | self.never_judged
         self.never_judged = {name: why for name, why in unknown.items() if name not in self.decided}
@@ -183,15 +183,15 @@ class Effort(NamedTuple):
     runs: int
     until_found: bool = False
     budget_s: float | None = None
-    jobs: int | None = None  # processes; None: one a core
+    jobs: int | None = None  # processes; None: one per core
     address: str | None = None  # of a Ray cluster
 
 
 def search(target: HuntTarget, progress: Progress, effort: Effort, told: Callable[[Progress], None]) -> None:
-    """Go on with a hunt until its effort is spent, or something is found if that is enough.
+    """Continue a hunt until its budget is spent or, with `effort.until_found`, until a run fails.
 
     Args:
-        progress: is brought up to date with each seed, in order, also when the hunt is interrupted.
+        progress: updated in place after each seed, in order, so it is valid after an interrupt.
         told: progress callback, called after each seed.
 
     Raises: KeyboardInterrupt; splitbrain.cluster.fabric.FabricError if the Ray cluster is unavailable.
@@ -219,22 +219,22 @@ def search(target: HuntTarget, progress: Progress, effort: Effort, told: Callabl
 
 def _in_order(tasks: Iterator[SeedBatch], effort: Effort) -> Generator[Attempt, None, None]:
     """The attempts in seed order, whichever worker finishes first."""
-    given: dict[int, SeedBatch] = {}
+    submitted: dict[int, SeedBatch] = {}
     waiting: dict[int, list[Attempt]] = {}
-    following = 0
+    next_index = 0
 
     def noted() -> Iterator[SeedBatch]:
-        for place, batch in enumerate(tasks):
-            given[place] = batch
+        for index, batch in enumerate(tasks):
+            submitted[index] = batch
             yield batch
 
-    for place, outcome in _outcomes(noted(), effort):
-        seeds = given.pop(place).seeds
+    for index, outcome in _outcomes(noted(), effort):
+        seeds = submitted.pop(index).seeds
         lost = isinstance(outcome, Exception)
-        waiting[place] = [Attempt(seed=seed, violated={}, lost=str(outcome)) for seed in seeds] if lost else outcome
-        while following in waiting:
-            yield from waiting.pop(following)
-            following += 1
+        waiting[index] = [Attempt(seed=seed, violated={}, lost=str(outcome)) for seed in seeds] if lost else outcome
+        while next_index in waiting:
+            yield from waiting.pop(next_index)
+            next_index += 1
 
 
 def _outcomes(tasks: Iterator[SeedBatch], effort: Effort) -> Iterator[tuple[int, Any]]:
@@ -252,7 +252,7 @@ def _try_seeds_on_ray(batch: SeedBatch) -> list[Attempt]:
 
 
 def _in_this_process(tasks: Iterator[SeedBatch]) -> Iterator[tuple[int, Any]]:
-    """One after another. The garbage collector is set up once, since that takes a full collection."""
+    """Try the batches one by one. The garbage collector is set up once, since that takes a full collection."""
     with seldom_collected():
-        for place, batch in enumerate(tasks):
-            yield place, try_seeds(batch)
+        for index, batch in enumerate(tasks):
+            yield index, try_seeds(batch)

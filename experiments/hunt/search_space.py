@@ -10,11 +10,11 @@ from splitbrain.experiments.hunt import strength
 
 
 class Kind(NamedTuple):
-    """One step of the file, from which faults are drawn."""
+    """A step of the file that serves as a template for drawn faults."""
 
     step: dict[str, Any]  # without its times
     fault: str
-    weight: float  # how often, compared with the others
+    weight: float  # relative frequency
     lasts_ns: int | None  # on average; None: to the end of the safety phase
 
 
@@ -23,7 +23,7 @@ UNSAFE = ("force_quorum",)
 
 
 class SearchSpace(NamedTuple):
-    """One variant and place in the matrix of the file: what documents are drawn from."""
+    """What documents are drawn from: one variant of the file, at one cell of its matrix."""
 
     base: dict[str, Any]  # the document without chaos
     system: str
@@ -33,17 +33,17 @@ class SearchSpace(NamedTuple):
     duration_ns: int
     calm_ns: int
     sometimes: tuple[str, ...]
-    elects: bool  # whether there are leaders to aim at
+    elects: bool  # whether the system elects leaders, which faults can target
     checkers: tuple[str, ...] = ()
     answers: tuple[str, ...] = ()  # conditions that adversaries may react to
-    own: tuple[dict[str, Any], ...] = ()  # steps with faults of the user's own, without their times
+    own: tuple[dict[str, Any], ...] = ()  # steps with user-defined faults, without their times
     is_bounded: bool = True  # whether faults are no stronger than the system claims to survive
     themes: tuple[tuple[str, ...], ...] = ()  # names of adversaries, if the file chooses them
     restricts_faults: bool = False  # whether a system declares faults that it does not support
 
     @property
     def safe(self) -> tuple[Kind, ...]:
-        """The kinds that may come at any time."""
+        """The kinds that may be injected at any time."""
         return tuple(kind for kind in self.kinds if kind.fault not in UNSAFE)
 
     @property
@@ -58,7 +58,7 @@ def log_uniform(rng: Random, least: float, most: float) -> float:
 
 
 def drawn(kind: Kind, aims: tuple[str, ...], rng: Random) -> dict[str, Any]:
-    """A step of this kind with its strength and its targets drawn anew."""
+    """A step of this kind with newly drawn strength and targets."""
     step = copy.deepcopy(kind.step)
     step[kind.fault] = strength.drawn(kind.fault, step[kind.fault] or {}, rng, aims=aims)
     return step

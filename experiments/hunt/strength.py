@@ -17,7 +17,7 @@ from splitbrain.chaos.link_fault import LinkFault
 from splitbrain.experiments.spec.quantities import duration_ns
 from splitbrain.experiments.spec.written import duration_text, units
 
-WEAKEST, STRONGEST = 0.1, 8.0  # times what the file says
+WEAKEST, STRONGEST = 0.1, 8.0  # factors on the value in the file
 MOST_SHARE = 0.9
 DIRECTIONS = ("both", "both", "in", "out")
 ANYBODY = ("random", "random minority")
@@ -31,7 +31,7 @@ ONE_LINK = 0.4
 
 def aims_of(rng: Random, servers: tuple[str, ...], *, elects: bool) -> tuple[str, ...]:
     """The targets for a run's faults: any server, or often the same one or two servers throughout."""
-    if len(servers) < 3:  # they have no minority
+    if len(servers) < 3:  # too few for a minority
         return ANYBODY[:1]
     if rng.random() < FOCUSED:
         return tuple(rng.sample(servers, rng.choice((1, 2))))
@@ -44,43 +44,43 @@ def drawn(fault: str, settings: Mapping[str, Any], rng: Random, *, aims: tuple[s
     Args:
         aims: targets that may replace the file's target, if that is in ROLES.
     """
-    found = dict(settings)
-    marks = units(FAULTS[fault])
+    result = dict(settings)
+    key_units = units(FAULTS[fault])
     for key, value in settings.items():
-        unit = marks.get(key)
+        unit = key_units.get(key)
         if unit is Unit.DURATION:
-            found[key] = duration_text(max(MS // 10, rounded(round(duration_ns(value) * _factor(rng)))))
+            result[key] = duration_text(max(MS // 10, rounded(round(duration_ns(value) * _factor(rng)))))
         elif unit is Unit.SHARE:
             share = min(MOST_SHARE, float(value.strip().removesuffix("%")) / 100 * _factor(rng))
-            found[key] = f"{max(share * 100, 0.1):.1f}%"
+            result[key] = f"{max(share * 100, 0.1):.1f}%"
         elif key == "ppm":
-            found[key] = round(value * rng.choice((1, 1, 0.5, -0.5, -1, -1)))
+            result[key] = round(value * rng.choice((1, 1, 0.5, -0.5, -1, -1)))
         elif unit is Unit.TARGET and value in ROLES and not FAULTS[fault].is_momentary:
-            found[key] = rng.choice(aims)
+            result[key] = rng.choice(aims)
         elif unit is Unit.TARGET_PAIR and set(value) <= set(ROLES):
-            one = rng.choice(aims)
-            found[key] = [one, _another(one, aims, rng)]
-    if _has_sides(FAULTS[fault]) and "direction" not in settings:
-        found["direction"] = rng.choice(DIRECTIONS)
+            first = rng.choice(aims)
+            result[key] = [first, _peer_target(first, aims, rng)]
+    if _has_direction(FAULTS[fault]) and "direction" not in settings:
+        result["direction"] = rng.choice(DIRECTIONS)
     if issubclass(FAULTS[fault], LinkFault) and "peers" not in settings and rng.random() < ONE_LINK:
-        found["peers"] = _another(found["nodes"], aims, rng)
-    return found
+        result["peers"] = _peer_target(result["nodes"], aims, rng)
+    return result
 
 
-def _another(one: str, aims: tuple[str, ...], rng: Random) -> str:
-    """A target for the other end of a link; not the same word as `one`, unless that word means random servers."""
-    return rng.choice([aim for aim in (*aims, ANYBODY[0]) if aim in ANYBODY or aim != one])
+def _peer_target(first: str, aims: tuple[str, ...], rng: Random) -> str:
+    """A target for the other end of a link. It differs from `first`, unless that selects random servers."""
+    return rng.choice([aim for aim in (*aims, ANYBODY[0]) if aim in ANYBODY or aim != first])
 
 
 @cache
-def _has_sides(kind: type[Settings]) -> bool:
-    """Whether a fault of links may touch only what is sent, or only what is received."""
+def _has_direction(kind: type[Settings]) -> bool:
+    """Whether a link fault can be restricted to outgoing or to incoming messages."""
     fields = (field for field in msgspec.structs.fields(kind) if field.name == "direction")
     return any(set(DIRECTIONS) <= set(get_args(field.type)) for field in fields)
 
 
 def rounded(time_ns: int) -> int:
-    """A time that people can read: whole milliseconds, of short ones tenths."""
+    """A time rounded down for readability: to milliseconds, or to tenths of them below 20 ms."""
     step = MS if time_ns >= 20 * MS else MS // 10
     return max(0, time_ns) // step * step
 

@@ -1,9 +1,9 @@
 """Swarm testing: each seed draws most settings anew, and the resulting document holds all of them.
 
-A seed draws a variant and a place in the matrix, each value under `hunt: vary`, and which of the file's faults are
+A seed draws a variant and a cell of the matrix, each value under `hunt: vary`, and which of the file's faults are
 enabled. It draws their number, times, targets, lengths and strengths, and a fault that may affect a minority in the
-calm (the last phase, without new faults). A run with few kinds of faults reaches states that one with all of them never
-does (Groce and others, "Swarm testing", ISSTA 2012).
+recovery phase. A run with few kinds of faults reaches states that one with all of them never does (Groce and others,
+"Swarm testing", ISSTA 2012).
 
 All draws come from named streams of the seed, so the same seed gives the same document in any process.
 """
@@ -52,7 +52,7 @@ QUIET = 0.75
 """Probability that a run of a system with elections has only adversaries and no noise, which lets them get further."""
 
 SELDOM = 0.25
-"""How often a variant is drawn in which a quorum may be forced, compared with any other."""
+"""The weight of a variant in which a quorum may be forced; any other has weight 1."""
 
 QUIET_ANYWAY = 0.4
 """QUIET for a system without elections."""
@@ -61,12 +61,12 @@ ANSWERS = ("node recovers", "leader changes", "leader changes")
 """The events that adversaries react to if the file names none."""
 
 TIMES = ("at", "every", "random", "jitter", "count", "for")
-"""Keys of a step that say when it is."""
+"""The keys of a step that set its timing."""
 ONCE = "10s"
 """The interval assumed for a fault that the file injects only once."""
 
 LOOKED_AT = 20
-"""Seeds that are drawn before an adversary is said to do nothing in a file."""
+"""The number of seeds to draw before reporting that an adversary has no effect in a file."""
 
 DEFAULT_MIX = "standard"
 """The mix for a file without `chaos:`."""
@@ -74,10 +74,10 @@ DEFAULT_MIX = "standard"
 OF_THE_CALM = ("liveness", "stable-leader")
 """The checkers that judge only the time after the last fault."""
 CALM_BOUNDS = 2
-"""The length of a calm that the file does not set, in bounds of those checkers: one to recover, one to be judged."""
+"""The default length of the recovery phase, in multiples of those checkers' bound: one to recover, one to be judged."""
 
 OUTSIDE = 0.8
-"""Probability that a fault affects a minority during the calm; half of these faults begin before it."""
+"""Probability that a fault affects a minority during the recovery phase; half of these faults begin before it."""
 
 
 class Swarm(NamedTuple):
@@ -94,7 +94,7 @@ class Swarm(NamedTuple):
 
 
 def swarm_of(path: Path, sets: Mapping[str, str] | None = None, *, mutant: str | None = None) -> Swarm:
-    """Read a file for hunting; `sets` win over its variants and over `vary`.
+    """Read a file for hunting; `sets` override its variants and `vary`.
 
     Raises InvalidFile, also for a value under `vary` that its path does not take.
     """
@@ -104,7 +104,7 @@ def swarm_of(path: Path, sets: Mapping[str, str] | None = None, *, mutant: str |
 
 
 def swarm_of_mapping(document: Mapping[str, Any], *, mutant: str | None = None) -> Swarm:
-    """`swarm_of` for a mapping."""
+    """Like `swarm_of`, for an experiment given as a mapping."""
     tree = tree_of(document, "<mapping>")
     spec_of(tree, Path("<mapping>"), {})
     return _swarm(tree, {}, mutant)
@@ -141,28 +141,28 @@ def _swarm(tree: Tree, sets: Mapping[str, str], mutant: str | None) -> Swarm:
         tree = merged(tree, assigned(where, text))
     spaces, notes = [], []
     for written in places(tree):
-        place = set_again(written, sets)
-        if "chaos" not in place.tree.plain():
-            place = place._replace(tree=merged(place.tree, assigned("chaos", DEFAULT_MIX)))
+        cell = set_again(written, sets)
+        if "chaos" not in cell.tree.plain():
+            cell = cell._replace(tree=merged(cell.tree, assigned("chaos", DEFAULT_MIX)))
             notes.append(f"the file has no chaos, so faults are drawn from the mix {DEFAULT_MIX}; chaos: [] means none")
-        file, problems = validate(place.tree, variant_names(tree))
+        file, problems = validate(cell.tree, variant_names(tree))
         if file is None:
             raise InvalidFile(problems)
-        space = _search_space(place.tree, file, mutant)
+        space = _search_space(cell.tree, file, mutant)
         if calm_ns := _missing_calm_ns(file):
             space = _with_calm(space, calm_ns)
             notes.append(f"the file has no hunt.calm, so each run goes on for {duration_text(calm_ns)} without faults")
         spaces.append(space._replace(vary={path: values for path, values in space.vary.items() if path not in sets}))
-        _check_values(place.tree, spaces[-1])
-        _check_themes(place.tree, spaces[-1])
-        notes += _not_drawn(place.tree, file)
+        _check_values(cell.tree, spaces[-1])
+        _check_themes(cell.tree, spaces[-1])
+        notes += _not_drawn(cell.tree, file)
     if not any(space.checkers or space.base.get("expect") for space in spaces):
         notes.append("the file has no check and no expectation of single runs, so only exceptions can be found")
     return Swarm(spaces[0].base["name"], tuple(spaces), tuple(dict.fromkeys(notes)))
 
 
 def _missing_calm_ns(file: Any) -> int:
-    """The calm that a file's checkers need, if it sets none: else its faults leave them nothing to judge."""
+    """The recovery phase that a file's checkers need, if it sets none. Without one they have nothing to judge."""
     if "calm" in file.hunt.model_fields_set:
         return 0
     checks = checks_of(file).items()
@@ -171,18 +171,18 @@ def _missing_calm_ns(file: Any) -> int:
 
 
 def _with_calm(space: SearchSpace, calm_ns: int) -> SearchSpace:
-    """The space with a calm added to the end of its runs."""
+    """The search space with a recovery phase appended to its runs."""
     total_ns = space.duration_ns + calm_ns
     base = {**space.base, "duration": duration_text(total_ns)}
     return space._replace(base=base, duration_ns=total_ns, calm_ns=calm_ns)
 
 
 def _not_drawn(tree: Tree, file: Any) -> Iterator[str]:
-    """Lines on the faults of a file and of its mixes that a hunt never injects."""
+    """Notes on the faults of a file and of its mixes that a hunt never injects."""
     names = " and ".join(dict.fromkeys(short_name(system.name) for system in bearing(file)))
     yield from why_left_out(schedule_of(file).left_out, names)
     steps = enumerate(_chaos(tree).get("steps", []), 1)
-    if numbers := [str(number) for number, step in steps if not any(_kind(step)) and not _is_own(step)]:
+    if numbers := [str(number) for number, step in steps if not any(_kind(step)) and not _is_user_defined(step)]:
         why = "since a hunt draws single faults at times of its own, not blocks or steps with when or after"
         yield f"left out, {why}: step {', '.join(numbers)} of chaos"
 
@@ -190,7 +190,7 @@ def _not_drawn(tree: Tree, file: Any) -> Iterator[str]:
 def _search_space(tree: Tree, file: Any, mutant: str | None) -> SearchSpace:
     base = without(tree, (*OF_THE_HUNT, "chaos")).plain()
     if base.get("expect"):
-        base["expect"] = [line for line in base["expect"] if _of_one_run(line)]
+        base["expect"] = [line for line in base["expect"] if _applies_to_one_run(line)]
     systems = systems_of(file).values()
     elects = any(RoleChanged in system.kind.events for system in systems)
     if base.get("services"):
@@ -212,7 +212,7 @@ def _search_space(tree: Tree, file: Any, mutant: str | None) -> SearchSpace:
         sometimes=tuple(file.hunt.sometimes),
         elects=elects,
         checkers=tuple(checks_of(file)),
-        own=tuple(_own_steps(tree)),
+        own=tuple(_user_defined_steps(tree)),
         is_bounded=not _chaos(tree).get("beyond_fault_model"),
         answers=tuple(file.hunt.answers) or (ANSWERS if elects else ANSWERS[:1]),
         themes=tuple(map(names_in, file.hunt.themes)),
@@ -221,13 +221,13 @@ def _search_space(tree: Tree, file: Any, mutant: str | None) -> SearchSpace:
 
 
 def _system_of(part: Any) -> dict[str, Any]:
-    """A system, or a service, with all settings that it gives under the system's name."""
+    """A system or a service in the long form, with its settings as a mapping."""
     if isinstance(part, str):
         return {"use": part} if ":" in part else {part: {}}
     return {key: {} if value is None and key in SYSTEMS else value for key, value in part.items()}
 
 
-def _of_one_run(line: str) -> bool:
+def _applies_to_one_run(line: str) -> bool:
     """Whether an expectation applies to any single run, and not to a named variant or to several runs."""
     parsed = expect.parse(line)
     return not (parsed.of_group or parsed.variants)
@@ -238,15 +238,15 @@ def _check_values(tree: Tree, space: SearchSpace) -> None:
     problems = []
     for path, values in space.vary.items():
         seen = set()
-        for place, value in enumerate(values):
+        for index, value in enumerate(values):
             if repr(value) in seen:
-                continue  # written again so that it is drawn more often
+                continue  # repeated in the file to be drawn more often
             seen.add(repr(value))
             document = copy.deepcopy(space.base)
             put(document, path, value)
-            _, wrong = validate(tree_of(document, str(tree.mark.file)), ())
-            if wrong:
-                problems.append(tree.problem(("hunt", "vary", path, place), f"{value!r}: {wrong[0].message}"))
+            _, errors = validate(tree_of(document, str(tree.mark.file)), ())
+            if errors:
+                problems.append(tree.problem(("hunt", "vary", path, index), f"{value!r}: {errors[0].message}"))
     if problems or (problems := _too_large_together(tree, space)):
         raise InvalidFile(problems)
 
@@ -259,21 +259,21 @@ def _too_large_together(tree: Tree, space: SearchSpace) -> list[Problem]:
     document = copy.deepcopy(space.base)
     for path, value in largest.items():
         put(document, path, value)
-    found = check_limits(file_model().model_validate(document))
-    return [tree.problem(("hunt", "vary"), f"with the largest of these values, {message}") for _, message in found]
+    exceeded = check_limits(file_model().model_validate(document))
+    return [tree.problem(("hunt", "vary"), f"with the largest of these values, {message}") for _, message in exceeded]
 
 
 def _check_themes(tree: Tree, space: SearchSpace) -> None:
-    """Each adversary that the file names must have something to do in it."""
+    """Raise InvalidFile if an adversary that the file names is unknown or would have no effect."""
     clusters = [server_names(_varied(space, seed)) for seed in range(LOOKED_AT if space.themes else 0)]
-    for place, names in enumerate(space.themes):
+    for index, names in enumerate(space.themes):
         for name in names:
             if (problem := problem_of(name, space, clusters)) is not None:
-                raise InvalidFile([tree.problem(("hunt", "themes", place), problem)])
+                raise InvalidFile([tree.problem(("hunt", "themes", index), problem)])
 
 
 def _kinds(tree: Tree, file: Any) -> Iterator[Kind]:
-    """The file's own steps and those of its mixes, except mix steps that do not fit the system or the cluster."""
+    """The kinds of the file's steps and of its mixes, except mix steps that don't fit the system or cluster."""
     chaos = _chaos(tree)
     for step in chaos.get("steps", []):
         yield from _kind(step)
@@ -290,21 +290,21 @@ def _chaos(tree: Tree) -> dict[str, Any]:
     return {"mixes": [chaos]} if isinstance(chaos, str) else {"steps": chaos} if isinstance(chaos, list) else chaos
 
 
-def _own_steps(tree: Tree) -> Iterator[dict[str, Any]]:
-    """The file's steps with faults of the user's own."""
-    for step in filter(_is_own, _chaos(tree).get("steps", [])):
+def _user_defined_steps(tree: Tree) -> Iterator[dict[str, Any]]:
+    """The file's steps with user-defined faults, without their start times."""
+    for step in filter(_is_user_defined, _chaos(tree).get("steps", [])):
         yield {key: value for key, value in step.items() if key not in (*TIMES[:-1], "name", "until")}
 
 
-def _is_own(step: dict[str, Any]) -> bool:
-    """Whether a step has a fault of the user's own, and waits for no event."""
+def _is_user_defined(step: dict[str, Any]) -> bool:
+    """Whether a step has a user-defined fault and waits for no event."""
     return "fault" in step and not (step.get("when") or step.get("after") or isinstance(step.get("until"), str))
 
 
 def _kind(step: dict[str, Any]) -> Iterator[Kind]:
-    """A step as something to draw from; not blocks, nor the user's own faults."""
-    what = {key: value for key, value in step.items() if key not in TIMES}
-    fault = next((key for key in what if key in FAULTS), None)
+    """Yield the Kind of a step; nothing for blocks, triggered steps and user-defined faults."""
+    untimed = {key: value for key, value in step.items() if key not in TIMES}
+    fault = next((key for key in untimed if key in FAULTS), None)
     if fault is None or step.get("when") or step.get("after"):
         return
     between = step.get("random", {}).get("between") or step.get("every")
@@ -312,7 +312,7 @@ def _kind(step: dict[str, Any]) -> Iterator[Kind]:
     if between is None and heal is not None and duration_ns(step.get("at", "0s")):
         between = ONCE  # a one-time fault, not one that is active from the start
     weight = 1e9 / duration_ns(between) if between else 0.0
-    yield Kind(what, fault, weight, None if heal is None else duration_ns(heal))
+    yield Kind(untimed, fault, weight, None if heal is None else duration_ns(heal))
 
 
 # drawing
@@ -322,9 +322,9 @@ def draw_document(swarm: Swarm, seed: int, *, calm: bool = True) -> dict[str, An
     """The document of a seed.
 
     Args:
-        calm: whether the run includes the calm phase; if not, it ends with the safety phase.
+        calm: whether the run includes the recovery phase; if not, it ends with the safety phase.
     """
-    rng = stream(seed, "hunt", "ground")  # a name that keeps the draws of earlier versions
+    rng = stream(seed, "hunt", "ground")  # renaming the stream would change every seed's draws
     shares = [SELDOM if space.has_unsafe else 1.0 for space in swarm.spaces]
     (space,) = rng.choices(swarm.spaces, shares)
     document = _varied(space, seed)
@@ -351,7 +351,7 @@ def _supported_steps(document: dict[str, Any]) -> list[dict[str, Any]]:
 
 
 def _without_minority(value: Any) -> Any:
-    """A drawn step for services that are too small to have a minority: it hits one server in place of that."""
+    """A drawn step for services that are too small to have a minority: it targets one random server instead."""
     if isinstance(value, dict):
         return {key: _without_minority(inner) for key, inner in value.items()}
     if isinstance(value, list):
@@ -370,7 +370,7 @@ def _varied(space: SearchSpace, seed: int) -> dict[str, Any]:
 
 
 def draw_chaos(space: SearchSpace, seed: int, *, servers: tuple[str, ...]) -> Iterator[dict[str, Any]]:
-    """Faults at random times, or adversaries; then the fault that lasts through the calm."""
+    """Draw faults at random times or adversaries, and then the fault that lasts through the recovery phase."""
     safety_ns = space.duration_ns - space.calm_ns
     rng = stream(seed, "hunt", "faults")
     is_quiet = rng.random() < (QUIET if space.elects else QUIET_ANYWAY)
@@ -389,8 +389,8 @@ def draw_chaos(space: SearchSpace, seed: int, *, servers: tuple[str, ...]) -> It
 
 def put(document: dict[str, Any], path: str, value: Any) -> None:
     """Set a value at a dotted path."""
-    *way, last = path.split(".")
-    for part in way:
+    *parents, last = path.split(".")
+    for part in parents:
         inner = document.get(part)
         document[part] = document = inner if isinstance(inner, dict) else {}
     document[last] = value

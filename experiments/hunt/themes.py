@@ -52,7 +52,7 @@ OF_ONE_SYSTEM = (
 
 
 def names_in(line: str) -> tuple[str, ...]:
-    """The adversaries of a line such as `topple + reorganise`, each once."""
+    """The adversaries of a line such as `topple + reorganise`, without duplicates."""
     return tuple(dict.fromkeys(name.strip() for name in line.split("+")))
 
 
@@ -67,9 +67,9 @@ def problem_of(name: str, space: SearchSpace, clusters: Sequence[tuple[str, ...]
     if name in OF_ONE_SYSTEM and not space.system:
         return f"{name} is for a file with one system, not for services"
     safety_ns = space.duration_ns - space.calm_ns
-    scenes = (
+    contexts = (
         AdversaryContext(space, stream(seed, "hunt", name), safety_ns, servers) for seed, servers in enumerate(clusters)
     )
-    if any(step for scene in scenes for step in ADVERSARIES[name](scene)):
+    if any(step for context in contexts for step in ADVERSARIES[name](context)):
         return None
     return f"{name} does nothing here: the file lacks its faults, or has too few servers or seconds; see docs/hunt.md"

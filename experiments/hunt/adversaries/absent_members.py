@@ -1,4 +1,4 @@
-"""Adversaries that change the members while one of them is away, or has just come back."""
+"""Adversaries that change the membership while a member is unavailable, or has just returned."""
 
 from collections.abc import Iterator
 
@@ -16,14 +16,14 @@ AROUND_NS = (MS, 300 * MS)  # between a server's return and a command
 TAKEN_BACK = 0.4  # probability
 CHANGE_NS = (700 * MS, 1500 * MS)  # about as long as a change takes
 LONG_NS = (1500 * MS, 3000 * MS)  # long enough to be declared dead, or for a change to end and be forgotten
-UNDER_WAY_NS = (300 * MS, 700 * MS)  # from a command until all have heard of it
+UNDER_WAY_NS = (300 * MS, 700 * MS)  # from a command until all servers have learned of it
 FIRST_NEWS_NS = (100 * MS, 280 * MS)  # from a server's return until a delayed heartbeat has reached it
 DIES = 0.8  # probability
 REPLACED = 0.5  # probability
 
 
 def change_in_absence(scene: AdversaryContext) -> Iterator[Step]:
-    """While a member is away, add the last server or remove a member; often only for a while."""
+    """While a member is unavailable, add the last server or remove a member. Often the change is reverted."""
     if (absence := _absence(scene)) is None:
         return
     outage, name, at_ns, back_ns = absence
@@ -38,7 +38,7 @@ def change_in_absence(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def add_at_return(scene: AdversaryContext) -> Iterator[Step]:
-    """Add the last server as a member returns, which has missed writes and may be its source."""
+    """Add the last server just as a member returns, which has missed writes and may be the source of its data."""
     if (absence := _absence(scene)) is None:
         return
     outage, _, _, back_ns = absence
@@ -57,7 +57,7 @@ def recall_removed(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def add_to_stale(scene: AdversaryContext) -> Iterator[Step]:
-    """Add the last server as a member returns, which has missed writes. All others are down until the calm."""
+    """Add the last server as a member returns that has missed writes. All others are down until recovery."""
     if (absence := _absence(scene)) is None or not scene.kinds(Crash):
         return
     outage, name, _, back_ns = absence
@@ -70,7 +70,7 @@ def add_to_stale(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def replace_removed(scene: AdversaryContext) -> Iterator[Step]:
-    """Remove a member while the last server is cut off. Shortly before that one returns, ask it to take the seat."""
+    """Remove a member while the last server is cut off. Just before that one returns, have it replace the member."""
     return _replace_removed(scene, companions=0)
 
 
@@ -93,7 +93,7 @@ def _replace_removed(scene: AdversaryContext, companions: int) -> Iterator[Step]
 
 
 def change_behind_substitute(scene: AdversaryContext) -> Iterator[Step]:
-    """Take a member away for long just after it has substituted for another. Add the last server, remove the other."""
+    """Take a member down for long just after it substituted for another. Add the last server, remove the other."""
     if not (outages := _outages(scene)):
         return
     name, substitute = scene.rng.sample(scene.servers[:-1], 2)
@@ -107,9 +107,9 @@ def change_behind_substitute(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def undo_join(scene: AdversaryContext) -> Iterator[Step]:
-    """Take a member away for long while the last server joins, or just after. Remove the newcomer when it is back.
+    """Take a member down for long while the last server joins, or just after. Then remove the newcomer.
 
-    Often the newcomer has died by then.
+    The removal follows the member's return. Often the newcomer has died by then.
     """
     if not (outages := _outages(scene)):
         return
@@ -127,7 +127,7 @@ def undo_join(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def fail_after_join(scene: AdversaryContext) -> Iterator[Step]:
-    """Add the last server. Take a member away until the calm, while it still gets writes of keys that it has lost."""
+    """Add the last server. Take a member down until recovery, while it still gets writes for ranges it gave up."""
     if not (outages := _outages(scene)):
         return
     *members, spare = scene.servers
@@ -138,9 +138,9 @@ def fail_after_join(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def restart_at_return(scene: AdversaryContext) -> Iterator[Step]:
-    """Take a member away for long while the last server joins. It returns while that one leaves, and soon restarts.
+    """Take a member down for long while the last server joins. It returns while that server leaves, and restarts.
 
-    Its messages are slow then, so that it restarts before its first questions are answered.
+    Its messages are delayed then, so that it restarts before its first requests are answered.
     """
     if not (outages := _outages(scene)) or not scene.kinds(Crash) or not (delays := scene.aimable(Delay)):
         return
@@ -157,7 +157,7 @@ def restart_at_return(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def change_plans(scene: AdversaryContext) -> Iterator[Step]:
-    """Take a member away until the calm during a removal, and take that back. Begin another change as it returns."""
+    """Take a member down until recovery during a removal, and cancel the removal. Start a change as it returns."""
     if not (outages := _outages(scene)):
         return
     *members, spare = scene.servers
@@ -173,7 +173,7 @@ def change_plans(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def remove_all_apart(scene: AdversaryContext) -> Iterator[Step]:
-    """Cut some members off until the calm, and remove all meanwhile: each side may remove the other as dead."""
+    """Cut some members off until recovery, and remove all meanwhile: each side may remove the other as dead."""
     members = scene.servers[:-1]
     if not scene.kinds(ClusterFault) or not (cuts := scene.aimable(Partition)) or len(members) < 2:
         return
@@ -185,7 +185,7 @@ def remove_all_apart(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def remove_unreachable(scene: AdversaryContext) -> Iterator[Step]:
-    """Cut a server off until the calm. Once it takes the others for dead, replace a member or remove one."""
+    """Cut a server off until recovery. Once it considers the others dead, replace a member or remove one."""
     if not scene.kinds(ClusterFault) or not (cuts := scene.aimable(Partition)) or len(scene.servers) < FEWEST:
         return
     *members, spare = scene.servers
@@ -201,12 +201,12 @@ def remove_unreachable(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def _outages(scene: AdversaryContext) -> list[Kind]:
-    """The file's outages, if it has changes of members too, and enough servers for several."""
+    """The file's outages, if it also has membership changes and enough servers for several of them."""
     return scene.aimable(*OUTAGES) if scene.kinds(ClusterFault) and len(scene.servers) > FEWEST else []
 
 
 def _until_calm(scene: AdversaryContext, at_ns: int, outage: Step) -> Step:
-    """An outage that ends when the calm begins, so that few later writes cover up its effects."""
+    """An outage that ends when the recovery phase begins, so that few later writes cover up its effects."""
     return timed(at_ns, lasting(outage, scene.safety_ns - at_ns))
 
 

@@ -1,4 +1,4 @@
-"""A run as its adversaries see it, and helpers that build steps that react to events."""
+"""What adversaries know of a run, and the functions with which they build steps."""
 
 from collections.abc import Callable, Iterator
 from random import Random
@@ -16,25 +16,25 @@ Step: TypeAlias = dict[str, Any]
 Adversary: TypeAlias = "Callable[[AdversaryContext], Iterator[Step]]"
 
 LEADS, VOTES, CHANGED = "node leads", "node follows", "each MembersChanged"
-OFTEN = 40  # most times that an adversary reacts in a run
+OFTEN = 40  # maximum number of times that an adversary reacts in a run
 LEADERS_DISK = 0.7  # probability that the slow disk is the new leader's, if there are leaders
 TELLING = ("teller", "teller", "teller", "leader", "not teller", "random")
 """Targets for `react`: most often the server that emitted the event."""
 SOON_NS = (MS // 10, MS)  # no longer than a message takes
 JUST_ELECTED_NS = (MS // 2, 8 * MS)
 AT_WORK_NS = (8 * MS, 80 * MS)
-TIMEOUT_NS = (160 * MS, 500 * MS)  # about as long as it takes to give up on a leader
-TERM_NS = (200 * MS, 800 * MS)  # ... and to have another
+TIMEOUT_NS = (160 * MS, 500 * MS)  # about as long as it takes to suspect a leader
+TERM_NS = (200 * MS, 800 * MS)  # about as long as it takes to suspect a leader and elect another
 RETURNS_NS = (30 * MS, 500 * MS)  # between two restarts of a server
 RESTS_NS = (MS, 700 * MS)  # pause before an adversary waits for the next event
 
 
 class AdversaryContext(NamedTuple):
-    """A run as its adversaries see it."""
+    """What an adversary knows of its run, and its random stream. Adversaries take it as the parameter `scene`."""
 
     space: SearchSpace
     rng: Random
-    safety_ns: int  # end of the safety phase, in which faults are injected; the calm follows
+    safety_ns: int  # end of the safety phase, in which faults are injected; recovery follows
     servers: tuple[str, ...]  # their names
 
     def kinds(self, *faults: type[Fault]) -> list[Kind]:
@@ -62,16 +62,16 @@ class AdversaryContext(NamedTuple):
         return self.rng.choice(self.space.answers)
 
     def promised(self) -> str:
-        """An event of the system's own, such as a commit, rather than one of roles or crashes."""
+        """Draw a system-specific event, such as a commit; if the file names none, any event to react to."""
         return self.rng.choice([event for event in self.space.answers if event.startswith("each ")] or [self.told()])
 
     def elected(self) -> str:
-        """Each election, where there are any."""
+        """The event of winning an election; for a system without elections, a drawn event."""
         return LEADS if self.space.elects else self.told()
 
 
 def crowd(scene: AdversaryContext, when: str, factors: tuple[int, int] = (80, 200)) -> Iterator[Step]:
-    """A surge of client requests after each such event, for as long as it may matter."""
+    """A short surge of client requests after each event `when`, if the file has surges."""
     for kind in scene.kinds(Surge)[:1]:
         step = {kind.fault: {"factor": round(log_uniform(scene.rng, *factors))}}
         yield from answering(scene, when, step, SOON_NS, (10 * MS, 20 * MS), rests_ns=SOON_NS)
@@ -86,7 +86,10 @@ def answering(
     *,
     rests_ns: tuple[int, int] = RESTS_NS,
 ) -> Iterator[Step]:
-    """A step that is injected after each such event, provided that it ends within the safety phase."""
+    """Inject `step` after each event `when`, provided that it ends within the safety phase.
+
+    The delay, the length and the pause afterwards are drawn once from the ranges `waits_ns`, `lasts_ns` and `rests_ns`.
+    """
     wait_ns, last_ns, rest_ns = (scene.time_ns(*span) for span in (waits_ns, lasts_ns, rests_ns))
     yield {
         "when": when,
@@ -97,17 +100,17 @@ def answering(
 
 
 def timed(time_ns: int, step: Step) -> Step:
-    """The step at this time of the run. It may match no server."""
+    """The step, scheduled at this time of the run. Its target may match no server."""
     return {"at": duration_text(time_ns), **step, "allow_empty": True}
 
 
 def lasting(step: Step, lasts_ns: int) -> Step:
-    """The step with this length. It may match no server, and ignores how many servers are down."""
+    """The step with this duration. Its target may match no server, and it ignores how many servers are down."""
     kind = next(FAULTS[key] for key in step if key in FAULTS)
-    found = {**step, "allow_empty": True}
+    result = {**step, "allow_empty": True}
     if kind.takes_down:
-        found["max_affected"] = "all"
-    return found if kind.is_momentary else {**found, "for": duration_text(lasts_ns)}
+        result["max_affected"] = "all"
+    return result if kind.is_momentary else {**result, "for": duration_text(lasts_ns)}
 
 
 def removal(names: str | list[str]) -> Step:

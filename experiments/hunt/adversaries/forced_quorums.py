@@ -1,4 +1,4 @@
-"""Adversaries in which a majority is lost for good, and an operator forces a quorum of the survivors."""
+"""Adversaries in which a majority is lost permanently, and an operator forces a quorum of the survivors."""
 
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
@@ -11,7 +11,7 @@ from splitbrain.experiments.spec.written import duration_text
 NOTICES_NS = (MS, 400 * MS)  # until the operator sees that a majority is gone
 RESTARTS_NS = (50 * MS, 600 * MS)
 DEAF_NS = (100 * MS, 1000 * MS)  # how long some survivors are cut off before the majority is lost
-COMES_NS = (20 * MS, 600 * MS)  # until a new server is there
+COMES_NS = (20 * MS, 600 * MS)  # until a new server starts
 ONE_KNOWS = 0.75  # probability that only one survivor is up to date
 AWAY_NS = (100 * MS, 800 * MS)
 GAPS_NS = (MS, 100 * MS)  # between one server's return and the next one's crash
@@ -21,44 +21,44 @@ PARTED = 0.6  # probability of a later split into halves, in which neither may d
 AGAIN = 0.5  # probability that one or more of the remaining servers are lost, too
 UP_NS, DOWN_NS = 100 * MS, 10 * MS  # of a server that restarts before it stands for election
 HELD_UP = (4, 9)  # such restarts in a row
-SURVIVORS = 3  # the fewest of which a majority may lack one
+SURVIVORS = 3  # the smallest group that has a majority without one of its members
 ONE_LOST = 0.2  # probability that one server is lost before a needless forced quorum
 
 
 class Roles(NamedTuple):
-    """The servers' parts when a majority is lost."""
+    """The servers' roles when a majority is lost."""
 
-    lost: tuple[str, ...]  # for good
+    lost: tuple[str, ...]  # permanently
     left: tuple[str, ...]  # the survivors; the first is the most up to date
     new: tuple[str, ...]  # never ran before; they replace the lost servers
 
 
 def force(scene: AdversaryContext) -> Iterator[Step]:
-    """Lose a majority for good, force a quorum of the survivors, and add new servers.
+    """Lose a majority permanently, force a quorum of the survivors, and add new servers.
 
     Usually all survivors but one were cut off before, so only that one knows the last decisions and the last leader.
     """
     if not may_force(scene):
         return
-    cast = cast_of(scene)
+    roles = cast_of(scene)
     at_ns = scene.time_ns(scene.safety_ns // 5, scene.safety_ns // 2)
     forced_ns = at_ns + scene.time_ns(*NOTICES_NS)
     comes_ns = forced_ns + scene.time_ns(*COMES_NS)
-    if (deaf := cast.left[1:]) and scene.rng.random() < ONE_KNOWS:
+    if (cut_off := roles.left[1:]) and scene.rng.random() < ONE_KNOWS:
         cut_ns = max(0, at_ns - scene.time_ns(*DEAF_NS))
-        sides = [sorted(deaf), sorted({*scene.servers} - {*deaf})]
+        sides = [sorted(cut_off), sorted({*scene.servers} - {*cut_off})]
         yield {"at": duration_text(cut_ns), "partition": {"between": sides}, "for": duration_text(forced_ns - cut_ns)}
-    if cast.new:
-        yield {"at": "0s", **down(cast.new), "for": duration_text(comes_ns)}
-    yield from emergency(at_ns, forced_ns, cast.lost, cast.left)
-    yield from aftermath(scene, cast, forced_ns)
-    if cast.new and scene.kinds(Members):
-        members = {"members": {"voters": sorted({*cast.left, *cast.new})}, "allow_empty": True}
+    if roles.new:
+        yield {"at": "0s", **down(roles.new), "for": duration_text(comes_ns)}
+    yield from emergency(at_ns, forced_ns, roles.lost, roles.left)
+    yield from aftermath(scene, roles, forced_ns)
+    if roles.new and scene.kinds(Members):
+        members = {"members": {"voters": sorted({*roles.left, *roles.new})}, "allow_empty": True}
         yield {"at": duration_text(comes_ns), **members}
     if scene.rng.random() < PARTED:
-        yield from halves(scene, [*cast.left, *cast.new], comes_ns)
+        yield from halves(scene, [*roles.left, *roles.new], comes_ns)
     if scene.rng.random() < AGAIN:
-        yield from next_emergency(scene, cast, comes_ns)
+        yield from next_emergency(scene, roles, comes_ns)
 
 
 def force_without_latest(scene: AdversaryContext) -> Iterator[Step]:
@@ -69,15 +69,15 @@ def force_without_latest(scene: AdversaryContext) -> Iterator[Step]:
     if len(scene.servers) <= SURVIVORS or not may_force(scene):
         return
     shuffled = scene.rng.sample(scene.servers, len(scene.servers))
-    (latest, *deaf), lost = shuffled[:SURVIVORS], shuffled[SURVIVORS:]
+    (latest, *cut_off), lost = shuffled[:SURVIVORS], shuffled[SURVIVORS:]
     cut_ns = scene.time_ns(*DEAF_NS)
     at_ns = scene.time_ns(scene.safety_ns // 3, scene.safety_ns * 2 // 3)
     forced_ns = at_ns + scene.time_ns(*NOTICES_NS)
     if cut_ns < at_ns and forced_ns + (away_ns := scene.time_ns(*AWAY_NS)) < scene.safety_ns:
-        sides = [sorted(deaf), sorted([latest, *lost])]
+        sides = [sorted(cut_off), sorted([latest, *lost])]
         lasts = duration_text(forced_ns + away_ns - cut_ns)
         yield {"at": duration_text(cut_ns), "partition": {"between": sides}, "for": lasts}
-        yield from emergency(at_ns, forced_ns, lost, [latest, *deaf])
+        yield from emergency(at_ns, forced_ns, lost, [latest, *cut_off])
 
 
 def force_twice(scene: AdversaryContext) -> Iterator[Step]:
@@ -106,14 +106,14 @@ def force_again(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def force_unheard(scene: AdversaryContext) -> Iterator[Step]:
-    """Force a quorum of all servers while one is down. The others restart again and again, so that it stands first.
+    """Force a quorum of all servers while one is down. The others keep restarting, so that it campaigns first.
 
-    Then the members change, and the servers are split into halves. No server is lost, so no data may be.
-    Now and then one is lost before the command, and nothing follows: the old and the new quorums still overlap.
+    Then the membership changes, and the servers are split into halves. No server is lost, so no data may be lost.
+    Sometimes one server is lost before the command, and nothing follows: the old and the new quorums still overlap.
     """
     at_ns = scene.time_ns(scene.safety_ns // 10, scene.safety_ns // 5)
-    often = scene.rng.randint(*HELD_UP)
-    changed_ns = at_ns + often * (UP_NS + DOWN_NS) + scene.time_ns(*GAPS_NS)
+    restarts = scene.rng.randint(*HELD_UP)
+    changed_ns = at_ns + restarts * (UP_NS + DOWN_NS) + scene.time_ns(*GAPS_NS)
     if not may_force(scene) or not scene.kinds(Members) or len(scene.servers) < 2 or changed_ns >= scene.safety_ns:
         return
     unaware, *others = scene.rng.sample(scene.servers, len(scene.servers))
@@ -123,7 +123,7 @@ def force_unheard(scene: AdversaryContext) -> Iterator[Step]:
         yield {"at": duration_text(at_ns - min(at_ns, MS)), **down(lost)}
     yield {"at": duration_text(at_ns), "force_quorum": {"nodes": sorted([unaware, *others])}}
     restart = {"restart": {"nodes": sorted(others), "down": duration_text(DOWN_NS)}, "max_affected": "all"}
-    yield {"at": duration_text(at_ns), "repeat": often, "sequence": [{"wait": duration_text(UP_NS)}, restart]}
+    yield {"at": duration_text(at_ns), "repeat": restarts, "sequence": [{"wait": duration_text(UP_NS)}, restart]}
     if not lost:
         yield {"at": duration_text(changed_ns), **scene.choice(scene.kinds(Members)).step, "allow_empty": True}
         yield from halves(scene, scene.servers, changed_ns)
@@ -156,16 +156,16 @@ def halves(scene: AdversaryContext, living: Sequence[str], since_ns: int) -> Ite
 
 
 def cast_of(scene: AdversaryContext) -> Roles:
-    """Draw the parts. New servers are the last by name, which need not be initial members, and are never a majority."""
+    """Draw the roles. New servers are the last by name, which need not be initial members, and are never a majority."""
     names = [*scene.servers]
     fresh = scene.rng.choice((0, scene.rng.randrange((len(names) + 1) // 2)))
-    known = scene.rng.sample(names[: len(names) - fresh], len(names) - fresh)
+    members = scene.rng.sample(names[: len(names) - fresh], len(names) - fresh)
     gone = (len(names) + 1) // 2 - fresh  # with fewer, the rest would still be a quorum
-    return Roles(tuple(known[:gone]), tuple(known[gone:]), tuple(names[len(names) - fresh :]))
+    return Roles(tuple(members[:gone]), tuple(members[gone:]), tuple(names[len(names) - fresh :]))
 
 
 def emergency(at_ns: int, forced_ns: int, lost: Sequence[str], left: Sequence[str]) -> Iterator[Step]:
-    """Crash the servers `lost` for good, then force a quorum of those `left`."""
+    """Crash the servers `lost` permanently, then force a quorum of those `left`."""
     if lost:
         yield {"at": duration_text(at_ns), **down(lost)}
         yield {"at": duration_text(forced_ns), "force_quorum": {"nodes": sorted(left)}}
@@ -177,10 +177,10 @@ def aftermath(scene: AdversaryContext, cast: Roles, forced_ns: int) -> Iterator[
     if len(cast.left) > 2 and scene.rng.random() < IN_TURN:
         yield from in_turn(scene, cast.left, forced_ns + MS)
     elif scene.rng.random() < RESTARTED:
-        often = max(1, (scene.safety_ns - forced_ns) // every_ns - 1)
+        restarts = max(1, (scene.safety_ns - forced_ns) // every_ns - 1)
         restart = {"restart": {"nodes": list(cast.left[:1]), "down": "10ms"}, "max_affected": "all"}
         again = [{"wait": duration_text(every_ns)}, restart]
-        yield {"at": duration_text(forced_ns), "repeat": often, "sequence": again}
+        yield {"at": duration_text(forced_ns), "repeat": restarts, "sequence": again}
 
 
 def in_turn(scene: AdversaryContext, names: Sequence[str], at_ns: int) -> Iterator[Step]:

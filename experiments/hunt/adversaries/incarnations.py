@@ -20,7 +20,7 @@ SERVES_NS = (100 * MS, 400 * MS)
 """Between two restarts if messages are duplicated: an incarnation must live long enough to finish some requests."""
 
 DATA_LATE_NS = (40 * MS, 300 * MS)
-"""Delay of a joining server's data; short enough that it does not ask again."""
+"""Delay of a joining server's data; short enough that it does not repeat its request."""
 
 DOUBLED = 0.5
 """Probability that messages are duplicated, so that an incarnation gets those of an earlier one, also from clients."""

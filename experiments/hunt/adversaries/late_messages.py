@@ -18,7 +18,7 @@ from splitbrain.experiments.hunt.adversaries.context import (
 from splitbrain.experiments.hunt.adversaries.operators import handed_to
 from splitbrain.experiments.spec.written import duration_text
 
-LEADS_NS = (60 * MS, 200 * MS)  # until the lead is handed on
+LEADS_NS = (60 * MS, 200 * MS)  # until leadership is transferred
 
 
 def overtake(scene: AdversaryContext) -> Iterator[Step]:
@@ -35,13 +35,13 @@ def overtake(scene: AdversaryContext) -> Iterator[Step]:
     every_ns = leads_ns + settles_ns + cut_ns + behind_ns
     for at_ns in range(cut_ns, scene.safety_ns - every_ns, every_ns):
         former, leader, rival = scene.rng.sample(scene.servers, 3)
-        start, handed, cut = (duration_text(at_ns + after_ns) for after_ns in (0, leads_ns, leads_ns + settles_ns))
+        start, transferred, cut = (duration_text(at_ns + after_ns) for after_ns in (0, leads_ns, leads_ns + settles_ns))
         yield {"at": start, **handed_to(former)}
         yield {"at": start, **lasting(late(former, rival, late_ns, share="70%"), leads_ns)}
-        yield {"at": handed, **handed_to(leader)}
+        yield {"at": transferred, **handed_to(leader)}
         yield {"at": cut, **lasting({"partition": {"between": [leader, rival]}}, cut_ns)}
-        asks_late = {**lasting(late(rival, former, behind_ns), cut_ns), "until": "node stands"}
-        yield {"at": cut, "sequence": [asks_late, lasting({"partition": {"isolate": leader}}, behind_ns)]}
+        late_request = {**lasting(late(rival, former, behind_ns), cut_ns), "until": "node stands"}
+        yield {"at": cut, "sequence": [late_request, lasting({"partition": {"isolate": leader}}, behind_ns)]}
 
 
 def stall_commands(scene: AdversaryContext) -> Iterator[Step]:
@@ -59,6 +59,6 @@ def stall_commands(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def late(sender: str, receiver: str, time_ns: int, *, share: str = "100%") -> Step:
-    """Messages in one direction are late by up to this time, and overtaken."""
+    """A step that delays messages in one direction by up to `time_ns`, so that later ones overtake them."""
     link = {"nodes": sender, "peers": receiver, "direction": "out"}
     return {"reorder": {**link, "share": share, "time": duration_text(time_ns)}}

@@ -1,4 +1,4 @@
-"""Noise: faults at random times, with random number, spacing and length, and faults that last until the calm."""
+"""Noise: faults of random number, spacing and length, and faults that last the whole safety phase."""
 
 from collections.abc import Iterator
 from random import Random
@@ -39,23 +39,23 @@ def noise_of(space: SearchSpace, rng: Random, safety_ns: int, servers: tuple[str
     """Explicit steps: first the permanent faults, then the timed ones."""
     aims = strength.aims_of(rng, servers, elects=space.elects)
     share = log_uniform(rng, FEWEST_KINDS, MOST_KINDS)  # of the kinds of faults, enabled in this run
-    known = [kind for kind in space.safe if rng.random() < share]
-    if space.safe and not known:
-        known = [rng.choice(space.safe)]
-    for kind in known:
+    enabled = [kind for kind in space.safe if rng.random() < share]
+    if space.safe and not enabled:
+        enabled = [rng.choice(space.safe)]
+    for kind in enabled:
         if not kind.weight:
             yield {"at": "0s", **drawn(kind, aims, rng), "for": duration_text(safety_ns)}
-    able = [kind for kind in known if kind.weight]
-    if able:
-        ailing = list(chronic(able, aims, rng, safety_ns, servers))
-        yield from ailing
-        yield from timed([kind for kind in able if not is_had(kind, ailing)], aims, rng, safety_ns)
+    recurring = [kind for kind in enabled if kind.weight]
+    if recurring:
+        permanent = list(chronic(recurring, aims, rng, safety_ns, servers))
+        yield from permanent
+        yield from timed([kind for kind in recurring if not is_had(kind, permanent)], aims, rng, safety_ns)
 
 
 def own_faults_of(space: SearchSpace, seed: int, safety_ns: int) -> Iterator[dict[str, Any]]:
-    """The user's own faults at random times. Their settings are kept, because their valid ranges are unknown."""
-    for place, step in enumerate(space.own):
-        rng = stream(seed, "hunt", "own", place)
+    """The user-defined faults at random times. Their settings are kept, because their valid ranges are unknown."""
+    for index, step in enumerate(space.own):
+        rng = stream(seed, "hunt", "own", index)
         lasts_ns = duration_ns(step["for"]) if "for" in step else safety_ns
         for _ in range(rng.choice(OWN)):
             at_ns = strength.rounded(rng.randrange(safety_ns))
@@ -63,7 +63,7 @@ def own_faults_of(space: SearchSpace, seed: int, safety_ns: int) -> Iterator[dic
 
 
 def timed(kinds: list[Kind], aims: tuple[str, ...], rng: Random, safety_ns: int) -> Iterator[dict[str, Any]]:
-    """Faults at drawn times of the safety phase, some of them close behind another."""
+    """Faults at drawn times of the safety phase, some of them in bursts."""
     if not kinds:
         return
     number = round(log_uniform(rng, FEWEST, MOST))
@@ -83,17 +83,17 @@ def timed(kinds: list[Kind], aims: tuple[str, ...], rng: Random, safety_ns: int)
         step = {"at": duration_text(at_ns), **drawn(kind, aims, rng)}
         if not FAULTS[kind.fault].is_momentary:
             step["for"] = duration_text(end_ns - at_ns)
-        if kind.fault not in ADD_UP or not _meets(steps, kind.fault, at_ns, end_ns):
+        if kind.fault not in ADD_UP or not _overlaps(steps, kind.fault, at_ns, end_ns):
             steps.append((at_ns, end_ns, step))
-    yield from (step for _, _, step in sorted(steps, key=lambda one: one[0]))
+    yield from (step for _, _, step in sorted(steps, key=lambda entry: entry[0]))
 
 
 def chronic(
     kinds: list[Kind], aims: tuple[str, ...], rng: Random, safety_ns: int, servers: tuple[str, ...]
 ) -> Iterator[dict[str, Any]]:
-    """Faults from the beginning to the end of the safety phase, one of its kind at most."""
-    able = [kind for kind in kinds if kind.lasts_ns is not None and issubclass(FAULTS[kind.fault], AILMENTS)]
-    for kind in rng.sample(able, min(len(able), rng.choice(CHRONIC))):
+    """Faults that last the whole safety phase, at most one of each kind."""
+    candidates = [kind for kind in kinds if kind.lasts_ns is not None and issubclass(FAULTS[kind.fault], AILMENTS)]
+    for kind in rng.sample(candidates, min(len(candidates), rng.choice(CHRONIC))):
         if kind.fault not in ADD_UP:
             yield {"at": "0s", **drawn(kind, aims, rng), "for": duration_text(safety_ns)}
     drifts = [kind for kind in kinds if kind.fault in ADD_UP]
@@ -116,6 +116,6 @@ def is_had(kind: Kind, chronic: list[dict[str, Any]]) -> bool:
     return kind.fault in ADD_UP and any(kind.fault in step for step in chronic)
 
 
-def _meets(steps: list[tuple[int, int, dict[str, Any]]], fault: str, at_ns: int, end_ns: int) -> bool:
+def _overlaps(steps: list[tuple[int, int, dict[str, Any]]], fault: str, at_ns: int, end_ns: int) -> bool:
     """Whether a fault of this kind is already active in that interval."""
     return any(fault in step and begin < end_ns and at_ns < end for begin, end, step in steps)

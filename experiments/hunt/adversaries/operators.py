@@ -37,7 +37,7 @@ AILS_NS = (50 * MS, 400 * MS)
 AGAIN = 0.6  # probability that the next step removes the server that joined in the last one
 JUST_REMOVED = 0.5  # probability that the only server to get a command is the one that the last command removed
 AT_ONCE = (2, 4)  # commands of a hasty operator
-FEWEST = 3  # servers that stay
+FEWEST = 3  # minimum number of servers that remain members
 OUTAGES = (Crash, Pause, Partition)
 
 
@@ -62,7 +62,7 @@ def entrust(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def handed_to(name: str) -> Step:
-    """An operator hands the lead to this server, if there is a leader."""
+    """A step that transfers leadership to this server, if there is a leader."""
     return {"transfer": {"to": name}, "allow_empty": True}
 
 
@@ -85,7 +85,7 @@ def retire(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def remove_dead(scene: AdversaryContext) -> Iterator[Step]:
-    """A server dies for good. The operator first asks for another change, which may wait for it, then removes it."""
+    """A server dies permanently. The operator requests another change, which may wait for it, then removes it."""
     if not scene.kinds(ClusterFault) or len(scene.servers) < FEWEST + 3 or scene.safety_ns < 3 * MS:
         return
     *members, spare = scene.servers
@@ -105,7 +105,7 @@ def remove_dead(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def recruit_dead(scene: AdversaryContext) -> Iterator[Step]:
-    """The last server is dead for good. The operator does not know that, and asks for it as a voter."""
+    """The last server is permanently dead. The operator, unaware of that, makes it a voter."""
     if not scene.kinds(Members) or len(scene.servers) < 2:
         return
     *others, dead = scene.servers
@@ -121,28 +121,28 @@ def resettle(scene: AdversaryContext) -> Iterator[Step]:
         return
     names = list(scene.servers)
     inside, outside = names[:-1], names[-1:]
-    came, at_ns = "", 0
+    last_added, at_ns = "", 0
     gap_ns = scene.time_ns(*STEPS_NS)
     while (at_ns := at_ns + gap_ns) < scene.safety_ns:
-        goes = came if came in inside and scene.rng.random() < AGAIN else scene.rng.choice(inside)
-        comes = scene.rng.choice(outside) if outside else ""
+        leaving = last_added if last_added in inside and scene.rng.random() < AGAIN else scene.rng.choice(inside)
+        joining = scene.rng.choice(outside) if outside else ""
         step = scene.rng.choice(("replace_node", "replace_node", "remove_node", "add_node"))
-        if step == "remove_node" or not comes:
-            change, comes = {"remove_node": {"nodes": goes}}, ""
+        if step == "remove_node" or not joining:
+            change, joining = {"remove_node": {"nodes": leaving}}, ""
         elif step == "add_node":
-            change, goes = {"add_node": {"nodes": comes}}, ""
+            change, leaving = {"add_node": {"nodes": joining}}, ""
         else:
-            change = {"replace_node": {"nodes": goes, "by": comes}}
-        inside = [name for name in (*inside, comes) if name not in ("", goes)]
-        outside = [name for name in (*outside, goes) if name not in ("", comes)]
-        came = comes
+            change = {"replace_node": {"nodes": leaving, "by": joining}}
+        inside = [name for name in (*inside, joining) if name not in ("", leaving)]
+        outside = [name for name in (*outside, leaving) if name not in ("", joining)]
+        last_added = joining
         yield {"at": duration_text(at_ns), **change, "allow_empty": True}
         if len(inside) <= FEWEST:
             return
 
 
 def cross_changes(scene: AdversaryContext) -> Iterator[Step]:
-    """Remove a server, then add it and the last one at nearly one moment, so that neither has heard of the other.
+    """Remove a server, then add it and the last one almost at once, so that neither knows of the other.
 
     This is repeated with another server each time: a later command for the same one would end its change.
     """
@@ -161,7 +161,7 @@ def cross_changes(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def command_alone(scene: AdversaryContext) -> Iterator[Step]:
-    """An operator asks for other members twice in a row while all but the leader restart, and miss the commands."""
+    """An operator requests two membership changes in a row while all but the leader restart and miss them."""
     kinds = scene.kinds(Members)
     if not kinds or not scene.kinds(Crash):
         return
@@ -173,7 +173,7 @@ def command_alone(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def command_anybody(scene: AdversaryContext) -> Iterator[Step]:
-    """An operator asks for other members, and soon again while all but one server restart: it may have been removed."""
+    """An operator requests a membership change, and another while all servers restart but one, maybe a removed one."""
     kinds = scene.kinds(Members)
     if not kinds or not scene.kinds(Crash) or len(scene.servers) < 2:
         return
@@ -187,7 +187,7 @@ def command_anybody(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def repeat_command(scene: AdversaryContext) -> Iterator[Step]:
-    """An operator asks for other members, changes their mind at once, and gives each of the commands twice."""
+    """An operator requests two different membership changes at once, and sends each command twice."""
     kinds = scene.kinds(Members)
     if not kinds:
         return
@@ -199,7 +199,7 @@ def repeat_command(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def command_hastily(scene: AdversaryContext) -> Iterator[Step]:
-    """An operator gives several of the file's commands at one moment, so that each finds another under way."""
+    """An operator sends several of the file's commands at once, so that each finds another in progress."""
     kinds = scene.kinds(OperatorStep, ClusterFault)
     if not kinds:
         return
@@ -210,9 +210,9 @@ def command_hastily(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def recall_leader(scene: AdversaryContext) -> Iterator[Step]:
-    """An operator removes the leader and gives one more command, then brings the server back and hands it the lead.
+    """An operator removes the leader and sends one more command, then adds the server back and makes it leader.
 
-    The second command is of a step that repeats it, so a copy may reach the server when it leads again.
+    The second command is sent repeatedly, so a duplicate may reach the server when it leads again.
     """
     kinds = scene.kinds(ClusterFault)
     if not kinds or not scene.kinds(Members) or not scene.kinds(Transfer) or len(scene.servers) < 2:
@@ -241,7 +241,7 @@ def named_members(scene: AdversaryContext, kind: Kind) -> dict[str, Any]:
 
 
 def replace_unseen(scene: AdversaryContext) -> Iterator[Step]:
-    """A newcomer replaces one of three voters while another is away: that one returns with the old members."""
+    """A newcomer replaces one of three voters while another is unavailable, which returns with the old membership."""
     outages = scene.aimable(*OUTAGES)
     if not outages or not scene.kinds(Members) or len(scene.servers) <= FEWEST:
         return

@@ -26,7 +26,7 @@ def repeat_fault(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def keep_away(scene: AdversaryContext) -> Iterator[Step]:
-    """Take one server away until the calm begins, so that no later write repairs what it has missed."""
+    """Take one server down until the recovery phase, so that no later write repairs what it has missed."""
     if kinds := scene.aimable(*OUTAGES):
         at_ns = strength.rounded(scene.rng.randrange(scene.safety_ns))
         step = aimed(scene.choice(kinds), scene.rng.choice(scene.servers))
@@ -34,7 +34,7 @@ def keep_away(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def overlap_outages(scene: AdversaryContext) -> Iterator[Step]:
-    """Take a server away for long while it substitutes for another one, which soon returns."""
+    """Take a server down for long while it substitutes for another one, which soon returns."""
     kinds = scene.aimable(*OUTAGES)
     if not kinds or len(scene.servers) < 2:
         return

@@ -1,8 +1,9 @@
-"""Adversaries: faults that react to events, such as a vote, an election or a commit.
+"""The general adversaries, the table of all adversaries, and the themes that combine them.
 
-Faults at random times seldom hit the moment just after such an event. Each adversary tests one kind of guarantee: of a
-leader, of a disk, or of overlapping quorums. Adversaries know no protocol. They use only roles, the events that the
-file names under `answers`, and the file's faults. The target `teller` is the node that emitted the event.
+Faults at random times seldom hit the moment just after a vote, an election or a commit. Each adversary tests one kind
+of guarantee: of a leader, of a disk, or of overlapping quorums. Adversaries use only roles, the
+events that the file names under `answers`, and the file's faults. The target `teller` is the node that emitted the
+event.
 """
 
 from collections.abc import Collection, Iterator
@@ -106,7 +107,7 @@ from splitbrain.experiments.spec.written import duration_text
 
 
 def unseat(scene: AdversaryContext) -> Iterator[Step]:
-    """Take each new leader away once it is working, even if earlier leaders are not back yet.
+    """Cut off or crash each new leader once it is working, even if earlier leaders are not back yet.
 
     Clients still reach a leader that is cut off, so logs diverge, and it finds another leader when it returns.
     """
@@ -184,7 +185,7 @@ def reorganise(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def keep_behind(scene: AdversaryContext) -> Iterator[Step]:
-    """Delay or drop one server's messages until the calm, so that it knows less than a quorum may assume."""
+    """Delay or drop one server's messages until recovery, so that it knows less than a quorum may assume."""
     kinds = scene.aimable(Partition, Delay, Loss)
     if not kinds:
         return
@@ -331,11 +332,11 @@ def adversaries_of(
 ) -> Iterator[Step]:
     """The adversaries' steps: one theme if `is_quiet`, else some adversaries that leave room for random faults."""
     rng = stream(seed, "hunt", "adversaries")
-    shares = _themes_of(space)
-    theme: Theme = rng.choices([*shares], [*shares.values()])[0] if is_quiet else ()
+    weights = _themes_of(space)
+    theme: Theme = rng.choices([*weights], [*weights.values()])[0] if is_quiet else ()
     chosen = [*theme]
     if len(theme) < 2 and not space.themes:
-        beside = [one for one, chance in (HARDSHIPS if is_quiet else AMID_NOISE).items() if rng.random() < chance]
-        chosen += [one for one in beside if one is not rush or outrun not in theme]  # it adds its own load
+        extras = [one for one, chance in (HARDSHIPS if is_quiet else AMID_NOISE).items() if rng.random() < chance]
+        chosen += [one for one in extras if one is not rush or outrun not in theme]  # `outrun` already adds load
     for adversary in chosen:
         yield from adversary(AdversaryContext(space, stream(seed, "hunt", adversary.__name__), safety_ns, servers))

@@ -1,4 +1,4 @@
-"""Adversaries that do not let a change of members finish: it is taken back or followed at once, or its server dies."""
+"""Adversaries that interrupt a membership change: it is cancelled, another follows at once, or its server dies."""
 
 from collections.abc import Iterator
 from itertools import accumulate
@@ -13,11 +13,11 @@ from splitbrain.experiments.hunt.adversaries.operators import FEWEST, STEPS_NS
 from splitbrain.experiments.spec.written import duration_text
 
 UNDER_WAY_NS = (20 * MS, 250 * MS)  # from a command to its interruption
-AT_ONCE_NS = (MS, 20 * MS)  # too soon for most servers to hear of what happened
-SPREADS_NS = (50 * MS, 150 * MS)  # until some servers have heard of it
+AT_ONCE_NS = (MS, 20 * MS)  # too soon for most servers to learn of what happened
+SPREADS_NS = (50 * MS, 150 * MS)  # until some servers have learned of it
 DOWN_NS = (MS, 300 * MS)
-REPEATS_NS = operator.ASKS * operator.ASK_EVERY_NS  # how long a step sends its command again
-QUIET_NS = (1500 * MS, 3000 * MS)  # long enough for all servers to hear of everything
+REPEATS_NS = operator.ASKS * operator.ASK_EVERY_NS  # how long a step keeps resending its command
+QUIET_NS = (1500 * MS, 3000 * MS)  # long enough for all servers to learn of everything
 DEAD_NS = (1000 * MS, 2000 * MS)  # long enough to be declared dead, and removed
 ASKS = 4
 ASKS_AGAIN_NS = (20 * MS, 40 * MS)
@@ -25,7 +25,7 @@ AWAY_NS = (500 * MS, 2000 * MS)  # long enough for another change to get far
 
 
 def take_back(scene: AdversaryContext) -> Iterator[Step]:
-    """Remove or replace a member, soon ask it to stay, and restart it or its successor at about that time.
+    """Remove or replace a member, soon add it back, and restart it or its successor at about that time.
 
     This is repeated with another member each time: a later command for the same one would hide the outcome.
     """
@@ -50,7 +50,7 @@ def take_back(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def take_back_unheard(scene: AdversaryContext) -> Iterator[Step]:
-    """Take a removal back at once, and crash its server before others hear of either. It returns in another change."""
+    """Cancel a removal at once, and crash its server before others learn of either. It returns in another change."""
     if not _can_interrupt(scene):
         return
     name, other = scene.rng.sample(scene.servers[:-1], 2)
@@ -65,7 +65,7 @@ def take_back_unheard(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def leave_together(scene: AdversaryContext) -> Iterator[Step]:
-    """Remove two members at one moment while one is cut off. The other crashes, unaware, and is asked to stay."""
+    """Remove two members at once while one is cut off. The other crashes, unaware of that, and is added back."""
     if not _can_interrupt(scene) or not (cuts := scene.aimable(Partition)):
         return
     name, other = scene.rng.sample(scene.servers[:-1], 2)
@@ -80,7 +80,7 @@ def leave_together(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def miss_command(scene: AdversaryContext) -> Iterator[Step]:
-    """Add or remove a server, then ask for the opposite while it is down, for longer than that step asks again."""
+    """Add or remove a server, then request the opposite while it is down for longer than the command is resent."""
     if not _can_interrupt(scene):
         return
     name, at_ns = scene.rng.choice(scene.servers), scene.time_ns(*UNDER_WAY_NS)
@@ -94,9 +94,9 @@ def miss_command(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def outdate_first(scene: AdversaryContext) -> Iterator[Step]:
-    """Remove a member, and take that back while the first server is down for long. Later that member is down too.
+    """Remove a member, and cancel that while the first server is down for long. Later that member is down too.
 
-    The first server is the one that acts for dead ones.
+    The first server matters because it acts on behalf of dead members.
     """
     if not _can_interrupt(scene):
         return
@@ -114,7 +114,7 @@ def outdate_first(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def replace_leaver(scene: AdversaryContext) -> Iterator[Step]:
-    """Remove a member. Later remove another, and at once ask the first to replace it, while nobody hears the first."""
+    """Remove a member. Later remove another, and at once replace it by the first, whose messages are all dropped."""
     if not scene.kinds(ClusterFault) or not scene.kinds(Partition) or len(scene.servers) <= FEWEST:
         return
     successor, name = scene.rng.sample(scene.servers[:-1], 2)
@@ -171,7 +171,7 @@ def die_replaced(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def die_joining(scene: AdversaryContext) -> Iterator[Step]:
-    """The last server dies for good when few have heard that it joins. The operator removes a member, and then it."""
+    """The last server dies permanently when few know that it joins. The operator removes a member, and then it."""
     if not _can_interrupt(scene):
         return
     *members, spare = scene.servers
@@ -185,7 +185,7 @@ def die_joining(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def die_leaving(scene: AdversaryContext) -> Iterator[Step]:
-    """A server dies for good while it leaves, and the operator asks again for its removal."""
+    """A server dies permanently while it leaves, and the operator requests its removal again."""
     if not _can_interrupt(scene):
         return
     name, at_ns = scene.rng.choice(scene.servers[:-1]), scene.time_ns(*STEPS_NS) // 2
@@ -197,10 +197,10 @@ def die_leaving(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def follow_at_once(scene: AdversaryContext) -> Iterator[Step]:
-    """Remove a member, and replace another as soon as that may have ended, so that some hear of both at once.
+    """Remove a member, and replace another as soon as that may have ended, so that some learn of both at once.
 
-    The file's `answers` name the event by which a server reports a step of a change. After each, the operator asks for
-    the replacement a few times. The replaced server is cut off meanwhile, so that it is the last to hear.
+    The file's `answers` name the event by which a server reports a step of a change. After each, the operator requests
+    the replacement a few times. The replaced server is cut off meanwhile, so that it is the last to learn.
     """
     if not scene.kinds(ClusterFault) or not (cuts := scene.aimable(Partition)) or len(scene.servers) <= FEWEST:
         return
@@ -208,9 +208,9 @@ def follow_at_once(scene: AdversaryContext) -> Iterator[Step]:
     yield timed(scene.time_ns(scene.safety_ns // 3, scene.safety_ns // 2), removal(name))
     wait_ns = scene.time_ns(*ASKS_AGAIN_NS)
     replacement = {"replace_node": {"nodes": other, "by": scene.servers[-1]}, "allow_empty": True}
-    asks = [step for _ in range(ASKS) for step in ({"wait": duration_text(wait_ns)}, {**replacement})]
+    requests = [step for _ in range(ASKS) for step in ({"wait": duration_text(wait_ns)}, {**replacement})]
     cut_ns = (ASKS + 2) * wait_ns
-    both = [lasting(aimed(cuts[0], other), cut_ns), {"sequence": asks}]
+    both = [lasting(aimed(cuts[0], other), cut_ns), {"sequence": requests}]
     yield {"when": scene.promised(), "count": 2, "timeout": scene.until(cut_ns), "together": both}
 
 
