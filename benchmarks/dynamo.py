@@ -32,7 +32,7 @@ SIMULATED_NS = SECOND // 10
 
 def figures(progress: Callable[[str], None]) -> dict[str, float]:
     """Operations per second of real time on each fabric, and the bytes sent per operation."""
-    from splitbrain.cluster.live.cluster_start import ray_cluster
+    from splitbrain.cluster.live.startup.cluster_start import ray_cluster
 
     simulated = []
     for number in range(ROUNDS):

@@ -63,7 +63,7 @@ HEAD = f"{'fault':18} {'on':4} {'asked':>14} {'before':>10} {'measured':>10} {'a
 
 def figures(progress: Callable[[str], None]) -> dict[str, float]:
     """How many faults there are, and how many bite and heal on each fabric; the table goes to `progress`."""
-    from splitbrain.cluster.live.cluster_start import ray_cluster
+    from splitbrain.cluster.live.startup.cluster_start import ray_cluster
 
     progress(HEAD)
     results: dict[str, float] = {"faults": len(FAULTS), "measured": len(CASES)}

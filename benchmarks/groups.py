@@ -47,7 +47,7 @@ class Spread(load.Window):
 
 def figures(progress: Callable[[str], None]) -> dict[str, float]:
     """The CPU time of 1,000 idle groups relative to a busy one, and the commit rate on Ray of 10 groups to one."""
-    from splitbrain.cluster.live.cluster_start import ray_cluster
+    from splitbrain.cluster.live.startup.cluster_start import ray_cluster
 
     results = idle_groups(progress)
     progress("starting Ray")

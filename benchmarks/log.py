@@ -77,7 +77,7 @@ def document(duration: str, check: list[str]) -> dict[str, Any]:
 
 def figures(progress: Callable[[str], None]) -> dict[str, float]:
     """Seconds to write, read and check a million messages, and messages per second on Ray."""
-    from splitbrain.cluster.live.cluster_start import ray_cluster
+    from splitbrain.cluster.live.startup.cluster_start import ray_cluster
 
     progress(f"{MESSAGES:,} messages on the simulator")
     results = simulated()

@@ -54,7 +54,7 @@ def figures(progress: Callable[[str], None], *, peers: bool = False) -> dict[str
     Args:
         peers: measure PySyncObj in the same run; it comes with the `bench` extra.
     """
-    from splitbrain.cluster.live.cluster_start import ray_cluster
+    from splitbrain.cluster.live.startup.cluster_start import ray_cluster
 
     results: dict[str, float] = {}
     progress("the core alone")

@@ -39,5 +39,7 @@ FABRIC_TABLE = {
         is_real_time=False,
         is_one_process=True,
     ),
-    RAY: FabricRow("Ray", "splitbrain.cluster.live.fabric:run", "splitbrain.cluster.live.cluster_start:ray_cluster"),
+    RAY: FabricRow(
+        "Ray", "splitbrain.cluster.live.fabric:run", "splitbrain.cluster.live.startup.cluster_start:ray_cluster"
+    ),
 }

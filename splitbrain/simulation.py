@@ -28,7 +28,7 @@ from splitbrain.experiments.spec.quantities import duration_ns
 from splitbrain.experiments.spec.written import duration_text
 from splitbrain.experiments.store import open_run
 from splitbrain.experiments.store.folder import trusted
-from splitbrain.experiments.store.own_code import kept_code
+from splitbrain.experiments.store.user_code import kept_code
 from splitbrain.results import Run
 
 

@@ -52,10 +52,10 @@ def no_copies_left() -> Iterator[None]:
 @pytest.fixture(scope="session")
 def ray_session() -> Iterator[None]:
     """One Ray for all tests. Its workers are forks, whatever files of users earlier tests have loaded."""
-    from splitbrain.cluster.live.cluster_start import ray_cluster
+    from splitbrain.cluster.live.startup.cluster_start import ray_cluster
 
     with ExitStack() as stack:
-        with patch("splitbrain.cluster.live.lean_start.loaded_sources", tuple):
+        with patch("splitbrain.cluster.live.startup.lean_start.loaded_sources", tuple):
             stack.enter_context(ray_cluster(None))
         yield
 

@@ -16,8 +16,8 @@ ALLOWED = {
     "logs that grow, and are read up to their last whole record": [
         "cluster/engine/flight.py:__init__",
         "cluster/journal.py:__init__",
-        "cluster/live/coordinator.py",
-        "cluster/live/file_disk.py",
+        "cluster/live/coordination/coordinator.py",
+        "cluster/live/hosts/file_disk.py",
         "experiments/tip/probes.py:_keep",
     ],
     "they are given a draft": [

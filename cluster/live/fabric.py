@@ -10,11 +10,11 @@ from ray.util.scheduling_strategies import NodeAffinitySchedulingStrategy
 
 from splitbrain.cluster.director import Director
 from splitbrain.cluster.fabric import FabricError, FabricResult, Progress, Setup
-from splitbrain.cluster.live.cluster_start import last_line, ray_cluster
-from splitbrain.cluster.live.coordinator import CoordinatorActor, Finish
+from splitbrain.cluster.live.coordination.coordinator import CoordinatorActor, Finish
 from splitbrain.cluster.live.load_factor import scaled_by_load
 from splitbrain.cluster.live.memory import refuse_too_large
 from splitbrain.cluster.live.payload import pack
+from splitbrain.cluster.live.startup.cluster_start import last_line, ray_cluster
 
 START_TIMEOUT_S = 90.0
 CALL_TIMEOUT_S = 30.0

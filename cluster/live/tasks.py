@@ -6,8 +6,8 @@ from typing import Any, TypeVar
 import ray
 
 from splitbrain.cluster.fabric import FabricError
-from splitbrain.cluster.live.cluster_start import last_line, ray_cluster
 from splitbrain.cluster.live.payload import Payload, pack, unpack
+from splitbrain.cluster.live.startup.cluster_start import last_line, ray_cluster
 
 T = TypeVar("T")
 AHEAD = 2  # tasks submitted for each core, so that none is idle

@@ -32,7 +32,7 @@ from splitbrain.experiments.store.description import PLAN
 from splitbrain.experiments.store.errors import DamagedRun
 from splitbrain.experiments.store.folder import EXPERIMENT
 from splitbrain.experiments.store.lost import lacks_others, lost_runs
-from splitbrain.experiments.store.own_code import kept_code
+from splitbrain.experiments.store.user_code import kept_code
 
 REPORT = "report.html"
 NAME_LENGTH = 60  # the maximum length of a comparison's file name

@@ -16,7 +16,7 @@ from splitbrain.experiments.spec.catalogue import experiment_file
 from splitbrain.experiments.store import StoreError, find_run
 from splitbrain.experiments.store.description import PLAN
 from splitbrain.experiments.store.folder import EXPERIMENT
-from splitbrain.experiments.store.own_code import CODE, OwnCode, kept_code
+from splitbrain.experiments.store.user_code import CODE, OwnCode, kept_code
 
 
 def folder_of(target: str | Path, store: Path) -> Path | None:

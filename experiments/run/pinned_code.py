@@ -12,7 +12,7 @@ from splitbrain.cluster.own_class import PREFIX, Source
 from splitbrain.cluster.own_imports import OwnImports
 from splitbrain.cluster.own_modules import in_place_of_files
 from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.store.own_code import OwnCode, code_of
+from splitbrain.experiments.store.user_code import OwnCode, code_of
 
 _LOCK = threading.RLock()  # which text a path stands for is global
 

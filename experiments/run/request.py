@@ -26,7 +26,7 @@ from splitbrain.experiments.store import StoreError, checksums, find_run
 from splitbrain.experiments.store.description import PLAN, is_run_folder
 from splitbrain.experiments.store.errors import DamagedRun
 from splitbrain.experiments.store.folder import EXPERIMENT
-from splitbrain.experiments.store.own_code import CODE, use_code
+from splitbrain.experiments.store.user_code import CODE, use_code
 
 __all__ = ["BadRequest", "Changes", "Wanted", "only_plan", "overrides", "plans_of", "plans_of_mapping"]
 

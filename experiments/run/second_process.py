@@ -21,9 +21,9 @@ from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.run.collecting import release_last_run
 from splitbrain.experiments.run.effects import effects_of
 from splitbrain.experiments.store.folder import JOURNALS
-from splitbrain.experiments.store.own_code import CODE
 from splitbrain.experiments.store.recorded import finalise_growing
 from splitbrain.experiments.store.summary import Effects
+from splitbrain.experiments.store.user_code import CODE
 
 POLL_S = 0.005  # between looks at a journal that has nothing new
 

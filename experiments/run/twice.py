@@ -24,7 +24,7 @@ from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan import actors as plan_actors
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.kept_code import running_code_of
-from splitbrain.experiments.store.own_code import CODE, code_of
+from splitbrain.experiments.store.user_code import CODE, code_of
 
 RUNS_BEFORE = {"1": 0, "2": 1}  # by hash seed
 

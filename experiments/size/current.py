@@ -19,7 +19,7 @@ from splitbrain.experiments.spec.load import spec_of
 from splitbrain.experiments.spec.points import places
 from splitbrain.experiments.store import checksums
 from splitbrain.experiments.store.folder import StoredRun
-from splitbrain.experiments.store.own_code import CODE, OwnCode
+from splitbrain.experiments.store.user_code import CODE, OwnCode
 
 _NEUTRAL = ("fabric", "check", "check_options", "record")  # they don't change what a system does
 

@@ -24,8 +24,8 @@ from splitbrain.experiments.store.errors import StoreError, note_unverified
 from splitbrain.experiments.store.index import LOCK, locked
 from splitbrain.experiments.store.marks import MARKS
 from splitbrain.experiments.store.origin import Origin
-from splitbrain.experiments.store.own_code import CODE, code_of, use_code
 from splitbrain.experiments.store.summary import Summary
+from splitbrain.experiments.store.user_code import CODE, code_of, use_code
 
 State = Literal["running", "complete", "cut off", "failed", "interrupted"]
 
@@ -124,7 +124,10 @@ def create(store: Path, plan: Plan, *, group: str, source: bytes | None = None, 
 
 def _fill(folder: Path, plan: Plan, origin: Origin, source: bytes | None) -> tuple[int, Checksums]:
     """Write the first files of a run folder. Returns the descriptor that holds its lock, and their checksums."""
-    from splitbrain.experiments.store.own_classes import CLASSES, classes_of  # lazy: `list` needs no systems or metrics
+    from splitbrain.experiments.store.user_classes import (  # lazy: `list` needs no systems or metrics
+        CLASSES,
+        classes_of,
+    )
 
     plain = _json(msgspec.to_builtins(plan) | {"origin": origin})
     write_atomically(folder / PLAN, plain)
@@ -145,7 +148,7 @@ def _fill(folder: Path, plan: Plan, origin: Origin, source: bytes | None) -> tup
 
 def open_run(path: Path) -> StoredRun:
     """Read a run's folder without running user code. Raises DamagedRun, or StoreError if it can't be read as a run."""
-    from splitbrain.experiments.store.own_classes import to_read  # lazy: `list` needs no systems or metrics
+    from splitbrain.experiments.store.user_classes import to_read  # lazy: `list` needs no systems or metrics
 
     path = path.absolute()
     try:

@@ -33,8 +33,8 @@ from splitbrain.experiments.plan.stored import OwnClasses
 from splitbrain.experiments.recording import parquet
 from splitbrain.experiments.recording.databases import connection_for
 from splitbrain.experiments.recording.stored_values import from_json
-from splitbrain.experiments.store.own_code import OwnCode
 from splitbrain.experiments.store.tables import EVENTS
+from splitbrain.experiments.store.user_code import OwnCode
 
 MAX_TEXT = 1_000_000  # most bytes read from a source file outside the run, or from a decompressed one
 COMPRESSED_SOURCE = re.compile(

@@ -4,7 +4,7 @@ import pytest
 from support.fabrics.machines import FILE, Machines
 
 from splitbrain.cluster.journal import HostClock
-from splitbrain.cluster.live.losses import FIRST_NUMBER
+from splitbrain.cluster.live.coordination.losses import FIRST_NUMBER
 
 pytestmark = [pytest.mark.ray, pytest.mark.long, pytest.mark.timeout(900)]
 

@@ -47,7 +47,7 @@ check: [linearizable, raft-safety]
 """
 TWO_STARTS = """
 import os, subprocess, sys, ray
-from splitbrain.cluster.live.cluster_start import ray_cluster
+from splitbrain.cluster.live.startup.cluster_start import ray_cluster
 with ray_cluster(None):
     pass
 with ray_cluster(None):

@@ -15,8 +15,8 @@ from hypothesis import strategies as st
 from support.waiting import PATIENCE_S
 
 from splitbrain.actors.node import Actor
-from splitbrain.cluster.live import file_disk
-from splitbrain.cluster.live.file_disk import ROOM_BYTES, FileDisk, Written, images, void
+from splitbrain.cluster.live.hosts import file_disk
+from splitbrain.cluster.live.hosts.file_disk import ROOM_BYTES, FileDisk, Written, images, void
 
 
 class Counting(Actor):

@@ -35,8 +35,8 @@ from splitbrain.cluster.engine.flight import (
 from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.journal import NodeStarted, NodeStopped
 from splitbrain.cluster.live.fabric import run
-from splitbrain.cluster.live.host_plan import Home, HostPlan
-from splitbrain.cluster.live.recorded_loop import RecordedLoop
+from splitbrain.cluster.live.hosts.host_plan import Home, HostPlan
+from splitbrain.cluster.live.hosts.recorded_loop import RecordedLoop
 from splitbrain.cluster.live.socket import LOOPBACK, Inbox, new_keys
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 from splitbrain.cluster.sim.flight_replay import FlightLoop, Parted

@@ -12,8 +12,8 @@ import ray
 from ray._private import services
 from support.waiting import PATIENCE_S, until
 
-from splitbrain.cluster.live import lean_start
-from splitbrain.cluster.live.fork_server import CLIENT, fork_server
+from splitbrain.cluster.live.startup import lean_start
+from splitbrain.cluster.live.startup.fork_server import CLIENT, fork_server
 from splitbrain.cluster.own_class import Source
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="only Linux gets a fork server")

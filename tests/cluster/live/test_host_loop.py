@@ -24,13 +24,14 @@ from splitbrain.cluster.control import LinkRule
 from splitbrain.cluster.engine.due import DELIVER
 from splitbrain.cluster.fabric import ActorSpec, Setup
 from splitbrain.cluster.journal import FaultTouched, NodeResumed, Steered, Traffic
-from splitbrain.cluster.live import fabric, host_loop, socket
-from splitbrain.cluster.live.event_forwarder import COPY_HEADER
-from splitbrain.cluster.live.file_disk import FileDisk
-from splitbrain.cluster.live.host_loop import HostLoop
-from splitbrain.cluster.live.host_plan import Home, HostPlan
+from splitbrain.cluster.live import fabric, socket
+from splitbrain.cluster.live.hosts import host_loop
+from splitbrain.cluster.live.hosts.event_forwarder import COPY_HEADER
+from splitbrain.cluster.live.hosts.file_disk import FileDisk
+from splitbrain.cluster.live.hosts.host_loop import HostLoop
+from splitbrain.cluster.live.hosts.host_plan import Home, HostPlan
+from splitbrain.cluster.live.hosts.steered_loop import SteeredLoop
 from splitbrain.cluster.live.socket import LOOPBACK, Inbox, Keys, Outbox, new_keys
-from splitbrain.cluster.live.steered_loop import SteeredLoop
 from splitbrain.cluster.models.cpu import CpuModel
 from splitbrain.cluster.sim.script import script_of
 

@@ -9,7 +9,8 @@ import pytest
 
 SCHEDULE = Path("/proc/self/sched")
 ASK = (
-    "from splitbrain.cluster.live.low_latency import tune_for_latency; tune_for_latency(); print(open('/proc/self/sched').read())"
+    "from splitbrain.cluster.live.hosts.low_latency import tune_for_latency; "
+    "tune_for_latency(); print(open('/proc/self/sched').read())"
 )
 
 

@@ -18,7 +18,7 @@ from support.waiting import PATIENCE_S
 
 from splitbrain.actors.settings import Settings
 from splitbrain.cluster.fabric import ActorSpec, Setup
-from splitbrain.cluster.live.placement import lay_out
+from splitbrain.cluster.live.coordination.placement import lay_out
 from splitbrain.cluster.live.socket import LOOPBACK
 
 ROOT = Path(__file__).parents[3]

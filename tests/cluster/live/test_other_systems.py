@@ -17,10 +17,10 @@ AS_A_HOST = """
 import time
 from pathlib import Path
 from random import Random
-import splitbrain.cluster.live.coordinator
+import splitbrain.cluster.live.coordination.coordinator
 from splitbrain.cluster.available_cores import cores
-from splitbrain.cluster.live.file_disk import FileDisk
-from splitbrain.cluster.live.low_latency import tune_for_latency
+from splitbrain.cluster.live.hosts.file_disk import FileDisk
+from splitbrain.cluster.live.hosts.low_latency import tune_for_latency
 from splitbrain.cluster.live.socket import LOOPBACK, Inbox, Outbox, Waker, listen, new_keys
 
 tune_for_latency()

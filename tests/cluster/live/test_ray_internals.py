@@ -9,8 +9,8 @@ import ray
 from ray._private import node, ray_constants, services, worker
 
 from splitbrain.cluster.fabric import FabricError
-from splitbrain.cluster.live import cluster_start, lean_start
-from splitbrain.cluster.live.cluster_start import ray_cluster
+from splitbrain.cluster.live.startup import cluster_start, lean_start
+from splitbrain.cluster.live.startup.cluster_start import ray_cluster
 
 LEAN = [(services, lean_start.AGENT_COMMAND), (services, lean_start.WORKER_FLAGS)]
 LEAN += [(node.Node, method) for method in lean_start.NOT_NEEDED]

@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 from support.waiting import PATIENCE_S
 
-from splitbrain.cluster.live import reaper as reaper_module
-from splitbrain.cluster.live.reaper import MARK, dismiss, processes_of, start_reaper
+from splitbrain.cluster.live.startup import reaper as reaper_module
+from splitbrain.cluster.live.startup.reaper import MARK, dismiss, processes_of, start_reaper
 
 
 @pytest.fixture

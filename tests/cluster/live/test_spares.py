@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from itertools import count
 
-from splitbrain.cluster.live.spares import Spares
+from splitbrain.cluster.live.coordination.spares import Spares
 
 
 def counted() -> Spares:

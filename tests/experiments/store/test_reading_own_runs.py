@@ -25,7 +25,7 @@ from splitbrain.experiments.plan.parameters import parameters_of
 from splitbrain.experiments.plan.timeline import describe
 from splitbrain.experiments.run.execute import execute
 from splitbrain.experiments.store import folder as folders
-from splitbrain.experiments.store import own_classes
+from splitbrain.experiments.store import user_classes
 
 OWN = Path(__file__).with_name("own")
 COMMANDS = (
@@ -117,7 +117,7 @@ def with_code(made):
 def test_each_command_gives_what_it_gives_with_the_classes_loaded(made, tmp_path, monkeypatch, no_loading):
     folder = copy_of(made, tmp_path)
     with monkeypatch.context() as loading:
-        loading.setattr(own_classes, "to_read", lambda plan, _: plan)
+        loading.setattr(user_classes, "to_read", lambda plan, _: plan)
         expected = outputs(folder)
     no_loading()
     assert outputs(folder) == expected

@@ -24,7 +24,7 @@ NEEDED = ("unshare", "nsenter", "ip", "nft", "tar")
 STORE = "/home/runs"
 RAY = """python -c '
 from ray.scripts.scripts import main
-from splitbrain.cluster.live.cluster_start import more_time
+from splitbrain.cluster.live.startup.cluster_start import more_time
 with more_time():
     main()'"""
 """The command `ray`, which gives up after 30 s by itself, on a busy machine as on an idle one."""

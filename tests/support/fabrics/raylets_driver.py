@@ -24,8 +24,8 @@ from splitbrain.actors.settings import MS, SECOND
 from splitbrain.cluster.engine.flight import flights_of, merged
 from splitbrain.cluster.fabric import ActorSpec, FabricError, Progress, Setup
 from splitbrain.cluster.journal import HostClock, NodeStarted, NodeStopped
-from splitbrain.cluster.live.cluster_start import more_time
 from splitbrain.cluster.live.fabric import run
+from splitbrain.cluster.live.startup.cluster_start import more_time
 from splitbrain.cluster.sim.flight_replay import FlightLoop
 from splitbrain.experiments.workloads.append import Append
 

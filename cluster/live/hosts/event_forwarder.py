@@ -9,7 +9,7 @@ from splitbrain.actors.history import Invoke, Return
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.cluster.engine import flight
 from splitbrain.cluster.journal import Traffic
-from splitbrain.cluster.live.host_plan import HostPlan
+from splitbrain.cluster.live.hosts.host_plan import HostPlan
 from splitbrain.cluster.live.socket import Outbox
 
 LINGER_MS = 5000

@@ -15,17 +15,17 @@ from splitbrain.actors.message import Message, NodeId
 from splitbrain.cluster.control import LinkRule
 from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.journal import Traffic
-from splitbrain.cluster.live.event_forwarder import Watched
-from splitbrain.cluster.live.host_loop import HostLoop
 from splitbrain.cluster.live.host_monitor import AWAY_AFTER_NS, HostMonitor
-from splitbrain.cluster.live.host_plan import HostPlan
-from splitbrain.cluster.live.in_order import InOrder
-from splitbrain.cluster.live.low_latency import freeze_heap
+from splitbrain.cluster.live.hosts.event_forwarder import Watched
+from splitbrain.cluster.live.hosts.host_loop import HostLoop
+from splitbrain.cluster.live.hosts.host_plan import HostPlan
+from splitbrain.cluster.live.hosts.in_order import InOrder
+from splitbrain.cluster.live.hosts.low_latency import freeze_heap
+from splitbrain.cluster.live.hosts.recorded_loop import RecordedLoop
+from splitbrain.cluster.live.hosts.remote_folder import leave
+from splitbrain.cluster.live.hosts.steered_loop import SteeredLoop
 from splitbrain.cluster.live.offset import ClockServer
 from splitbrain.cluster.live.payload import Payload, unpack
-from splitbrain.cluster.live.recorded_loop import RecordedLoop
-from splitbrain.cluster.live.remote_folder import leave
-from splitbrain.cluster.live.steered_loop import SteeredLoop
 from splitbrain.cluster.models.disk import Damage
 from splitbrain.cluster.models.latency import profile_of
 from splitbrain.cluster.models.node_impairments import NodeImpairments

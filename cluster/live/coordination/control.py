@@ -6,8 +6,8 @@ from splitbrain.actors.message import Event, Message, NodeId
 from splitbrain.cluster.control import Control, LinkRule
 from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.journal import NodeStopped
-from splitbrain.cluster.live.fleet import Fleet
-from splitbrain.cluster.live.host_slot import HostSlot
+from splitbrain.cluster.live.coordination.fleet import Fleet
+from splitbrain.cluster.live.coordination.host_slot import HostSlot
 from splitbrain.cluster.models.disk import Damage
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 

@@ -18,15 +18,15 @@ from splitbrain.cluster.engine.progress_counter import COUNTED, ProgressCounter
 from splitbrain.cluster.fabric import Progress, Setup, with_word
 from splitbrain.cluster.journal import NOBODY, Journal, Traffic
 from splitbrain.cluster.journal_reader import event_union
-from splitbrain.cluster.live.control import LiveControl
-from splitbrain.cluster.live.event_forwarder import COPIED, COPY_HEADER
-from splitbrain.cluster.live.fleet import CALL_TIMEOUT_S, Fleet
-from splitbrain.cluster.live.host import HostReport
-from splitbrain.cluster.live.host_plan import Home
+from splitbrain.cluster.live.coordination.control import LiveControl
+from splitbrain.cluster.live.coordination.fleet import CALL_TIMEOUT_S, Fleet
+from splitbrain.cluster.live.coordination.losses import Losses
+from splitbrain.cluster.live.coordination.placement import survey
+from splitbrain.cluster.live.hosts.event_forwarder import COPIED, COPY_HEADER
+from splitbrain.cluster.live.hosts.host import HostReport
+from splitbrain.cluster.live.hosts.host_plan import Home
 from splitbrain.cluster.live.load_factor import scaled_by_load
-from splitbrain.cluster.live.losses import Losses
 from splitbrain.cluster.live.payload import Payload, unpack
-from splitbrain.cluster.live.placement import survey
 from splitbrain.cluster.live.socket import Inbox, Waker, new_keys
 from splitbrain.cluster.own_class import frame_in_own
 

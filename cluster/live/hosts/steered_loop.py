@@ -15,7 +15,7 @@ from splitbrain.cluster.engine.due import DELIVER, SYNCED, Due
 from splitbrain.cluster.engine.invariant_checker import InvariantChecker
 from splitbrain.cluster.engine.turns import KINDS, key_of
 from splitbrain.cluster.journal import NOBODY, Steered
-from splitbrain.cluster.live.host_loop import HostLoop
+from splitbrain.cluster.live.hosts.host_loop import HostLoop
 from splitbrain.cluster.live.load_factor import scaled_by_load
 from splitbrain.cluster.steering import EMIT, LEVER, Turn, fingerprint
 

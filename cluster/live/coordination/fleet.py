@@ -25,18 +25,18 @@ from ray.util.scheduling_strategies import NodeAffinitySchedulingStrategy
 
 from splitbrain.actors.message import NodeId
 from splitbrain.cluster.fabric import FabricError, Setup
-from splitbrain.cluster.live.cluster_start import last_line
-from splitbrain.cluster.live.event_forwarder import Watched
-from splitbrain.cluster.live.host import HostActor, HostReport
+from splitbrain.cluster.live.coordination.host_slot import HostSlot
+from splitbrain.cluster.live.coordination.placement import Layout, options_of
+from splitbrain.cluster.live.coordination.spares import Spares
 from splitbrain.cluster.live.host_monitor import HostMonitor
-from splitbrain.cluster.live.host_plan import Home, HostPlan
-from splitbrain.cluster.live.host_slot import HostSlot
+from splitbrain.cluster.live.hosts.event_forwarder import Watched
+from splitbrain.cluster.live.hosts.host import HostActor, HostReport
+from splitbrain.cluster.live.hosts.host_plan import Home, HostPlan
 from splitbrain.cluster.live.load_factor import scaled_by_load
 from splitbrain.cluster.live.offset import Offset, offset_of
 from splitbrain.cluster.live.payload import Payload, pack
-from splitbrain.cluster.live.placement import Layout, options_of
 from splitbrain.cluster.live.socket import Keys
-from splitbrain.cluster.live.spares import Spares
+from splitbrain.cluster.live.startup.cluster_start import last_line
 
 START_TIMEOUT_S = 60.0
 CALL_TIMEOUT_S = 20.0

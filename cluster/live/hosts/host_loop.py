@@ -24,12 +24,12 @@ from splitbrain.cluster.engine.due import DELIVER, SYNCED, Due
 from splitbrain.cluster.engine.message_recorder import MessageRecorder
 from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.journal import NOBODY, WITH_MESSAGES, HostClock, Journal, Traffic
-from splitbrain.cluster.live.durable_loop import DurableLoop
-from splitbrain.cluster.live.event_forwarder import JOURNAL, MESSAGES, EventForwarder, Watched
-from splitbrain.cluster.live.file_disk import FileDisk, images
-from splitbrain.cluster.live.host_plan import HostPlan, far_folder
-from splitbrain.cluster.live.low_latency import tune_for_latency
-from splitbrain.cluster.live.remote_folder import hold_folder
+from splitbrain.cluster.live.hosts.durable_loop import DurableLoop
+from splitbrain.cluster.live.hosts.event_forwarder import JOURNAL, MESSAGES, EventForwarder, Watched
+from splitbrain.cluster.live.hosts.file_disk import FileDisk, images
+from splitbrain.cluster.live.hosts.host_plan import HostPlan, far_folder
+from splitbrain.cluster.live.hosts.low_latency import tune_for_latency
+from splitbrain.cluster.live.hosts.remote_folder import hold_folder
 from splitbrain.cluster.live.socket import LARGEST_BYTES, LOOPBACK, Inbox, Outbox, Waker
 from splitbrain.cluster.models.codec import Codec, Envelope, MalformedFrame
 from splitbrain.cluster.streams import stream

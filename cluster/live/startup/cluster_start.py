@@ -21,14 +21,14 @@ import ray
 
 from splitbrain.cluster.available_cores import cores
 from splitbrain.cluster.fabric import FabricError
-from splitbrain.cluster.live.lean_start import AGENTS_WATCH_A_PIPE, TESTED_RAY, lean_start
 from splitbrain.cluster.live.load_factor import scaled_by_load
-from splitbrain.cluster.live.process_state import restoring_process
-from splitbrain.cluster.live.ray_internals import private, replaced
-from splitbrain.cluster.live.reaper import MARK, dismiss, start_reaper
 from splitbrain.cluster.live.socket import LOOPBACK
+from splitbrain.cluster.live.startup.lean_start import AGENTS_WATCH_A_PIPE, TESTED_RAY, lean_start
+from splitbrain.cluster.live.startup.process_state import restoring_process
+from splitbrain.cluster.live.startup.ray_internals import private, replaced
+from splitbrain.cluster.live.startup.reaper import MARK, dismiss, start_reaper
 
-OUR_PACKAGE = str(Path(__file__).parents[2])
+OUR_PACKAGE = str(Path(__file__).parents[3])
 """The package that is uploaded to a joined cluster, so that its workers run this code and not an installed copy."""
 JOB = "RAY_JOB_CONFIG_JSON_ENV_VAR"  # set by `ray job submit` for the driver that it starts
 

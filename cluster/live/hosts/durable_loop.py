@@ -7,7 +7,7 @@ from splitbrain.cluster.engine.drive import DrivenNode
 from splitbrain.cluster.engine.due import SYNCED
 from splitbrain.cluster.engine.loop import Loop
 from splitbrain.cluster.fabric import Setup
-from splitbrain.cluster.live.file_disk import FileDisk, void
+from splitbrain.cluster.live.hosts.file_disk import FileDisk, void
 from splitbrain.cluster.models.disk import Record
 
 

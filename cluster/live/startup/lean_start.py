@@ -13,8 +13,8 @@ from pathlib import Path
 
 import ray
 
-from splitbrain.cluster.live.fork_server import fork_server
-from splitbrain.cluster.live.ray_internals import private, replaced
+from splitbrain.cluster.live.startup.fork_server import fork_server
+from splitbrain.cluster.live.startup.ray_internals import private, replaced
 from splitbrain.cluster.own_class import loaded_sources
 
 TESTED_RAY = "2.60."
@@ -30,7 +30,7 @@ AGENTS_WATCH_A_PIPE = {"RAY_enable_pipe_based_agent_to_parent_health_check": "tr
 
 NO_JOB_YET = "ffffffff"  # a worker gets its job with its first task
 
-ALWAYS_IMPORTED = ("ray._private.workers.default_worker", "splitbrain.cluster.live.host_loop")
+ALWAYS_IMPORTED = ("ray._private.workers.default_worker", "splitbrain.cluster.live.hosts.host_loop")
 IMPORTED_IF_USED = ("splitbrain.actors.", "splitbrain.cluster.", "splitbrain.chaos.")
 """The fork server also imports those modules of these packages that the driver has imported, ..."""
 USES_RAY = "splitbrain.cluster.live."

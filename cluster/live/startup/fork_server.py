@@ -89,7 +89,7 @@ def _end_with(connection: socket.socket) -> None:
 def main() -> None:
     """Import, serve, and in each fork run its script."""
     gc.disable()
-    sys.path.insert(0, str(Path(__file__).parents[3]))  # only for this import: a user's files may be there too
+    sys.path.insert(0, str(Path(__file__).parents[4]))  # only for this import: a user's files may be there too
     import_module("splitbrain")
     del sys.path[0]
     for module in sys.argv[1:]:

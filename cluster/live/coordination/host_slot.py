@@ -5,9 +5,9 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from splitbrain.actors.message import NodeId
-from splitbrain.cluster.live.host import HostInfo
+from splitbrain.cluster.live.coordination.placement import HostPlacement
+from splitbrain.cluster.live.hosts.host import HostInfo
 from splitbrain.cluster.live.offset import Offset
-from splitbrain.cluster.live.placement import HostPlacement
 
 
 class HostSlot:

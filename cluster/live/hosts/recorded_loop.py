@@ -21,8 +21,8 @@ from splitbrain.cluster.engine.flight import (
     Start,
     written,
 )
-from splitbrain.cluster.live.event_forwarder import FLIGHT
-from splitbrain.cluster.live.host_loop import HostLoop
+from splitbrain.cluster.live.hosts.event_forwarder import FLIGHT
+from splitbrain.cluster.live.hosts.host_loop import HostLoop
 from splitbrain.cluster.models.node_impairments import HEALTHY, NodeImpairments
 
 

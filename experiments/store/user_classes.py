@@ -13,7 +13,7 @@ from splitbrain.experiments.plan.own_classes import described, own_places
 from splitbrain.experiments.plan.stored import OwnClasses, stand_in, with_classes
 from splitbrain.experiments.store import checksums
 from splitbrain.experiments.store.errors import DamagedRun
-from splitbrain.experiments.store.own_code import kept_code, use_code
+from splitbrain.experiments.store.user_code import kept_code, use_code
 
 CLASSES = "classes.json"
 

@@ -14,11 +14,11 @@ from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.settings import SECOND
 from splitbrain.cluster.fabric import FabricError, Setup
 from splitbrain.cluster.journal import NOBODY, FaultHealed, FaultInjected, NodeStopped
-from splitbrain.cluster.live.cluster_start import last_line
-from splitbrain.cluster.live.control import LiveControl
-from splitbrain.cluster.live.fleet import Fleet
+from splitbrain.cluster.live.coordination.control import LiveControl
+from splitbrain.cluster.live.coordination.fleet import Fleet
+from splitbrain.cluster.live.coordination.host_slot import HostSlot
 from splitbrain.cluster.live.host_monitor import AWAY_AFTER_NS
-from splitbrain.cluster.live.host_slot import HostSlot
+from splitbrain.cluster.live.startup.cluster_start import last_line
 
 OUTAGE = "outage"
 FIRST_NUMBER = 1_000_000  # the controller counts its own injections from 0
