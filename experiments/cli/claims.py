@@ -27,7 +27,7 @@ from splitbrain.experiments.cli.output import (
     Answer,
     answering,
     console,
-    fault_of_the_machine,
+    resource_error,
     store_option,
 )
 from splitbrain.experiments.plan import Plan
@@ -83,7 +83,7 @@ def _answer(rows: Sequence[JudgedRow], *, total: int, interrupted: bool) -> Answ
     document, code = {"claims": [document_of(row) for row in rows], "ok": ok}, OK if ok else NOT_OK
     if lost := [run for row in rows for run in row.lost]:
         document |= {"error": f"runs lost: {len(lost)}; the first: {lost[0]}", "problems": []}
-        is_resource_error = any(isinstance(run.error, StoreError) or fault_of_the_machine(run.error) for run in lost)
+        is_resource_error = any(isinstance(run.error, StoreError) or resource_error(run.error) for run in lost)
         code = BAD_INPUT if is_resource_error else FABRIC_FAILED
     if interrupted:
         document["error"], code = "interrupted; the same call goes on from here", INTERRUPTED

@@ -10,7 +10,7 @@ from rich.console import Console
 
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.claims.terms import explained
-from splitbrain.experiments.cli.output import Answer, answering, asked_for_json, plain_table
+from splitbrain.experiments.cli.output import Answer, answering, is_json_output, plain_table
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.reference import glossary
 
@@ -33,7 +33,7 @@ def explain(term: str) -> Answer:
     if not entries and "." in term:  # a path, as --set takes it
         entries = glossary.find(term.rpartition(".")[2])
     if not entries:
-        entries = next(filter(None, map(glossary.find, glossary.other_numbers(term))), [])
+        entries = next(filter(None, map(glossary.find, glossary.inflections(term))), [])
         term = entries[0].name if entries else term
     if not entries:
         advice = did_you_mean(term, glossary.names())
@@ -43,13 +43,13 @@ def explain(term: str) -> Answer:
             advice = f"`splitbrain show {term}` shows a run"
         raise BadRequest(f"nothing is called {term!r}; {advice}")
 
-    shown_by = list(islice(glossary.shown_by(term), None if asked_for_json() else MOST_SHOWN))
+    shown_by = list(islice(glossary.shown_by(term), None if is_json_output() else MOST_SHOWN))
 
     def view(out: Console) -> None:
         for entry in entries:
             out.print(f"{entry.name} ({entry.kind})", style="bold")
             out.print()
-            out.print(running(entry.paragraph), soft_wrap=not out.is_terminal)
+            out.print(unwrapped(entry.paragraph), soft_wrap=not out.is_terminal)
             if rows := entry.rows():
                 out.print()
                 table = plain_table("setting", "default", "what it is")
@@ -70,7 +70,7 @@ def _purpose(row: glossary.SettingRow) -> str:
     return row.purpose if row.purpose and is_shown else f"{row.purpose} ({row.what})" if row.purpose else row.what
 
 
-def running(text: str) -> str:
+def unwrapped(text: str) -> str:
     """Unwrap a docstring's paragraphs so that they fit any terminal. Lists and examples keep their line breaks."""
     parts = text.split("\n\n")
     is_listed = [re.search(r"^(\s|[-*] )", part, re.MULTILINE) for part in parts]

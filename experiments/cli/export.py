@@ -11,7 +11,7 @@ from rich.console import Console
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.omissions import Omissions
-from splitbrain.experiments.cli.output import Answer, answering, asked_for_json, incomplete, store_option
+from splitbrain.experiments.cli.output import Answer, answering, incomplete, is_json_output, store_option
 from splitbrain.experiments.exporters.files import write_lines, writing
 from splitbrain.experiments.formats.writing import edn_lines, json_lines
 from splitbrain.experiments.recording.final_phase import final_servers
@@ -76,7 +76,7 @@ def _history(store: Path, run: str, to: str, out: Path | None) -> Answer:
     lines = WRITERS[to](history, final_servers(recording))
     document: dict[str, Any] = {"run": run, "format": to, "operations": len(history), **omissions.document()}
     if out is None:
-        return Answer(document | {"lines": list(lines)} if asked_for_json() else document, lambda _: _print(lines))
+        return Answer(document | {"lines": list(lines)} if is_json_output() else document, lambda _: _print(lines))
     write_lines(out, (f"{line}\n" for line in lines))
 
     def view(console: Console) -> None:

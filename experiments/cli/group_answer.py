@@ -11,7 +11,7 @@ from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.store.summary import GroupExpected
 
 
-class Together(NamedTuple):
+class GroupJudgement(NamedTuple):
     """The result of judging a group's runs as a whole."""
 
     expected: Sequence[GroupExpected]
@@ -19,17 +19,17 @@ class Together(NamedTuple):
     ok: bool
 
 
-def judged_together(done: Sequence[Finished], *, whole: bool) -> Together:
+def judged_together(done: Sequence[Finished], *, whole: bool) -> GroupJudgement:
     """Judge the runs of a group as a whole. An incomplete group is never ok."""
     if not whole:
-        return Together((), (), ok=False)
+        return GroupJudgement((), (), ok=False)
     judged = [(run.plan, run.summary) for run in done]
     expected, claims = judge_group(judged), judge_claims(judged)
     ok = all(run.summary.ok for run in done) and all(line.holds is True for line in expected)
-    return Together(expected, claims, ok and all(claim.as_declared for claim in claims))
+    return GroupJudgement(expected, claims, ok and all(claim.as_declared for claim in claims))
 
 
-def group_document(done: Sequence[Finished], group: str, together: Together) -> dict[str, Any]:
+def group_document(done: Sequence[Finished], group: str, together: GroupJudgement) -> dict[str, Any]:
     """What `--json` prints of a group."""
     return {
         "runs": [run.summary.contract() for run in done],

@@ -8,7 +8,7 @@ from rich.console import Console
 from rich.text import Text
 
 from splitbrain.experiments.cli.curves import DRAWN, curves, lines
-from splitbrain.experiments.cli.group_answer import Together
+from splitbrain.experiments.cli.group_answer import GroupJudgement
 from splitbrain.experiments.cli.output import is_default_store, plain_table
 from splitbrain.experiments.cli.run_view import (
     GREEN,
@@ -28,7 +28,7 @@ from splitbrain.experiments.plan import point_name
 from splitbrain.experiments.plan.plan import last_word
 from splitbrain.experiments.plan.repeatable import is_repeatable
 from splitbrain.experiments.report.surfaces import surfaces
-from splitbrain.experiments.report.words import all_broken, broken_lines, figure, metrics_named
+from splitbrain.experiments.report.words import all_broken, broken_lines, format_metric, metrics_named
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.short_path import near
 from splitbrain.experiments.store.summary import GroupExpected
@@ -40,7 +40,7 @@ HEADS = {metric: head for head, metric in OPERATION_COLUMNS.items()} | {"through
 SHOWN = ("availability", "uptime", "latency_p50_ms", "latency_p99_ms")
 
 
-def print_group(out: Console, done: Sequence[Finished], group: str, together: Together, *, total: int) -> None:
+def print_group(out: Console, done: Sequence[Finished], group: str, together: GroupJudgement, *, total: int) -> None:
     """Print the results of a group: its runs, its variants, what is expected of them, and what broke."""
     group_view(out, done, expected=together.expected)
     print_claims(out, together.claims)
@@ -137,7 +137,7 @@ def _print_surfaces(out: Console, done: Sequence[Finished]) -> None:
             table.add_row(f"{last_word(surface.axes[0])} {row}", *cells)
         out.print(table)
         if surface.figures:
-            lines = " and ".join(str(figure(surface.metric, claimed)) for claimed in surface.figures)
+            lines = " and ".join(str(format_metric(surface.metric, claimed)) for claimed in surface.figures)
             out.print(f"a star for each figure of the text that it reaches: {lines}", soft_wrap=True, highlight=False)
         out.print()
 

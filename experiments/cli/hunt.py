@@ -36,7 +36,7 @@ from splitbrain.experiments.run.request import Changes, overrides
 from splitbrain.experiments.short_path import near
 from splitbrain.experiments.spec import load_spec
 
-TOLD_EVERY_S = 5.0
+PROGRESS_EVERY_S = 5.0
 SHOWN = 5  # findings or lost runs that are listed
 
 
@@ -125,7 +125,7 @@ def _progress(stderr: Console, runs: int) -> Callable[[Progress], None]:
     def report(progress: Progress) -> None:
         nonlocal printed_s, began
         began = progress.done - 1 if began is None else began
-        if (now_s := time.monotonic()) - printed_s < TOLD_EVERY_S:
+        if (now_s := time.monotonic()) - printed_s < PROGRESS_EVERY_S:
             return
         printed_s = now_s
         rate = (progress.done - began) / (now_s - began_s)
@@ -141,7 +141,7 @@ def _shrinking(stderr: Console) -> Callable[[Shrinking], None]:
 
     def report(progress: Shrinking) -> None:
         nonlocal printed_s
-        if (now_s := time.monotonic()) - printed_s >= TOLD_EVERY_S:
+        if (now_s := time.monotonic()) - printed_s >= PROGRESS_EVERY_S:
             printed_s = now_s
             stderr.print(f"shrinking: {progress.runs:,} runs, {counted(progress.faults, 'fault')} left", soft_wrap=True)
 

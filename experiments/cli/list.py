@@ -51,7 +51,7 @@ WHAT = (
 )
 
 
-class Wanted(NamedTuple):
+class RunFilter(NamedTuple):
     """The filters on the listed runs; None and () match all."""
 
     experiment: str | None = None
@@ -93,9 +93,9 @@ def list_runs(what: str, *, sort: str | None, limit: int | None, store: Path, **
     splitbrain list groups
     splitbrain list faults
     """
-    filters = Wanted(**wanted)
+    filters = RunFilter(**wanted)
     if what not in ("runs", "groups"):
-        if filters != Wanted() or sort or limit:
+        if filters != RunFilter() or sort or limit:
             raise BadRequest(f"filters, --sort and --limit are for runs; `splitbrain list {what}` takes none")
         return _list_builtins(what)
     all_entries = entries(store)
@@ -163,7 +163,7 @@ def row(store: Path, entry: Entry) -> dict[str, Any]:
     }
 
 
-def _filtered(store: Path, candidates: Sequence[Entry], filters: Wanted) -> Iterator[Entry]:
+def _filtered(store: Path, candidates: Sequence[Entry], filters: RunFilter) -> Iterator[Entry]:
     """The runs that match the filters, in the order given."""
     after_ns = 0 if filters.since is None else _moment_ns(filters.since)
     group = _group(store, filters.group) if filters.group is not None else None

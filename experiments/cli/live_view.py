@@ -79,7 +79,7 @@ class LiveView:
         bars = PLAIN_BARS if plain else BARS
         lines = []
         for label, values in (("ops/s", self._rates), ("p50 ms", self._p50_ms), ("p99 ms", self._p99_ms)):
-            latest = figure(values[-1]) if values else "none"
+            latest = format_number(values[-1]) if values else "none"
             curve = sparkline(list(values)[-max(1, width - 2 * LABEL - 1) :], bars)
             lines.append(Text(f"{label:<{LABEL}}{latest:>{LABEL}} {curve}", no_wrap=True, overflow="crop"))
         leads = f"; {led}" if (led := leader_words(progress)) else ""
@@ -165,7 +165,7 @@ def leader_words(progress: Progress) -> str:
     return f"leader {progress.leader or 'none'}"
 
 
-def figure(value: float) -> str:
+def format_number(value: float) -> str:
     """A number with three significant digits, or as an integer from 100 on."""
     return f"{value:,.0f}" if value >= 100 else f"{value:.3g}"
 

@@ -101,11 +101,11 @@ def is_default_store(store: Path) -> bool:
 
 def file_or_terminal(out: Path | None) -> None:
     """Raise BadRequest if `--json` is given without `--out`, since both would write to standard output."""
-    if out is None and asked_for_json():
+    if out is None and is_json_output():
         raise BadRequest("--json needs --out FILE: standard output holds one document")
 
 
-def asked_for_json() -> bool:
+def is_json_output() -> bool:
     """Whether the current command was given `--json`."""
     context = click.get_current_context(silent=True)
     return bool(context is not None and context.params.get("as_json"))
@@ -150,12 +150,12 @@ def _answer(command: Command, options: dict[str, Any]) -> Answer:
     except Exception as error:
         if isinstance(error, RuntimeError) and str(error) == "Query interrupted":  # as DuckDB reports Ctrl-C
             return refusal(["interrupted"], code=INTERRUPTED)
-        if (fault := fault_of_the_machine(error)) is None:
+        if (fault := resource_error(error)) is None:
             raise
         return refusal([fault])
 
 
-def fault_of_the_machine(error: Exception) -> str | None:
+def resource_error(error: Exception) -> str | None:
     """An error message if the machine ran out of memory or disk space; None for any other error."""
     number = error.errno if isinstance(error, OSError) else None
     if is_out_of_memory(error) or number == errno.ENOMEM:

@@ -11,7 +11,7 @@ from rich.live import Live
 from rich.text import Text
 
 from splitbrain.cluster.fabric import Progress
-from splitbrain.experiments.cli.live_view import LiveView, figure, leader_words
+from splitbrain.experiments.cli.live_view import LiveView, format_number, leader_words
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.run.watched_director import Scene
 
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 SECOND = 1_000_000_000
 REDRAW_S = 0.1
-SPARED = 30  # drawing takes at most about 1/SPARED of the time
+PAUSE_PER_DRAW = 30  # drawing takes at most about 1/SPARED of the time
 LINE_EVERY_S = 5.0  # when the output is not a terminal
 
 
@@ -29,7 +29,7 @@ def has_screen(console: Console, environment: Mapping[str, str] = os.environ) ->
     return console.is_terminal and not console.is_dumb_terminal and not environment.get("NO_COLOR")
 
 
-class Watch:
+class ProgressDisplay:
     """Shows the progress of one command's runs. A fabric may call it at any rate."""
 
     def __init__(
@@ -100,7 +100,7 @@ class Watch:
             self._console.clear()
         live.update(self._view[1], refresh=True)
         now_s = time.monotonic()
-        self._next_s = now_s + max(REDRAW_S, SPARED * (now_s - began_s))
+        self._next_s = now_s + max(REDRAW_S, PAUSE_PER_DRAW * (now_s - began_s))
 
     def _measure(self, progress: Progress) -> None:
         """Update the rate: operations per second of run time, over the last second or more."""
@@ -111,7 +111,7 @@ class Watch:
         if passed_ns >= SECOND:
             self._mark = (progress.now_ns, progress.answered)
 
-    def __enter__(self) -> "Watch":
+    def __enter__(self) -> "ProgressDisplay":
         if self._live:
             self._live.start()
             self._starting()
@@ -130,7 +130,7 @@ def line_of(progress: Progress, rate: float) -> str:
         *filter(None, [leader_words(progress)]),
     ]
     if progress.p50_ns is not None and progress.p99_ns is not None:
-        parts.append(f"p50 {figure(progress.p50_ns / 1e6)} ms  p99 {figure(progress.p99_ns / 1e6)} ms")
+        parts.append(f"p50 {format_number(progress.p50_ns / 1e6)} ms  p99 {format_number(progress.p99_ns / 1e6)} ms")
     if progress.failed:
         parts.append(f"{progress.failed:,} failed")
     if progress.faults:

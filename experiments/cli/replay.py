@@ -33,12 +33,12 @@ from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, sto
 from splitbrain.experiments.cli.replay_counterexample import counterexample_again, marks_in
 from splitbrain.experiments.cli.replay_flight import (
     fabric_of,
-    fly_again,
     recorded_flight,
     recorded_run,
+    replay_inputs,
     same_flight,
 )
-from splitbrain.experiments.cli.replay_steered import Steer, steer_options, steered_again
+from splitbrain.experiments.cli.replay_steered import SteerOptions, steer_options, steered_again
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan import actors as plan_actors
@@ -93,7 +93,7 @@ def replay_command(
     flight = recorded_flight(target, store)
     plan = flight.plan if flight else plans_of(target, store, Changes(fabric=SIMULATOR)).plans[0]
     marks, inspects = marks_in(target), (until, node, around, watch) != (None,) * 4
-    if (steering := Steer(fabric, steer, address)).is_asked:
+    if (steering := SteerOptions(fabric, steer, address)).is_asked:
         return steered_again(plan, steering, looks=inspects)
     if not flight and (reason := why_not_repeatable(plan)) is not None:
         warn(f"{reason}: this is another run of its plan, whose times, states and verdicts may differ")
@@ -111,7 +111,7 @@ def replay_command(
     try:
         if flight:
             loop = FlightLoop(setup, around=at, watched=watched)
-            divergence = fly_again(loop, flight, until_ns)
+            divergence = replay_inputs(loop, flight, until_ns)
             if divergence is not None:
                 return divergence
         else:

@@ -61,7 +61,7 @@ def recorded_flight(target: str, store: Path) -> Flight | None:
     return Flight(to_run(stored.plan), stored.path, files) if stored is not None and files else None
 
 
-def fly_again(loop: FlightLoop, flight: Flight, until_ns: int | None) -> Answer | None:
+def replay_inputs(loop: FlightLoop, flight: Flight, until_ns: int | None) -> Answer | None:
     """Replay the recorded inputs up to a given time. Returns an answer only if the replay diverges from the run.
 
     Raises: DamagedRun; BadRequest if the recording can't be read.

@@ -16,7 +16,7 @@ from splitbrain.experiments.plan import Plan
 SHOWN = 5  # out-of-order steps that are listed
 
 
-class Steer(msgspec.Struct, frozen=True):
+class SteerOptions(msgspec.Struct, frozen=True):
     """The values of the steering options."""
 
     fabric: str
@@ -39,7 +39,7 @@ def steer_options(command: Callable[..., Any]) -> Callable[..., Any]:
     return command
 
 
-def steered_again(plan: Plan, asked: Steer, *, looks: bool) -> Answer:
+def steered_again(plan: Plan, asked: SteerOptions, *, looks: bool) -> Answer:
     """Run a plan on steered hosts.
 
     Args:

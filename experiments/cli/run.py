@@ -22,9 +22,9 @@ from splitbrain.experiments.cli.output import (
     OK,
     Answer,
     answering,
-    asked_for_json,
     console,
     experiments_like,
+    is_json_output,
     store_option,
     text,
 )
@@ -39,7 +39,7 @@ from splitbrain.experiments.spec import InvalidFile
 if TYPE_CHECKING:
     from rich.console import Console
 
-    from splitbrain.experiments.cli.progress import Watch
+    from splitbrain.experiments.cli.progress import ProgressDisplay
     from splitbrain.experiments.exporters.scrape import Endpoint
 
 
@@ -138,16 +138,16 @@ class _NoWatch(contextlib.nullcontext[Any]):
         """Print nothing."""
 
 
-def _watch(plans: Sequence[Plan], quiet: bool, endpoint: "Endpoint | None") -> "Watch | _NoWatch":
+def _watch(plans: Sequence[Plan], quiet: bool, endpoint: "Endpoint | None") -> "ProgressDisplay | _NoWatch":
     """The progress display: live on a terminal, else lines."""
     if quiet and endpoint is None:
         return _NoWatch()
-    from splitbrain.experiments.cli.progress import Watch, has_screen  # lazy: a quiet run does not need it
+    from splitbrain.experiments.cli.progress import ProgressDisplay, has_screen  # lazy: a quiet run does not need it
 
     titles = [_title(plan, number, len(plans)) for number, plan in enumerate(plans, start=1)]
     errors = console(sys.stderr)
-    screen = has_screen(errors) and not asked_for_json()
-    return Watch(errors, titles, plans=plans, screen=screen, quiet=quiet, endpoint=endpoint)
+    screen = has_screen(errors) and not is_json_output()
+    return ProgressDisplay(errors, titles, plans=plans, screen=screen, quiet=quiet, endpoint=endpoint)
 
 
 @contextlib.contextmanager

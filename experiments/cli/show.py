@@ -9,11 +9,11 @@ from rich.console import Console
 from rich.table import Table
 
 from splitbrain.actors.service_engine import FlowFailed
-from splitbrain.experiments.cli.output import Answer, answering, asked_for_json, plain_table, store_option
+from splitbrain.experiments.cli.output import Answer, answering, is_json_output, plain_table, store_option
 from splitbrain.experiments.cli.run_view import run_view
 from splitbrain.experiments.plan.actors import event_types
 from splitbrain.experiments.report.caveats import of_missing_values
-from splitbrain.experiments.report.words import figure
+from splitbrain.experiments.report.words import format_metric
 from splitbrain.experiments.store import StoredRun, StoreError, find_runs
 from splitbrain.experiments.store.errors import DamagedRun
 from splitbrain.experiments.store.lost import lacks_others
@@ -48,7 +48,7 @@ def _run(stored: StoredRun, *, labels: bool) -> Answer:
     """One run, with all its metrics."""
     marks = read_marks(stored.path)
     summary = stored.summary
-    if summary is not None and summary.effects is None and not asked_for_json():
+    if summary is not None and summary.effects is None and not is_json_output():
         summary = msgspec.structs.replace(summary, effects=_effects(stored))
 
     def view(out: Console) -> None:
@@ -121,5 +121,5 @@ def _metrics(metrics: dict[str, float], labelled: bool) -> Table:
     for name, value in metrics.items():
         if "[" in name and not labelled:
             continue
-        table.add_row(name, str(figure(name, value)))
+        table.add_row(name, str(format_metric(name, value)))
     return table

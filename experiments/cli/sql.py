@@ -11,12 +11,12 @@ from rich.console import Console
 
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.omissions import Omissions
-from splitbrain.experiments.cli.output import Answer, answering, asked_for_json, incomplete, plain_table, store_option
+from splitbrain.experiments.cli.output import Answer, answering, incomplete, is_json_output, plain_table, store_option
 from splitbrain.experiments.store.query import QueryError, Rows, query
 from splitbrain.experiments.store.views import EXAMPLES, VIEWS
 
 SHOWN = 100  # rows
-FIGURES = ("INT", "DOUBLE", "FLOAT", "DECIMAL")
+NUMERIC_TYPES = ("INT", "DOUBLE", "FLOAT", "DECIMAL")
 
 
 @click.command
@@ -64,7 +64,7 @@ def _count_changed(rows: Rows, omissions: Omissions) -> None:
     for name, kind in zip(rows.columns, rows.kinds, strict=True):
         if "_NS" in kind:
             omissions.warn(f"column {name} is cut to microseconds; cast it to VARCHAR to keep nanoseconds")
-    if asked_for_json():
+    if is_json_output():
         omissions.count("non_finite", _non_finite(rows.rows), "values that are NaN or infinite, and null in JSON")
 
 
@@ -103,7 +103,7 @@ def plain(value: Any) -> Any:
 def _print(out: Console, rows: Rows, limit: int) -> None:
     table = plain_table(*rows.columns)
     for column, kind in zip(table.columns, rows.kinds, strict=True):
-        column.justify = "right" if any(part in kind for part in FIGURES) else "left"
+        column.justify = "right" if any(part in kind for part in NUMERIC_TYPES) else "left"
     for row in rows.rows[:limit]:
         table.add_row(*map(_cell, row))
     out.print(table)

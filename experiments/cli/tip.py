@@ -37,12 +37,12 @@ from splitbrain.experiments.spec.load import read_extended
 from splitbrain.experiments.store import StoreError
 from splitbrain.experiments.tip.outcome import MEANINGS, Outcome, first_tipping, longest_text, map_head, map_line
 from splitbrain.experiments.tip.page import tip_page
-from splitbrain.experiments.tip.tipping import Tipping, tipping_of
+from splitbrain.experiments.tip.tipping import TippingSearch, tipping_of
 
 if TYPE_CHECKING:
-    from splitbrain.experiments.tip.confirm import Confirmed
+    from splitbrain.experiments.tip.confirm import Confirmation
 
-TOLD_EVERY_S = 5.0
+PROGRESS_EVERY_S = 5.0
 _RESULTS = dict(zip(MEANINGS, ("back", "late", "unsettled", "not back"), strict=True))
 
 
@@ -135,7 +135,7 @@ def tip(file: Path, store: Path, **options: Any) -> Answer:
     return Answer(document, view, code)
 
 
-def _warn_of_overridden(tipping: Tipping, sets: Mapping[str, str]) -> None:
+def _warn_of_overridden(tipping: TippingSearch, sets: Mapping[str, str]) -> None:
     first = tipping.cases[0].changes  # the values of a matrix are tried on the first variant
     changes = [case.changes if case.variant else first | case.changes for case in tipping.cases]
     for path, text in sets.items():
@@ -177,12 +177,12 @@ class Progress:
 
     def show(self, runs: int) -> None:
         """Report the number of runs so far."""
-        if (now_s := time.monotonic()) - self.printed_s >= TOLD_EVERY_S:
+        if (now_s := time.monotonic()) - self.printed_s >= PROGRESS_EVERY_S:
             self.printed_s = now_s
             self.stderr.print(f"{runs:,} runs of about {max(runs, self.about):,}", soft_wrap=True)
 
 
-def _confirmed(tipping: Tipping, outcome: Outcome, store: Path) -> "list[Confirmed]":
+def _confirmed(tipping: TippingSearch, outcome: Outcome, store: Path) -> "list[Confirmation]":
     from splitbrain.experiments.tip.confirm import confirm  # lazy: only --confirm needs it
 
     if outcome.cases[0].is_down:

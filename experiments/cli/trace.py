@@ -113,7 +113,7 @@ class Export:
         self.stored, self.form = stored, form
         self._from_ns, self._to_ns = from_ns, to_ns
         self._recording = outline(stored)
-        self.counted = Counted(trace_items(stored, from_ns=from_ns, to_ns=to_ns))
+        self.counted = ItemCounter(trace_items(stored, from_ns=from_ns, to_ns=to_ns))
         self.writer = otlp.Writer(self._recording.topology, stored.origin.run, start_ns=stored.origin.created_ns)
 
     def lines(self) -> Iterator[str]:
@@ -149,7 +149,7 @@ class Export:
         return f"{self.counted.operations:,} operations ({self.counted.whole:,} whole) as {self.writer.spans:,} spans"
 
 
-class Counted:
+class ItemCounter:
     """An iterator over trace items that counts them."""
 
     def __init__(self, found: Iterator[TraceItem]) -> None:

@@ -12,7 +12,7 @@ from pathlib import Path
 import msgspec
 
 from splitbrain.experiments.plan import Plan, Step
-from splitbrain.experiments.report.words import figure
+from splitbrain.experiments.report.words import format_metric
 from splitbrain.experiments.run.execute import execute
 from splitbrain.experiments.store.summary import Summary
 
@@ -130,7 +130,7 @@ def _removed(step: Step, name: str, whole: Summary, rest: Summary) -> Removed:
     }
     caused = [f"{what} fails with this fault and holds without it" for what in violations]
     caused += [
-        f"{metric}: {figure(metric, both['with'])} with this fault, {figure(metric, both['without'])} without it"
+        f"{metric}: {format_metric(metric, both['with'])} with this fault, {format_metric(metric, both['without'])} without it"
         for metric, both in metrics.items()
     ]
     return Removed(step=name, fault=step.name, caused=caused, violations=violations, metrics=metrics)

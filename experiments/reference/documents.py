@@ -18,7 +18,7 @@ from splitbrain.experiments.reference import glossary
 from splitbrain.experiments.reference.api import api_md
 from splitbrain.experiments.reference.key_tables import allowed_values, default_of
 from splitbrain.experiments.reference.limit_table import limits_md
-from splitbrain.experiments.reference.samples import with_answers
+from splitbrain.experiments.reference.samples import with_current_output
 from splitbrain.experiments.spec.file_model import FileModel, Key, fields_of
 from splitbrain.experiments.spec.models import ClaimFile, ExperimentFile, FinalFile, HuntFile, cluster_model
 from splitbrain.experiments.spec.points import FIXED
@@ -340,7 +340,7 @@ def main() -> None:
     for name, text in documents().items():
         (DOCS / name).write_text(text)
     for page in SAMPLED:
-        page.write_text(with_answers(page.read_text()))
+        page.write_text(with_current_output(page.read_text()))
 
 
 def documents() -> dict[str, str]:

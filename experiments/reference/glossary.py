@@ -247,7 +247,7 @@ def find(name: str) -> list[Term]:
     return entries or list(mutants(spellings))
 
 
-def other_numbers(name: str) -> list[str]:
+def inflections(name: str) -> list[str]:
     """The possible singulars and plurals of a word, the likeliest first."""
     if name.endswith("ies"):
         return [f"{name[:-3]}y", name[:-1]]

@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 
 from splitbrain.experiments.reference.glossary import SettingRow
 
-PLACES = 6  # the maximum number of sections listed in a key's explanation
+MAX_SECTIONS = 6  # the maximum number of sections listed in a key's explanation
 
 
 def sentences(name: str, rows: Mapping[str, SettingRow]) -> str:
@@ -42,7 +42,7 @@ def _default(rows: Mapping[str, SettingRow]) -> str:
     return {"required": "it is required", "none": "by default it is not set"}.get(default, f"the default is {default}")
 
 
-def listed(places: Sequence[str], most: int = PLACES) -> str:
+def listed(places: Sequence[str], most: int = MAX_SECTIONS) -> str:
     """Join the sections where a key is allowed, abbreviating after the first `most`."""
     more = f" and {len(places) - most} more" if len(places) > most else ""
     return f"{', '.join(places[:most])}{more}"

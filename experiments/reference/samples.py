@@ -21,7 +21,7 @@ CHANGING = re.compile(r"\b\d{8}-\d{6}\b|\bg?[0-9a-f]{8}\b|\b\d+\.\d+ s(?= \()|, 
 """Output that varies between runs: timestamps, ids, wall times, the commit, and trailing blanks."""
 
 
-def with_answers(page: str) -> str:
+def with_current_output(page: str) -> str:
     """The page with the current output of its commands."""
     with tempfile.TemporaryDirectory() as folder:
 

@@ -16,7 +16,7 @@ from splitbrain.experiments.recording.long_history import LongHistory
 from splitbrain.experiments.report.source import Source
 
 
-class Told(msgspec.Struct, frozen=True, kw_only=True):
+class FaultImpact(msgspec.Struct, frozen=True, kw_only=True):
     """One injection: the fault, what it hit, and the time to recovery."""
 
     fault: FaultRecord
@@ -24,7 +24,7 @@ class Told(msgspec.Struct, frozen=True, kw_only=True):
     recovery: Recovery
 
 
-def told(source: Source) -> list[Told]:
+def fault_impacts(source: Source) -> list[FaultImpact]:
     """List every injection in order, with its impact. Only operations that were not ok are loaded as objects."""
     run = before_final_wait(source.recording)
     measured = f"invoke_ns <= {run.end_ns}"
@@ -36,10 +36,10 @@ def told(source: Source) -> list[Told]:
         answers = source.rows("invoke_ns, return_ns", f"{measured} AND answered")
         recovered = recoveries_of(run, ServedColumns(requests), answers)
         rows = zip(run.faults, hits(msgspec.structs.replace(run, history=not_ok)), recovered, strict=True)
-    return [Told(fault=fault, hit=hit, recovery=recovery) for fault, hit, recovery in rows]
+    return [FaultImpact(fault=fault, hit=hit, recovery=recovery) for fault, hit, recovery in rows]
 
 
-def bands(rows: list[Told], topology: Topology, end_ns: int) -> list[dict[str, Any]]:
+def bands(rows: list[FaultImpact], topology: Topology, end_ns: int) -> list[dict[str, Any]]:
     """The injections as data for the page's charts; times in ns."""
     return [
         {

@@ -14,7 +14,7 @@ from splitbrain.experiments.report.markup import Markup, h
 WIDE, TALL = 148, 50  # width and height of a box, in px
 APART, BELOW = 178, 46  # gap between columns, and between rows, in px
 MARGIN = 12
-LETTERS = 16  # characters of a name that fit into a box
+NAME_CHARS = 16  # characters of a name that fit into a box
 AT_LINE = (-6, 16, 31)  # px: offsets of an arrow's label lines; the first is above it
 
 Words: TypeAlias = tuple[str, str, str]
@@ -129,7 +129,7 @@ def _rows(columns: Mapping[str, int], arrows: Sequence[tuple[str, str]]) -> tupl
 
 def _box(box: Box, position: Point) -> Markup:
     x, y = position
-    name = box.name if len(box.name) <= LETTERS else f"{box.name[: LETTERS - 1]}…"
+    name = box.name if len(box.name) <= NAME_CHARS else f"{box.name[: NAME_CHARS - 1]}…"
     middle = f"{x + WIDE / 2:.0f}"
     return h(
         "g",

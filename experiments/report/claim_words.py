@@ -3,7 +3,7 @@
 from splitbrain.experiments import expect
 from splitbrain.experiments.expect.grammar import UNITS, Arithmetic, Expression, Number, Reference, VerdictIs
 from splitbrain.experiments.judge.claims import JudgedClaim, Kind, Measured
-from splitbrain.experiments.report.words import figure
+from splitbrain.experiments.report.words import format_metric
 
 KINDS: dict[Kind, str] = {
     "text": "What the text says",
@@ -40,7 +40,7 @@ def values_text(claim: JudgedClaim) -> str:
 
 def with_range(one: Measured) -> str:
     """A metric's median, followed by its range if the runs differ."""
-    middle, low, high = (str(figure(one.metric, value)) for value in (one.median, one.low, one.high))
+    middle, low, high = (str(format_metric(one.metric, value)) for value in (one.median, one.low, one.high))
     return middle if low == high else f"{middle} ({low} to {high})"
 
 

@@ -12,7 +12,7 @@ from splitbrain.experiments.metrics import KEY_METRICS, METRICS
 from splitbrain.experiments.metrics.staleness_curves import HEAD, staleness_curves
 from splitbrain.experiments.plan import Plan, point_name
 from splitbrain.experiments.plurals import counted
-from splitbrain.experiments.report import figures, verdicts
+from splitbrain.experiments.report import charts, verdicts
 from splitbrain.experiments.report.claim_words import measured_text, notes, statement_text, subject_text, verdict_text
 from splitbrain.experiments.report.markup import Child, Markup, h
 from splitbrain.experiments.report.models_map import models_map
@@ -23,7 +23,7 @@ from splitbrain.experiments.report.surfaces import drawn, surfaces
 from splitbrain.experiments.report.words import (
     SHORT,
     broken_lines,
-    figure,
+    format_metric,
     metrics_named,
     plain,
     state_of,
@@ -187,7 +187,7 @@ def side_by_side(runs: Sequence[StoredRun], metrics: list[str], commands: dict[s
     for name in metrics:
         values = [_values(side.runs, name) for side in columns]
         meaning = METRICS[name.partition("[")[0]].formula if name.partition("[")[0] in METRICS else ""
-        medians = (str(figure(name, median(value for _, value in pairs))) if pairs else "" for pairs in values)
+        medians = (str(format_metric(name, median(value for _, value in pairs))) if pairs else "" for pairs in values)
         rows.append([[name, h("span", meaning, cls="more")], *medians])
     head = ["median over the runs", *(side.name for side in columns)]
     more = verdicts.command_list(commands) if len(columns) > 1 else None
@@ -224,7 +224,7 @@ def latency_curves(runs: Sequence[StoredRun]) -> list[dict[str, Any]]:
 
 
 def _latency(curves: list[dict[str, Any]], more: str) -> Markup:
-    return h("div", h("h2", "Latency"), figures.spread(curves, more=more))
+    return h("div", h("h2", "Latency"), charts.spread(curves, more=more))
 
 
 def _values(runs: Sequence[StoredRun], name: str) -> list[tuple[str, float]]:
@@ -273,7 +273,7 @@ def _runs(runs: Sequence[StoredRun], pages: Mapping[str, str]) -> Markup:
         checks = {} if summary is None else {name: verdict.valid for name, verdict in summary.verdicts.items()}
         signs = h("div", [_check(name, valid) for name, valid in checks.items()], cls="checks")
         ended = word({"ok": True, "bad": False}.get(state, "unknown"), yes=words, no=words)
-        cells = (str(figure(name, metrics.get(name))) if name in metrics else "" for name in shown)
+        cells = (str(format_metric(name, metrics.get(name))) if name in metrics else "" for name in shown)
         rows.append([_name(run.origin.run, pages), point_name(run.plan), plain(run.plan.seed), ended, signs, *cells])
     head = ["run", "variant", "seed", "outcome", "checks", *(SHORT.get(name, name) for name in shown)]
     more = f" The first {RUNS_SHOWN:,} of {len(runs):,}." if len(runs) > RUNS_SHOWN else ""

@@ -9,7 +9,7 @@ from numpy.typing import NDArray
 
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.recording.fault_details import shown_detail
-from splitbrain.experiments.report.bands import Told
+from splitbrain.experiments.report.bands import FaultImpact
 from splitbrain.experiments.report.contradictions import Contradiction, Interval
 from splitbrain.experiments.report.source import Ints, Source
 from splitbrain.experiments.report.words import at
@@ -28,7 +28,7 @@ SENT = """
 """
 
 
-class Stop(NamedTuple):
+class JumpTarget(NamedTuple):
     """A time window around an anomaly or a fault, to which the diagram can jump."""
 
     title: str
@@ -49,7 +49,7 @@ class Stop(NamedTuple):
         return named | {"focus": self.focus_ns, "from": self.from_ns, "to": self.to_ns, "operations": bars}
 
 
-class Sent(NamedTuple):
+class MessageColumns(NamedTuple):
     """All messages as columns, in the order sent. A message that arrives twice has two rows."""
 
     time_ns: Ints
@@ -61,7 +61,7 @@ class Sent(NamedTuple):
     kinds: tuple[str, ...]  # the most frequent first
 
 
-def sent(source: Source) -> Sent | None:
+def sent(source: Source) -> MessageColumns | None:
     """The messages that were sent; None if the run did not record them."""
     columns = source.columns(SENT)
     if not len(columns["time_ns"]):
@@ -70,7 +70,7 @@ def sent(source: Source) -> Sent | None:
     order = np.argsort(-counts, kind="stable")
     rank = np.empty_like(order)
     rank[order] = np.arange(len(order))
-    return Sent(
+    return MessageColumns(
         time_ns=columns["time_ns"],
         due_ns=columns["due_ns"],
         source=columns["node"].astype(np.int64),
@@ -81,7 +81,9 @@ def sent(source: Source) -> Sent | None:
     )
 
 
-def stops(found: Sequence[Contradiction], told: Sequence[Told], messages: Sent | None, end_ns: int) -> list[Stop]:
+def stops(
+    found: Sequence[Contradiction], told: Sequence[FaultImpact], messages: MessageColumns | None, end_ns: int
+) -> list[JumpTarget]:
     """The windows to look at, anomalies first, each so narrow that its messages can be distinguished.
 
     Args:
@@ -103,10 +105,10 @@ def stops(found: Sequence[Contradiction], told: Sequence[Told], messages: Sent |
         for fault in faults
     ]
     trip_ns = _trip_ns(messages)
-    return [Stop(*target, *_window(target[3], messages, end_ns, trip_ns=trip_ns)) for target in targets]
+    return [JumpTarget(*target, *_window(target[3], messages, end_ns, trip_ns=trip_ns)) for target in targets]
 
 
-def _trip_ns(messages: Sent | None) -> int:
+def _trip_ns(messages: MessageColumns | None) -> int:
     """The median one-way delay of the delivered messages; 0 if there are none."""
     if messages is None or not (messages.due_ns >= 0).any():
         return 0
@@ -114,7 +116,7 @@ def _trip_ns(messages: Sent | None) -> int:
     return int(np.median((messages.due_ns - messages.time_ns)[delivered]))
 
 
-def _window(focus_ns: int, messages: Sent | None, end_ns: int, *, trip_ns: int) -> tuple[int, int]:
+def _window(focus_ns: int, messages: MessageColumns | None, end_ns: int, *, trip_ns: int) -> tuple[int, int]:
     """A window around a time, with a third of it before that time."""
     if messages is None:
         return max(0, focus_ns - end_ns // 60), min(end_ns, focus_ns + end_ns // 30)
@@ -130,7 +132,7 @@ def _holding(count: int, focus_ns: int, times_ns: Ints) -> int:
     return max(int(times_ns[last] - times_ns[first]), 1_000)
 
 
-def kept(messages: Sent, windows: Sequence[Stop]) -> NDArray[np.bool_]:
+def kept(messages: MessageColumns, windows: Sequence[JumpTarget]) -> NDArray[np.bool_]:
     """Select the messages for the page: all if they fit, else an equal number around each window, then the earliest."""
     total = len(messages.time_ns)
     if total <= KEPT:
@@ -144,7 +146,7 @@ def kept(messages: Sent, windows: Sequence[Stop]) -> NDArray[np.bool_]:
     return chosen
 
 
-def packed(messages: Sent, windows: Sequence[Stop], topology: Topology, end_ns: int) -> dict[str, Any]:
+def packed(messages: MessageColumns, windows: Sequence[JumpTarget], topology: Topology, end_ns: int) -> dict[str, Any]:
     """The messages that a page holds as base64 of little-endian columns.
 
     Times are in steps of `unit` ns. `whole` lists the ranges [from, to] in which no message is missing.

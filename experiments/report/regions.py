@@ -10,8 +10,8 @@ from typing import NamedTuple, TypeAlias
 from splitbrain.cluster.models.latency import Profile, UnknownProfile, profile_of
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plurals import counted
+from splitbrain.experiments.report.coordinates import COORDINATES
 from splitbrain.experiments.report.markup import Markup, h
-from splitbrain.experiments.report.places import PLACES
 from splitbrain.experiments.report.words import plain
 
 WIDTH, LEAST_HEIGHT, MOST_HEIGHT, MARGIN = 1000, 260, 500, 70  # px
@@ -43,7 +43,7 @@ def section(plan: Plan) -> Markup:
         profile = profile_of(plan.cluster.latency)
     except UnknownProfile:
         return h("div", h("h2", "Regions"), h("p", "The latency profile is not known here.", cls="empty"))
-    located = [name for name in names if name in PLACES]
+    located = [name for name in names if name in COORDINATES]
     parts = [h("h2", "Regions"), h("p", _about(plan, profile, names), cls="lead")]
     if len(located) > 1:
         parts.append(_map(plan, profile, located))
@@ -73,8 +73,8 @@ def _about(plan: Plan, profile: Profile, names: list[str]) -> str:
 
 def _map(plan: Plan, profile: Profile, names: list[str]) -> Markup:
     """An equirectangular map of the part of the world that contains the regions."""
-    lat = [PLACES[name][0] for name in names]
-    lon = [PLACES[name][1] for name in names]
+    lat = [COORDINATES[name][0] for name in names]
+    lon = [COORDINATES[name][1] for name in names]
     spread_lon, spread_lat = max(max(lon) - min(lon), 12.0), max(max(lat) - min(lat), 6.0)
     scale = min((WIDTH - 2 * MARGIN) / spread_lon, (MOST_HEIGHT - 2 * MARGIN) / spread_lat)
     height = min(MOST_HEIGHT, max(LEAST_HEIGHT, spread_lat * scale + 2 * MARGIN))
@@ -83,7 +83,7 @@ def _map(plan: Plan, profile: Profile, names: list[str]) -> Markup:
     def project(latitude: float, longitude: float) -> tuple[float, float]:
         return WIDTH / 2 + (longitude - middle_lon) * scale, height / 2 - (latitude - middle_lat) * scale
 
-    spots = [Spot(name, *project(*PLACES[name]), plan.cluster.regions.count(name)) for name in names]
+    spots = [Spot(name, *project(*COORDINATES[name]), plan.cluster.regions.count(name)) for name in names]
     arcs = [_arc(plan, profile, spot, other, len(names)) for spot, other in combinations(spots, 2)]
     left, top = project(0, 0)
     to_px = f"translate({left:.1f} {top:.1f}) scale({scale:.4f} {-scale:.4f})"

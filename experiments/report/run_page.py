@@ -8,7 +8,6 @@ from splitbrain.experiments.report import (
     bands,
     contradictions,
     distribution,
-    figures,
     intervals,
     lanes,
     load,
@@ -19,12 +18,13 @@ from splitbrain.experiments.report import (
     setup_view,
     verdicts,
 )
+from splitbrain.experiments.report import charts as figures
 from splitbrain.experiments.report.caveats import of_latencies
 from splitbrain.experiments.report.contradictions import Contradiction
 from splitbrain.experiments.report.markup import Child, Markup, h
 from splitbrain.experiments.report.page import Page, Section
 from splitbrain.experiments.report.source import Source
-from splitbrain.experiments.report.words import SHORT, figure, table, when
+from splitbrain.experiments.report.words import SHORT, format_metric, table, when
 
 BY_REGION = {
     "operations": "operations",
@@ -52,12 +52,12 @@ class Commands(NamedTuple):
     recording: str | None  # repeats the run with its messages recorded
 
 
-class Gathered(NamedTuple):
+class PageData(NamedTuple):
     """The data of a run's page."""
 
     drawn: dict[str, Any]
     recorded: dict[str, Any] | None  # the messages
-    injections: list[bands.Told]
+    injections: list[bands.FaultImpact]
     wrong: list[Contradiction]
     wrong_left_out: int
 
@@ -98,10 +98,10 @@ def _services(source: Source) -> list[Section]:
     return [Section("services", "Services", services.section(plan, summary.metrics))]
 
 
-def _gather(source: Source) -> Gathered:
+def _gather(source: Source) -> PageData:
     """Read the page's data from the recording."""
     run, operations = source.recording, source.operations()
-    injections = bands.told(source)
+    injections = bands.fault_impacts(source)
     violations, left_out = contradictions.contradictions(source)
     unsent = series.unsent_of(operations, run.abandoned, run.topology.regions)
     metrics = source.stored.summary.metrics if source.stored.summary else {}
@@ -121,7 +121,7 @@ def _gather(source: Source) -> Gathered:
         "stops": [stop.plain() for stop in stops],
     }
     recorded = messages.packed(sent, stops, run.topology, run.end_ns) if sent is not None else None
-    return Gathered(drawn, recorded, injections, violations, left_out)
+    return PageData(drawn, recorded, injections, violations, left_out)
 
 
 def _head(source: Source) -> Markup:
@@ -152,7 +152,7 @@ def _head(source: Source) -> Markup:
 
 def _tiles(metrics: dict[str, float]) -> Markup:
     """The key metrics, as tiles."""
-    shown = [(SHORT.get(name, name), figure(name, metrics[name])) for name in KEY_METRICS if name in metrics]
+    shown = [(SHORT.get(name, name), format_metric(name, metrics[name])) for name in KEY_METRICS if name in metrics]
     return h(
         "dl",
         [h("div", h("dt", label), h("dd", value.number, h("span", value.unit, cls="unit"))) for label, value in shown],
@@ -160,7 +160,7 @@ def _tiles(metrics: dict[str, float]) -> Markup:
     )
 
 
-def _violations(gathered: Gathered) -> Markup:
+def _violations(gathered: PageData) -> Markup:
     """The operations around each violation, drawn as intervals."""
     about = (
         "Each bar is an operation, from its call to its return, on the line of its client process, or the time for "
@@ -204,4 +204,7 @@ def _latency(source: Source, curves: list[dict[str, Any]]) -> Markup:
 
 def _by_region(metrics: dict[str, float], name: str, label: str) -> list[Child]:
     values = (metrics.get(metric + label) for metric in BY_REGION.values())
-    return [name, *(str(figure(metric, value)) for metric, value in zip(BY_REGION.values(), values, strict=True))]
+    return [
+        name,
+        *(str(format_metric(metric, value)) for metric, value in zip(BY_REGION.values(), values, strict=True)),
+    ]

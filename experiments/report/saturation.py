@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Mapping
 
-from splitbrain.experiments.report.words import figure
+from splitbrain.experiments.report.words import format_metric
 
 BUSY = 0.9  # share of the time; above it a server's queue sometimes grows without bound
 
@@ -17,5 +17,5 @@ def saturated(services: Iterable[str], metrics: Mapping[str, float]) -> dict[str
         if busy >= BUSY:
             reasons[service] = f"saturated: {busy:.0%} busy"
         elif waited > worked:
-            reasons[service] = f"saturated: a wait of {figure('queue_p99_ms', waited)}"
+            reasons[service] = f"saturated: a wait of {format_metric('queue_p99_ms', waited)}"
     return reasons

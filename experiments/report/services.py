@@ -10,7 +10,7 @@ from splitbrain.experiments.report.call_graph import Box, picture
 from splitbrain.experiments.report.call_steps import steps
 from splitbrain.experiments.report.markup import Child, Markup, h
 from splitbrain.experiments.report.saturation import saturated
-from splitbrain.experiments.report.words import figure, plain, table
+from splitbrain.experiments.report.words import format_metric, plain, table
 
 QUEUE = "queue_p99_ms"
 BY_SERVICE = {
@@ -34,7 +34,7 @@ BY_CALLER = {
 }
 
 
-class Asks(NamedTuple):
+class CallEdge(NamedTuple):
     """A caller with the service that it calls. The caller is a workload of clients, or another service."""
 
     caller: str
@@ -47,14 +47,15 @@ class Asks(NamedTuple):
         return f"[workload={self.caller},service={self.service}]"
 
 
-def asks(plan: Plan, metrics: Mapping[str, float]) -> list[Asks]:
+def call_edges(plan: Plan, metrics: Mapping[str, float]) -> list[CallEdge]:
     """The callers and their services in a run, clients first."""
     names = [part.name for part in plan.parts]
     clients = [
-        Asks(workload.called, workload.service or names[0], f"clients {workload.called}") for workload in plan.workloads
+        CallEdge(workload.called, workload.service or names[0], f"clients {workload.called}")
+        for workload in plan.workloads
     ]
     workloads = [workload.called for workload in plan.workloads]
-    calls = [Asks(caller(name, workloads), service, name) for name in names for service in names]
+    calls = [CallEdge(caller(name, workloads), service, name) for name in names for service in names]
     return [edge for edge in (*clients, *calls) if metrics.get(f"operations{edge.label}")]
 
 
@@ -75,7 +76,7 @@ def by_service(
 
 def section(plan: Plan, metrics: Mapping[str, float]) -> Markup:
     """The picture of calls, and a table by service."""
-    edges = asks(plan, metrics)
+    edges = call_edges(plan, metrics)
     boxes = [Box(f"clients {load.called}", load.called, f"{plain(load.settings.get('clients', 1))} clients")
              for load in plan.workloads]  # fmt: skip
     saturation = saturated([part.name for part in plan.parts], metrics)
@@ -99,19 +100,23 @@ def section(plan: Plan, metrics: Mapping[str, float]) -> Markup:
 
 
 def _cells(metrics: Mapping[str, float], columns: Mapping[str, str], label: str) -> list[Child]:
-    return [str(figure(metric, metrics.get(metric + label))) for metric in columns.values()]
+    return [str(format_metric(metric, metrics.get(metric + label))) for metric in columns.values()]
 
 
-def _arrow_label(edge: Asks, metrics: Mapping[str, float]) -> tuple[str, str, str]:
+def _arrow_label(edge: CallEdge, metrics: Mapping[str, float]) -> tuple[str, str, str]:
     """An arrow's label: responses per second, p99 latency (the maximum if there are few), and errors."""
 
     def of(metric: str) -> float | None:
         return metrics.get(metric + edge.label)
 
     p99, most, unanswered = of("latency_p99_ms"), of("latency_max_ms"), of("unanswered")
-    slowest = f"p99 {figure('latency_p99_ms', p99)}" if p99 is not None else f"max {figure('latency_max_ms', most)}"
+    slowest = (
+        f"p99 {format_metric('latency_p99_ms', p99)}"
+        if p99 is not None
+        else f"max {format_metric('latency_max_ms', most)}"
+    )
     return (
-        str(figure("throughput_ops_s", of("throughput_ops_s"))),
+        str(format_metric("throughput_ops_s", of("throughput_ops_s"))),
         slowest,
         f"{plain(unanswered)} unanswered" if unanswered else "",
     )

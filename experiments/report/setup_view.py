@@ -11,7 +11,7 @@ from splitbrain.experiments.plan import Step, encode, timeline
 from splitbrain.experiments.plan.actors import workloads_of
 from splitbrain.experiments.plan.parameters import parameters_of
 from splitbrain.experiments.recording.fault_details import shown_detail
-from splitbrain.experiments.report.bands import Told
+from splitbrain.experiments.report.bands import FaultImpact
 from splitbrain.experiments.report.caveats import of_recoveries
 from splitbrain.experiments.report.markup import Child, Markup, h
 from splitbrain.experiments.report.words import at, duration, plain, recovery_text, table
@@ -23,7 +23,7 @@ FILE_BYTES = 200_000  # the most bytes of an experiment file that are shown
 WELL_KNOWN = ("experiment", "variant", "fabric", "seed", "duration")  # already in the page's header
 
 
-def faults_section(rows: list[Told], stored: StoredRun, skipped: list[tuple[str, int, str]]) -> Markup:
+def faults_section(rows: list[FaultImpact], stored: StoredRun, skipped: list[tuple[str, int, str]]) -> Markup:
     """The section on faults: what each one did, which were not injected, and the schedule's limits."""
     parts: list[Child] = [h("h2", "Faults")]
     if not rows:
@@ -60,7 +60,7 @@ def _faults_of(step: Step) -> Iterator[str]:
         yield from _faults_of(inner)
 
 
-def _faults(rows: list[Told]) -> Markup:
+def _faults(rows: list[FaultImpact]) -> Markup:
     cells: list[list[Child]] = []
     for row in rows:
         fault = row.fault

@@ -9,7 +9,7 @@ from statistics import median
 
 from splitbrain.experiments.metrics import METRICS
 from splitbrain.experiments.report.markup import Markup, h
-from splitbrain.experiments.report.words import figure
+from splitbrain.experiments.report.words import format_metric
 
 ROW_PX = 26
 WIDE = 50  # the axis is logarithmic if largest / smallest exceeds this
@@ -48,12 +48,13 @@ def _row(metric: str, name: str, runs: Sequence[tuple[str, float]], scale: Scale
     """One variant's row: its name, its runs as dots on the axis, and its median as a number."""
     y = ROW_PX // 2
     dots = [
-        h("circle", h("title", f"{run}: {figure(metric, value)}"), cx=scale(value), cy=y, r=4.5) for run, value in runs
+        h("circle", h("title", f"{run}: {format_metric(metric, value)}"), cx=scale(value), cy=y, r=4.5)
+        for run, value in runs
     ]
     middle = median(value for _, value in runs) if runs else None
     at = None if middle is None else scale(middle)
     tick = None if at is None else h("line", x1=at, x2=at, y1=y - 9, y2=y + 9, cls="median")
-    middle_text = "no value" if middle is None else str(figure(metric, middle))
+    middle_text = "no value" if middle is None else str(format_metric(metric, middle))
     line = h("line", x1="0%", x2="100%", y1=y, y2=y, cls="rail")
     track = h(
         "svg", line, dots, tick, height=ROW_PX, role="img", aria_label=f"{name}: {len(runs)} runs, median {middle_text}"
@@ -65,7 +66,7 @@ def _row(metric: str, name: str, runs: Sequence[tuple[str, float]], scale: Scale
 
 def _axis(metric: str, scale: Scale) -> Markup:
     """The axis, labelled with the smallest and the largest value."""
-    ends = dict.fromkeys(str(figure(metric, value)) for value in (scale.low, scale.high))
+    ends = dict.fromkeys(str(format_metric(metric, value)) for value in (scale.low, scale.high))
     low, *high = (h("span", text) for text in ends)
     middle = h("span", "logarithmic") if scale.logarithmic else None
     return h("div", low, middle, high, cls="strip-axis" if high else "strip-axis alone")

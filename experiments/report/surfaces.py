@@ -14,10 +14,10 @@ from splitbrain.experiments.metrics import trusted
 from splitbrain.experiments.plan import Plan, plain_text
 from splitbrain.experiments.plan.plan import last_word
 from splitbrain.experiments.report.markup import Markup, h
-from splitbrain.experiments.report.words import figure, references
+from splitbrain.experiments.report.words import format_metric, references
 from splitbrain.experiments.store import Summary
 
-Place: TypeAlias = tuple[str, str]
+Cell: TypeAlias = tuple[str, str]
 """A value of the first setting, and one of the second."""
 
 
@@ -27,7 +27,7 @@ class Surface(NamedTuple):
     metric: str
     variant: str | None
     axes: tuple[str, str]
-    cells: Mapping[Place, Sequence[float]]  # a value for each run, sorted
+    cells: Mapping[Cell, Sequence[float]]  # a value for each run, sorted
     figures: tuple[float, ...]  # the claimed values, sorted
 
     @property
@@ -39,15 +39,17 @@ class Surface(NamedTuple):
         """The values of a setting, in the order of the file."""
         return list(dict.fromkeys(cell[axis] for cell in self.cells))
 
-    def words(self, place: Place) -> str:
+    def words(self, place: Cell) -> str:
         """The median over the runs, and their range if they differ."""
         values = self.cells.get(place)
         if not values:
             return ""
-        low, middle, high = (str(figure(self.metric, value)) for value in (values[0], median(values), values[-1]))
+        low, middle, high = (
+            str(format_metric(self.metric, value)) for value in (values[0], median(values), values[-1])
+        )
         return middle if low == high else f"{middle} ({low} to {high})"
 
-    def passed(self, place: Place) -> int:
+    def passed(self, place: Cell) -> int:
         """How many of the claimed values the cell's median reaches."""
         values = self.cells.get(place)
         return sum(median(values) >= claimed for claimed in self.figures) if values else 0
@@ -67,7 +69,7 @@ def surfaces(runs: Sequence[tuple[Plan, Summary]]) -> Iterator[Surface]:
     for name in dict.fromkeys(metric.name + metric.labels for metric in named):
         matching = [(metric, value) for metric, value in claimed if metric.name + metric.labels == name]
         for variant in dict.fromkeys(plan.variant for plan, _ in runs):
-            cells: dict[Place, list[float]] = {}
+            cells: dict[Cell, list[float]] = {}
             for plan, summary in runs:
                 value = trusted(summary.metrics, too_small=summary.too_small).get(name)
                 if plan.variant == variant and value is not None:
@@ -95,7 +97,7 @@ def drawn(surface: Surface) -> Markup:
             cells.append(h("td", surface.words(cell), cls=cls, style=f"--heat:{_shade(surface, cell)}%"))
         body.append(h("tr", h("th", f"{last_word(surface.axes[0])} {row}", scope="row"), cells))
     heads = [h("th", f"{last_word(surface.axes[1])} {column}", scope="col", cls="figure") for column in columns]
-    lines = " and ".join(str(figure(surface.metric, claimed)) for claimed in surface.figures)
+    lines = " and ".join(str(format_metric(surface.metric, claimed)) for claimed in surface.figures)
     about = f" A line marks where it passes {lines}, as claimed in a text." if lines else ""
     return h(
         "div",
@@ -109,7 +111,7 @@ def drawn(surface: Surface) -> Markup:
     )
 
 
-def _shade(surface: Surface, cell: Place) -> int:
+def _shade(surface: Surface, cell: Cell) -> int:
     """How dark a cell is, in percent."""
     medians = {key: median(values) for key, values in surface.cells.items()}
     if cell not in medians:

@@ -27,7 +27,7 @@ SHORT = {
 """Short names of metrics, for narrow columns where the unit is shown beside the value."""
 
 
-class Figure(NamedTuple):
+class FormattedValue(NamedTuple):
     """A number and its unit, "" if it has none."""
 
     number: str
@@ -37,7 +37,7 @@ class Figure(NamedTuple):
         return f"{self.number}{'' if self.unit in ('%', '') else ' '}{self.unit}"
 
 
-def figure(metric: str, value: float | None) -> Figure:
+def format_metric(metric: str, value: float | None) -> FormattedValue:
     """Format a metric's value in a unit that suits its size.
 
     Args:
@@ -46,26 +46,26 @@ def figure(metric: str, value: float | None) -> Figure:
     definition = METRICS.get(metric.partition("[")[0])
     unit = definition.unit if definition is not None else "count"
     if value is None:
-        return Figure("–", "")  # noqa: RUF001 - a dash
+        return FormattedValue("–", "")  # noqa: RUF001 - a dash
     if unit == "ms":
         return duration(value * 1e6)
     if unit == "s":
         return duration(value * 1e9)
     if unit == "share":
-        return Figure(f"{value * 100:.4g}", "%")
+        return FormattedValue(f"{value * 100:.4g}", "%")
     if unit == "bytes":
         return size(value)
-    return Figure(plain(value), "/s" if unit == "ops/s" else "")
+    return FormattedValue(plain(value), "/s" if unit == "ops/s" else "")
 
 
-def duration(time_ns: float) -> Figure:
+def duration(time_ns: float) -> FormattedValue:
     """Format a duration in a unit that suits its size."""
     if time_ns == 0:
-        return Figure("0", "s")
+        return FormattedValue("0", "s")
     for unit, in_ns in (("s", 1e9), ("ms", 1e6), ("µs", 1e3)):
         if abs(time_ns) >= in_ns:
-            return Figure(plain(time_ns / in_ns), unit)
-    return Figure(plain(time_ns), "ns")
+            return FormattedValue(plain(time_ns / in_ns), unit)
+    return FormattedValue(plain(time_ns), "ns")
 
 
 def seconds(time_ns: int) -> str:
@@ -82,11 +82,11 @@ def recovery_text(row: Recovery | FaultEffect) -> str:
     return str(duration(row.recovery_ns))
 
 
-def size(value_bytes: float) -> Figure:
+def size(value_bytes: float) -> FormattedValue:
     """Format a number of bytes in decimal units."""
     for unit in ("bytes", "kB", "MB", "GB"):
         if abs(value_bytes) < KB or unit == "GB":
-            return Figure(plain(value_bytes), unit)
+            return FormattedValue(plain(value_bytes), unit)
         value_bytes /= KB
     raise AssertionError("the last unit takes all")
 
@@ -122,7 +122,7 @@ def value_words(line: Expected) -> str:
         return "no value"
 
     def number(amount: float) -> str:
-        return plain(amount) if metric is None else str(figure(metric, amount))
+        return plain(amount) if metric is None else str(format_metric(metric, amount))
 
     if isinstance(value, list):
         return expect.range_of(value, number)

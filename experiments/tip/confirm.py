@@ -10,13 +10,13 @@ from splitbrain.cluster.failures import FabricError
 from splitbrain.experiments.run.batch import Batch, run_batch
 from splitbrain.experiments.run.execute import new_group
 from splitbrain.experiments.tip.probes import Probe
-from splitbrain.experiments.tip.served import is_back, is_well, served
-from splitbrain.experiments.tip.tipping import Tipping
+from splitbrain.experiments.tip.recovery import has_recovered, is_healthy, served
+from splitbrain.experiments.tip.tipping import TippingSearch
 
 APART = 7  # distance from the tipping point, in sizes: about a factor of 2, since a busy machine shifts the point
 
 
-class Confirmed(NamedTuple):
+class Confirmation(NamedTuple):
     """Whether the service recovered from one trigger size, on the simulator and on Ray."""
 
     size: str
@@ -25,7 +25,7 @@ class Confirmed(NamedTuple):
     run: str  # the folder of the Ray run
 
 
-def confirm(tipping: Tipping, place: int, store: Path) -> list[Confirmed]:
+def confirm(tipping: TippingSearch, place: int, store: Path) -> list[Confirmation]:
     """Run the first case with a size on each side of its tipping point, and without the trigger.
 
     Args:
@@ -47,11 +47,14 @@ def confirm(tipping: Tipping, place: int, store: Path) -> list[Confirmed]:
             raise FabricError(f"a run was lost: {ended if isinstance(ended, Exception) else ended.summary.failed}")
         results.append((served(ended.plan, ended.recording, tipping.stretches[0]), ended.path))
     (baseline, _), *others = results
-    if not is_well(baseline):
+    if not is_healthy(baseline):
         raise FabricError("on Ray clients are not served even without the trigger; is the machine too small or busy?")
     return [
-        Confirmed(
-            tipping.trigger.sizes[side], is_back(simulated[side], simulated[None]), is_back(counts, baseline), str(path)
+        Confirmation(
+            tipping.trigger.sizes[side],
+            has_recovered(simulated[side], simulated[None]),
+            has_recovered(counts, baseline),
+            str(path),
         )
         for side, (counts, path) in zip(sides, others, strict=True)
     ]

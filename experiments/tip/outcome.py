@@ -18,7 +18,7 @@ WIDTH = 48
 _ROUND = re.compile(r"10*[A-Za-z%/]*")
 
 
-class Tipped(msgspec.Struct, frozen=True, kw_only=True):
+class CaseResult(msgspec.Struct, frozen=True, kw_only=True):
     """The result of one case. Sizes are given as indexes into the trigger's sizes; len(sizes) means that none tips."""
 
     name: str
@@ -89,14 +89,14 @@ class Outcome(msgspec.Struct, frozen=True, kw_only=True):
     fault: str
     sizes: tuple[str, ...]
     seeds: tuple[int, ...]
-    cases: tuple[Tipped, ...]  # the first is the unchanged file
+    cases: tuple[CaseResult, ...]  # the first is the unchanged file
     runs: int  # the number of runs behind the result
 
     def size(self, place: int) -> str:
         """The size at an index, as text."""
         return self.sizes[place] if place < len(self.sizes) else "none found"
 
-    def words(self, case: Tipped) -> str:
+    def words(self, case: CaseResult) -> str:
         """The case's tipping point as text, with its range over the seeds."""
         if case.is_down:
             return "down without it"
@@ -108,7 +108,7 @@ class Outcome(msgspec.Struct, frozen=True, kw_only=True):
         size = self.size(case.place) + ("" if case.place else " or less") + (f" ({'; '.join(notes)})" if notes else "")
         return f"back late from {size}" if case.is_late else size
 
-    def remarks(self, case: Tipped) -> list[str]:
+    def remarks(self, case: CaseResult) -> list[str]:
         """Further observations about a case, as phrases."""
         phrases = []
         if case.down_in is not None:
@@ -122,11 +122,11 @@ class Outcome(msgspec.Struct, frozen=True, kw_only=True):
             phrases.append(f"not monotonic, it comes back from {', '.join(map(self.size, above))}")
         return phrases
 
-    def has_point(self, case: Tipped) -> bool:
+    def has_point(self, case: CaseResult) -> bool:
         """Whether there is a size from which the service did not recover, even in the longest runs."""
         return not case.is_late and case.place < len(self.sizes)
 
-    def moved_most(self) -> list[Tipped]:
+    def moved_most(self) -> list[CaseResult]:
         """Of the cases with one change, those that move the first case's tipping point most; [] if none does.
 
         Seeds are compared in pairs, and a change counts only if it moves all of them the same way. Creating or removing
@@ -136,7 +136,7 @@ class Outcome(msgspec.Struct, frozen=True, kw_only=True):
         moves = [(move, case) for case in others if case.is_single and (move := self._move(base, case))]
         return [case for move, case in moves if move == max(move for move, _ in moves)]
 
-    def _move(self, base: Tipped, case: Tipped) -> tuple[bool, int] | None:
+    def _move(self, base: CaseResult, case: CaseResult) -> tuple[bool, int] | None:
         """Whether a change creates or removes the point, and by how many sizes it shifts; None if seeds disagree."""
         if base.is_down or case.is_down:
             return None
@@ -147,13 +147,13 @@ class Outcome(msgspec.Struct, frozen=True, kw_only=True):
         return (False, abs(median_low(steps))) if min(steps) > 0 or max(steps) < 0 else None
 
 
-def longest_text(case: Tipped) -> str:
+def longest_text(case: CaseResult) -> str:
     """The duration of a case's longest runs, or its range over the seeds."""
     durations = sorted(set(case.longest_ns))
     return " to ".join(f"{duration_ns / 1e9:g}" for duration_ns in durations) + " s" if durations else ""
 
 
-def map_line(outcome: Outcome, case: Tipped) -> str:
+def map_line(outcome: Outcome, case: CaseResult) -> str:
     """A case's row of the text map: the worst result for each size or group of sizes; blank if none was tried."""
     worst, per_cell = case.worst(), _sizes_per_cell(outcome)
     cells = (range(first, first + per_cell) for first in range(0, len(outcome.sizes), per_cell))

@@ -1,7 +1,7 @@
 """The HTML page of a search: one bar per case across the trigger's sizes, legible on a phone."""
 
 from splitbrain.experiments.report import verdicts
-from splitbrain.experiments.report.figures import Key, key_entry
+from splitbrain.experiments.report.charts import Key, key_entry
 from splitbrain.experiments.report.markup import Child, Markup, h
 from splitbrain.experiments.report.page import Page, Section
 from splitbrain.experiments.report.words import table
@@ -11,8 +11,8 @@ from splitbrain.experiments.tip.outcome import (
     LATE,
     MEANINGS,
     UNSETTLED,
+    CaseResult,
     Outcome,
-    Tipped,
     is_round,
     longest_text,
 )
@@ -81,7 +81,7 @@ def _banner(outcome: Outcome) -> Markup:
     return verdicts.banner("ok", "No tipping point found", f"{summary}{outcome.sizes[-1]}.", reasons)
 
 
-def _bar(outcome: Outcome, case: Tipped) -> Markup:
+def _bar(outcome: Outcome, case: CaseResult) -> Markup:
     """One case: its name and tipping point as text, above a bar from the smallest size to the largest."""
     step = 100 / len(outcome.sizes)
     parts: list[Child] = [h("rect", width="100%", height=BAR_PX, cls="untried")]
@@ -96,7 +96,7 @@ def _bar(outcome: Outcome, case: Tipped) -> Markup:
     return h("div", h("div", h("span", case.name), h("strong", words)), svg)
 
 
-def _by_seed(outcome: Outcome, case: Tipped) -> list[str]:
+def _by_seed(outcome: Outcome, case: CaseResult) -> list[str]:
     if case.is_down:
         return ["not searched"] * len(outcome.seeds)
     late = "late from " if case.is_late else ""

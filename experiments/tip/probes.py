@@ -25,11 +25,11 @@ from splitbrain.experiments.run.pool import ProcessDied, in_pools
 from splitbrain.experiments.run.trial import run_in_memory
 from splitbrain.experiments.store import StoreError
 from splitbrain.experiments.store.origin import commit
-from splitbrain.experiments.tip.served import Served, served
-from splitbrain.experiments.tip.trigger import Stretch
+from splitbrain.experiments.tip.recovery import WorkloadCounts, served
+from splitbrain.experiments.tip.trigger import Window
 
 K = TypeVar("K")
-Answer: TypeAlias = dict[str, Served]
+ProbeResult: TypeAlias = dict[str, WorkloadCounts]
 FOLDER = "tips"
 
 
@@ -37,7 +37,7 @@ class Probe(NamedTuple):
     """A run, and the part of it that is measured."""
 
     plan: Plan
-    stretch: Stretch
+    stretch: Window
     trigger: str = ""  # the label of the step that must have been injected and healed before the stretch
 
     @property
@@ -51,11 +51,11 @@ class _Line(msgspec.Struct, frozen=True, array_like=True):
     """One line of the cache file."""
 
     name: str
-    answer: Answer
+    answer: ProbeResult
     checksum: int  # of name and answer; older lines lack it, but they were made by other code anyway
 
 
-def _checksum(name: str, answer: Answer) -> int:
+def _checksum(name: str, answer: ProbeResult) -> int:
     return zlib.crc32(msgspec.json.encode((name, answer)))
 
 
@@ -71,7 +71,7 @@ class Probes:
         self.used = set[str]()  # the names of all requested probes, cached or not
         self.known = _read_cache(self.path)
 
-    def answers(self, asked: Mapping[K, Probe]) -> dict[K, Answer]:
+    def answers(self, asked: Mapping[K, Probe]) -> dict[K, ProbeResult]:
         """The result of each probe, from the cache or from a new run.
 
         Raises: BadRequest if a run fails; FabricError if one is lost; StoreError; KeyboardInterrupt.
@@ -91,7 +91,7 @@ class Probes:
         self.used.update(names.values())
         return {key: self.known[name] for key, name in names.items()}
 
-    def _keep(self, name: str, answer: Answer) -> None:
+    def _keep(self, name: str, answer: ProbeResult) -> None:
         self.known[name] = answer
         try:
             self.path.parent.mkdir(parents=True, exist_ok=True)
@@ -101,7 +101,7 @@ class Probes:
             raise StoreError(f"{self.path} can't be written: {error.strerror or error}") from error
 
 
-def _run_probe(probe: Probe) -> Answer:
+def _run_probe(probe: Probe) -> ProbeResult:
     """Simulate a plan. Raises BadRequest if its code fails, or if the run can't show a recovery."""
     plan = msgspec.structs.replace(probe.plan, record="history")
     ran = run_in_memory(plan, runner.controller_of(plan), with_digest=False, whole=True)
@@ -126,7 +126,7 @@ def _check_trigger(probe: Probe, recording: Recording) -> None:
         )
 
 
-def _read_cache(path: Path) -> dict[str, Answer]:
+def _read_cache(path: Path) -> dict[str, ProbeResult]:
     """The cached results of earlier calls; a truncated or damaged line is skipped, so that its probe runs again."""
     cached = {}
     try:

@@ -58,7 +58,7 @@ def near(known: int, sizes: int) -> Search:
     return tips
 
 
-def looked_at(found: int, sizes: int, share: float) -> Search:
+def spot_check(found: int, sizes: int, share: float) -> Search:
     """Check a result with one size below it and one above, because chance or periodic effects may break monotonicity.
 
     If the smaller one tips too, the search continues below it. The result of the larger one is only reported.

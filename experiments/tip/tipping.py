@@ -14,11 +14,11 @@ from splitbrain.experiments.spec import overrides
 from splitbrain.experiments.spec.load import read_extended
 from splitbrain.experiments.tip import search
 from splitbrain.experiments.tip.cases import Case, cases_of, plan_of
-from splitbrain.experiments.tip.outcome import Outcome, Tipped, first_tipping
-from splitbrain.experiments.tip.probes import Answer, Probe, Probes
+from splitbrain.experiments.tip.outcome import CaseResult, Outcome, first_tipping
+from splitbrain.experiments.tip.probes import Probe, ProbeResult, Probes
+from splitbrain.experiments.tip.recovery import has_recovered, is_healthy
 from splitbrain.experiments.tip.search import Search
-from splitbrain.experiments.tip.served import is_back, is_well
-from splitbrain.experiments.tip.trigger import Stretch, Trigger, judged_stretch, step_in, trigger_of
+from splitbrain.experiments.tip.trigger import Trigger, Window, recovery_window, step_in, trigger_of
 
 LONGER = 4  # factor by which a run is extended after the trigger, to detect a late recovery or a late collapse
 RUNS_OF_FIRST, RUNS_OF_OTHERS = 18, 11  # approximate runs per case for the first seed, and for each other one
@@ -27,7 +27,7 @@ _MOST_OPERATIONS = 1_000_000  # limit for runs that are extended by more than LO
 _Key: TypeAlias = tuple[int, int]  # a case and a seed
 
 
-class Question(NamedTuple):
+class SearchRun(NamedTuple):
     """Identifies one run of a search."""
 
     case: int
@@ -36,7 +36,7 @@ class Question(NamedTuple):
     times: int = 1  # factor by which the time after the largest trigger is extended
 
 
-class Tipping:
+class TippingSearch:
     """Searches for the tipping points of all cases in lockstep, with one run per search in each round."""
 
     def __init__(
@@ -45,13 +45,13 @@ class Tipping:
         """Raises: BadRequest if a run is too short to judge."""
         self.path, self.cases, self.trigger, self.seeds, self.probes = path, cases, trigger, seeds, probes
         largest = [plan_of(case, path, {trigger.path: trigger.sizes[-1]}) for case in cases]
-        self.stretches = [judged_stretch(plan, trigger) for plan in largest]
+        self.stretches = [recovery_window(plan, trigger) for plan in largest]
         self.tried: dict[_Key, dict[int, dict[int, bool]]] = {}  # by `times`: size index -> whether it tips
         self.down: dict[int, tuple[int, int]] = {}  # by case: the seed and duration in ns that show it down
 
     def plan(self, case: int, place: int | None) -> Plan:
         """The plan of a case with the first seed and the trigger size at index `place`; None omits the trigger."""
-        return self._probe(Question(case, self.seeds[0], place)).plan
+        return self._probe(SearchRun(case, self.seeds[0], place)).plan
 
     def about(self, *, every_size: bool) -> int:
         """The estimated number of runs."""
@@ -98,7 +98,7 @@ class Tipping:
         if index == len(self.trigger.sizes):
             return False
         since_ns, until_ns = self._stretch(key[0], times * LONGER)
-        baseline = self._measure({key: Question(*key, None, times)})[key]
+        baseline = self._measure({key: SearchRun(*key, None, times)})[key]
         if sum(counts.asked for counts in baseline.values()) * until_ns / (until_ns - since_ns) > _MOST_OPERATIONS:
             return False
         # At the smallest size no rise can be seen yet.
@@ -109,10 +109,12 @@ class Tipping:
         *_, before, after = (first_tipping(tried, len(self.trigger.sizes)) for tried in self.tried[key].values())
         return after - before
 
-    def _case_result(self, number: int) -> Tipped:
+    def _case_result(self, number: int) -> CaseResult:
         """The result of a case, from its runs."""
         case, sizes = self.cases[number], len(self.trigger.sizes)
-        result = partial(Tipped, name=case.name, variant=case.variant, changes=case.changes, is_single=case.is_single)
+        result = partial(
+            CaseResult, name=case.name, variant=case.variant, changes=case.changes, is_single=case.is_single
+        )
         if number in self.down:
             return result(places=(), tried=(), is_down=True, down_in=self.down[number])
         runs = [self.tried[number, seed] for seed in self.seeds]
@@ -137,14 +139,14 @@ class Tipping:
 
         Raises: BadRequest if there are no operations to judge by.
         """
-        for (case, seed), baseline in self._measure({key: Question(*key, None, times) for key in keys}).items():
+        for (case, seed), baseline in self._measure({key: SearchRun(*key, None, times) for key in keys}).items():
             since_ns, until_ns = self._stretch(case, times)
             if all(counts.by_rate and not counts.asked for counts in baseline.values()):
                 raise BadRequest(
                     f"no operation starts between {since_ns / 1e9:g} s and {until_ns / 1e9:g} s, where recovery is "
                     "measured; give the workload a higher rate, also in its last phase"
                 )
-            if not is_well(baseline):
+            if not is_healthy(baseline):
                 self.down.setdefault(case, (seed, until_ns))
         return [key for key in keys if key[0] not in self.down]
 
@@ -157,15 +159,15 @@ class Tipping:
         )
         self._run_searches({key: search.between(sizes - 2, sizes) for key in keys})  # the largest size
         shares = {seed: (number + 1) / (len(self.seeds) + 1) for number, seed in enumerate(self.seeds)}
-        self._run_searches({key: search.looked_at(index, sizes, shares[key[1]]) for key, index in points.items()})
+        self._run_searches({key: search.spot_check(index, sizes, shares[key[1]]) for key, index in points.items()})
 
-    def _stretch(self, case: int, times: int) -> Stretch:
+    def _stretch(self, case: int, times: int) -> Window:
         """The measured window at the end of a run extended `times`-fold. Its width does not depend on `times`."""
         since_ns, until_ns = self.stretches[case]
         more_ns = 2 * (until_ns - since_ns) * (times - 1)
-        return Stretch(since_ns + more_ns, until_ns + more_ns)
+        return Window(since_ns + more_ns, until_ns + more_ns)
 
-    def _probe(self, run: Question) -> Probe:
+    def _probe(self, run: SearchRun) -> Probe:
         """The run that `splitbrain run` makes with this seed, duration and size, except that it never stops early."""
         stretch, size = self._stretch(run.case, run.times), self.trigger.sizes[-1 if run.place is None else run.place]
         sets = {self.trigger.path: size, "seed": str(run.seed), "duration": f"{stretch.until_ns}ns"}
@@ -179,14 +181,14 @@ class Tipping:
         )
         return Probe(msgspec.structs.replace(plan, chaos=chaos, stop_when=()), stretch, label)
 
-    def _measure(self, runs: Mapping[_Key, Question]) -> dict[_Key, Answer]:
+    def _measure(self, runs: Mapping[_Key, SearchRun]) -> dict[_Key, ProbeResult]:
         return self.probes.answers({key: self._probe(run) for key, run in runs.items()})
 
     def _run_searches(self, searches: Mapping[_Key, Search], times: int = 1) -> dict[_Key, int]:
         """Drive searches in lockstep, with one run for each in every round. Returns the index that each ends with."""
         points: dict[_Key, int] = {}
         pending: dict[_Key, int] = {}
-        baselines = self._measure({key: Question(*key, None, times) for key in searches})
+        baselines = self._measure({key: SearchRun(*key, None, times) for key in searches})
 
         def advance(key: _Key, tips: bool | None) -> None:
             try:
@@ -198,9 +200,9 @@ class Tipping:
         for key in searches:
             advance(key, None)
         while pending:
-            answers = self._measure({key: Question(*key, index, times) for key, index in pending.items()})
+            answers = self._measure({key: SearchRun(*key, index, times) for key, index in pending.items()})
             for key, counts in answers.items():
-                tips = not is_back(counts, baselines[key])
+                tips = not has_recovered(counts, baselines[key])
                 self.tried[key].setdefault(times, {})[pending[key]] = tips
                 advance(key, tips)
         return points
@@ -220,7 +222,7 @@ def tipping_of(
     sets: Mapping[str, str],
     combined: bool,
     told: Callable[[int], None],
-) -> Tipping:
+) -> TippingSearch:
     """Prepare the search for an experiment file.
 
     Args:
@@ -238,4 +240,4 @@ def tipping_of(
     varied = trigger_of(tree, trigger)
     cases = cases_of(tree, path, {varied.path: varied.sizes[-1]}, combined=combined)
     plan = plan_of(cases[0], path, {})
-    return Tipping(path, cases, varied, range(plan.seed, plan.seed + seeds), Probes(store, plan.experiment, told))
+    return TippingSearch(path, cases, varied, range(plan.seed, plan.seed + seeds), Probes(store, plan.experiment, told))

@@ -20,7 +20,7 @@ class Trigger(NamedTuple):
     key: str  # the step's key in a plan
 
 
-class Stretch(NamedTuple):
+class Window(NamedTuple):
     """A time window of a run. An operation belongs to it if its intended start does."""
 
     since_ns: int
@@ -64,7 +64,7 @@ def step_in(plan: Plan, trigger: Trigger) -> Step:
     return step
 
 
-def judged_stretch(largest: Plan, trigger: Trigger) -> Stretch:
+def recovery_window(largest: Plan, trigger: Trigger) -> Window:
     """The second half of the time after the largest trigger ends. It is the same for all sizes.
 
     Raises: BadRequest if that is too short to judge.
@@ -80,7 +80,7 @@ def judged_stretch(largest: Plan, trigger: Trigger) -> Stretch:
             f"and clients wait for up to {timeout_ns / 1e9:g} s: too short to see whether the service comes back. "
             f"Give it {needed_s} s or more: --set duration={needed_s}s"
         )
-    return Stretch(largest.duration_ns - rest_ns // 2, largest.duration_ns)
+    return Window(largest.duration_ns - rest_ns // 2, largest.duration_ns)
 
 
 def _default_path(tree: Tree) -> str:

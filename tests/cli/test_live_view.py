@@ -21,7 +21,7 @@ from splitbrain.actors.protocols.raft.raft import Raft
 from splitbrain.chaos.controller import Controller
 from splitbrain.cluster.fabric import Progress
 from splitbrain.experiments.cli.live_view import BARS, PLAIN_BARS, LiveView, sparkline
-from splitbrain.experiments.cli.progress import Watch, has_screen
+from splitbrain.experiments.cli.progress import ProgressDisplay, has_screen
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
 from splitbrain.experiments.run.watched_director import FaultView, NodeView, Scene, WatchedDirector
@@ -142,7 +142,7 @@ def test_a_screen_is_drawn_on_terminals_whose_user_wants_one(
 def test_lines_are_printed_where_no_screen_is_and_none_when_quiet() -> None:
     said, unsaid = io.StringIO(), io.StringIO()
     for stream, quiet in ((said, False), (unsaid, True)):
-        with Watch(Console(file=stream, width=200), ["raft:"], quiet=quiet) as watch:
+        with ProgressDisplay(Console(file=stream, width=200), ["raft:"], quiet=quiet) as watch:
             watch._next_s = 0.0  # in place of a wait
             watch(0, progress(3, scene()))
             watch.say(0, "ok")
@@ -153,7 +153,7 @@ def test_lines_are_printed_where_no_screen_is_and_none_when_quiet() -> None:
 def test_a_screen_names_the_run_that_is_about_to_start() -> None:
     screen = io.StringIO()
     console = Console(file=screen, force_terminal=True, width=80, height=24, _environ={"TERM": "xterm"})
-    with Watch(console, ["one:", "two:"], screen=True) as watch:
+    with ProgressDisplay(console, ["one:", "two:"], screen=True) as watch:
         assert "one:  starting" in screen.getvalue()
         watch.say(0, "ok")
         assert "two:  starting" in screen.getvalue()

@@ -19,11 +19,11 @@ from splitbrain.experiments.recording.leadership import beliefs
 from splitbrain.experiments.report import (
     bands,
     contradictions,
+    coordinates,
     distribution,
     lanes,
     messages,
     page,
-    places,
     regions,
     series,
 )
@@ -109,7 +109,7 @@ def run(tmp_path_factory):
 def test_what_a_fault_cut_is_the_same_as_from_the_whole_history(run):
     stored, recording = run
     with opened(stored) as source:
-        told = bands.told(source)
+        told = bands.fault_impacts(source)
     assert [row.hit for row in told] == list(hits(recording))
     assert [row.recovery for row in told] == recoveries(recording)
     assert len(told) == 2
@@ -144,7 +144,7 @@ def test_a_lane_leads_exactly_while_its_node_believes_to(run):
 def test_the_messages_of_a_long_run_are_kept_about_each_stop(tmp_path):
     stored = made_run(tmp_path, 500, messages=5_000, faults=4)
     with opened(stored) as source:
-        told, sent = bands.told(source), messages.sent(source)
+        told, sent = bands.fault_impacts(source), messages.sent(source)
         stops = messages.stops([], told, sent, source.recording.end_ns)
         before, messages.KEPT = messages.KEPT, 1_000
         try:
@@ -206,8 +206,10 @@ def test_operations_are_found_in_every_shape_of_evidence(evidence, places_named,
 
 def test_every_region_of_every_profile_that_has_round_trips_is_on_the_map():
     regions = {name for profile in map(load_profile, profile_names()) if profile.rtt_ms for name in profile.regions}
-    assert regions == set(places.PLACES)
-    assert all(-90 <= latitude <= 90 and -180 <= longitude <= 180 for latitude, longitude in places.PLACES.values())
+    assert regions == set(coordinates.COORDINATES)
+    assert all(
+        -90 <= latitude <= 90 and -180 <= longitude <= 180 for latitude, longitude in coordinates.COORDINATES.values()
+    )
 
 
 def test_round_trips_never_beat_light_in_fibre_between_the_places_of_the_map():
@@ -220,7 +222,7 @@ def test_round_trips_never_beat_light_in_fibre_between_the_places_of_the_map():
 
 def distance_km(one: str, other: str) -> float:
     """Along the surface of the earth."""
-    (lat1, lon1), (lat2, lon2) = (np.radians(places.PLACES[name]) for name in (one, other))
+    (lat1, lon1), (lat2, lon2) = (np.radians(coordinates.COORDINATES[name]) for name in (one, other))
     cosine = np.sin(lat1) * np.sin(lat2) + np.cos(lat1) * np.cos(lat2) * np.cos(lon1 - lon2)
     return float(6_371 * np.arccos(np.clip(cosine, -1, 1)))
 
@@ -228,7 +230,7 @@ def distance_km(one: str, other: str) -> float:
 def test_the_places_lie_on_the_land_that_the_map_draws():
     """Or within three degrees of it: the smallest islands are not drawn."""
     outlines = [corners(line) for line in (page.FILES / "land.path").read_text().splitlines()]
-    for name, (latitude, longitude) in places.PLACES.items():
+    for name, (latitude, longitude) in coordinates.COORDINATES.items():
         at = np.array([longitude, latitude])
         inside = any(encloses(outline, at) for outline in outlines)
         assert inside or min(np.hypot(*(outline - at).T).min() for outline in outlines) < 3, name

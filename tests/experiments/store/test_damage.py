@@ -35,7 +35,7 @@ from splitbrain.experiments.store.parquet_check import damage_of
 from splitbrain.experiments.store.tables import EVENTS, HISTORY, HISTORY_COLUMNS, METRICS
 from splitbrain.experiments.store.verified import verify_record
 from splitbrain.experiments.tip import probes
-from splitbrain.experiments.tip.served import Served
+from splitbrain.experiments.tip.recovery import WorkloadCounts
 
 RELEASED = Path(__file__).parents[2] / "released"
 PLAN, SUMMARY = "plan.json", "summary.json"
@@ -275,8 +275,8 @@ class TestReuse:
 
     def test_tip_forgets_a_damaged_result(self, tmp_path: Path) -> None:
         cache = probes.Probes(tmp_path, "queue", print)
-        cache._keep("one", {"load": Served(4321, 1, True)})
-        cache._keep("two", {"load": Served(9, 9, True)})
+        cache._keep("one", {"load": WorkloadCounts(4321, 1, True)})
+        cache._keep("two", {"load": WorkloadCounts(9, 9, True)})
         replace(cache.path, "4321", "4320")
         assert list(probes.Probes(tmp_path, "queue", print).known) == ["two"]
 

@@ -6,7 +6,7 @@ import pytest
 from support.command import splitbrain, write
 
 from splitbrain.experiments.tip import tipping
-from splitbrain.experiments.tip.served import Served, is_back
+from splitbrain.experiments.tip.recovery import WorkloadCounts, has_recovered
 
 SHOP = """\
 name: shop
@@ -102,9 +102,9 @@ def test_the_command_that_is_offered_ignores_stop_when_as_the_search_does(tmp_pa
 
 
 def test_a_large_workload_does_not_hide_a_small_one_that_gets_no_answers():
-    calm = {"large": Served(2000, 2000, True), "small": Served(100, 100, True)}
-    assert not is_back(calm | {"small": Served(100, 0, True)}, calm)
-    assert is_back(calm | {"small": Served(100, 85, True)}, calm), "within chance"
+    calm = {"large": WorkloadCounts(2000, 2000, True), "small": WorkloadCounts(100, 100, True)}
+    assert not has_recovered(calm | {"small": WorkloadCounts(100, 0, True)}, calm)
+    assert has_recovered(calm | {"small": WorkloadCounts(100, 85, True)}, calm), "within chance"
 
 
 def test_a_setting_that_the_variant_overrides_is_reported_and_stays_out_of_the_follow_up_run(tmp_path):

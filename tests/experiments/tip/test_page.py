@@ -1,6 +1,6 @@
 """What a search came to, in words and as a page; made up, so that every kind of case is there."""
 
-from splitbrain.experiments.tip.outcome import Outcome, Tipped, map_head, map_line
+from splitbrain.experiments.tip.outcome import CaseResult, Outcome, map_head, map_line
 from splitbrain.experiments.tip.page import tip_page
 
 SIZES = ("10ms", "20ms", "50ms", "100ms", "200ms")
@@ -12,7 +12,9 @@ def case(name, *places, also=None, **more):
     tried = tuple({it: it >= place for it in (place - 1, place, 4) if 0 <= it < 5} | (also or {}) for place in places)
     longer = tuple(dict.fromkeys(one, False) for one in tried) if more.get("is_late") else tried
     named = {"name": name, "variant": None, "changes": {}, "is_single": True}
-    return Tipped(**named, places=places, tried=tried, longer=longer, longest_ns=(50 * 10**9,) * len(places), **more)
+    return CaseResult(
+        **named, places=places, tried=tried, longer=longer, longest_ns=(50 * 10**9,) * len(places), **more
+    )
 
 
 def outcome(*cases):

@@ -8,8 +8,8 @@ from splitbrain.experiments.tip.search import (
     Search,
     between,
     first_that_tips,
-    looked_at,
     near,
+    spot_check,
     with_more_time,
 )
 
@@ -54,7 +54,7 @@ def test_where_another_seed_tips_nearby_few_sizes_are_tried(place, known):
 @given(PLACES, st.floats(0, 1, exclude_max=True))
 def test_a_second_look_changes_nothing_where_larger_sizes_are_worse(place, share):
     sizes, first = place
-    found, asked = carried_out(looked_at(first, sizes, share), row(sizes, first))
+    found, asked = carried_out(spot_check(first, sizes, share), row(sizes, first))
     assert found == first
     assert len(asked) <= 2
 
@@ -62,7 +62,7 @@ def test_a_second_look_changes_nothing_where_larger_sizes_are_worse(place, share
 @given(st.lists(st.booleans(), min_size=1, max_size=60), st.floats(0, 1, exclude_max=True))
 def test_in_any_order_the_place_found_tips_and_the_one_below_does_not(tips, share):
     found, _ = carried_out(first_that_tips(len(tips)), tips)
-    found, _ = carried_out(looked_at(found, len(tips), share), tips)
+    found, _ = carried_out(spot_check(found, len(tips), share), tips)
     assert found == len(tips) or tips[found]
     assert found == 0 or not tips[found - 1]
 

@@ -8,13 +8,13 @@ import msgspec
 from splitbrain.actors.errors import is_answered
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.recording import Recording
-from splitbrain.experiments.tip.trigger import Stretch
+from splitbrain.experiments.tip.trigger import Window
 
 ENOUGH = 0.9  # the fraction of the baseline's responses that counts as recovered
 _DEVIATIONS = 3  # standard deviations by which a single workload may fall short of that by chance
 
 
-class Served(msgspec.Struct, frozen=True, array_like=True):
+class WorkloadCounts(msgspec.Struct, frozen=True, array_like=True):
     """Counts of counts workload's operations in the measured window of a run."""
 
     asked: int  # intended operations, including those that no client was free to send
@@ -22,7 +22,7 @@ class Served(msgspec.Struct, frozen=True, array_like=True):
     by_rate: bool  # open loop: operations arrive at a rate, not when the previous counts ends
 
 
-def served(plan: Plan, recording: Recording, stretch: Stretch) -> dict[str, Served]:
+def served(plan: Plan, recording: Recording, stretch: Window) -> dict[str, WorkloadCounts]:
     """Count, by workload, the operations that were due to start in the window and those that were answered."""
     intended = {part.called: 0 for part in plan.workloads}
     answered = dict(intended)
@@ -34,10 +34,10 @@ def served(plan: Plan, recording: Recording, stretch: Stretch) -> dict[str, Serv
         if stretch.since_ns <= unsent.intended_ns < stretch.until_ns:
             intended[unsent.workload] += 1
     by_rate = {part.called: bool(part.settings["rate"] or part.settings["phases"]) for part in plan.workloads}
-    return {name: Served(intended[name], answered[name], by_rate[name]) for name in intended}
+    return {name: WorkloadCounts(intended[name], answered[name], by_rate[name]) for name in intended}
 
 
-def is_back(now: Mapping[str, Served], calm: Mapping[str, Served]) -> bool:
+def has_recovered(now: Mapping[str, WorkloadCounts], calm: Mapping[str, WorkloadCounts]) -> bool:
     """Whether clients get at least the fraction ENOUGH of the responses that they get without the trigger.
 
     In an open loop the number of operations varies by chance, so the share of answered ones is compared instead.
@@ -55,7 +55,7 @@ def is_back(now: Mapping[str, Served], calm: Mapping[str, Served]) -> bool:
     return each_recovered and sum(counts.answered for counts in now.values()) >= sum(expected.values())
 
 
-def is_well(calm: Mapping[str, Served]) -> bool:
+def is_healthy(calm: Mapping[str, WorkloadCounts]) -> bool:
     """Whether a run without the trigger serves its clients; otherwise recovery is undefined."""
     return all(
         counts.answered >= ENOUGH * counts.asked if counts.by_rate else counts.answered > 0 for counts in calm.values()

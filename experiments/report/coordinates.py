@@ -3,7 +3,7 @@
 Cities, not data centres, to a tenth of a degree: enough for a map of the world. Written from general geography.
 """
 
-PLACES: dict[str, tuple[float, float]] = {
+COORDINATES: dict[str, tuple[float, float]] = {
     # aws-2025
     "af-south-1": (-33.9, 18.4),
     "ap-east-1": (22.3, 114.2),
