@@ -106,11 +106,11 @@ def measure_with_reasons(
 ) -> tuple[dict[str, float | None], dict[str, str]]:
     """The result of `measure`, and the reason for each metric whose assumptions don't hold in the run."""
     if recording.final is None:
-        found = _outcomes(recording, views)
+        outcomes = _outcomes(recording, views)
     else:
-        found = _outcomes(before_final_wait(recording), None) | _of_final_state(settled(recording))
-    values = {name: None if isinstance(one, NoValue) else one for name, one in found.items()}
-    return values, {name: str(one) for name, one in found.items() if isinstance(one, NoValue)}
+        outcomes = _outcomes(before_final_wait(recording), None) | _of_final_state(settled(recording))
+    values = {name: None if isinstance(outcome, NoValue) else outcome for name, outcome in outcomes.items()}
+    return values, {name: str(outcome) for name, outcome in outcomes.items() if isinstance(outcome, NoValue)}
 
 
 def _of_final_state(recording: Recording) -> dict[str, Outcome]:
@@ -127,100 +127,102 @@ def _of_final_state(recording: Recording) -> dict[str, Outcome]:
 
 def _outcomes(recording: Recording, views: Mapping[str, Recording] | None) -> dict[str, Outcome]:
     counted = after_warm_up(recording)
-    unsent = [one for one in recording.abandoned if one.intended_ns >= recording.warm_up_ns]
+    unsent = [operation for operation in recording.abandoned if operation.intended_ns >= recording.warm_up_ns]
     shared = SharedCounts(recording)
     views = by_service(recording) if views is None else views
     if views:
         counts = together(view.counts for view in views.values() if view.counts)
         recording = msgspec.structs.replace(recording, counts=counts)
     whole = Sample(recording, counted, unsent, shared=shared)
-    figures = {name: metric.outcome(whole) for name, metric in METRICS.items()}
+    outcomes = {name: metric.outcome(whole) for name, metric in METRICS.items()}
     for label, sample in _labels(recording, counted, shared):
-        figures |= _labelled(sample, label)
+        outcomes |= _labelled(sample, label)
     for kind, messages in sorted(_by_type(recording.messages).items()):
-        figures |= _labelled(Sample(recording, counted, messages=messages, shared=shared), f"type={kind}")
+        outcomes |= _labelled(Sample(recording, counted, messages=messages, shared=shared), f"type={kind}")
     for fault in sorted({fault.fault for fault in recording.faults}):
         of_kind = Sample(recording, counted, fault=fault, recovered=whole.recoveries, shared=shared)
-        figures |= _labelled(of_kind, f"fault={fault}")
-    figures |= curves(recording) | lags(recording)
+        outcomes |= _labelled(of_kind, f"fault={fault}")
+    outcomes |= curves(recording) | lags(recording)
     workloads = by_workload(recording)
     if len(workloads) > 1:
-        figures |= _of_workloads(workloads)
-    figures |= _of_groups(recording)
+        outcomes |= _of_workloads(workloads)
+    outcomes |= _of_groups(recording)
     for name, view in views.items():
-        figures |= _of_service(view, f"{SERVICE}={name}")
-    return figures | _of_all_logs(figures, views, recording.traffic.sent)
+        outcomes |= _of_service(view, f"{SERVICE}={name}")
+    return outcomes | _of_all_logs(outcomes, views, recording.traffic.sent)
 
 
-def _of_all_logs(figures: Mapping[str, Outcome], services: Collection[str], messages: int) -> dict[str, Outcome]:
-    """The metrics of logs, added up over the services: each log has indexes of its own."""
-    found: dict[str, Outcome] = {}
+def _of_all_logs(outcomes: Mapping[str, Outcome], services: Collection[str], messages: int) -> dict[str, Outcome]:
+    """The metrics of logs, summed over the services, since each service's log is indexed separately."""
+    totals: dict[str, Outcome] = {}
     for name in (COMMITS, *(metric.name for metric in LOGS)):
-        parts = [figures[f"{name}[{SERVICE}={service}]"] for service in services]
-        found[name] = _sum(parts) if any(part is not None for part in parts) else figures[name]
-    if isinstance(commits := found[COMMITS], int) and commits:
-        found["messages_per_commit"] = messages / commits
-    return found
+        parts = [outcomes[f"{name}[{SERVICE}={service}]"] for service in services]
+        totals[name] = _sum(parts) if any(part is not None for part in parts) else outcomes[name]
+    if isinstance(commits := totals[COMMITS], int) and commits:
+        totals["messages_per_commit"] = messages / commits
+    return totals
 
 
 def _sum(parts: Iterable[Outcome]) -> Outcome:
-    """The sum of the parts that have data; no value if the assumptions of one don't hold."""
-    found: float = 0
+    """The sum of the parts that have data, or the first `NoValue` among them."""
+    total: float = 0
     for part in parts:
         if isinstance(part, NoValue):
             return part
-        found += part or 0
-    return found
+        total += part or 0
+    return total
 
 
 def _of_groups(recording: Recording, label: str = "") -> dict[str, Outcome]:
-    """The metrics of leaders and logs for each of many groups; those of logs are added up for all."""
+    """The metrics of leaders and logs for each consensus group, and the totals of the log metrics."""
     samples = {group: Sample(view, ()) for group, view in by_group(recording).items()}
-    figures = {
+    outcomes = {
         f"{metric.name}[group={group}{label}]": metric.outcome(sample)
         for group, sample in samples.items()
         for metric in (*LEADERS, *LOGS)
     }
-    whole = f"[{label.removeprefix(',')}]" if label else ""
+    total_label = f"[{label.removeprefix(',')}]" if label else ""
     for metric in LOGS if samples else ():
-        figures[metric.name + whole] = _sum(figures[f"{metric.name}[group={group}{label}]"] for group in samples)
+        outcomes[metric.name + total_label] = _sum(
+            outcomes[f"{metric.name}[group={group}{label}]"] for group in samples
+        )
     if samples:
-        figures[COMMITS + whole] = sum(sample.reach or 0 for sample in samples.values()) or None
-    return figures
+        outcomes[COMMITS + total_label] = sum(sample.reach or 0 for sample in samples.values()) or None
+    return outcomes
 
 
 def _of_service(view: Recording, label: str) -> dict[str, Outcome]:
     """Every metric for one service's view of a recording; metrics of operations also by function."""
     counted = after_warm_up(view)
-    unsent = [one for one in view.abandoned if one.intended_ns >= view.warm_up_ns]
+    unsent = [operation for operation in view.abandoned if operation.intended_ns >= view.warm_up_ns]
     shared = SharedCounts(view)
     whole = Sample(view, counted, unsent, shared=shared)
-    figures = {f"{name}[{label}]": metric.outcome(whole) for name, metric in METRICS.items() if not metric.of_run}
+    outcomes = {f"{name}[{label}]": metric.outcome(whole) for name, metric in METRICS.items() if not metric.of_run}
     of_functions: dict[str, Outcome] = {}
     for function in shared.functions():
-        sample = _part(view, counted, shared, region=None, function=function)
+        sample = _sample_of_label(view, counted, shared, region=None, function=function)
         of_functions |= _labelled(sample, f"op={function}", f",{label}")
-    figures |= of_functions
+    outcomes |= of_functions
     if _lacks_calls(view):
         names = [f"{metric.name}[{label}]" for metric in (*OPERATIONS, *FAULTS) if not metric.of_run]
-        figures |= dict.fromkeys([*names, *of_functions], NoValue("record: history does not keep calls by services"))
-    return figures | _of_workloads(by_workload(view), f",{label}") | _of_groups(view, f",{label}")
+        outcomes |= dict.fromkeys([*names, *of_functions], NoValue("record: history does not keep calls by services"))
+    return outcomes | _of_workloads(by_workload(view), f",{label}") | _of_groups(view, f",{label}")
 
 
 def _lacks_calls(view: Recording) -> bool:
     """Whether other services call this one, and their calls are not recorded."""
-    is_called = not view.history or any(view.topology.focus in known.calls for known in view.known_of.values())
+    is_called = not view.history or any(view.topology.focus in service.calls for service in view.known_of.values())
     return is_called and CallBegan in view.unrecorded
 
 
 def _of_workloads(views: Mapping[str, Recording], label: str = "") -> dict[str, Outcome]:
     """The metrics of operations by workload."""
-    figures: dict[str, Outcome] = {}
+    outcomes: dict[str, Outcome] = {}
     for workload, view in views.items():
-        unsent = [one for one in view.abandoned if one.intended_ns >= view.warm_up_ns]
+        unsent = [operation for operation in view.abandoned if operation.intended_ns >= view.warm_up_ns]
         sample = Sample(view, after_warm_up(view), unsent, shared=SharedCounts(view))
-        figures |= _labelled(sample, f"workload={workload}", label)
-    return figures
+        outcomes |= _labelled(sample, f"workload={workload}", label)
+    return outcomes
 
 
 def trusted(metrics: Mapping[str, float | None], *, too_small: bool) -> Mapping[str, float | None]:
@@ -231,22 +233,22 @@ def trusted(metrics: Mapping[str, float | None], *, too_small: bool) -> Mapping[
 
 
 def _labelled(sample: Sample, label: str, more: str = "") -> dict[str, Outcome]:
-    """The metrics that have all labels of a text such as region=eu-west-1,op=write.
+    """The metrics that support every label in `label`, a text such as `region=eu-west-1,op=write`.
 
     Args:
         more: the label of a service, with a leading comma; it is added to every metric.
     """
     given = {part.partition("=")[0] for part in label.split(",")}
-    having = {name: metric for name, metric in METRICS.items() if given <= set(metric.labels)}
-    return {f"{name}[{label}{more}]": metric.outcome(sample) for name, metric in having.items()}
+    matching = {name: metric for name, metric in METRICS.items() if given <= set(metric.labels)}
+    return {f"{name}[{label}{more}]": metric.outcome(sample) for name, metric in matching.items()}
 
 
 def _by_type(messages: Sequence[Observed]) -> dict[str, list[Observed]]:
-    found: dict[str, list[Observed]] = defaultdict(list)
-    for seen in messages:
-        assert isinstance(seen.event, MessageSent)
-        found[seen.event.kind].append(seen)
-    return found
+    by_type: dict[str, list[Observed]] = defaultdict(list)
+    for observed in messages:
+        assert isinstance(observed.event, MessageSent)
+        by_type[observed.event.kind].append(observed)
+    return by_type
 
 
 def _labels(recording: Recording, counted: Sequence[Operation], shared: SharedCounts) -> Iterator[tuple[str, Sample]]:
@@ -255,10 +257,13 @@ def _labels(recording: Recording, counted: Sequence[Operation], shared: SharedCo
     for region in (*_client_regions(recording), None):
         for function in (None, *functions):
             if region is not None or function is not None:
-                yield _label(region, function), _part(recording, counted, shared, region=region, function=function)
+                yield (
+                    _label(region, function),
+                    _sample_of_label(recording, counted, shared, region=region, function=function),
+                )
 
 
-def _part(
+def _sample_of_label(
     recording: Recording,
     counted: Sequence[Operation],
     shared: SharedCounts,
@@ -266,21 +271,27 @@ def _part(
     region: str | None,
     function: str | None,
 ) -> Sample:
-    unsent = [one for one in shared.unsent(region, function) if one.intended_ns >= recording.warm_up_ns]
-    those = _those(recording, counted, region, function)
-    return Sample(recording, those, unsent, region=region, function=function, shared=shared)
+    unsent = [
+        operation for operation in shared.unsent(region, function) if operation.intended_ns >= recording.warm_up_ns
+    ]
+    selected = _select_operations(recording, counted, region, function)
+    return Sample(recording, selected, unsent, region=region, function=function, shared=shared)
 
 
-def _those(
+def _select_operations(
     recording: Recording, operations: Sequence[Operation], region: str | None, function: str | None
 ) -> Sequence[Operation]:
     """The operations from clients of a region, of a function, or of both."""
     if isinstance(operations, LongHistory):
-        asked = {"region = ?": region, "function = ?": function}
-        given = {condition: name for condition, name in asked.items() if name is not None}
+        conditions = {"region = ?": region, "function = ?": function}
+        given = {condition: name for condition, name in conditions.items() if name is not None}
         return operations.only(" AND ".join(given), *given.values())
-    places = recording.topology.regions
-    return [one for one in operations if region in (None, places[one.node]) and function in (None, one.function)]
+    regions = recording.topology.regions
+    return [
+        operation
+        for operation in operations
+        if region in (None, regions[operation.node]) and function in (None, operation.function)
+    ]
 
 
 def _client_regions(recording: Recording) -> list[str]:

@@ -17,7 +17,7 @@ class _Refills(NamedTuple):
     """The queries that refill a cache."""
 
     herds: list[Counter[NodeId]]  # for each value that was being replaced after the warm-up: queries by web server
-    hides_drops: bool  # whether a key had the same version before a value and after that was dropped
+    hides_drops: bool  # whether a key had the same version before it was filled and after it was dropped
 
 
 @once_per_run
@@ -25,20 +25,20 @@ def _refills(run: Recording) -> _Refills:
     herds: dict[tuple[str, int], Counter[NodeId]] = defaultdict(Counter)
     last_ns: dict[tuple[str, int], int] = {}
     marks_drops = False
-    for seen in of_kinds(run.events, Refill):
-        assert isinstance(seen.event, Refill)
-        version = seen.event.replaces
+    for observed in of_kinds(run.events, Refill):
+        assert isinstance(observed.event, Refill)
+        version = observed.event.replaces
         marks_drops |= version <= -DROPPED
-        replaced = seen.event.key, -version - DROPPED if version <= -DROPPED else version
-        herds[replaced][seen.node] += 1
-        last_ns[replaced] = seen.time_ns
+        replaced = observed.event.key, -version - DROPPED if version <= -DROPPED else version
+        herds[replaced][observed.node] += 1
+        last_ns[replaced] = observed.time_ns
     measured = [herd for replaced, herd in herds.items() if last_ns[replaced] >= run.warm_up_ns]
     return _Refills(measured, not marks_drops and _may_be_written(run) and _reuses_versions(run))
 
 
 def _webs(run: Recording) -> set[str]:
     """The services that read through a cache."""
-    return {name for name, known in run.known_of.items() if Refill in known.system_events}
+    return {name for name, service in run.known_of.items() if Refill in service.system_events}
 
 
 def _may_be_written(run: Recording) -> bool:
@@ -47,10 +47,10 @@ def _may_be_written(run: Recording) -> bool:
 
 
 def _reuses_versions(run: Recording) -> bool:
-    """Whether a key without a value was refilled under one version before a fill and after the drop that followed."""
+    """Whether an empty key was refilled under the same version both before a fill and after the next drop."""
     refilled, filled, dropped = set[Refill](), set[str](), set[str]()
-    for seen in of_kinds(run.events, Refill, CallBegan):
-        match seen.event:
+    for observed in of_kinds(run.events, Refill, CallBegan):
+        match observed.event:
             case Refill(key, replaces) as refill if replaces <= 0:
                 if key in dropped and refill in refilled:
                     return True
@@ -79,14 +79,14 @@ def _requests_to_web(sample: Sample) -> int:
     if topology.focus or not webs or {*topology.asked, *topology.services.keys() - {"cache", "db"}} <= webs:
         return sample.counted.total
     clients = [node for node in topology.clients if topology.service_of(node) in webs]
-    calls = (seen.event for seen in of_kinds(run.events, CallBegan) if seen.time_ns >= run.warm_up_ns)
+    calls = (observed.event for observed in of_kinds(run.events, CallBegan) if observed.time_ns >= run.warm_up_ns)
     called = sum(isinstance(call, CallBegan) and call.service in webs for call in calls)
     return len(asked_by(sample.operations, clients)) + called
 
 
 def _stale_answers(sample: Sample) -> float | None:
     run = sample.recording
-    events = (seen.event for seen in of_kinds(run.events, StaleAnswer) if seen.time_ns >= run.warm_up_ns)
+    events = (observed.event for observed in of_kinds(run.events, StaleAnswer) if observed.time_ns >= run.warm_up_ns)
     stale = {event.request or number for number, event in enumerate(events) if isinstance(event, StaleAnswer)}
     requests = _requests_to_web(sample) if stale else sample.counted.total
     return len(stale) / requests if requests else None

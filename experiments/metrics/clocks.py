@@ -21,10 +21,12 @@ _LEAP_NS = 999_900_000  # a second, less the rounding of a smear's rate
 
 
 def lost_to_older(history: Sequence[Operation], *, since_ns: int = 0) -> int:
-    """See the metric `writes_lost_to_older`. Raises NoValue if a key got a value twice.
+    """Count the acknowledged writes that a later read missed because it returned the value of an older write.
 
     Args:
         since_ns: writes that began earlier are not counted.
+
+    Raises: NoValue if the same value was written to a key twice.
     """
     of_key: dict[str, list[Step]] = defaultdict(list)
     accessed = accesses(of_functions(history, "read", "write"))
@@ -59,34 +61,36 @@ def _lost_of_key(steps: list[Step], writers: dict[tuple[str, object], Step], sin
     return lost
 
 
-def _most_off_ms(sample: Sample) -> float | None:
-    """See the metric `stamp_error_max_ms`."""
+def _stamp_error_max_ms(sample: Sample) -> float | None:
+    """The largest difference between a write's timestamp and the true time, after the warm-up."""
     run = sample.recording
     stamps: dict[NodeId, list[tuple[int, int, int]]] = defaultdict(list)
-    for one in of_kinds(run.events, Stamped):
-        assert isinstance(one.event, Stamped)
-        if one.event.monotonic_ns is None:
+    for observed in of_kinds(run.events, Stamped):
+        assert isinstance(observed.event, Stamped)
+        if observed.event.monotonic_ns is None:
             raise NoValue("the record does not say when stamps were made; run the file again")
-        stamps[one.node].append((one.time_ns, one.event.monotonic_ns, one.event.time_ns - WALL_CLOCK_AT_START_NS))
-    timed = (pair for node, those in stamps.items() for pair in _with_true_times(run, node, those))
+        stamps[observed.node].append(
+            (observed.time_ns, observed.event.monotonic_ns, observed.event.time_ns - WALL_CLOCK_AT_START_NS)
+        )
+    timed = (pair for node, node_stamps in stamps.items() for pair in _with_true_times(run, node, node_stamps))
     return in_ms(
         max((abs(stamp_ns - true_ns) for stamp_ns, true_ns in timed if true_ns >= run.warm_up_ns), default=None)
     )
 
 
 def _with_true_times(run: Recording, node: NodeId, stamps: list[tuple[int, int, int]]) -> Iterator[tuple[int, int]]:
-    """(stamp, the true time at which it was made) of a node's (time of the event, monotonic time, stamp).
+    """Yield (stamp, true time at which it was made) for a node's (event time, monotonic time, stamp) triples.
 
-    The monotonic clock is right until a fault lets it drift. From then on, true time is linear in it between the begins
-    and ends of such faults, and is never after the time of the event, which may have waited for the disk.
+    The monotonic clock is exact until a fault makes it drift. From then on, true time is a linear function of it
+    between the starts and ends of such faults. It is never later than the event, which may have waited for the disk.
     """
-    drifts = [one for one in run.faults if one.traits.drifts_clocks and node in one.nodes]
-    edges_ns = {edge_ns for one in drifts for edge_ns in (one.injected_ns, run.fault_end_ns(one))}
-    leaps = [one for one in drifts if one.fault == "leap_second"]
+    drifts = [fault for fault in run.faults if fault.traits.drifts_clocks and node in fault.nodes]
+    edges_ns = {edge_ns for fault in drifts for edge_ns in (fault.injected_ns, run.fault_end_ns(fault))}
+    leaps = [fault for fault in drifts if fault.fault == "leap_second"]
     if leaps and len(drifts) == 1:  # the end of a smear is not recorded: it is when the clock has lost the second
         edges_ns.update([at_ns for at_ns, monotonic_ns, _ in stamps if at_ns - monotonic_ns >= _LEAP_NS][:1])
     stamps = sorted(stamps, key=itemgetter(0))
-    leaping = Intervals(leaps, lambda one: (one.injected_ns, run.fault_end_ns(one) - 1))
+    leaping = Intervals(leaps, lambda fault: (fault.injected_ns, run.fault_end_ns(fault) - 1))
     for begin_ns, end_ns in pairwise([-1, *sorted(edges_ns), run.end_ns + 1]):
         inside = stamps[bisect_left(stamps, (begin_ns,)) : bisect_left(stamps, (end_ns,))]
         if begin_ns < 0:
@@ -99,7 +103,7 @@ def _with_true_times(run: Recording, node: NodeId, stamps: list[tuple[int, int, 
 
 
 def _line_below(points: list[tuple[int, int]]) -> tuple[float, float]:
-    """(slope, intercept) of the line under some points, sorted by x, that is highest in their middle."""
+    """(slope, intercept) of the line below all points that is highest at the middle of their range of x."""
     hull: list[tuple[int, int]] = []
     for x, y in sorted(dict(reversed(points)).items()):
         while len(hull) > 1:
@@ -129,7 +133,7 @@ CLOCKS = (
         "stamp_error_max_ms",
         "ms",
         "largest difference between the timestamp of a write and the true time",
-        _most_off_ms,
+        _stamp_error_max_ms,
         "lower",
         0.1,
         events=(Stamped,),

@@ -1,4 +1,4 @@
-"""A history as arrays, one for each field that metrics need. It is built once a run and shared by all labels.
+"""A history as arrays, one for each field that metrics need. It is built once per run and shared by all labels.
 
 Times are ns since the start of the run; NEVER marks a missing time.
 """
@@ -33,8 +33,8 @@ class Columns:
 
     functions: tuple[str, ...]
     node: "NDArray[np.int32]"  # the client node
-    function: "NDArray[np.int16]"  # its place in `functions`
-    outcome: "NDArray[np.int8]"  # its place in OUTCOMES
+    function: "NDArray[np.int16]"  # index into `functions`
+    outcome: "NDArray[np.int8]"  # index into OUTCOMES
     intended_ns: "NDArray[np.int64]"
     invoke_ns: "NDArray[np.int64]"
     return_ns: "NDArray[np.int64]"
@@ -57,7 +57,9 @@ class Columns:
 
         chosen = np.ones(len(self), dtype=np.bool_)
         if region is not None:
-            chosen &= np.isin(self.node, [node for node, place in enumerate(topology.regions) if place == region])
+            chosen &= np.isin(
+                self.node, [node for node, node_region in enumerate(topology.regions) if node_region == region]
+            )
         if function is not None:
             number = self.functions.index(function) if function in self.functions else -1
             chosen &= self.function == number
@@ -69,13 +71,13 @@ class Columns:
 
         invoke_ns, return_ns = self.invoke_ns[self.answered], self.return_ns[self.answered]
         order = np.argsort(invoke_ns, kind="stable")
-        for place in range(0, len(order), AT_ONCE):
-            part = order[place : place + AT_ONCE]
-            returns = (None if one == NEVER else one for one in return_ns[part].tolist())
+        for start in range(0, len(order), AT_ONCE):
+            part = order[start : start + AT_ONCE]
+            returns = (None if time_ns == NEVER else time_ns for time_ns in return_ns[part].tolist())
             yield from zip(invoke_ns[part].tolist(), returns, strict=True)
 
     def since(self, begin_ns: int) -> "Columns":
-        """The operations that were meant to start then or later."""
+        """The operations whose intended start is at or after `begin_ns`."""
         return self.where(self.intended_ns >= begin_ns)
 
 
@@ -101,27 +103,27 @@ def columns_of(history: Sequence[Operation]) -> Columns | None:
 
 
 def _of_list(history: Sequence[Operation]) -> Columns:
-    functions = tuple(sorted({one.function for one in history}))
+    functions = tuple(sorted({operation.function for operation in history}))
     numbers = {name: number for number, name in enumerate(functions)}
     outcomes = {name: number for number, name in enumerate(OUTCOMES)}
-    return _made(
+    return _build_columns(
         functions,
-        node=[one.node for one in history],
-        function=[numbers[one.function] for one in history],
-        outcome=[outcomes[one.outcome] for one in history],
-        intended_ns=[one.intended_ns for one in history],
-        invoke_ns=[one.invoke_ns for one in history],
-        return_ns=[NEVER if one.return_ns is None else one.return_ns for one in history],
-        ended_ns=[NEVER if one.ended_ns is None else one.ended_ns for one in history],
-        answered=[is_answered(one) for one in history],
-        rejected=[one.outcome == "fail" and is_rejection(one.error) for one in history],
+        node=[operation.node for operation in history],
+        function=[numbers[operation.function] for operation in history],
+        outcome=[outcomes[operation.outcome] for operation in history],
+        intended_ns=[operation.intended_ns for operation in history],
+        invoke_ns=[operation.invoke_ns for operation in history],
+        return_ns=[NEVER if operation.return_ns is None else operation.return_ns for operation in history],
+        ended_ns=[NEVER if operation.ended_ns is None else operation.ended_ns for operation in history],
+        answered=[is_answered(operation) for operation in history],
+        rejected=[operation.outcome == "fail" and is_rejection(operation.error) for operation in history],
     )
 
 
 def _of_file(history: LongHistory) -> Columns:
     functions = tuple(sorted(name for (name,) in history.ask("SELECT DISTINCT function FROM history")))
     errors = [error for (error,) in history.ask("SELECT DISTINCT error FROM history WHERE outcome = 'fail'")]
-    found = history.arrays(
+    arrays = history.arrays(
         f"""SELECT node, (list_position(?::VARCHAR[], function) - 1)::SMALLINT AS function,
                    (list_position({list(OUTCOMES)}, outcome) - 1)::TINYINT AS outcome,
                    intended_ns, invoke_ns, coalesce(return_ns, {NEVER}) AS return_ns,
@@ -131,10 +133,10 @@ def _of_file(history: LongHistory) -> Columns:
         list(functions),
         [error for error in errors if is_rejection(error)],
     )
-    return _made(functions, **found)
+    return _build_columns(functions, **arrays)
 
 
-def _made(functions: tuple[str, ...], **columns: Any) -> Columns:
+def _build_columns(functions: tuple[str, ...], **columns: Any) -> Columns:
     import numpy as np
 
     return Columns(functions, *(np.asarray(columns[name], dtype=kind) for name, kind in KINDS.items()))

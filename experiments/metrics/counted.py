@@ -1,8 +1,8 @@
 """Counts of operations by outcome, and percentiles of their latencies, for metrics.
 
-In memory these are counts over columns. For a history that is too long for that DuckDB computes them: counts by region
-and function, and percentiles from histograms, each a thousand times finer than the last. So they are exact, and memory
-does not grow with the history.
+A history in memory is counted from its columns. A longer one is counted by DuckDB: counts by region and function, and
+percentiles from a series of histograms, each a thousand times finer than the last. The results are exact, and memory
+use does not grow with the history.
 """
 
 from collections import Counter
@@ -24,22 +24,22 @@ PARTS_NS = (STEP**2, STEP, 1)
 
 
 class Counted(Protocol):
-    """The figures of a set of operations."""
+    """Counts and latencies of a set of operations."""
 
     def count(self, outcome: str) -> int:
-        """How many had this outcome."""
+        """The number of operations with this outcome."""
 
     @property
     def total(self) -> int:
-        """How many there are."""
+        """The number of operations."""
 
     @property
     def answered(self) -> int:
-        """How many were answered in time."""
+        """The number of operations that were answered in time."""
 
     @property
     def rejected(self) -> int:
-        """How many a server refused: they had no effect, and show nothing about the state."""
+        """The number of operations that a server refused: they had no effect, and show nothing about the state."""
 
     @property
     def in_flight_max(self) -> int:
@@ -47,18 +47,18 @@ class Counted(Protocol):
 
     @property
     def open_ns(self) -> int:
-        """The total time that they were open inside the span; without a span, that of those that ended."""
+        """The total time for which operations were open inside the span; without a span, of all that ended."""
 
     @property
     def latency_mean_ns(self) -> float | None:
-        """The mean latency of answered ones; None if there are none."""
+        """The mean latency of the answered operations; None if there are none."""
 
     def latency_ns(self, per_mille: int, *, at_least: int = 1) -> int | None:
-        """A percentile of the latencies of answered ones; see `metrics/percentiles.py`."""
+        """A percentile of the latencies of the answered operations; None if there are fewer than `at_least`."""
 
 
 class CountedColumns:
-    """The figures of operations in memory."""
+    """`Counted` for operations in memory."""
 
     def __init__(self, operations: Columns, span: Span | None = None) -> None:
         self._operations = operations
@@ -89,19 +89,19 @@ class CountedColumns:
 
     @property
     def open_ns(self) -> int:
-        those = self._operations
+        operations = self._operations
         if self._span is not None:
-            return int((those.ended_ns.clip(*self._span) - those.invoke_ns.clip(*self._span)).sum())
-        ended = those.ended_ns != NEVER
-        return int((those.ended_ns[ended] - those.invoke_ns[ended]).sum())
+            return int((operations.ended_ns.clip(*self._span) - operations.invoke_ns.clip(*self._span)).sum())
+        ended = operations.ended_ns != NEVER
+        return int((operations.ended_ns[ended] - operations.invoke_ns[ended]).sum())
 
     @cached_property
     def _latencies_ns(self) -> "NDArray[np.int64]":
         import numpy as np
 
-        those = self._operations
-        known = those.answered & (those.return_ns != NEVER)
-        return np.sort(those.return_ns[known] - those.intended_ns[known])
+        operations = self._operations
+        returned = operations.answered & (operations.return_ns != NEVER)
+        return np.sort(operations.return_ns[returned] - operations.intended_ns[returned])
 
     @property
     def latency_mean_ns(self) -> float | None:
@@ -112,14 +112,14 @@ class CountedColumns:
 
 
 class Cell(NamedTuple):
-    """Operations of one kind from one place."""
+    """Identifies the operations of one function from the clients of one region."""
 
     region: str
     function: str
 
 
 class Grid:
-    """A long history counted once, by region and function; `group` gives the figures of some of its cells."""
+    """A long history, counted once by region and function. `group` combines the counts of several cells."""
 
     def __init__(self, history: LongHistory, span: Span | None = None) -> None:
         self.history = history
@@ -136,8 +136,8 @@ class Grid:
             self._latencies_ns[cell] += int(took_ns or 0) if answered else 0
 
     def group(self, region: str | None, function: str | None) -> "CountedGroup":
-        """The figures of one region, of one function, of both or of all."""
-        cells = tuple(one for one in self.ends if region in (None, one.region) and function in (None, one.function))
+        """The counts for one region, one function, both, or (with two Nones) all operations."""
+        cells = tuple(cell for cell in self.ends if region in (None, cell.region) and function in (None, cell.function))
         if cells not in self._groups:
             conditions = {"region = ?": region, "function = ?": function}
             given = {text: name for text, name in conditions.items() if name is not None}
@@ -154,7 +154,7 @@ def _open_sql(span: Span | None) -> str:
 
 
 class CountedGroup:
-    """The figures of some cells of a grid: of the operations for which a condition holds."""
+    """`Counted` for some cells of a grid: the operations that match an SQL condition."""
 
     def __init__(self, grid: Grid, cells: tuple[Cell, ...], where: str, values: tuple[str, ...]) -> None:
         self._history = grid.history
@@ -192,7 +192,7 @@ class CountedGroup:
                     SELECT invoke_ns AS at_ns, 1 AS change FROM history WHERE {self._where} UNION ALL
                     SELECT ended_ns, -1 FROM history WHERE {self._where})
                 WHERE at_ns >= ? AND at_ns < ?)"""
-        most = before = 0  # `before`: open when a range begins
+        most = before = 0  # `before`: operations that are open when a range begins
         for times_ns in self._history.time_ranges():
             ((more, change),) = self._history.ask(query, *self._values, *self._values, *times_ns)
             most, before = max(most, before + int(more or 0)), before + int(change or 0)
@@ -223,9 +223,9 @@ class CountedGroup:
         return begin_ns
 
     def _count_latencies(self, part_ns: int, from_ns: int, to_ns: int | None) -> dict[int, int]:
-        """How many latencies lie in each part of a range; parts are numbered from 0 ns on."""
+        """A histogram of the latencies in a range, with buckets of `part_ns` that are numbered from 0 ns."""
         took = "return_ns - intended_ns"
-        stretch = "" if to_ns is None else f"AND {took} >= {from_ns} AND {took} < {to_ns}"
+        in_range = "" if to_ns is None else f"AND {took} >= {from_ns} AND {took} < {to_ns}"
         query = f"""SELECT ({took}) // {part_ns}, count(*) FROM history
-                    WHERE answered AND return_ns IS NOT NULL AND {self._where} {stretch} GROUP BY 1"""
+                    WHERE answered AND return_ns IS NOT NULL AND {self._where} {in_range} GROUP BY 1"""
         return dict(self._history.ask(query, *self._values))

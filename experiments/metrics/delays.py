@@ -11,12 +11,12 @@ def delay_ms(ended_ns: Iterable[int], open_ns: Sequence[int], per_mille: int, wh
 
     Args:
         open_ns: how long each open delay had lasted when the run ended.
-        what: the open delays in words, such as "a standby had not applied some writes".
+        what: describes the open delays for the error message, such as "a standby had not applied some writes".
 
     Raises: NoValue if the percentile is beyond all delays that ended.
     Source: Kaplan and Meier, "Nonparametric estimation from incomplete observations", 1958.
     """
-    import numpy as np  # here: most commands need no arrays
+    import numpy as np  # imported late: most commands need no arrays
 
     ended = sorted_ns(ended_ns)
     if not open_ns:

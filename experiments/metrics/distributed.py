@@ -25,13 +25,13 @@ def _blocked_max(sample: Sample) -> float | None:
     run = sample.recording
     promised_ns: dict[tuple[str, str], int] = {}  # by participant and transaction
     decided_ns: dict[tuple[str, str], int] = {}
-    for one in of_kinds(run.events, Promised, Decided):
-        assert isinstance(one.event, Promised | Decided)
-        promise = run.topology.service_of(one.node), one.event.transaction
-        if isinstance(one.event, Promised):
-            promised_ns.setdefault(promise, one.time_ns)
+    for observed in of_kinds(run.events, Promised, Decided):
+        assert isinstance(observed.event, Promised | Decided)
+        promise = run.topology.service_of(observed.node), observed.event.transaction
+        if isinstance(observed.event, Promised):
+            promised_ns.setdefault(promise, observed.time_ns)
         else:
-            decided_ns[promise] = one.time_ns  # the last: a deposed leader's decision may never be committed
+            decided_ns[promise] = observed.time_ns  # the last: a deposed leader's decision may never be committed
     undecided = {promise: at_ns for promise, at_ns in promised_ns.items() if promise not in decided_ns}
     ends_ns = decided_ns | _ends_without_decision(sample, undecided)
     waits = (ends_ns[promise] - at_ns for promise, at_ns in promised_ns.items() if ends_ns[promise] >= run.warm_up_ns)
@@ -39,14 +39,15 @@ def _blocked_max(sample: Sample) -> float | None:
 
 
 def _ends_without_decision(sample: Sample, promised_ns: dict[tuple[str, str], int]) -> dict[tuple[str, str], int]:
-    """The end of the run; for a promise that was never committed, the election of the participant's next leader.
+    """When each undecided promise stopped blocking: at the end of the run, as a rule.
 
-    A later leader that has the promise requests its outcome.
+    A promise that was never committed ends when the participant elects its next leader. It is recognised by that leader
+    not requesting the outcome, as it would if it had the promise.
     """
-    run, asked_ns = sample.recording, {}
-    for one in of_kinds(run.events, CallBegan) if promised_ns else ():
-        if isinstance(one.event, CallBegan) and one.event.function == "outcome":
-            asked_ns[run.topology.service_of(one.node), one.event.key] = one.time_ns
+    run, requested_ns = sample.recording, {}
+    for observed in of_kinds(run.events, CallBegan) if promised_ns else ():
+        if isinstance(observed.event, CallBegan) and observed.event.function == "outcome":
+            requested_ns[run.topology.service_of(observed.node), observed.event.key] = observed.time_ns
     elected_ns: dict[str, list[int]] = defaultdict(list)  # in order
     for belief in sample.beliefs if promised_ns else ():
         elected_ns[run.topology.service_of(belief.node)].append(belief.start_ns)
@@ -54,12 +55,12 @@ def _ends_without_decision(sample: Sample, promised_ns: dict[tuple[str, str], in
     for promise, at_ns in promised_ns.items():
         later = bisect_right(starts_ns := elected_ns[promise[0]], at_ns)
         next_ns = starts_ns[later] if later < len(starts_ns) else run.end_ns
-        ends_ns[promise] = run.end_ns if asked_ns.get(promise, 0) > next_ns else next_ns
+        ends_ns[promise] = run.end_ns if requested_ns.get(promise, 0) > next_ns else next_ns
     return ends_ns
 
 
 def _partial_reads(sample: Sample) -> int | None:
-    reads = reads_of(one for one in sample.calls_of("read") if isinstance(one.value, tuple))
+    reads = reads_of(operation for operation in sample.calls_of("read") if isinstance(operation.value, tuple))
     partial_reads = [read for read in reads if read.is_partial]
     if partial_reads:
         _require_constant_totals(partial_reads, of_functions(sample.recording.history, "transfer"))
@@ -67,7 +68,7 @@ def _partial_reads(sample: Sample) -> int | None:
 
 
 def _require_constant_totals(reads: Sequence[Read], transfers: Sequence[Operation]) -> None:
-    """Raise NoValue if a whole transfer changes the total of the accounts of a read."""
+    """Raise NoValue if even a complete transfer changes the total of the accounts that a read covers."""
     read_with: dict[str, set[tuple[str, ...]]] = defaultdict(set)
     for accounts in {tuple(read.balances) for read in reads}:
         for account in accounts:
@@ -83,50 +84,52 @@ def _require_constant_totals(reads: Sequence[Read], transfers: Sequence[Operatio
 
 
 def _compensations(sample: Sample) -> int:
-    """A step counts once, though the next leader undoes it again if the first undo was never committed."""
+    """Count the compensated steps, each once: the next leader repeats an undo that was never committed."""
     run = sample.recording
-    undone = (one for one in of_kinds(run.events, TakenBack) if one.time_ns >= run.warm_up_ns)
-    return len({(run.topology.service_of(one.node), one.event) for one in undone})
+    undone = (observed for observed in of_kinds(run.events, TakenBack) if observed.time_ns >= run.warm_up_ns)
+    return len({(run.topology.service_of(observed.node), observed.event) for observed in undone})
 
 
 def _lags_ns(sample: Sample) -> list[float]:
-    """The time from each order to the effect of its event, sorted; infinite if it is later than all that arrived."""
+    """The time from each order to its event's effect, sorted; infinite for a missing event older than any lag."""
     run = sample.recording
     kept_ns: dict[str, int] = {}
     taken: dict[str, tuple[NodeId, int]] = {}
-    for one in of_kinds(run.events, OrderKept, EventTaken):
-        event = one.event
+    for observed in of_kinds(run.events, OrderKept, EventTaken):
+        event = observed.event
         if isinstance(event, OrderKept):
-            kept_ns[event.key] = one.time_ns
+            kept_ns[event.key] = observed.time_ns
         elif isinstance(event, EventTaken):
-            # The next leader takes an event again if the first effect was never committed.
-            first = taken.setdefault(event.key, (one.node, one.time_ns))[0]
-            if first != one.node and one.node in run.topology.peers(first):
-                taken[event.key] = one.node, one.time_ns
+            # The next leader consumes an event again if the first effect was never committed.
+            first = taken.setdefault(event.key, (observed.node, observed.time_ns))[0]
+            if first != observed.node and observed.node in run.topology.peers(first):
+                taken[event.key] = observed.node, observed.time_ns
     counted = {key: at_ns for key, at_ns in kept_ns.items() if at_ns >= run.warm_up_ns}
     lags: list[float] = sorted(taken[key][1] - at_ns for key, at_ns in counted.items() if key in taken)
-    lags = lags[bisect_right(lags, -1) :]  # an event that is sent before its order is kept has no lag
+    lags = lags[bisect_right(lags, -1) :]  # an event that is sent before its order is stored has no lag
     overdue = (key not in taken and run.end_ns - at_ns > (lags[-1] if lags else 0) for key, at_ns in counted.items())
     return lags + [math.inf] * sum(overdue)
 
 
-def _lag(sample: Sample, place: Callable[[list[float]], float]) -> float | None:
+def _lag(sample: Sample, statistic: Callable[[list[float]], float]) -> float | None:
     lags = _lags_ns(sample)
-    if lags and place(lags) == math.inf:
+    if lags and statistic(lags) == math.inf:
         raise NoValue(f"the events of {lags.count(math.inf):,} of {len(lags):,} orders had no effect by the end")
-    return place(lags) / MS if lags else None
+    return statistic(lags) / MS if lags else None
 
 
 def _last_read(sample: Sample) -> LastRead | None:
     """The last read of the orders. Raises NoValue if it does not show which events belong to them."""
     operations = sample.of_model("orders") or ()
-    asked = sorted({sample.recording.topology.service_of(node) for node in {one.node for one in operations}})
-    if len(asked) > 1:
-        raise NoValue(f"orders go to {' and '.join(asked)}, which are connected, so no read shows all of them")
-    seen = last_read(operations, *ADDS)
-    if seen is not None and len({one.value for one in seen.asked}) < len(seen.asked):
+    services = sorted(
+        {sample.recording.topology.service_of(node) for node in {operation.node for operation in operations}}
+    )
+    if len(services) > 1:
+        raise NoValue(f"orders go to {' and '.join(services)}, which are connected, so no read shows all of them")
+    read = last_read(operations, *ADDS)
+    if read is not None and len({operation.value for operation in read.asked}) < len(read.asked):
         raise NoValue("some orders have equal values, so their events can't be told apart")
-    return seen
+    return read
 
 
 def _orders_with(anomaly: str, sample: Sample) -> int | None:
@@ -136,19 +139,23 @@ def _orders_with(anomaly: str, sample: Sample) -> int | None:
 
 
 def _events_lost(sample: Sample) -> int | None:
-    run, seen = sample.recording, _last_read(sample)
-    lost = seen and _orders_with("event-lost", sample)
-    if seen and lost and may_still_come(seen, held_up_in(run), settle_times_in(run)):
+    run, read = sample.recording, _last_read(sample)
+    lost = read and _orders_with("event-lost", sample)
+    if read and lost and may_still_come(read, held_up_in(run), settle_times_in(run)):
         raise NoValue("the events that the last read lacks may still arrive; give the workload a longer settle")
     return lost
 
 
 def _events_phantom(sample: Sample) -> int | None:
-    seen = _last_read(sample)
-    phantoms = seen and _orders_with("event-phantom", sample)
-    if seen and phantoms:
-        orders, events = map(set, seen.result)
-        unended = {one.value for one in seen.asked if one.ended_ns is None or one.ended_ns > seen.invoke_ns}
+    read = _last_read(sample)
+    phantoms = read and _orders_with("event-phantom", sample)
+    if read and phantoms:
+        orders, events = map(set, read.result)
+        unended = {
+            operation.value
+            for operation in read.asked
+            if operation.ended_ns is None or operation.ended_ns > read.invoke_ns
+        }
         if unended & (events - orders):
             raise NoValue("an order was under way during the last read; give the workload a longer settle")
     return phantoms

@@ -12,16 +12,20 @@ from splitbrain.experiments.metrics.sample import Metric, NoValue, Sample, in_ms
 from splitbrain.experiments.recording import Recording, of_kinds
 from splitbrain.experiments.recording.long_history import LongHistory
 
-"""Faults that change how long a server says that its work takes."""
+"""Faults that change the working time that a server reports."""
 
 
 def _replayed(sample: Sample) -> int | None:
-    seen = (one for one in of_kinds(sample.recording.events, Replayed) if one.time_ns >= sample.recording.warm_up_ns)
-    return max((one.event.events for one in seen if isinstance(one.event, Replayed)), default=None)
+    replays = (
+        observed
+        for observed in of_kinds(sample.recording.events, Replayed)
+        if observed.time_ns >= sample.recording.warm_up_ns
+    )
+    return max((observed.event.events for observed in replays if isinstance(observed.event, Replayed)), default=None)
 
 
 def _lag(sample: Sample, per_mille: int) -> float | None:
-    """Over each append and each copy of a read model that answers: from the append until that copy shows it."""
+    """A percentile of the time from an append until a serving copy of a read model shows it, over all such pairs."""
     models = read_models(sample.recording)
     for service, stores in models.follows.items():
         if len(stores) > 1 and not models.copies.keys().isdisjoint(models.servers[service]):
@@ -33,27 +37,30 @@ def _lag(sample: Sample, per_mille: int) -> float | None:
 
 def _rebuild_max(sample: Sample) -> float | None:
     models = read_models(sample.recording)
-    if any(one.building_since_ns is not None for copies in models.copies.values() for one in copies.values()):
+    if any(copy.building_since_ns is not None for copies in models.copies.values() for copy in copies.values()):
         raise NoValue("a new read model had not caught up when the run ended")
     return in_ms(max(models.rebuilds_ns, default=None))
 
 
 def _read_times_ns(run: Recording, models: ReadModels) -> tuple[dict[str, list[int]], dict[str, list[int]]]:
-    """By service, the working times of the reads of databases, and those of the looks at read models."""
+    """The working times, by service, of `read` at databases and of `look` at read models."""
     readers = {models.service_of[node] for node in models.copies}
     stores = {store for stores in models.follows.values() for store in stores}
     reads, looks = defaultdict[str, list[int]](list), defaultdict[str, list[int]](list)
-    for one in of_kinds(run.events, Worked):
-        event, service = one.event, models.service_of[one.node]
+    for observed in of_kinds(run.events, Worked):
+        event, service = observed.event, models.service_of[observed.node]
         assert isinstance(event, Worked)
         function, times_ns = ("look", looks) if service in readers else ("read", reads)
-        if event.function == function and one.time_ns >= run.warm_up_ns and service not in stores:
+        if event.function == function and observed.time_ns >= run.warm_up_ns and service not in stores:
             times_ns[service].append(event.worked_ns)
     return reads, looks
 
 
 def _break_even(sample: Sample) -> float | None:
-    """None unless both kinds of reads occur. Each copy of the read model does the work for each event."""
+    """The reads per write above which a read model saves work; None unless both kinds of reads occur.
+
+    Every copy of the read model processes every event, so their work is summed.
+    """
     run, models = sample.recording, read_models(sample.recording)
     reads, looks = _read_times_ns(run, models)
     if not (reads and looks):
@@ -67,18 +74,18 @@ def _break_even(sample: Sample) -> float | None:
             raise NoValue(f"the fault {fault.fault} changed the working times of {database} or {model}")
     if (saved_ns := mean(reads_ns) - mean(looks_ns)) <= 0:
         raise NoValue(f"a look at {model} takes no less work than a read of {database}, so it never pays off")
-    copies = [one for node in models.servers[model] for one in models.copies.get(node, {}).values()]
-    rows_ns = [one.worked_ns / one.events for one in copies if one.events and not one.is_replaced]
+    copies = [copy for node in models.servers[model] for copy in models.copies.get(node, {}).values()]
+    rows_ns = [copy.worked_ns / copy.events for copy in copies if copy.events and not copy.is_replaced]
     return sum(rows_ns) / saved_ns if rows_ns else None
 
 
 def _overdrawn(sample: Sample) -> int | None:
-    """None in runs without such accounts."""
+    """Count the acknowledged moves that left a negative balance; None in runs without the model `ledger`."""
     history = sample.of_model("ledger")
     if history is None:
         return None
     moves = history.only("function = 'move'") if isinstance(history, LongHistory) else history
-    results = (one.result for one in moves if one.function == "move" and one.outcome == "ok")
+    results = (operation.result for operation in moves if operation.function == "move" and operation.outcome == "ok")
     return sum(isinstance(result, tuple) and isinstance(result[1], int) and result[1] < 0 for result in results)
 
 

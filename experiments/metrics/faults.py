@@ -6,17 +6,18 @@ from splitbrain.experiments.metrics.percentiles import percentile
 from splitbrain.experiments.metrics.sample import Metric, NoValue, Sample, in_ms
 
 BY = ("fault",)
-RECOVERY = "time from the start of a fault until operations go well again and stay so"
+RECOVERY = "time from the start of a fault until operations are answered again, and stay answered"
 STAYING = (
-    "Operations go well again with the first answer to one that began after the injection. They don't stay so if, "
-    "while the fault lasts or within 5 s after it or after earlier trouble, the clients of a region wait for a second "
-    "or more and none is answered, or half of ten or more operations of a second get no answer, those that were never "
-    "sent included. Such an operation is trouble until it is given up: when it has waited for a free client for its "
-    "time-out, or when clients stop asking. Trouble that begins after the next fault counts for that one. "
-    "If the next fault only sets clocks or duplicates messages, the trouble must begin within a second after it, and "
+    "The system has recovered with the first answer to an operation that began after the injection, unless downtime "
+    "follows while the fault lasts, or within 5 s after it or after earlier downtime. It is downtime if the clients of "
+    "a region wait for a second or more and none is answered, or if half of ten or more operations of a second get no "
+    "answer, those that were never sent included. An unsent operation is downtime until it is given up: when it has "
+    "waited for a free client for its time-out, or when clients stop sending. "
+    "Downtime that begins after the next fault counts for that one. "
+    "If the next fault only sets clocks or duplicates messages, the downtime must begin within a second after it, and "
     "not within a second of the earlier fault's start or end. "
-    "A kind of fault that came only during the trouble of another kind has no recovery time of its own. "
-    "If operations do not go well by the time when clients stop asking, the "
+    "A kind of fault that came only during the downtime of another kind has no recovery time of its own. "
+    "If the system has not recovered when clients stop sending, the "
     "time until then counts, so the true value is larger. `unrecovered` counts such faults. A second or more in "
     "which clients send nothing is left out, unless it is part of an outage. A client waits for a server that does not "
     "answer until its time-out (`timeout`, 2 s by default) or its first retry (`retry.after`). If that server is "
@@ -26,11 +27,11 @@ STAYING = (
 
 
 def _recovery_ms(per_mille: int) -> Callable[[Sample], float | None]:
-    return lambda sample: in_ms(percentile(_of_its_own(sample).recoveries_ns, per_mille))
+    return lambda sample: in_ms(percentile(_attributable(sample).recoveries_ns, per_mille))
 
 
-def _of_its_own(sample: Sample) -> Sample:
-    """Raises NoValue for a kind of fault whose recoveries are all those of another kind."""
+def _attributable(sample: Sample) -> Sample:
+    """Return the sample, or raise NoValue if its kind of fault only struck during the outage of another kind."""
     if sample.fault is not None and sample.recoveries and all(row.amid for row in sample.recoveries):
         raise NoValue(
             f"{sample.fault} came only while operations were already failing, or about to, after another fault"
@@ -39,7 +40,7 @@ def _of_its_own(sample: Sample) -> Sample:
 
 
 def _unrecovered(sample: Sample) -> int | None:
-    return sum(row.open for row in _of_its_own(sample).recoveries) if sample.recoveries else None
+    return sum(row.open for row in _attributable(sample).recoveries) if sample.recoveries else None
 
 
 def _injected(sample: Sample) -> int:
@@ -55,7 +56,7 @@ FAULTS = (
     Metric(
         "unrecovered",
         "count",
-        "faults after which operations did not go well again before clients stopped asking",
+        "faults after which the system did not recover before clients stopped sending",
         _unrecovered,
         "lower",
         labels=BY,

@@ -12,19 +12,22 @@ from splitbrain.experiments.recording.long_history import LongHistory
 from splitbrain.experiments.recording.services import asked_by
 
 
-def _found(sample: Sample) -> int:
-    return len({seen.event.key for seen in of_kinds(sample.recording.events, FoundHot)})  # type: ignore[attr-defined]
+def _hot_keys_found(sample: Sample) -> int:
+    return len({observed.event.key for observed in of_kinds(sample.recording.events, FoundHot)})  # type: ignore[attr-defined]
 
 
 def _answered(run: Recording) -> list[Operation]:
-    """The answered likes and reads of counts, with the warm-up. Other services have a function `read` too."""
+    """The answered likes and reads of counters, warm-up included. Excludes the `read` of unrelated services."""
     operations, topology = run.history, run.topology
     if isinstance(operations, LongHistory):
         operations = operations.only("function = ? or function = ?", "like", "read")
-    services = {name for name, known in run.known_of.items() if FoundHot in known.system_events}
-    services |= {topology.service_of(node) for node in {one.node for one in operations if one.function == "like"}}
+    services = {name for name, service in run.known_of.items() if FoundHot in service.system_events}
+    services |= {
+        topology.service_of(node)
+        for node in {operation.node for operation in operations if operation.function == "like"}
+    }
     clients = [node for node in topology.clients if topology.service_of(node) in services]
-    return [one for one in asked_by(operations, clients) if one.outcome == "ok"]
+    return [operation for operation in asked_by(operations, clients) if operation.outcome == "ok"]
 
 
 def _missing_of_key(operations: Iterable[Operation], since_ns: int) -> Iterator[int]:
@@ -34,14 +37,17 @@ def _missing_of_key(operations: Iterable[Operation], since_ns: int) -> Iterator[
     such a surplus: its count exceeds the acknowledged likes that had been sent by its end.
     """
     likes, reads = list[Operation](), list[tuple[int, int, Operation]]()
-    for one in operations:
-        if one.function == "like":
-            likes.append(one)
-        elif one.function == "read" and isinstance(one.result, int):
-            reads.append((one.return_ns or 0, one.result, one))
-    sent_ns, acknowledged_ns = sorted(one.invoke_ns for one in likes), sorted(one.return_ns or 0 for one in likes)
-    surpluses = [(0, 0)]  # each larger surplus, with the number of likes that had been sent when it showed
-    for return_ns, count, read in sorted(reads, key=lambda one: one[0]):
+    for operation in operations:
+        if operation.function == "like":
+            likes.append(operation)
+        elif operation.function == "read" and isinstance(operation.result, int):
+            reads.append((operation.return_ns or 0, operation.result, operation))
+    sent_ns, acknowledged_ns = (
+        sorted(operation.invoke_ns for operation in likes),
+        sorted(operation.return_ns or 0 for operation in likes),
+    )
+    surpluses = [(0, 0)]  # each new maximum of the surplus, with the number of likes sent by then
+    for return_ns, count, read in sorted(reads, key=lambda operation: operation[0]):
         due, missing = bisect_left(acknowledged_ns, read.invoke_ns), 0
         for surplus, sent in reversed(surpluses):
             if due + surplus - count <= missing:
@@ -56,9 +62,13 @@ def _missing_of_key(operations: Iterable[Operation], since_ns: int) -> Iterator[
 
 def _missing(sample: Sample) -> list[int]:
     by_key: dict[str, list[Operation]] = defaultdict(list)
-    for one in _answered(sample.recording):
-        by_key[one.key].append(one)
-    return [missing for those in by_key.values() for missing in _missing_of_key(those, sample.recording.warm_up_ns)]
+    for operation in _answered(sample.recording):
+        by_key[operation.key].append(operation)
+    return [
+        missing
+        for operations in by_key.values()
+        for missing in _missing_of_key(operations, sample.recording.warm_up_ns)
+    ]
 
 
 def _old_counts(sample: Sample) -> float | None:
@@ -71,7 +81,7 @@ HOT_KEYS = (
         "hot_keys_found",
         "count",
         "keys that a server found to have more than their share of its requests, warm-up included",
-        _found,
+        _hot_keys_found,
         events=(FoundHot,),
         of_run=True,
     ),

@@ -17,7 +17,7 @@ from splitbrain.actors.services.transactions.micro_operations import Step, is_tu
 from splitbrain.experiments.metrics.sample import NoValue
 
 WRITES = ("w", "append")
-_UNREAD = object()  # in place of the value that a write replaces, if its transaction had not read the key
+_UNREAD = object()  # marks the replaced value of a blind write: the transaction had not read the key
 
 
 class Seen(NamedTuple):
@@ -32,52 +32,52 @@ class _Write(NamedTuple):
 
     replaced: Any
     invoke_ns: int
-    is_last: bool  # of its transaction's writes of the key
+    is_last: bool  # whether it is its transaction's last write of the key
 
 
 def steps_of(one: Operation) -> tuple[Step, ...]:
     """The micro-operations of a transaction, or of a write outside one. Without an answer: its planned writes."""
     value: Any = one.value
-    if one.function == "step":  # of another service's interactive transaction, after its number
+    if one.function == "step":  # one step of another service's interactive transaction, prefixed by its number
         return _planned([value[1:]]) if is_tuple_of(4, value) else ()
     if one.function != "txn":
         return _planned([("w" if one.function == "write" else one.function, one.key, value)])
     done: Any = one.result
     if not isinstance(done, tuple):
         return _planned(value)
-    if any(f in ("lock", "add") for f, _, _ in done):  # the store's own answer to a whole transaction
+    if any(f in ("lock", "add") for f, _, _ in done):  # the store's own result for a whole transaction
         return tuple(micro for step in done for micro in recorded(step, step[2]))
     return done
 
 
 def _planned(steps: Any) -> tuple[Step, ...]:
-    """The writes among some steps."""
+    """The writes among `steps`."""
     given = steps if isinstance(steps, tuple | list) else ()
     return tuple(step for step in given if is_tuple_of(3, step) and step[0] in WRITES)
 
 
 def _first_reads(steps: Iterable[Step]) -> Iterator[Seen]:
-    """Every read by a transaction of a key that it had not written itself. A range counts for the keys that it has."""
-    own: set[Any] = set()
+    """A transaction's reads of keys that it had not written. A range counts as a read of each key it returned."""
+    written: set[Any] = set()
     for f, key, value in steps:
         if f in WRITES:
-            own.add(key)
-        elif f == "r" and key not in own:
+            written.add(key)
+        elif f == "r" and key not in written:
             yield Seen(key, value)
         elif f == "range":
-            yield from (Seen(at, found) for at, found in value or () if at not in own)
+            yield from (Seen(at, item) for at, item in value or () if at not in written)
 
 
 def _replacements(steps: Iterable[Step]) -> Iterator[tuple[str, Any, Any]]:
-    """(key, the value that it replaces as far as the transaction knows, the new value) of each write of a register."""
-    known: dict[str, Any] = {}
+    """For each write of a register: (key, the replaced value as far as the transaction knows, the new value)."""
+    current: dict[str, Any] = {}
     for f, key, value in steps:
         if f == "w":
-            yield key, known.get(key, _UNREAD), value
+            yield key, current.get(key, _UNREAD), value
         if f in ("r", "w"):
-            known[key] = value
+            current[key] = value
         elif f == "range":
-            known |= dict(value or ())
+            current |= dict(value or ())
 
 
 class Anomalies:
@@ -85,7 +85,7 @@ class Anomalies:
 
     Args:
         transactions: in order of invocation.
-        other_writes: gives the other requests that may have written there. It is called only to confirm a finding.
+        other_writes: returns other requests that may have written to the store. It is called only to confirm a finding.
     """
 
     def __init__(
@@ -93,25 +93,29 @@ class Anomalies:
     ) -> None:
         self._transactions = transactions
         self._other_writes = other_writes
-        self._committed = [(one, steps_of(one)) for one in transactions if one.outcome == "ok"]
+        self._committed = [
+            (transaction, steps_of(transaction)) for transaction in transactions if transaction.outcome == "ok"
+        ]
         self._since_ns = since_ns
 
     def counted(self) -> Iterator[tuple[Operation, tuple[Step, ...]]]:
         """The acknowledged transactions after the warm-up, each with its steps."""
-        return ((one, steps) for one, steps in self._committed if one.intended_ns >= self._since_ns)
+        return (
+            (transaction, steps) for transaction, steps in self._committed if transaction.intended_ns >= self._since_ns
+        )
 
     def dirty_reads(self) -> int:
         """Transactions that read a value which was rolled back, or which its writer replaced before it committed."""
-        never: dict[Seen, int] = {}  # -> when its first writer began
-        for one in self._transactions:
-            for seen in _uncommitted(one):
-                never.setdefault(seen, one.invoke_ns)
-        deleted = sorted(seen.key for seen in never if seen.value is None)
+        uncommitted: dict[Seen, int] = {}  # when the first writer of each value began
+        for transaction in self._transactions:
+            for read in _uncommitted(transaction):
+                uncommitted.setdefault(read, transaction.invoke_ns)
+        deleted = sorted(read.key for read in uncommitted if read.value is None)
         count = 0
-        for one, steps in self.counted() if never else ():
-            end_ns = one.return_ns or 0
-            suspects = [seen for seen in _items_read(steps, deleted) if never.get(seen, end_ns) < end_ns]
-            if suspects and all(self._was_committed(seen, end_ns) for seen in suspects):
+        for transaction, steps in self.counted() if uncommitted else ():
+            end_ns = transaction.return_ns or 0
+            suspects = [read for read in _items_read(steps, deleted) if uncommitted.get(read, end_ns) < end_ns]
+            if suspects and all(self._was_committed(read, end_ns) for read in suspects):
                 raise NoValue(f"{_named(suspects[0])} both as a committed and as an uncommitted value")
             count += bool(suspects)
         return count
@@ -125,12 +129,12 @@ class Anomalies:
         return sum(_has_phantom(steps) for _, steps in self.counted())
 
     def lost_updates(self) -> int:
-        """Updates that read and replaced the same value as an earlier one: at most one of them lasts."""
+        """Updates that read and replaced the same value as an earlier one: at most one of them survives."""
         count = 0
-        for seen, places in self._updates.items():
-            later = sum(self._is_counted(place) for place in places[1:])
+        for read, indexes in self._updates.items():
+            later = sum(self._is_counted(index) for index in indexes[1:])
             if later:
-                self._require_no_return(seen)
+                self._require_no_return(read)
             count += later
         return count
 
@@ -139,86 +143,86 @@ class Anomalies:
         written = [{key for f, key, _ in steps if f in WRITES} for _, steps in self._committed]
         self._require_reads_before_writes(written)
         before = {
-            (place, other): seen
-            for place, (_, steps) in enumerate(self._committed)
-            if written[place]
-            for seen in _first_reads(steps)
-            if seen.key not in written[place]
-            for other in self._updates.get(seen, ())
-            if written[place].isdisjoint(written[other])
+            (index, other): read
+            for index, (_, steps) in enumerate(self._committed)
+            if written[index]
+            for read in _first_reads(steps)
+            if read.key not in written[index]
+            for other in self._updates.get(read, ())
+            if written[index].isdisjoint(written[other])
         }
         pairs = [pair for pair in before if pair[::-1] in before and self._is_counted(max(pair))]
         for pair in pairs:
             self._require_no_return(before[pair])
         return len(pairs) // 2
 
-    def _is_counted(self, place: int) -> bool:
-        return self._committed[place][0].intended_ns >= self._since_ns
+    def _is_counted(self, index: int) -> bool:
+        return self._committed[index][0].intended_ns >= self._since_ns
 
     @cached_property
     def _updates(self) -> dict[Seen, list[int]]:
         """The indexes of the acknowledged transactions that read a value and then replaced it."""
-        found: dict[Seen, list[int]] = defaultdict(list)
-        for place, (_, steps) in enumerate(self._committed):
-            for seen in dict.fromkeys(Seen(key, replaced) for key, replaced, _ in _replacements(steps)):
-                if seen.value is not _UNREAD:
-                    found[seen].append(place)
-        return dict(found)
+        updates: dict[Seen, list[int]] = defaultdict(list)
+        for index, (_, steps) in enumerate(self._committed):
+            for read in dict.fromkeys(Seen(key, replaced) for key, replaced, _ in _replacements(steps)):
+                if read.value is not _UNREAD:
+                    updates[read].append(index)
+        return dict(updates)
 
     @cached_property
     def _writes(self) -> dict[Seen, list[_Write]]:
         """The writes of each value or list item, by transactions that may have committed."""
-        found: dict[Seen, list[_Write]] = defaultdict(list)
-        for one in (*self._transactions, *self._other_writes()):
-            steps = steps_of(one) if one.outcome != "fail" else ()
+        writes: dict[Seen, list[_Write]] = defaultdict(list)
+        for operation in (*self._transactions, *self._other_writes()):
+            steps = steps_of(operation) if operation.outcome != "fail" else ()
             last = {key: value for f, key, value in steps if f == "w"}
             appended = [(key, _UNREAD, item) for f, key, item in steps if f == "append"]
             for key, replaced, value in (*_replacements(steps), *appended):
-                found[Seen(key, value)].append(_Write(replaced, one.invoke_ns, last.get(key, value) == value))
-        return dict(found)
+                writes[Seen(key, value)].append(_Write(replaced, operation.invoke_ns, last.get(key, value) == value))
+        return dict(writes)
 
-    def _was_committed(self, seen: Seen, before_ns: int) -> bool:
-        writes = self._writes.get(seen, ())
-        return seen.value is None or any(write.is_last and write.invoke_ns < before_ns for write in writes)
+    def _was_committed(self, read: Seen, before_ns: int) -> bool:
+        writes = self._writes.get(read, ())
+        return read.value is None or any(write.is_last and write.invoke_ns < before_ns for write in writes)
 
     @cached_property
     def _returning_keys(self) -> set[str]:
         """The keys that could hold a value twice even if transactions ran one at a time."""
         steps: dict[str, dict[Any, set[Any]]] = defaultdict(dict)
-        for seen, writes in self._writes.items():
-            steps[seen.key][seen.value] = {write.replaced for write in writes}
+        for item, writes in self._writes.items():
+            steps[item.key][item.value] = {write.replaced for write in writes}
         return {key for key, replaced in steps.items() if _may_return(replaced)}
 
-    def _require_no_return(self, seen: Seen) -> None:
+    def _require_no_return(self, read: Seen) -> None:
         """Raise NoValue if a key may have held this value twice in a serial execution. Every key begins as None."""
-        versions = len(self._writes.get(seen, ())) + (seen.value is None)
-        if versions > 1 and seen.key in self._returning_keys:
-            raise NoValue(f"{_named(seen)} more than once")
+        versions = len(self._writes.get(read, ())) + (read.value is None)
+        if versions > 1 and read.key in self._returning_keys:
+            raise NoValue(f"{_named(read)} more than once")
 
     def _require_reads_before_writes(self, written: Sequence[set[str]]) -> None:
-        """Raise NoValue if a transaction writes a key unread, and one that writes other keys reads that key."""
+        """Raise NoValue if one transaction writes a key blindly, and another, which writes other keys, reads it."""
         unread: set[str] = set()
         for _, steps in self._committed:
             unread.update(key for key, replaced, _ in _replacements(steps) if replaced is _UNREAD)
             unread.update(key for f, key, _ in steps if f == "append")
         keys = sorted(unread)
-        for own, (_, steps) in zip(written, self._committed, strict=True):
-            for f, at, _ in steps if own and unread else ():
+        for written_keys, (_, steps) in zip(written, self._committed, strict=True):
+            for f, at, _ in steps if written_keys and unread else ():
                 read = _between(keys, *at) if f == "range" else [at] if f == "r" and at in unread else []
-                if read and (f == "range" or at not in own):
+                if read and (f == "range" or at not in written_keys):
                     raise NoValue(
                         f"the key {read[0]} is appended to, or written without being read, so the history hides "
                         "which value a write replaced; use a checker of transactions"
                     )
 
 
-def _named(seen: Seen) -> str:
-    held = "was empty" if seen.value is None else f"held {seen.value!r}"
-    return f"equal values can't be told apart: the key {seen.key} {held}"
+def _named(read: Seen) -> str:
+    held = "was empty" if read.value is None else f"held {read.value!r}"
+    return f"equal values can't be told apart: the key {read.key} {held}"
 
 
 def _may_return(replaced: dict[Any, set[Any]]) -> bool:
-    """Whether a series of these writes can repeat a value. `replaced`: value -> those that its writes had read."""
+    """Whether a series of writes can repeat a value. `replaced` maps a value to those that its writes had read."""
     if any(_UNREAD in values for values in replaced.values()):
         return True
     try:
@@ -232,13 +236,15 @@ def _between(keys: Sequence[str], low: str, high: str) -> Sequence[str]:
     return keys[bisect_left(keys, low) : bisect_left(keys, high)]
 
 
-def _uncommitted(one: Operation) -> Iterator[Seen]:
+def _uncommitted(transaction: Operation) -> Iterator[Seen]:
     """The values and list items that a transaction wrote, or was about to write, and certainly did not commit."""
-    if one.outcome == "fail":
-        yield from (Seen(key, value) for _, key, value in (*_planned(steps_of(one)), *_planned(one.value)))
+    if transaction.outcome == "fail":
+        yield from (
+            Seen(key, value) for _, key, value in (*_planned(steps_of(transaction)), *_planned(transaction.value))
+        )
         return
     last: dict[str, Any] = {}
-    for f, key, value in steps_of(one):
+    for f, key, value in steps_of(transaction):
         if f == "w":
             if key in last:
                 yield Seen(key, last[key])
@@ -246,38 +252,40 @@ def _uncommitted(one: Operation) -> Iterator[Seen]:
 
 
 def _items_read(steps: Sequence[Step], deleted: Sequence[str]) -> Iterator[Seen]:
-    """The values and list items that a transaction read, and those of some sorted keys that its ranges lacked."""
-    for seen in _first_reads(steps):
-        yield seen
-        if isinstance(seen.value, tuple):
-            yield from (Seen(seen.key, item) for item in seen.value)
-    for f, at, found in steps if deleted else ():
+    """The values and list items that a transaction read, and None for each `deleted` key that a range lacked."""
+    for read in _first_reads(steps):
+        yield read
+        if isinstance(read.value, tuple):
+            yield from (Seen(read.key, item) for item in read.value)
+    for f, at, pairs in steps if deleted else ():
         if f == "range":
-            there = dict(found or ())
-            yield from (Seen(key, None) for key in _between(deleted, *at) if key not in there)
+            present = dict(pairs or ())
+            yield from (Seen(key, None) for key in _between(deleted, *at) if key not in present)
 
 
 def _has_changed(steps: Iterable[Step]) -> bool:
-    read: dict[str, Any] = {}  # of the keys that it has not written
-    own: set[str] = set()
+    read: dict[str, Any] = {}  # first value read, for the keys that the transaction has not written
+    written: set[str] = set()
     for f, at, value in steps:
         if f in WRITES:
-            own.add(at)
+            written.add(at)
             continue
-        found = {key: None for key in read if at[0] <= key < at[1]} | dict(value or ()) if f == "range" else {at: value}
-        if any(key not in own and read.setdefault(key, now) != now for key, now in found.items()):
+        returned = (
+            {key: None for key in read if at[0] <= key < at[1]} | dict(value or ()) if f == "range" else {at: value}
+        )
+        if any(key not in written and read.setdefault(key, now) != now for key, now in returned.items()):
             return True
     return False
 
 
 def _has_phantom(steps: Iterable[Step]) -> bool:
-    own: set[Any] = set()
-    found: dict[Any, set[Any]] = {}
+    written: set[Any] = set()
+    first_keys: dict[Any, set[Any]] = {}
     for f, key, value in steps:
         if f in WRITES:
-            own.add(key)
+            written.add(key)
         elif f == "range":
-            here = {at for at, _ in value or ()}
-            if found.setdefault(key, here) - own != here - own:
+            keys = {at for at, _ in value or ()}
+            if first_keys.setdefault(key, keys) - written != keys - written:
                 return True
     return False

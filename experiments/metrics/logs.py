@@ -11,14 +11,14 @@ from splitbrain.experiments.recording import Recording, of_kinds
 
 
 def _compacted(run: Recording) -> Iterator[Compacted]:
-    """Each move of the beginning of a node's log. A node also reports that beginning whenever it starts."""
+    """The events that advance the start of a node's log. A node also reports that start whenever it boots."""
     begins: dict[NodeId, int] = {}
-    for one in of_kinds(run.events, Compacted):
-        event = one.event
+    for observed in of_kinds(run.events, Compacted):
+        event = observed.event
         assert isinstance(event, Compacted)
-        if event.index and (event.installed or event.index != begins.get(one.node)):
+        if event.index and (event.installed or event.index != begins.get(observed.node)):
             yield event
-        begins[one.node] = event.index
+        begins[observed.node] = event.index
 
 
 def _compactions(sample: Sample) -> float:
@@ -30,26 +30,28 @@ def _installed(sample: Sample) -> float:
 
 
 def _rotten(sample: Sample) -> float:
-    """A node reports the same damage at each start until its log is whole, so one report counts for each fault.
+    """Count the detected corruptions, one per fault: a node repeats its report at each start until it is repaired.
 
-    A fault may hit another log of the node. Then the report is the same as before, with no commit in between.
+    A fault may hit a different log of the node. Then the report equals the previous one, with no commit in between.
     """
     events = sample.recording.events
     if not any(of_kinds(events, LogRotten)):
         return 0
     faults = [fault for fault in sample.recording.faults if fault.fault == "bit_rot"]
     hits = sorted((node, fault.planned_ns) for fault in faults for node in fault.nodes)
-    found: set[tuple[NodeId, int]] = set()
+    detections: set[tuple[NodeId, int]] = set()
     last: dict[NodeId, Event] = {}
-    for one in of_kinds(events, LogRotten, Committed):
-        if isinstance(one.event, LogRotten) and one.event != last.get(one.node):
-            found.add((one.node, bisect_right(hits, (one.node, one.time_ns))))  # grows with each fault on the node
-        last[one.node] = one.event
-    return len(found)
+    for observed in of_kinds(events, LogRotten, Committed):
+        if isinstance(observed.event, LogRotten) and observed.event != last.get(observed.node):
+            detections.add(
+                (observed.node, bisect_right(hits, (observed.node, observed.time_ns)))
+            )  # grows with each fault on the node
+        last[observed.node] = observed.event
+    return len(detections)
 
 
 def _configurations(sample: Sample) -> float:
-    """A change counts once a node that has its entry commits that index. Another entry may replace it before."""
+    """Count the membership changes that a node with the entry committed. Until then an entry may be replaced."""
     run = sample.recording
     if not any(of_kinds(run.events, MembersChanged)):
         return 0
@@ -57,13 +59,13 @@ def _configurations(sample: Sample) -> float:
         raise NoValue("commits were not recorded; use record: events")
     pending: dict[NodeId, dict[int, int]] = defaultdict(dict)  # the term of each index
     committed: set[tuple[str, int, int]] = set()
-    for one in of_kinds(run.events, MembersChanged, LogChanged, Compacted, Committed):
-        event, terms = one.event, pending[one.node]
+    for observed in of_kinds(run.events, MembersChanged, LogChanged, Compacted, Committed):
+        event, terms = observed.event, pending[observed.node]
         if isinstance(event, MembersChanged):
             terms[event.index] = event.term
         for index, term in list(terms.items()):
             if isinstance(event, Committed) and index <= event.index:
-                committed.add((run.topology.service_of(one.node), index, terms.pop(index)))
+                committed.add((run.topology.service_of(observed.node), index, terms.pop(index)))
             elif _replaces(event, index, term):
                 del terms[index]
     return len(committed)

@@ -11,62 +11,64 @@ from splitbrain.experiments.recording import Recording
 
 
 def _effects(sample: Sample) -> list[Effects | None]:
-    """For each set of connected services that gets messages, over the whole run as for `delivered`."""
-    sent = ((Sample(one.recording, one.recording.history).of_model("messages"), one) for one in sample.systems)
-    return [effects_in(history, run=one.recording) for history, one in sent if history]
+    """The message effects of each connected set of services, over the whole run, like the checker `delivered`."""
+    sent = (
+        (Sample(system.recording, system.recording.history).of_model("messages"), system) for system in sample.systems
+    )
+    return [effects_in(history, run=system.recording) for history, system in sent if history]
 
 
 def _of_effects(count: Callable[[Effects], int]) -> Callable[[Sample], float | None]:
-    """A number of messages; None in runs without any."""
-    return lambda sample: total([None if one is None else count(one) for one in _effects(sample)])
+    """Build a metric that sums `count` over the effects; it is None in runs without messages."""
+    return lambda sample: total([None if effects is None else count(effects) for effects in _effects(sample)])
 
 
 def _lost(sample: Sample) -> float | None:
     effects = _effects(sample)
-    lost = total([None if one is None or one.is_too_soon else len(one.lost) for one in effects])
-    if lost is None and (waiting := sum(len(one.lost) for one in effects if one is not None)):
+    lost = total([None if of_system is None or of_system.is_too_soon else len(of_system.lost) for of_system in effects])
+    if lost is None and (waiting := sum(len(of_system.lost) for of_system in effects if of_system is not None)):
         raise NoValue(f"consumers were still at work at the last read, so {waiting:,} missing messages may yet come")
     return lost
 
 
 def _membership(run: Recording) -> Membership:
-    found = membership(run)
-    if not found.is_certain:
+    groups = membership(run)
+    if not groups.is_certain:
         raise NoValue("the keeper changed its leader, and the run does not record which changes were committed")
-    return found
+    return groups
 
 
 def _rebalances(sample: Sample) -> float | None:
     run = sample.recording
     if run.system_events is None:
         return None
-    changes = (one for one in _membership(run).changes if run.topology.focus in ("", one.keeper))
-    return sum(one.time_ns >= run.warm_up_ns for one in changes)
+    changes = (change for change in _membership(run).changes if run.topology.focus in ("", change.keeper))
+    return sum(change.time_ns >= run.warm_up_ns for change in changes)
 
 
 def _evictions(sample: Sample) -> float | None:
-    """Of a service: those of its own consumers, and those from the groups that it keeps."""
+    """Count evictions. A service's view has those of its consumers, and those from the groups it coordinates."""
     run = sample.recording
     if run.system_events is None:
         return None
-    found, focus = _membership(run), run.topology.focus
-    kept = {one.group for one in found.changes if one.keeper == focus}
+    groups, focus = _membership(run), run.topology.focus
+    coordinated = {change.group for change in groups.changes if change.keeper == focus}
     nodes = {str(node) for node in run.topology.servers}  # a member's name begins with its node
     return sum(
-        time_ns >= run.warm_up_ns and (not focus or group in kept or member.partition(".")[0] in nodes)
-        for (group, member), time_ns in found.evictions.items()
+        time_ns >= run.warm_up_ns and (not focus or group in coordinated or member.partition(".")[0] in nodes)
+        for (group, member), time_ns in groups.evictions.items()
     )
 
 
 def _readers(run: Recording) -> list[Reader]:
-    """Each group in each partition; of a service, those that its servers have read."""
-    return [one for one in progress(run).readers.values() if not one.nodes.isdisjoint(run.topology.servers)]
+    """The position of each group in each partition; in a service's view, only those that its servers read."""
+    return [reader for reader in progress(run).readers.values() if not reader.nodes.isdisjoint(run.topology.servers)]
 
 
 def _of_lags(value: Callable[[list[Reader]], int]) -> Callable[[Sample], float | None]:
     def measure(sample: Sample) -> float | None:
         run = sample.recording
-        if any(seen.node in run.topology.servers for seen in progress(run).without_offsets):
+        if any(observed.node in run.topology.servers for observed in progress(run).without_offsets):
             raise NoValue("the run does not record its consumers' offsets; run it again with this version")
         readers = _readers(run)
         return value(readers) if readers else None
@@ -76,22 +78,24 @@ def _of_lags(value: Callable[[list[Reader]], int]) -> Callable[[Sample], float |
 
 def lags(recording: Recording) -> dict[str, float | None]:
     """How far each group was behind in each partition when the run ended, as labelled metrics."""
-    found = Counter[str]()
+    by_label = Counter[str]()
     if recording.system_events is None or HighWatermark in recording.system_events:
         for (_, group, partition), reader in progress(recording).readers.items():
-            found[f"lag[group={group},partition={partition}]"] += reader.lag
-    return dict(found)
+            by_label[f"lag[group={group},partition={partition}]"] += reader.lag
+    return dict(by_label)
 
 
 def _missed(sample: Sample) -> float | None:
     run = sample.recording
     if run.system_events is None:
         return None
-    unplaced = (seen.event for seen in progress(run).without_offsets if seen.node in run.topology.servers)
-    skips = [event for event in unplaced if isinstance(event, Missed) and event.records]
-    if len({(one.group, one.partition) for one in skips}) < len(skips):
+    without_offsets = (
+        observed.event for observed in progress(run).without_offsets if observed.node in run.topology.servers
+    )
+    skips = [event for event in without_offsets if isinstance(event, Missed) and event.records]
+    if len({(entry.group, entry.partition) for entry in skips}) < len(skips):
         raise NoValue("the run does not record which offsets were skipped, and some may have been skipped twice")
-    return sum(one.records for one in skips) + sum(one.missed for one in _readers(run))
+    return sum(entry.records for entry in skips) + sum(entry.missed for entry in _readers(run))
 
 
 _WHOLE_RUN = "It covers the whole run, warm-up included, as `delivered` does."
@@ -149,7 +153,7 @@ MESSAGES = (
         "lag_max",
         "count",
         "most records of one partition that waited for a group of consumers at one time",
-        _of_lags(lambda readers: max(one.lag_max for one in readers)),
+        _of_lags(lambda readers: max(reader.lag_max for reader in readers)),
         "lower",
         events=(Lagged, HighWatermark),
         more=_OFFSETS,
@@ -158,7 +162,7 @@ MESSAGES = (
         "lag",
         "count",
         "records that waited for consumers when the run ended, in total or by group and partition",
-        _of_lags(lambda readers: sum(one.lag for one in readers)),
+        _of_lags(lambda readers: sum(reader.lag for reader in readers)),
         "lower",
         labels=("group", "partition"),
         events=(Lagged, HighWatermark),

@@ -1,4 +1,4 @@
-"""One pass over a run's events for several metrics: those of a long run are read from the journal each time."""
+"""A cache that lets metrics share one pass over a run's events: a long run rereads its journal for every pass."""
 
 from collections.abc import Callable
 from functools import wraps
@@ -10,7 +10,7 @@ T = TypeVar("T")
 
 
 def once_per_run(compute: Callable[[Recording], T]) -> Callable[[Recording], T]:
-    """Cache a function of a whole run's events. Given a service's view, it gets the run of all services."""
+    """Cache a function of a run's events. Called with a service's view, the function gets the whole run."""
 
     @wraps(compute)
     def cached(run: Recording) -> T:
@@ -20,7 +20,7 @@ def once_per_run(compute: Callable[[Recording], T]) -> Callable[[Recording], T]:
         results, key = vars(run.events).setdefault("_results", {}), (compute.__qualname__, run.warm_up_ns)
         if key not in results:
             results[key] = compute(run)
-        found: T = results[key]
-        return found
+        result: T = results[key]
+        return result
 
     return cached

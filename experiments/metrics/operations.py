@@ -9,15 +9,15 @@ P99_NEEDS = 100  # operations; with fewer the 99th percentile is the largest val
 P99_9_NEEDS = 1_000
 BY = ("region", "op", "workload")
 OUTAGES = (
-    "Clients without a rate wait for an answer before they ask again. In an outage they send few operations, so "
+    "Clients without a rate wait for an answer before they send again. In an outage they send few operations, so "
     "availability, a share of operations, hardly shows it (coordinated omission). Uptime is a share of time: an "
     "operation stands for the time until the next one of its client's region, and counts if it was answered. A second "
     "or more in which clients of a region wait and none of them is answered counts as down, though patient clients "
     "get their answers in the end. The longest outage is the longest time in which clients waited, or gave up and "
-    "asked again, and none was answered, however short. If clients send nothing for a second or more after an "
+    "retried, and none was answered, however short. If clients send nothing for a second or more after an "
     "unanswered operation, and the next one is answered, it is unknown when the service came back: that time counts "
     "neither way. With several workloads uptime treats the clients of each separately. All three count from the end of "
-    "the warm-up until clients stop asking; of an outage that goes beyond, only the part between counts. "
+    "the warm-up until clients stop sending; of an outage that goes beyond, only the part between counts. "
     "With a rate operations arrive whatever the system does, and uptime and availability are close. A Raft "
     "that had no majority for 10 s of 18 was available to 99.6% of the operations without a rate and to 46% with one, "
     "and up for 44% and 45% of the time. "
@@ -79,7 +79,7 @@ OPERATIONS = (
     Metric(
         "rejected",
         "count",
-        "operations that a server turned away, as with Busy but not Refused: they had no effect, and show nothing "
+        "operations that a server rejected, as with Busy but not Refused: they had no effect, and show nothing "
         "about the state",
         lambda sample: sample.counted.rejected,
         "lower",
@@ -107,7 +107,7 @@ OPERATIONS = (
     Metric(
         "retries",
         "count",
-        "times that clients asked again without an answer; for a service: that clients and other services did",
+        "times that clients retried for lack of an answer; for a service: that clients and other services did",
         lambda sample: sample.counts.retries,
         "lower",
         0.1,
@@ -125,7 +125,7 @@ OPERATIONS = (
         "in_flight_mean",
         "count",
         "mean number of open operations, and so of connections in use, from the end of the warm-up until clients "
-        "stopped asking",
+        "stopped sending",
         _in_flight_mean,
         "lower",
         0.05,
@@ -134,7 +134,7 @@ OPERATIONS = (
     Metric(
         "throughput_ops_s",
         "ops/s",
-        "operations per second that ended with ok, from the end of the warm-up until clients stopped asking",
+        "operations per second that ended with ok, from the end of the warm-up until clients stopped sending",
         _throughput,
         "higher",
         0.05,

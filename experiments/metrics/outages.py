@@ -2,10 +2,10 @@
 
 An outage lies between two answers. It begins at the first of them, or at the intended start of the first operation that
 ends after it, if that is later. So the outage is the same whether clients wait for long, give up soon, or get no answer
-at all before they stop asking.
+at all before they stop sending.
 
-A lull is a time without open operations, from an operation without an answer to an answered one, or until clients
-stopped asking. It is unknown when the service came back, so a lull counts neither as an outage nor as uptime.
+A lull is an idle time without open operations, from an unanswered operation to an answered one, or until clients
+stopped sending. It is unknown when the service came back, so a lull counts neither as an outage nor as uptime.
 """
 
 from abc import ABC, abstractmethod
@@ -29,22 +29,22 @@ LONG_NS = 1_000_000_000
 
 
 MANY = 10
-"""Operations within a second; with fewer, it means little that half of them got no answer."""
+"""The fewest operations within a second for a failure rate of one half to be significant."""
 
 
 class Span(NamedTuple):
-    """The measured time; what lies outside is cut off."""
+    """The measured interval of a run; anything outside it is ignored."""
 
     begin_ns: int
     end_ns: int
 
     def cut(self, begin_ns: int, end_ns: int) -> int:
-        """How much of an interval lies inside."""
+        """How much of the given interval lies inside the span, in ns."""
         return max(0, min(end_ns, self.end_ns) - max(begin_ns, self.begin_ns))
 
 
 def measured(recording: Recording) -> Span:
-    """From the end of the warm-up until clients stopped asking."""
+    """From the end of the warm-up until clients stopped sending."""
     return Span(recording.warm_up_ns, recording.asked_until_ns)
 
 
@@ -59,7 +59,7 @@ class Asked(NamedTuple):
 
 
 class Outage(NamedTuple):
-    """A time in which the clients of one node wanted answers and got none."""
+    """An interval in which the clients of one node waited for answers and got none."""
 
     node: NodeId
     begin_ns: int
@@ -67,13 +67,13 @@ class Outage(NamedTuple):
 
 
 class Served(Protocol):
-    """Whether operations were answered, over time. It also needs the operations from before the span."""
+    """Whether operations were answered, over time. The input must include the operations from before the span."""
 
     def oks(self, span: Span) -> int:
-        """How many operations ended with ok in that time, whenever they began."""
+        """How many operations ended with ok inside the span, whenever they began."""
 
     def last_begun_ns(self, span: Span) -> int | None:
-        """When the last operation before the end was meant to start; None if there was none."""
+        """The intended start of the last operation before the span's end; None if there was none."""
 
     def longest_ns(self, span: Span) -> int | None:
         """The longest time in which no client at all was answered; None without operations."""
@@ -82,12 +82,13 @@ class Served(Protocol):
         """The long outages of each client node, sorted by start."""
 
     def unasked(self, span: Span) -> list[Span]:
-        """The long times in which no client at all waited for an answer, in order."""
+        """The long intervals in which no client at all waited for an answer, in order."""
 
     def failing(self, span: Span, unsent: Sequence[Unsent] = ()) -> list[Outage]:
-        """The times in which half or more of a client node's operations within a second got no answer.
+        """The intervals in which half or more of a client node's operations within a second got no answer.
 
-        Only seconds with MANY operations count. Sorted by begin; each lasts from its first unanswered one to its last.
+        Only seconds with at least MANY operations count. The intervals are sorted by start, and each lasts from its
+        first unanswered operation to its last.
 
         Args:
             unsent: operations that no client was free to send; they count as unanswered.
@@ -97,7 +98,7 @@ class Served(Protocol):
         """The share of time in which operations were answered; None if there was no time.
 
         An operation stands for the time from its intended start to that of the next one of its client node, or until
-        clients stop asking. A long outage in that time counts as down, though the operation was answered in the end.
+        clients stop sending. A long outage in that time counts as down, though the operation was answered in the end.
 
         Args:
             unsent: operations that no client was free to send; they count as unanswered.
@@ -105,7 +106,7 @@ class Served(Protocol):
 
 
 class Batch(NamedTuple):
-    """Some operations, as the columns that outages are computed from."""
+    """A batch of operations, as the columns that outages are computed from."""
 
     intended_ns: "NDArray[np.int64]"
     ended_ns: "NDArray[np.int64]"  # NEVER: it did not end
@@ -117,7 +118,7 @@ class Batch(NamedTuple):
         return Batch(*(column[chosen] for column in self))
 
     def sorted_by(self, times_ns: "NDArray[np.int64]") -> "Batch":
-        """The operations in the order of one of their columns; those of one moment keep their order."""
+        """The operations in the order of one of their columns; the sort is stable."""
         return self.where(times_ns.argsort(kind="stable"))
 
 
@@ -126,11 +127,11 @@ class Ends(NamedTuple):
 
     at_ns: "NDArray[np.int64]"
     answered: "NDArray[np.bool_]"  # whether one of them was answered
-    waits_ns: "NDArray[np.int64]"  # the earliest intended start of those that end later
+    waits_ns: "NDArray[np.int64]"  # the earliest intended start of the operations that end later
 
     @classmethod
     def of(cls, batch: Batch, later_ns: int) -> "Ends":
-        """Of operations in order of their ends. `later_ns`: the earliest intended start of all that end after them."""
+        """Build from a batch sorted by end. `later_ns` is the earliest intended start of all that end after it."""
         import numpy as np
 
         first = np.flatnonzero(np.diff(batch.ended_ns, prepend=-1))
@@ -140,11 +141,11 @@ class Ends(NamedTuple):
 
 
 class Silences(NamedTuple):
-    """The times without answers. A run has only a few long ones."""
+    """The intervals without answers. A run has only a few long ones."""
 
-    gaps: list[tuple[int, int]]  # the long outages in any order, with the lulls cut out; a rest may be short
+    gaps: list[tuple[int, int]]  # the long outages in any order, with the lulls cut out, which may leave short parts
     lulls: list[tuple[int, int]]  # the long ones; each lies inside a gap
-    short_ns: int  # the longest time that any other outage has inside the span
+    short_ns: int  # the longest of the other outages, clipped to the span
 
 
 class ServedBatches(ABC):
@@ -154,18 +155,18 @@ class ServedBatches(ABC):
     """
 
     def __init__(self) -> None:
-        # Each of these reads all operations, and several labels may mean the same ones.
+        # Each of these reads all operations, and several labels may select the same operations.
         self._silences = cache(self._find_silences)
         self._oks = cache(self._count_oks)
         self._served_ns = cache(self._find_served_ns)
 
     @abstractmethod
     def by_start(self) -> Iterable[Batch]:
-        """All operations in order of intended start. No batch is empty, and none splits a moment."""
+        """All operations in order of intended start. No batch is empty, and equal times share a batch."""
 
     @abstractmethod
     def by_end(self) -> Iterable[Batch]:
-        """Like `by_start`, in order of their ends; but the last batch comes first."""
+        """Like `by_start`, but in order of their ends, and with the last batch first."""
 
     @property
     @abstractmethod
@@ -176,11 +177,13 @@ class ServedBatches(ABC):
         return self._oks(span)
 
     def _count_oks(self, span: Span) -> int:
-        found = (one.ok & (one.ended_ns >= span.begin_ns) & (one.ended_ns < span.end_ns) for one in self.by_start())
-        return sum(int(one.sum()) for one in found)
+        masks = (
+            batch.ok & (batch.ended_ns >= span.begin_ns) & (batch.ended_ns < span.end_ns) for batch in self.by_start()
+        )
+        return sum(int(mask.sum()) for mask in masks)
 
     def last_begun_ns(self, span: Span) -> int | None:
-        before = (one.intended_ns[one.intended_ns < span.end_ns] for one in self.by_start())
+        before = (batch.intended_ns[batch.intended_ns < span.end_ns] for batch in self.by_start())
         return max((int(times_ns[-1]) for times_ns in before if len(times_ns)), default=None)
 
     def longest_ns(self, span: Span) -> int | None:
@@ -188,39 +191,43 @@ class ServedBatches(ABC):
         return max([silences.short_ns, *starmap(span.cut, silences.gaps)]) if self.of_node else None
 
     def outages(self, span: Span) -> list[Outage]:
-        found = [Outage(node, *gap) for node, its in self.of_node.items() for gap in its._silences(span).gaps]
-        return sorted((one for one in found if one.end_ns - one.begin_ns >= LONG_NS), key=itemgetter(1, 0))
+        outages = [Outage(node, *gap) for node, served in self.of_node.items() for gap in served._silences(span).gaps]
+        return sorted(
+            (outage for outage in outages if outage.end_ns - outage.begin_ns >= LONG_NS), key=itemgetter(1, 0)
+        )
 
     def unasked(self, span: Span) -> list[Span]:
         import numpy as np
 
-        found: list[Span] = []
+        idle: list[Span] = []
         busy_until_ns = span.begin_ns
         for batch in self.by_start():
             until_ns = np.maximum.accumulate(np.append(busy_until_ns, batch.ended_ns))
             long = (batch.intended_ns <= span.end_ns) & (batch.intended_ns - until_ns[:-1] >= LONG_NS)
-            found += map(Span, until_ns[:-1][long].tolist(), batch.intended_ns[long].tolist())
+            idle += map(Span, until_ns[:-1][long].tolist(), batch.intended_ns[long].tolist())
             busy_until_ns = int(until_ns[-1])
-        return [*found, Span(busy_until_ns, span.end_ns)] if span.end_ns - busy_until_ns >= LONG_NS else found
+        return [*idle, Span(busy_until_ns, span.end_ns)] if span.end_ns - busy_until_ns >= LONG_NS else idle
 
     def failing(self, span: Span, unsent: Sequence[Unsent] = ()) -> list[Outage]:
-        found: list[Outage] = []
-        for node, its in self.of_node.items():
-            for at_ns in its._bad(span.end_ns, [one.intended_ns for one in unsent if one.node == node]):
-                if found and found[-1].node == node and at_ns - found[-1].end_ns <= LONG_NS:
-                    found[-1] = found[-1]._replace(end_ns=at_ns)
+        outages: list[Outage] = []
+        for node, served in self.of_node.items():
+            for at_ns in served._failing_starts(
+                span.end_ns, [operation.intended_ns for operation in unsent if operation.node == node]
+            ):
+                if outages and outages[-1].node == node and at_ns - outages[-1].end_ns <= LONG_NS:
+                    outages[-1] = outages[-1]._replace(end_ns=at_ns)
                 else:
-                    found.append(Outage(node, at_ns, at_ns))
-        return sorted(found, key=itemgetter(1, 0))
+                    outages.append(Outage(node, at_ns, at_ns))
+        return sorted(outages, key=itemgetter(1, 0))
 
     def uptime(self, unsent: Sequence[Unsent], span: Span) -> float | None:
-        in_vain: dict[NodeId, list[int]] = defaultdict(list)
-        for one in unsent:
-            in_vain[one.node].append(one.intended_ns)
+        unsent_ns: dict[NodeId, list[int]] = defaultdict(list)
+        for operation in unsent:
+            unsent_ns[operation.node].append(operation.intended_ns)
         served_ns = whole_ns = 0
-        for node in sorted({*self.of_node, *in_vain}):
-            its = self.of_node.get(node) or ServedColumns(())
-            of_node = its._served_ns(tuple(in_vain[node]), span)
+        for node in sorted({*self.of_node, *unsent_ns}):
+            served = self.of_node.get(node) or ServedColumns(())
+            of_node = served._served_ns(tuple(unsent_ns[node]), span)
             served_ns, whole_ns = served_ns + of_node[0], whole_ns + of_node[1]
         return served_ns / whole_ns if whole_ns else None
 
@@ -242,10 +249,10 @@ class ServedBatches(ABC):
         return served_ns, span.cut(first_ns, NEVER) - sum(starmap(span.cut, lulls))
 
     def _find_silences(self, span: Span) -> Silences:
-        """Go from the last end to the first: an outage begins with the earliest start of what ends later."""
+        """Scan the ends backwards: an outage begins at the earliest start of the operations that end later."""
         import numpy as np
 
-        gaps: list[tuple[int, int]] = []  # from the last to the first, as the lulls
+        gaps: list[tuple[int, int]] = []  # latest first, like the lulls
         lulls: list[tuple[int, int]] = []
         short_ns, later_ns, next_answer_ns, is_next_answered = 0, NEVER, NEVER, True
         for batch in chain(self.by_end(), [_answer_at(0)]):  # so the time before the first answer is a gap too
@@ -264,25 +271,25 @@ class ServedBatches(ABC):
         return Silences(list(without(gaps, lulls)), lulls, short_ns)
 
     def _starts(self, unsent_ns: Sequence[int]) -> Iterator[tuple["NDArray[np.int64]", "NDArray[np.bool_]"]]:
-        """The intended starts in order and in batches, those of unsent operations too, and which were answered."""
+        """Yield the sorted intended starts in batches, unsent operations included, with a mask of the answered."""
         import numpy as np
 
         rest_ns = np.array(sorted(unsent_ns), np.int64)
         for batch in self.by_start():
             starts_ns, answered = batch.intended_ns, batch.answered
             if due := int(rest_ns.searchsorted(starts_ns[-1], side="right")):
-                places = starts_ns.searchsorted(rest_ns[:due])
-                starts_ns, answered = np.insert(starts_ns, places, rest_ns[:due]), np.insert(answered, places, False)
+                indexes = starts_ns.searchsorted(rest_ns[:due])
+                starts_ns, answered = np.insert(starts_ns, indexes, rest_ns[:due]), np.insert(answered, indexes, False)
                 rest_ns = rest_ns[due:]
             yield starts_ns, answered
         if len(rest_ns):
             yield rest_ns, np.zeros(len(rest_ns), np.bool_)
 
-    def _bad(self, stop_ns: int, unsent_ns: Sequence[int]) -> Iterator[int]:
-        """The starts of unanswered operations, where half or more of MANY in the second before got no answer."""
+    def _failing_starts(self, stop_ns: int, unsent_ns: Sequence[int]) -> Iterator[int]:
+        """The starts of unanswered operations whose preceding second had MANY operations, half or more unanswered."""
         import numpy as np
 
-        at_ns, answered = np.zeros(0, np.int64), np.zeros(0, np.bool_)  # of a batch and the second before it
+        at_ns, answered = np.zeros(0, np.int64), np.zeros(0, np.bool_)  # the current batch and the second before it
         for new_ns, new_answered in self._starts(unsent_ns):
             kept = at_ns >= new_ns[0] - LONG_NS
             at_ns, answered = np.append(at_ns[kept], new_ns), np.append(answered[kept], new_answered)
@@ -301,12 +308,12 @@ class ServedColumns(ServedBatches):
 
         super().__init__()
         rows = list(asked)
-        self._node = np.array([one.node for one in rows], dtype=np.int32)
+        self._node = np.array([row.node for row in rows], dtype=np.int32)
         self._all = Batch(
-            np.array([one.intended_ns for one in rows], dtype=np.int64),
-            np.array([NEVER if one.ended_ns is None else one.ended_ns for one in rows], dtype=np.int64),
-            np.array([one.answered for one in rows], dtype=np.bool_),
-            np.array([one.ok for one in rows], dtype=np.bool_),
+            np.array([row.intended_ns for row in rows], dtype=np.int64),
+            np.array([NEVER if row.ended_ns is None else row.ended_ns for row in rows], dtype=np.int64),
+            np.array([row.answered for row in rows], dtype=np.bool_),
+            np.array([row.ok for row in rows], dtype=np.bool_),
         )
 
     @classmethod
@@ -317,9 +324,9 @@ class ServedColumns(ServedBatches):
 
     @staticmethod
     def _of(node: "NDArray[np.int32]", operations: Batch) -> "ServedColumns":
-        made = ServedColumns(())
-        made._node, made._all = node, operations
-        return made
+        served = ServedColumns(())
+        served._node, served._all = node, operations
+        return served
 
     def by_start(self) -> Iterable[Batch]:
         return [self._all.sorted_by(self._all.intended_ns)] if len(self._node) else []
@@ -333,7 +340,7 @@ class ServedColumns(ServedBatches):
         if len(nodes) == 1:
             return {nodes[0]: self}
         chosen = {node: self._node == node for node in nodes}
-        return {node: self._of(self._node[its], self._all.where(its)) for node, its in chosen.items()}
+        return {node: self._of(self._node[mask], self._all.where(mask)) for node, mask in chosen.items()}
 
 
 def _answer_at(at_ns: int) -> Batch:
@@ -358,7 +365,7 @@ def _without_silences(times_ns: "NDArray[np.int64]", silent: Sequence[tuple[int,
 
 
 def without(gaps: Iterable[tuple[int, int]], lulls: Iterable[tuple[int, int]]) -> Iterator[tuple[int, int]]:
-    """The gaps without the lulls inside them. All lists go from the last to the first."""
+    """The gaps with the lulls cut out. Both inputs and the result are ordered latest first."""
     coming = deque(lulls)
     for begin_ns, gap_end_ns in gaps:
         end_ns = gap_end_ns

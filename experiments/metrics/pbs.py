@@ -3,8 +3,8 @@
 Source: Bailis, Venkataraman, Franklin, Hellerstein, Stoica, "Probabilistically bounded staleness for practical partial
 quorums", VLDB 2012: k-staleness (§3.1), and t-visibility by Monte Carlo over the one-way delays W, A, R and S (§5.1).
 
-Here every server is a replica and may coordinate, its own copy costs no trip, and each link has delays of its own; the
-paper draws all links from one distribution and has coordinators that are no replicas.
+Here every server is a replica and may coordinate, its own copy costs no trip, and each link has its own delays; the
+paper draws all links from one distribution and has coordinators that are not replicas.
 """
 
 from collections.abc import Mapping, Sequence
@@ -55,7 +55,7 @@ def staleness_ends_ns(
     Args:
         delays_ns: one-way delays to draw from, by link, both ways of a pair alike.
         client_ns: one-way delays between a client and its coordinator.
-        coordinated: how many writes, then how many reads each server coordinates; by default all as many.
+        coordinated: how many writes, then how many reads each server coordinates; equal by default.
     """
     rng = np.random.default_rng(seed)
     n, r, w = quorum
@@ -73,10 +73,10 @@ def staleness_ends_ns(
     for writer in range(n):
         for reader in range(n):
             samples = SAMPLES * writes[writer] * reads[reader] // (sum(writes) * sum(reads))
-            spread, back, ask, answer = (draw(one, samples) for one in (writer, writer, reader, reader))
+            spread, back, request, answer = (draw(server, samples) for server in (writer, writer, reader, reader))
             committed = np.sort(spread + back, axis=1)[:, w - 1]
-            first = np.argsort(ask + answer, axis=1)[:, :r]
-            missed_until = np.take_along_axis(spread - ask, first, axis=1).min(axis=1) - committed
+            first = np.argsort(request + answer, axis=1)[:, :r]
+            missed_until = np.take_along_axis(spread - request, first, axis=1).min(axis=1) - committed
             ends.append(missed_until - rng.choice(client_ns, samples) - rng.choice(client_ns, samples))
     return np.sort(np.concatenate(ends))
 

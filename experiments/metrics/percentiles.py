@@ -21,7 +21,7 @@ def percentile(values: "NDArray[np.int64]", per_mille: int, *, at_least: int = 1
     Args:
         values: sorted.
         per_mille: the share in thousandths: 500 is the median, 990 the 99th percentile, 1000 the largest value.
-        at_least: with fewer values there is no such percentile, and the answer is None.
+        at_least: with fewer values there is no such percentile, and the result is None.
 
     Source: "inverted_cdf", method 1 of Hyndman and Fan, "Sample quantiles in statistical packages", 1996.
     """
@@ -32,5 +32,5 @@ def percentile(values: "NDArray[np.int64]", per_mille: int, *, at_least: int = 1
 
 
 def rank_of(count: int, per_mille: int) -> int:
-    """The place of a percentile among `count` sorted values, counted from 1."""
+    """The rank of a percentile among `count` sorted values, counted from 1."""
     return max(-(-count * per_mille // 1000), 1)

@@ -1,4 +1,4 @@
-"""The copies of a run's read models: when each showed which appends, what that cost, and how long rebuilds took."""
+"""Tracks each copy of a run's read models: its lag behind the event store, its work, and its rebuild times."""
 
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
@@ -20,38 +20,38 @@ class Appends:
 
     positions: list[int] = field(default_factory=list)
     times_ns: list[int] = field(default_factory=list)
-    leader: NodeId | None = None  # None: it has one server
-    shown: int = 0  # the position that some copy has shown, and that is therefore committed
+    leader: NodeId | None = None  # None if the store has a single server
+    shown: int = 0  # the highest position that a copy has served, which is therefore committed
 
     def add(self, position: int, time_ns: int, *, is_new_leader: bool) -> None:
-        """A new leader may lack appends that were not committed, and gives their positions anew."""
+        """Record an append. A new leader may lack uncommitted appends, and then reuses their positions."""
         if is_new_leader:
             kept = bisect_left(self.positions, max(position, self.shown + 1))
             del self.positions[kept:], self.times_ns[kept:]
-        if position > (self.positions[-1] if self.positions else 0):  # else it has recorded a refusal
+        if position > (self.positions[-1] if self.positions else 0):  # otherwise the store has only recorded a refusal
             self.positions.append(position)
             self.times_ns.append(time_ns)
 
     def between(self, after: int, until: int, since_ns: int) -> list[int]:
         """The times, from `since_ns` on, of the appends between two positions."""
         times_ns = self.times_ns[bisect_right(self.positions, after) : bisect_right(self.positions, until)]
-        return [one for one in times_ns if one >= since_ns]
+        return [time_ns for time_ns in times_ns if time_ns >= since_ns]
 
 
 @dataclass
 class Copy:
     """One read model on one server."""
 
-    building_since_ns: int | None = None  # None: it answers
+    building_since_ns: int | None = None  # None once it serves reads
     is_replaced: bool = False
     position: int = 0
-    shown: int = 0  # the furthest position at which it has answered
-    worked_ns: int = 0  # after the warm-up, on `events`
+    shown: int = 0  # the highest position that it has served
+    worked_ns: int = 0  # time spent on `events`, after the warm-up
     events: int = 0
 
 
 class ReadModels:
-    """Follows the events of a run."""
+    """The lags, work and rebuilds of all read models, computed in one pass over a run's events."""
 
     def __init__(self, run: Recording) -> None:
         self.warm_up_ns, self.end_ns = run.warm_up_ns, run.end_ns
@@ -62,11 +62,13 @@ class ReadModels:
         self.copies: dict[NodeId, dict[str, Copy]] = defaultdict(dict)
         self.lags_ns: list[int] = []
         self.rebuilds_ns: list[int] = []
-        self._restarts: dict[NodeId, tuple[int, bool]] = {}  # when each last started, and whether it had a model
+        self._restarts: dict[NodeId, tuple[int, bool]] = {}  # when each node last started, and whether it had a model
         self._writers: dict[str, NodeId] = {}
-        for seen in of_kinds(run.events, CallBegan, EventsKept, EventsShown, ModelReplaced, NodeStarted, RoleChanged):
-            node, time_ns = seen.node, seen.time_ns
-            match seen.event:
+        for observed in of_kinds(
+            run.events, CallBegan, EventsKept, EventsShown, ModelReplaced, NodeStarted, RoleChanged
+        ):
+            node, time_ns = observed.node, observed.time_ns
+            match observed.event:
                 case CallBegan(function="follow", service=store):
                     self.follows[self.service_of[node]].add(store)
                 case RoleChanged(role="leader"):
@@ -87,13 +89,15 @@ class ReadModels:
             self._writers[service] = node
 
     def _work(self, node: NodeId, event: EventsShown, time_ns: int) -> None:
-        if event.model not in self.copies[node]:  # a model that joins older ones is built from the first event
+        if event.model not in self.copies[node]:  # a model added next to older ones is built from the first event
             started_ns, had_model = self._restarts.get(node, (0, False))
             self.copies[node][event.model] = Copy(started_ns if had_model else None)
         copy = self.copies[node][event.model]
         if copy.building_since_ns is None:
             copy.is_replaced = False
-            if time_ns >= self.warm_up_ns and copy.shown <= copy.position < event.position:  # else its disk was lost
+            if (
+                time_ns >= self.warm_up_ns and copy.shown <= copy.position < event.position
+            ):  # a position behind `shown` means a lost disk
                 copy.worked_ns += event.worked_ns
                 copy.events += event.position - copy.position
             self._show(node, copy, event.position, time_ns)
@@ -104,30 +108,33 @@ class ReadModels:
         new = copies.setdefault(event.model, Copy())
         since_ns = time_ns if new.building_since_ns is None else new.building_since_ns
         self.rebuilds_ns.append(max(event.took_ns, time_ns - since_ns))  # `took_ns` counts from the last crash
-        new.shown = max(one.shown for one in copies.values())
-        for one in copies.values():
-            one.is_replaced, one.building_since_ns = one is not new, None
+        new.shown = max(copy.shown for copy in copies.values())
+        for copy in copies.values():
+            copy.is_replaced, copy.building_since_ns = copy is not new, None
         self._show(node, new, event.position, time_ns)
 
     def _show(self, node: NodeId, copy: Copy, position: int, time_ns: int) -> None:
         for name in self.follows[self.service_of[node]]:
             store = self.stores[name]
-            self.lags_ns += [time_ns - one for one in store.between(copy.shown, position, self.warm_up_ns)]
+            self.lags_ns += [
+                time_ns - appended_ns for appended_ns in store.between(copy.shown, position, self.warm_up_ns)
+            ]
             store.shown = max(store.shown, position)
         copy.shown = max(copy.shown, position)
 
     def open_lags_ns(self) -> list[int]:
-        """For each append and each copy that has not shown it: the time until the end of the run."""
-        found: list[int] = []
+        """For each append and each serving copy that has not shown it: the time until the end of the run."""
+        lags_ns: list[int] = []
         readers = dict.fromkeys(self.service_of[node] for node in self.copies)
         for node in (node for service in readers for node in self.servers[service]):
             copies = self.copies.get(node) or {"": Copy()}
-            for copy in (one for one in copies.values() if not one.is_replaced and one.building_since_ns is None):
+            serving = (copy for copy in copies.values() if not copy.is_replaced and copy.building_since_ns is None)
+            for copy in serving:
                 for name in self.follows[self.service_of[node]]:
-                    found += [
-                        self.end_ns - one for one in self.stores[name].between(copy.shown, 1 << 62, self.warm_up_ns)
+                    lags_ns += [
+                        self.end_ns - at_ns for at_ns in self.stores[name].between(copy.shown, 1 << 62, self.warm_up_ns)
                     ]
-        return found
+        return lags_ns
 
 
 @once_per_run

@@ -19,13 +19,13 @@ from splitbrain.experiments.recording import Recording, of_kinds
 from splitbrain.experiments.recording.pending_work import faults_in, settle_times_in
 
 _Change = tuple[NodeId, int]
-"""(origin, number)"""
+"""A change, identified by (origin, number)."""
 
 
 def _carts(sample: Sample) -> list[Sequence[Operation]]:
     """The operations on the carts of each store, warm-up included."""
-    found = (Sample(one.recording, one.recording.history).of_model("carts") for one in sample.systems)
-    return [operations for operations in found if operations]
+    histories = (Sample(system.recording, system.recording.history).of_model("carts") for system in sample.systems)
+    return [operations for operations in histories if operations]
 
 
 def _versions_max(sample: Sample) -> float | None:
@@ -33,18 +33,18 @@ def _versions_max(sample: Sample) -> float | None:
 
 
 def _certain(items: Callable[[Fates], list[tuple[str, Any]]]) -> Callable[[Sample], float | None]:
-    """The number of items with some fate; no value where `carts-kept` says unknown: their last reads came too soon."""
+    """A metric that counts the items with an anomaly; no value if the last reads came too soon for `carts-kept`."""
 
     def measure(sample: Sample) -> float | None:
         run, counts, uncertain = sample.recording, list[int | None](), 0
         for operations in _carts(sample):
             fates = fates_of(operations)
-            if fates is None or not (found := items(fates)):
+            if fates is None or not (anomalous := items(fates)):
                 counts.append(None if fates is None else 0)
                 continue
             early = read_too_soon(operations, faults_in(run), settle_times_in(run, REGIONS_SETTLE))
-            uncertain += len(early.intersection(found))
-            counts.append(sum(one not in early for one in found) or None)
+            uncertain += len(early.intersection(anomalous))
+            counts.append(sum(item not in early for item in anomalous) or None)
         if uncertain and total(counts) is None:
             raise NoValue(f"the last reads came while the changes of {uncertain:,} items could still be in flight")
         return total(counts)
@@ -53,10 +53,11 @@ def _certain(items: Callable[[Fates], list[tuple[str, Any]]]) -> Callable[[Sampl
 
 
 def _stale_share(sample: Sample) -> float | None:
-    """Reads of the warm-up are left out; its adds are not, since later reads must show them."""
+    """The share of reads that miss an item. Reads of the warm-up are left out, but its adds must be visible."""
     since_ns = sample.recording.warm_up_ns
     stores = (
-        [one for one in those if one.function != "read" or one.intended_ns >= since_ns] for those in _carts(sample)
+        [operation for operation in history if operation.function != "read" or operation.intended_ns >= since_ns]
+        for history in _carts(sample)
     )
     missing = [missing > 0 for operations in stores for missing in missing_in(operations)]
     return sum(missing) / len(missing) if missing else None
@@ -64,11 +65,13 @@ def _stale_share(sample: Sample) -> float | None:
 
 @once_per_run
 def _arrivals(run: Recording) -> dict[_Change, dict[str, int]]:
-    """Each change -> the regions that have had it, and since when."""
+    """For each change, the regions that it reached, and when it first did."""
     arrivals: dict[_Change, dict[str, int]] = defaultdict(dict)
-    for seen in of_kinds(run.events, ChangeHeld):
-        assert isinstance(seen.event, ChangeHeld)
-        arrivals[seen.event.origin, seen.event.number].setdefault(run.topology.regions[seen.node], seen.time_ns)
+    for observed in of_kinds(run.events, ChangeHeld):
+        assert isinstance(observed.event, ChangeHeld)
+        arrivals[observed.event.origin, observed.event.number].setdefault(
+            run.topology.regions[observed.node], observed.time_ns
+        )
     return arrivals
 
 
@@ -94,30 +97,30 @@ def _exposures_ns(run: Recording) -> Iterator[int]:
     """
     replicas = {
         node
-        for name, known in run.known_of.items()
-        if ChangeHeld in known.system_events
+        for name, service in run.known_of.items()
+        if ChangeHeld in service.system_events
         for node in run.topology.services[name]
     }
     made_ns: dict[_Change, int] = {}
     copies: dict[_Change, int] = defaultdict(int)  # on running servers
     held: dict[NodeId, set[_Change]] = defaultdict(set)
     ages_ns: dict[_Change, int] = {}  # of the changes that no running server has
-    for seen in of_kinds(run.events, ChangeHeld, NodeStopped, NodeStarted):
-        event, has = seen.event, held[seen.node]
+    for observed in of_kinds(run.events, ChangeHeld, NodeStopped, NodeStarted):
+        event, has = observed.event, held[observed.node]
         if isinstance(event, ChangeHeld):
             change = event.origin, event.number
-            made_ns.setdefault(change, seen.time_ns)
+            made_ns.setdefault(change, observed.time_ns)
             copies[change] += change not in has
             has.add(change)
             ages_ns.pop(change, None)
-        elif isinstance(event, NodeStarted):  # it emits again what its disk still has
-            yield from (ages_ns.pop(change) for change in held.pop(seen.node) if change in ages_ns)
-        elif has or seen.node in replicas:
+        elif isinstance(event, NodeStarted):  # a restarted node emits again the changes that its disk still has
+            yield from (ages_ns.pop(change) for change in held.pop(observed.node) if change in ages_ns)
+        elif has or observed.node in replicas:
             yield 0
             for change in has:
                 copies[change] -= 1
                 if not copies[change]:
-                    ages_ns[change] = seen.time_ns - made_ns[change]
+                    ages_ns[change] = observed.time_ns - made_ns[change]
     yield from ages_ns.values()
 
 
@@ -128,7 +131,7 @@ def _rpo(sample: Sample) -> float | None:
 
 
 def _detection(sample: Sample) -> float | None:
-    return in_ms(max((one.marked_ns - one.begin_ns for one in outages(sample.recording)), default=None))
+    return in_ms(max((outage.marked_ns - outage.begin_ns for outage in outages(sample.recording)), default=None))
 
 
 def _rto(sample: Sample) -> float | None:

@@ -27,57 +27,59 @@ from splitbrain.experiments.recording.pending_work import settle_times_in
 
 def _stores(sample: Sample) -> list[tuple[Sample, Judged]]:
     """The systems with gets and puts, and their findings. Raises NoValue if these can't be judged."""
-    found = [(one, one.siblings) for one in sample.systems if one.siblings is not None]
-    for one, judged in found:
-        run = one.recording
+    systems = [(system, system.siblings) for system in sample.systems if system.siblings is not None]
+    for system, judged in systems:
+        run = system.recording
         if judged.repeated:
             raise NoValue(f"it needs unique values, but {judged.repeated} got the same one in two puts")
-        stores = [name for name, known in run.known_of.items() if Held in known.system_events or known.quorums]
+        stores = [name for name, service in run.known_of.items() if Held in service.system_events or service.quorums]
         if len(stores) > 1 and not run.topology.focus:
-            asked = {run.topology.service_of(node) for node in {put.node for put in of_functions(run.history, "put")}}
-            if len(asked.intersection(stores)) > 1:
+            targets = {run.topology.service_of(node) for node in {put.node for put in of_functions(run.history, "put")}}
+            if len(targets.intersection(stores)) > 1:
                 raise NoValue("several stores may have keys of the same name; use the label service")
-    return found
+    return systems
 
 
 def _false_conflicts(sample: Sample) -> float | None:
     since_ns = sample.recording.warm_up_ns
     counts = (
-        false_conflicts(replication.with_siblings(one.recording), since_ns=since_ns) for one, _ in _stores(sample)
+        false_conflicts(replication.with_siblings(system.recording), since_ns=since_ns) for system, _ in _stores(sample)
     )
     return total([count for count in counts if count is not None])
 
 
 def _certain(findings: Callable[[Judged], list[Finding]]) -> Callable[[Sample], float | None]:
-    """The number of findings; no value where their checker says unknown: the last reads are missing, or too early."""
+    """A metric that counts findings; no value if the last reads are missing or too early for the checker."""
 
     def count(sample: Sample) -> float | None:
-        counts = [of_system(one, judged) for one, judged in _stores(sample)]
+        counts = [of_system(system, judged) for system, judged in _stores(sample)]
         if counts and total(counts) is None:
             raise NoValue("no read came late enough after the last write and fault; give the workload a longer settle")
         return total(counts)
 
     def of_system(sample: Sample, judged: Judged) -> int | None:
-        if not (found := findings(judged)):
+        if not (candidates := findings(judged)):
             return 0 if judged.last_reads else None
         run = of_judged_stores(sample.recording)
-        return len(conclusive(judged, found, replicas_apart_in(run), settle_times_in(run))) or None
+        return len(conclusive(judged, candidates, replicas_apart_in(run), settle_times_in(run))) or None
 
     return count
 
 
-def _of_events(figure: Callable[[Sequence[Observed]], float | None]) -> Callable[[Sample], float | None]:
-    return lambda sample: figure(sample.recording.events)
+def _of_events(compute: Callable[[Sequence[Observed]], float | None]) -> Callable[[Sample], float | None]:
+    return lambda sample: compute(sample.recording.events)
 
 
-def _background(work: str, what: str) -> Callable[[Sample], float | None]:
-    return lambda sample: replication.background(sample.recording.events, work, what)
+def _background(work: str, field: str) -> Callable[[Sample], float | None]:
+    return lambda sample: replication.background(sample.recording.events, work, field)
 
 
 def _spread(sample: Sample, *, most: bool) -> float | None:
-    """With several services, that of the most uneven one."""
+    """The keys of the fullest or emptiest server / the mean. With several services, the most uneven one counts."""
     extreme = max if most else min
-    spreads = (extreme(one) * len(one) / sum(one) for one in replication.shares_by_service(sample.recording))
+    spreads = (
+        extreme(counts) * len(counts) / sum(counts) for counts in replication.shares_by_service(sample.recording)
+    )
     return extreme(spreads, default=None)
 
 
@@ -85,29 +87,29 @@ def _gets(sample: Sample) -> Iterator[Operation]:
     """The successful gets of a store with siblings, after the warm-up."""
     run = sample.recording
     gets = of_functions(replication.with_siblings(run), "get")
-    return (one for one in gets if one.outcome == "ok" and one.intended_ns >= run.warm_up_ns)
+    return (get for get in gets if get.outcome == "ok" and get.intended_ns >= run.warm_up_ns)
 
 
 def _siblings_max(sample: Sample) -> float | None:
-    judged = [(one, one.siblings) for one in sample.systems if one.siblings is not None]
+    judged = [(system, system.siblings) for system in sample.systems if system.siblings is not None]
     if not sample.recording.warm_up_ns:
-        return max((found.siblings_max for _, found in judged), default=None)
-    return max((len(shown_by(get)) for one, _ in judged for get in _gets(one)), default=None)
+        return max((findings.siblings_max for _, findings in judged), default=None)
+    return max((len(shown_by(get)) for system, _ in judged for get in _gets(system)), default=None)
 
 
 def _staleness(sample: Sample) -> float | None:
     since_ns, stores = sample.recording.warm_up_ns, _stores(sample)
-    gets = sum(sum(1 for _ in _gets(one)) if since_ns else judged.reads for one, judged in stores)
+    gets = sum(sum(1 for _ in _gets(system)) if since_ns else judged.reads for system, judged in stores)
     stale = sum(finding.read.intended_ns >= since_ns for _, judged in stores for finding in judged.stale)
     return stale / gets if gets else None
 
 
 def _converged_ms(sample: Sample) -> float | None:
     run = sample.recording
-    found = replication.converged_ms(run)
-    if found is None and any(of_kinds(run.events, Held)):
+    converged_ms = replication.converged_ms(run)
+    if converged_ms is None and any(of_kinds(run.events, Held)):
         raise NoValue("replicas still differ at the end of the run")
-    return found
+    return converged_ms
 
 
 def _rebalancing_ms(sample: Sample) -> float | None:
@@ -116,7 +118,7 @@ def _rebalancing_ms(sample: Sample) -> float | None:
 
 
 def _p99_rebalancing_ms(sample: Sample) -> float | None:
-    """An operation counts if keys moved in the service that it was sent to, or in one which that service calls."""
+    """The p99 latency of operations that were open while keys moved in their service, or in one that it calls."""
     run = sample.recording
     spans = replication.rebalancing_by_service(run.events, run.topology)
     if not spans:
@@ -128,11 +130,11 @@ def _p99_rebalancing_ms(sample: Sample) -> float | None:
         return Intervals((span for store in reached for span in spans.get(store, ())), itemgetter(0, 1))
 
     latencies = sorted_ns(
-        one.return_ns - one.intended_ns
-        for one in sample.operations
-        if one.return_ns is not None
-        and is_answered(one)
-        and spans_of(run.topology.service_of(one.node)).overlap(one.intended_ns, one.return_ns)
+        operation.return_ns - operation.intended_ns
+        for operation in sample.operations
+        if operation.return_ns is not None
+        and is_answered(operation)
+        and spans_of(run.topology.service_of(operation.node)).overlap(operation.intended_ns, operation.return_ns)
     )
     return in_ms(percentile(latencies, 990, at_least=P99_NEEDS))
 
@@ -147,7 +149,7 @@ REPLICAS = (
         "writes_lost",
         "count",
         "confirmed puts that the key's last read misses",
-        _certain(lambda found: found.lost),
+        _certain(lambda judged: judged.lost),
         "lower",
         more="As in the checker `writes-kept`, a last read proves a loss only if it began a second or more after the "
         "key's last write. Unless the quorums are strict and overlap, it must also begin a second after the last "
@@ -159,7 +161,7 @@ REPLICAS = (
         "siblings_false",
         "count",
         "values that another write had replaced and the key's last read still shows",
-        _certain(lambda found: found.false_siblings),
+        _certain(lambda judged: judged.false_siblings),
         "lower",
         of_final_state=True,
     ),
@@ -167,7 +169,7 @@ REPLICAS = (
         "resurrected",
         "count",
         "deleted values that the key's last read shows",
-        _certain(lambda found: found.resurrected),
+        _certain(lambda judged: judged.resurrected),
         "lower",
         of_final_state=True,
     ),
@@ -333,7 +335,7 @@ REPLICAS = (
     Metric(
         "scan_shards_mean",
         "count",
-        "mean number of servers that a scan asked",
+        "mean number of servers that a scan queried",
         lambda sample: replication.scan_shards(sample.operations),
         "lower",
         0.05,

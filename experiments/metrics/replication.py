@@ -1,4 +1,4 @@
-"""Figures of replicated stores, computed from a recording, for the metrics."""
+"""Computations behind the metrics of replicated stores: convergence, hints, clock sizes and rebalancing."""
 
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
@@ -19,7 +19,7 @@ from splitbrain.experiments.recording.long_history import of_functions
 from splitbrain.experiments.recording.services import asked_by, calls, of_workloads
 
 MS = 1e6  # ns
-PAUSE_NS = 100_000_000  # a shorter pause between the batches of two changes is not counted as one
+PAUSE_NS = 100_000_000  # transfers of two ring changes that are no further apart count as one span
 
 
 def with_siblings(run: Recording) -> Sequence[Operation]:
@@ -30,26 +30,28 @@ def with_siblings(run: Recording) -> Sequence[Operation]:
 
 def judged(history: Sequence[Operation], events: Iterable[Observed] = ()) -> Judged | None:
     """Lost, stale and resurrected writes, if the history has gets and puts. The events show what was sent twice."""
-    asked = of_functions(history, *JUDGED)
-    found = judge_siblings(asked, events) if asked else None
-    return found if found is not None and found.writes else None
+    operations = of_functions(history, *JUDGED)
+    findings = judge_siblings(operations, events) if operations else None
+    return findings if findings is not None and findings.writes else None
 
 
 def background(events: Iterable[Observed], work: str, what: str) -> int | None:
-    """Keys or bytes that background work of a kind sent; None if there was none."""
-    batches = [one.event for one in of_kinds(events, Background) if getattr(one.event, "work", None) == work]
+    """The total of the field `what` (keys or bytes) over one kind of background work; None if there was none."""
+    batches = [
+        observed.event for observed in of_kinds(events, Background) if getattr(observed.event, "work", None) == work
+    ]
     return sum(getattr(event, what) for event in batches) if batches else None
 
 
 def hints(events: Iterable[Observed]) -> int | None:
-    """Writes kept for owners that were down."""
-    hinted = (one.event for one in of_kinds(events, Hinted))
+    """The number of hints: writes kept for owners that were down."""
+    hinted = (observed.event for observed in of_kinds(events, Hinted))
     return sum(event.keys for event in hinted if isinstance(event, Hinted) and event.keys > 0) or None
 
 
 def handed_off(events: Iterable[Observed]) -> int | None:
-    """Hints that their owners have taken. A batch that is sent again counts once."""
-    hinted = (one.event for one in of_kinds(events, Hinted))
+    """The number of hints handed off to their owners. A batch that is sent again counts once."""
+    hinted = (observed.event for observed in of_kinds(events, Hinted))
     return -sum(event.keys for event in hinted if isinstance(event, Hinted) and event.keys < 0) or None
 
 
@@ -81,18 +83,27 @@ def shares_by_service(recording: Recording) -> list[list[int]]:
     counts = Counter(node for marks in final_state(recording.events).holds.values() for node in marks)
     if not counts:
         return []
-    rings = [(one.node, one.event) for one in of_kinds(recording.events, Owned) if isinstance(one.event, Owned)]
+    rings = [
+        (observed.node, observed.event)
+        for observed in of_kinds(recording.events, Owned)
+        if isinstance(observed.event, Owned)
+    ]
     owned = {node: ring.partitions for node, ring in rings}
     members = {recording.topology.service_of(node): ring.members for node, ring in rings}
-    found = []
+    counts_by_service = []
     for service, nodes in recording.topology.services.items():
         if held := [counts[node] for node in nodes if counts[node] and owned.get(node, 1)]:
-            found.append(held + [0] * (members.get(service, 0) - len(held)))  # a member may own no partition
-    return found
+            counts_by_service.append(
+                held + [0] * (members.get(service, 0) - len(held))
+            )  # a member may own no partition
+    return counts_by_service
 
 
 def converged_ms(recording: Recording) -> float | None:
-    """See the metric; with several stores the longest time. None if replicas differ in the end."""
+    """The time from the last write or fault to the last change of a replica; None if replicas differ in the end.
+
+    With several stores it is the longest of their times.
+    """
     if keys_apart(recording.events, recording.topology) != 0:
         return None
     changes_ns = _last_changes_ns(recording)
@@ -101,16 +112,20 @@ def converged_ms(recording: Recording) -> float | None:
 
 
 def _last_changes_ns(run: Recording) -> dict[str, int]:
-    """Store -> when one of its replicas last took a new value. Loading its disk is no change, nor is dropping a key."""
-    loaded_ns: dict[NodeId, int | None] = {}  # when the events of its last restart left, all at once; None: not yet
+    """For each store, when a replica last took a new value. Loading from disk and dropping a key don't count."""
+    loaded_ns: dict[NodeId, int | None] = {}  # when a restarted node reported its disk's contents; None: not yet
     changed_ns: dict[NodeId, int] = {}
-    for one in of_kinds(run.events, Held, NodeStarted, Owned, CaughtUp):
-        if isinstance(one.event, NodeStarted):
-            loaded_ns[one.node] = None if one.event.incarnation else -1
-        elif loaded_ns.get(one.node, -1) is None:
-            loaded_ns[one.node] = one.time_ns
-        elif isinstance(one.event, Held) and one.event.fingerprint and one.time_ns != loaded_ns.get(one.node):
-            changed_ns[one.node] = one.time_ns
+    for observed in of_kinds(run.events, Held, NodeStarted, Owned, CaughtUp):
+        if isinstance(observed.event, NodeStarted):
+            loaded_ns[observed.node] = None if observed.event.incarnation else -1
+        elif loaded_ns.get(observed.node, -1) is None:
+            loaded_ns[observed.node] = observed.time_ns
+        elif (
+            isinstance(observed.event, Held)
+            and observed.event.fingerprint
+            and observed.time_ns != loaded_ns.get(observed.node)
+        ):
+            changed_ns[observed.node] = observed.time_ns
     return {run.topology.service_of(node): at_ns for node, at_ns in sorted(changed_ns.items(), key=itemgetter(1))}
 
 
@@ -122,12 +137,14 @@ def _disturbed_ns(run: Recording, store: str, changed_ns: int) -> int:
     if len(topology.services) > 1 and not topology.focus:
         clients = [node for node in topology.clients if topology.service_of(node) == store]
         history = calls(run)[store].collected.told(asked_by(history, clients))
-    hit = (one for one in run.faults if one.traits.delays_replication and not servers.isdisjoint(one.nodes))
-    return last_disturbance_ns(history, [one for one in hit if (one.healed_ns or one.injected_ns) <= changed_ns])
+    hit = (fault for fault in run.faults if fault.traits.delays_replication and not servers.isdisjoint(fault.nodes))
+    return last_disturbance_ns(
+        history, [fault for fault in hit if (fault.healed_ns or fault.injected_ns) <= changed_ns]
+    )
 
 
 def keys_apart(events: Iterable[Observed], topology: Topology | None = None) -> int | None:
-    """Keys whose replicas differ in the end, or that a replica lacks. With a topology, for each service."""
+    """Count the keys whose replicas differ in the end, or that a replica lacks. A topology separates services."""
     events = list(events) if isinstance(events, Iterator) else events
     service_of = topology.service_of if topology else lambda _: ""
     copies: dict[tuple[str, str], list[Held]] = defaultdict(list)
@@ -136,56 +153,64 @@ def keys_apart(events: Iterable[Observed], topology: Topology | None = None) -> 
             copies[service_of(node), key].append(event)
     replicas: dict[str, int] = {}
     members: dict[str, int] = {}
-    for one in of_kinds(events, Configured, Owned) if copies else ():
-        if isinstance(one.event, Configured):
-            replicas[service_of(one.node)] = one.event.n
-        elif isinstance(one.event, Owned):
-            members[service_of(one.node)] = one.event.members
+    for observed in of_kinds(events, Configured, Owned) if copies else ():
+        if isinstance(observed.event, Configured):
+            replicas[service_of(observed.node)] = observed.event.n
+        elif isinstance(observed.event, Owned):
+            members[service_of(observed.node)] = observed.event.members
     needed = {store: min(n, members.get(store, n)) for store, n in replicas.items()}
-    return sum(_are_apart(those, needed.get(store, 0)) for (store, _), those in copies.items()) if copies else None
+    return (
+        sum(_are_apart(key_copies, needed.get(store, 0)) for (store, _), key_copies in copies.items())
+        if copies
+        else None
+    )
 
 
 def _are_apart(copies: Sequence[Held], needed: int) -> bool:
-    """A replica need not have a key that is deleted."""
+    """Whether the copies of a key differ, or are too few. A replica need not have a deleted key."""
     return len({copy.fingerprint for copy in copies}) > 1 or (copies[0].siblings > 0 and len(copies) < needed)
 
 
 def trips_by_link(events: Iterable[Observed]) -> dict[tuple[NodeId, NodeId], list[int]]:
     """The round trips in ns that coordinators reported, by coordinator and replica; none to itself."""
-    found: dict[tuple[NodeId, NodeId], list[int]] = defaultdict(list)
+    trips: dict[tuple[NodeId, NodeId], list[int]] = defaultdict(list)
     for observed in of_kinds(events, Trips):
         if isinstance(observed.event, Trips):
             for replica, trip_ns in observed.event.trips_ns:
                 if replica != observed.node:
-                    found[observed.node, replica].append(trip_ns)
-    return found
+                    trips[observed.node, replica].append(trip_ns)
+    return trips
 
 
 def scan_shards(history: Sequence[Operation]) -> float | None:
-    """The mean number of servers that a scan asked."""
-    results = (one.result for one in of_functions(history, "scan"))
-    asked = [found[1] for found in results if isinstance(found, tuple) and len(found) == 2 and type(found[1]) is int]
-    return sum(asked) / len(asked) if asked else None
+    """The mean number of servers that a scan queried."""
+    results = (scan.result for scan in of_functions(history, "scan"))
+    shards = [
+        result[1] for result in results if isinstance(result, tuple) and len(result) == 2 and type(result[1]) is int
+    ]
+    return sum(shards) / len(shards) if shards else None
 
 
 def moved_share(events: Sequence[Observed], topology: Topology | None = None) -> float | None:
     """Copies sent because a ring changed, as a share of the keys that its store had when the first was sent."""
     service_of = topology.service_of if topology else lambda _: ""
     first_ns: dict[str, int] = {}
-    for one in of_kinds(events, Background):
-        if _is_transfer(one):
-            first_ns.setdefault(service_of(one.node), one.time_ns)
+    for observed in of_kinds(events, Background):
+        if _is_transfer(observed):
+            first_ns.setdefault(service_of(observed.node), observed.time_ns)
     held: set[tuple[NodeId, str]] = set()
-    for one in of_kinds(events, Held) if first_ns else ():
-        if isinstance(one.event, Held) and one.time_ns <= first_ns.get(service_of(one.node), -1):
-            (held.add if one.event.fingerprint else held.discard)((one.node, one.event.key))
+    for observed in of_kinds(events, Held) if first_ns else ():
+        if isinstance(observed.event, Held) and observed.time_ns <= first_ns.get(service_of(observed.node), -1):
+            (held.add if observed.event.fingerprint else held.discard)((observed.node, observed.event.key))
     keys = {(service_of(node), key) for node, key in held}
     return (background(events, "transfer", "keys") or 0) / len(keys) if keys else None
 
 
 def rebalancing(events: Iterable[Observed], topology: Topology | None = None) -> list[tuple[int, int]]:
-    """When keys moved because nodes joined or left: (first batch, last batch) of each change, overlaps joined."""
-    spans = sorted(span for those in rebalancing_by_service(events, topology).values() for span in those)
+    """The spans in which keys moved because nodes joined or left: (first batch, last batch), overlaps merged."""
+    spans = sorted(
+        span for service_spans in rebalancing_by_service(events, topology).values() for span in service_spans
+    )
     joined = spans[:1]
     for begin_ns, end_ns in spans[1:]:
         if begin_ns <= joined[-1][1]:
@@ -198,27 +223,29 @@ def rebalancing(events: Iterable[Observed], topology: Topology | None = None) ->
 def rebalancing_by_service(events: Iterable[Observed], topology: Topology | None) -> dict[str, list[tuple[int, int]]]:
     """Like `rebalancing`, for each service.
 
-    Throttled batches, and those between regions, are far apart. So a pause ends a span only if a ring or a node's place
-    has changed in it.
+    Throttled batches, and those between regions, are far apart. So a pause ends a span only if a ring or a node's
+    membership state changed during it.
     """
     spans: dict[str, list[tuple[int, int]]] = defaultdict(list)
-    changed: set[str] = set()  # since their last batch
+    changed: set[str] = set()  # the services whose membership changed since their last batch
     rings: dict[NodeId, Owned] = {}  # a node reports its ring again at each start
-    for one in of_kinds(events, Background, Owned, PlaceChanged):
-        service, event = topology.service_of(one.node) if topology else "", one.event
-        if isinstance(event, PlaceChanged) or (isinstance(event, Owned) and rings.setdefault(one.node, event) != event):
+    for observed in of_kinds(events, Background, Owned, PlaceChanged):
+        service, event = topology.service_of(observed.node) if topology else "", observed.event
+        if isinstance(event, PlaceChanged) or (
+            isinstance(event, Owned) and rings.setdefault(observed.node, event) != event
+        ):
             changed.add(service)
         if isinstance(event, Owned):
-            rings[one.node] = event
-        elif _is_transfer(one):
-            those = spans[service]
-            if those and (service not in changed or one.time_ns - those[-1][1] <= PAUSE_NS):
-                those[-1] = those[-1][0], one.time_ns
+            rings[observed.node] = event
+        elif _is_transfer(observed):
+            service_spans = spans[service]
+            if service_spans and (service not in changed or observed.time_ns - service_spans[-1][1] <= PAUSE_NS):
+                service_spans[-1] = service_spans[-1][0], observed.time_ns
             else:
-                those.append((one.time_ns, one.time_ns))
+                service_spans.append((observed.time_ns, observed.time_ns))
             changed.discard(service)
     return dict(spans)
 
 
-def _is_transfer(one: Observed) -> bool:
-    return isinstance(one.event, Background) and one.event.work == "transfer"
+def _is_transfer(observed: Observed) -> bool:
+    return isinstance(observed.event, Background) and observed.event.work == "transfer"

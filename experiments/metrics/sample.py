@@ -1,4 +1,4 @@
-"""The data that metrics are computed from, and the class of a metric."""
+"""`Metric`, the definition of a metric, and `Sample`, the data that it is computed from."""
 
 from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass
@@ -40,8 +40,8 @@ class Sample:
     recording: Recording
     operations: Sequence[Operation]
     unsent: Sequence[Unsent] = ()  # operations that were given up before they were sent
-    fault: str | None = None  # measure the cost of this kind of fault; None: all
-    messages: Sequence[Observed] | None = None  # those of one type; None: all
+    fault: str | None = None  # restricts recoveries to this kind of fault; None: all
+    messages: Sequence[Observed] | None = None  # the messages of one type; None: all
     region: str | None = None  # of the clients; None: all
     function: str | None = None
     recovered: Sequence[Recovery] | None = None  # recoveries from all faults, if computed already
@@ -52,7 +52,7 @@ class Sample:
 
         Other workloads may use the same function names with another meaning.
         """
-        names = [name for name, one in self.recording.models.items() if one == model]
+        names = [name for name, workload_model in self.recording.models.items() if workload_model == model]
         if not names or len(names) == len(self.recording.models):
             return self.operations if names else None
         return of_workloads(self.operations, names)
@@ -62,11 +62,11 @@ class Sample:
         operations = self.operations
         if isinstance(operations, LongHistory):
             return operations.only("function = ?", function)
-        return (one for one in operations if one.function == function)
+        return (operation for operation in operations if operation.function == function)
 
     @cached_property
     def counted(self) -> Counted:
-        """The figures of the operations."""
+        """Counts and latencies of the operations."""
         if self.shared is not None:
             return self.shared.counted(self.region, self.function)
         columns = columns_of(self.operations)
@@ -93,19 +93,19 @@ class Sample:
 
     @cached_property
     def recoveries_ns(self) -> "NDArray[np.int64]":
-        """How long they took, sorted."""
+        """The recovery times, sorted."""
         return sorted_ns(row.recovery_ns for row in self.recoveries)
 
     @cached_property
     def beliefs(self) -> list[Belief]:
-        """With several services their groups are numbered anew: each service has leaders and terms of its own."""
+        """The periods in which nodes believed they led. Groups are renumbered, so that no two services share one."""
         held, topology = beliefs(self.recording.events, self.recording.end_ns), self.recording.topology
         if len(topology.services) == 1:
             return held
         numbers: dict[tuple[str, int], int] = {}
         return [
-            one._replace(group=numbers.setdefault((topology.service_of(one.node), one.group), len(numbers)))
-            for one in held
+            belief._replace(group=numbers.setdefault((topology.service_of(belief.node), belief.group), len(numbers)))
+            for belief in held
         ]
 
     @cached_property
@@ -113,30 +113,30 @@ class Sample:
         """The largest index that a node knew to be committed."""
         if self.recording.reach is not None:
             return self.recording.reach
-        events = (seen.event for seen in of_kinds(self.recording.events, Committed))
+        events = (observed.event for observed in of_kinds(self.recording.events, Committed))
         return max((event.index for event in events if isinstance(event, Committed)), default=None)
 
     @cached_property
     def counts(self) -> ServiceCounts:
-        """Calls, further attempts, and the times of workers."""
+        """Counts of calls and retries, and the waiting and working times of requests."""
         run = self.recording
         if run.counts is not None:
             return run.counts
         counts = ServiceCounts()
-        for seen in of_kinds(run.events, CallBegan, Retried, Worked):
-            of_client = seen.node in run.topology.clients
-            if seen.time_ns >= run.warm_up_ns and (of_client or not isinstance(seen.event, Retried)):
-                counts.take(seen.event, of_client=of_client)
+        for observed in of_kinds(run.events, CallBegan, Retried, Worked):
+            of_client = observed.node in run.topology.clients
+            if observed.time_ns >= run.warm_up_ns and (of_client or not isinstance(observed.event, Retried)):
+                counts.take(observed.event, of_client=of_client)
         return counts
 
     @cached_property
     def reelections_ns(self) -> "NDArray[np.int64]":
-        stops = {(seen.node, seen.time_ns) for seen in of_kinds(self.recording.events, NodeStopped)}
+        stops = {(observed.node, observed.time_ns) for observed in of_kinds(self.recording.events, NodeStopped)}
         return sorted_ns(reelections_ns(self.beliefs, self.recording.faults, stops))
 
     @property
     def systems(self) -> "list[Sample]":
-        """One sample for each set of connected services, which has keys of its own; its events are those of all."""
+        """One sample for each set of connected services, since each has its own keys. Each gets all of the events."""
         return self._unconnected or [self]
 
     @cached_property
@@ -150,7 +150,7 @@ class Sample:
         return replication.judged(replication.with_siblings(self.recording), self.recording.events)
 
     def measured_s(self) -> float:
-        """How long operations were measured: from the warm-up until clients stopped asking."""
+        """How long operations were measured: from the warm-up until clients stopped sending."""
         span = measured(self.recording)
         return (span.end_ns - span.begin_ns) / SECOND
 
@@ -164,7 +164,7 @@ Outcome: TypeAlias = float | NoValue | None
 
 
 class Metric(NamedTuple):
-    """One row: the meaning of a number and how to compute it."""
+    """The definition of a metric: its name, its meaning, and how to compute it."""
 
     name: str
     unit: Literal["ms", "s", "ops/s", "share", "count", "bytes"]
@@ -174,23 +174,23 @@ class Metric(NamedTuple):
     least: float = 0.0  # a smaller difference does not matter ...
     least_is: Literal["share", "absolute"] = "share"  # ... as a share of the value, or in the metric's unit
     labels: tuple[str, ...] = ()
-    events: tuple[type[Event], ...] = ()  # its data: a system that emits none of them does not have the metric
-    of_run: bool = False  # only for all services together
+    events: tuple[type[Event], ...] = ()  # the events that it needs: a system that emits none of them lacks the metric
+    of_run: bool = False  # whether it exists only for the whole run, not per service
     more: str = ""  # a longer explanation, if the formula is not enough
-    of_final_state: bool = False  # whether it includes a final phase; all others end before its wait
+    of_final_state: bool = False  # whether it includes the final phase; other metrics end before that phase's wait
 
     def of(self, sample: Sample) -> float | None:
-        """Its value; None without data, or if its assumptions don't hold."""
-        found = self.outcome(sample)
-        return None if isinstance(found, NoValue) else found
+        """The metric's value; None without data, or if its assumptions don't hold."""
+        outcome = self.outcome(sample)
+        return None if isinstance(outcome, NoValue) else outcome
 
     def outcome(self, sample: Sample) -> Outcome:
-        """Like `of`, but gives the reason if its assumptions don't hold."""
+        """Like `of`, but returns the `NoValue` with the reason if the assumptions don't hold."""
         emitted = sample.recording.system_events
         try:
             return self.measure(sample) if emitted is None or self.is_told(emitted) else None
         except NoValue as reason:
-            return reason.with_traceback(None)  # the frames hold the recording
+            return reason.with_traceback(None)  # the traceback's frames would keep the recording alive
 
     def is_told(self, events: Collection[type[Event]]) -> bool:
         """Whether a system that emits these events has this metric."""
@@ -208,14 +208,16 @@ class Metric(NamedTuple):
 
 
 def total(counts: Sequence[float | None]) -> float | None:
-    """The sum of counts. None is a count that is not known: it may be more than 0."""
-    found = sum(count or 0 for count in counts)
-    return found if found or (counts and None not in counts) else None
+    """The sum of counts, where None means unknown. A sum of 0 is None unless all counts are known."""
+    known_sum = sum(count or 0 for count in counts)
+    return known_sum if known_sum or (counts and None not in counts) else None
 
 
 def summed(model: str, count: Callable[[Sample], float | None]) -> Callable[[Sample], float | None]:
-    """A count of the operations of one model, taken for each set of connected services and added up."""
-    return lambda sample: total([count(one) for one in sample.systems if one is sample or one.of_model(model)])
+    """A metric that applies `count` to each set of connected services that has this model, and sums the results."""
+    return lambda sample: total(
+        [count(system) for system in sample.systems if system is sample or system.of_model(model)]
+    )
 
 
 def in_ms(time_ns: int | None) -> float | None:

@@ -26,7 +26,7 @@ def after_warm_up(recording: Recording) -> Sequence[Operation]:
 
 
 class SharedCounts:
-    """The counts of a recording."""
+    """The counts of a recording's operations, cached for each part: a region, a function, both or neither."""
 
     def __init__(self, recording: Recording) -> None:
         self._recording = recording
@@ -53,14 +53,14 @@ class SharedCounts:
         topology = self._recording.topology
         return {topology.regions[client] for client in topology.clients}
 
-    def _whole(self, region: str | None, function: str | None) -> Part:
+    def _canonical_part(self, region: str | None, function: str | None) -> Part:
         """The most general part with the same operations: if all clients are in one region, that is all regions."""
         alone = self._columns is not None and self._columns.functions == (function,)
         return None if self._regions == {region} else region, None if alone else function
 
     def served(self, region: str | None, function: str | None) -> Served:
         """When the clients of a part were answered, warm-up included."""
-        part = self._whole(region, function)
+        part = self._canonical_part(region, function)
         if part not in self._served:
             self._served[part] = self._find_served(*part)
         return self._served[part]
@@ -75,8 +75,8 @@ class SharedCounts:
         return ServedTable(history)
 
     def counted(self, region: str | None, function: str | None) -> Counted:
-        """The figures of a part's operations that were meant to start after the warm-up."""
-        part = self._whole(region, function)
+        """Counts and latencies of a part's operations that were meant to start after the warm-up."""
+        part = self._canonical_part(region, function)
         if part not in self._counted:
             self._counted[part] = self._count(*part)
         return self._counted[part]
@@ -84,15 +84,15 @@ class SharedCounts:
     def _count(self, region: str | None, function: str | None) -> Counted:
         if self._columns is None:
             return self._grid.group(region, function)
-        those = self._columns.of(self._recording.topology, region, function)
-        return CountedColumns(those.since(self._recording.warm_up_ns))
+        columns = self._columns.of(self._recording.topology, region, function)
+        return CountedColumns(columns.since(self._recording.warm_up_ns))
 
     def in_flight(self, region: str | None, function: str | None) -> Counted:
         """The counts of a part's operations that were open after the warm-up, whenever they began."""
         if self._columns is None:
             return self._open_grid.group(region, function)
-        those, span = self._columns.of(self._recording.topology, region, function), measured(self._recording)
-        return CountedColumns(those.where(those.ended_ns > span.begin_ns), span)
+        columns, span = self._columns.of(self._recording.topology, region, function), measured(self._recording)
+        return CountedColumns(columns.where(columns.ended_ns > span.begin_ns), span)
 
     def unsent(self, region: str | None, function: str | None) -> list[Unsent]:
         """A part's operations that were never sent, warm-up included.
@@ -100,26 +100,30 @@ class SharedCounts:
         A client draws an operation's function when it sends it. So a function gets every n-th unsent operation of a
         client node, by its share of those that the node did send.
         """
-        places = self._recording.topology.regions
-        those = [one for one in self._recording.abandoned if region in (None, places[one.node])]
-        if function is None or not those:
-            return those
+        regions = self._recording.topology.regions
+        unsent = [operation for operation in self._recording.abandoned if region in (None, regions[operation.node])]
+        if function is None or not unsent:
+            return unsent
         sent: Counter[NodeId] = Counter()
         for (node, _), count in self._sent.items():
             sent[node] += count
-        found, due = [], {node: count // 2 for node, count in sent.items()}
-        for one in sorted((one for one in those if sent[one.node]), key=lambda one: one.intended_ns):
-            is_due, due[one.node] = divmod(due[one.node] + self._sent[one.node, function], sent[one.node])
+        assigned, due = [], {node: count // 2 for node, count in sent.items()}
+        for operation in sorted(
+            (operation for operation in unsent if sent[operation.node]), key=lambda operation: operation.intended_ns
+        ):
+            is_due, due[operation.node] = divmod(
+                due[operation.node] + self._sent[operation.node, function], sent[operation.node]
+            )
             if is_due:
-                found.append(one)
-        return found
+                assigned.append(operation)
+        return assigned
 
     @cached_property
     def _sent(self) -> Counter[tuple[NodeId, str]]:
         """The number of operations by client node and function."""
         history = self._recording.history
         if not isinstance(history, LongHistory):
-            return Counter((one.node, one.function) for one in history)
+            return Counter((operation.node, operation.function) for operation in history)
         rows = history.ask("SELECT node, function, count(*) FROM history GROUP BY ALL")
         return Counter({(node, function): count for node, function, count in rows})
 
@@ -137,5 +141,5 @@ class SharedCounts:
             return self._columns.answers()
         history = self._recording.history
         assert isinstance(history, LongHistory), "any other has columns"
-        found = history.ask("SELECT invoke_ns, return_ns FROM history WHERE answered")
-        return ((invoke_ns, return_ns) for invoke_ns, return_ns in found)
+        rows = history.ask("SELECT invoke_ns, return_ns FROM history WHERE answered")
+        return ((invoke_ns, return_ns) for invoke_ns, return_ns in rows)

@@ -1,8 +1,8 @@
-"""Staleness by age, measured and as PBS predicts it for the same reads from the run's own round trips.
+"""Staleness by age: as measured, and as probabilistically bounded staleness (PBS) predicts it from round trips.
 
 The age of a read is the time from the return of its key's last acknowledged put to the read's invoke. A store that
-reports its replicas' round trips (`trace_trips`) gets the measured curve, and the predicted one if each of its
-servers is a replica of every key.
+reports its replicas' round trips (`trace_trips`) gets the measured curve, and the predicted one if each of its servers
+is a replica of every key.
 """
 
 from bisect import bisect_left
@@ -19,17 +19,17 @@ from splitbrain.experiments.metrics.sample import Metric, NoValue, Outcome
 from splitbrain.experiments.recording import Recording, of_kinds
 from splitbrain.experiments.recording.services import asked_by
 
-EDGES_MS = (0, 10, 20, 40, 80, 160)  # of the ages; reads older than the last one are left out
+EDGES_MS = (0, 10, 20, 40, 80, 160)  # the edges of the age bins; older reads are left out
 MS = 1e6
 
 
 def ages() -> list[str]:
-    """The bins of ages, as labels name them."""
+    """The names of the age bins, as they appear in labels."""
     return [f"{low}-{high}ms" for low, high in pairwise(EDGES_MS)]
 
 
 class AgedRead(NamedTuple):
-    """A read, how old the last acknowledged write was, and whether it was missed."""
+    """A read: the age of the last acknowledged write, and whether the read missed it."""
 
     age_ns: int
     stale: bool
@@ -45,32 +45,32 @@ def aged_reads(history: Sequence[Operation], *, since_ns: int = 0) -> list[AgedR
 
 
 def _of_key(operations: list[Operation]) -> list[AgedRead]:
-    puts = [one for one in operations if one.function == "put" and one.outcome == "ok"]
-    gets = [one for one in operations if one.function == "get" and one.outcome == "ok"]
+    puts = [operation for operation in operations if operation.function == "put" and operation.outcome == "ok"]
+    gets = [operation for operation in operations if operation.function == "get" and operation.outcome == "ok"]
     covered: dict[object, int] = {}
     for write in operations:
         if write.function in ("put", "delete") and write.outcome != "fail" and isinstance(write.value, tuple):
             for value in write.value[1:]:
                 covered[value] = min(write.invoke_ns, covered.get(value, write.invoke_ns))
-    puts.sort(key=lambda one: one.return_ns or 0)
-    returns = [one.return_ns or 0 for one in puts]
-    found = []
+    puts.sort(key=lambda operation: operation.return_ns or 0)
+    returns = [operation.return_ns or 0 for operation in puts]
+    reads = []
     for get in gets:
-        place = bisect_left(returns, get.invoke_ns) - 1
-        if place < 0:
+        index = bisect_left(returns, get.invoke_ns) - 1
+        if index < 0:
             continue
-        assert isinstance(puts[place].value, tuple)
-        value = puts[place].value[0]  # type: ignore[index]
+        assert isinstance(puts[index].value, tuple)
+        value = puts[index].value[0]  # type: ignore[index]
         if covered.get(value, get.return_ns or 0) < (get.return_ns or 0):
             continue
         shown = get.result if isinstance(get.result, tuple) else ()
-        found.append(AgedRead(get.invoke_ns - returns[place], value not in shown))
-    return found
+        reads.append(AgedRead(get.invoke_ns - returns[index], value not in shown))
+    return reads
 
 
 def staleness_by_age(recording: Recording) -> dict[str, float | None]:
     """Both curves, as labelled metrics; empty without recorded round trips. Several quorums get no prediction."""
-    return {name: None if isinstance(found, NoValue) else found for name, found in curves(recording).items()}
+    return {name: None if isinstance(outcome, NoValue) else outcome for name, outcome in curves(recording).items()}
 
 
 def curves(run: Recording) -> dict[str, Outcome]:
@@ -85,36 +85,42 @@ def curves(run: Recording) -> dict[str, Outcome]:
     clients = [node for node in run.topology.clients if run.topology.service_of(node) == stores[0]]
     reads = aged_reads(asked_by(with_siblings(run), clients), since_ns=run.warm_up_ns)
     predict = _prediction(run, stores[0], links)
-    found: list[Outcome] = []
+    outcomes: list[Outcome] = []
     for low, high in pairwise(EDGES_MS):
         inside = [read for read in reads if low * MS <= read.age_ns < high * MS]
-        found.append(sum(read.stale for read in inside) / len(inside) if inside else None)
-        found.append(predict([read.age_ns for read in inside]) if inside else None)
-    return dict(zip(names, found, strict=True))
+        outcomes.append(sum(read.stale for read in inside) / len(inside) if inside else None)
+        outcomes.append(predict([read.age_ns for read in inside]) if inside else None)
+    return dict(zip(names, outcomes, strict=True))
 
 
 def _prediction(
     run: Recording, store: str, links: Mapping[tuple[NodeId, NodeId], list[int]]
 ) -> Callable[[list[int]], Outcome]:
-    """The function from ages in ns to the share of stale reads that PBS predicts, or to the reason why it does not."""
-    servers, known = run.topology.services[store], run.known_of.get(store)
-    n, asked = len(servers), sorted(set(known.quorums.values())) if known else []
-    configured = next((one.event for one in of_kinds(run.events, Configured) if one.node in servers), None)
+    """A function from ages in ns to the share of stale reads that PBS predicts, or to the reason for no prediction."""
+    servers, service = run.topology.services[store], run.known_of.get(store)
+    n, quorums = len(servers), sorted(set(service.quorums.values())) if service else []
+    configured = next(
+        (observed.event for observed in of_kinds(run.events, Configured) if observed.node in servers), None
+    )
     if not isinstance(configured, Configured) or configured.n != n:
         return lambda _: NoValue("PBS needs every server to be a replica of every key")
-    if len(asked) > 1:
+    if len(quorums) > 1:
         return lambda _: NoValue("PBS needs all workloads to use the same quorums")
     if len(links) < n * (n - 1):
         return lambda _: NoValue("PBS needs round trips of all links, but some server coordinated no operation")
-    import numpy as np  # here: few runs need it, and each command that knows the metrics would wait for it
+    import numpy as np  # imported late: few runs need it, and it would slow the start of many commands
 
     from splitbrain.experiments.metrics import pbs
 
     delays_ns = {(a - servers[0], b - servers[0]): pbs.one_way_ns(links[a, b]) for a, b in sorted(links)}
     near = len({run.topology.regions[node] for node in servers}) > 1  # then a coordinator is in its client's region
     client_ns = np.zeros(1) if near else np.concatenate(list(delays_ns.values()))
-    used = asked[0] if asked else configured
-    counts = Counter((one.event.write, one.node) for one in of_kinds(run.events, Trips) if isinstance(one.event, Trips))
+    used = quorums[0] if quorums else configured
+    counts = Counter(
+        (observed.event.write, observed.node)
+        for observed in of_kinds(run.events, Trips)
+        if isinstance(observed.event, Trips)
+    )
     shares = [[counts[write, node] for node in servers] for write in (True, False)]
     ends_ns = pbs.staleness_ends_ns(delays_ns, pbs.Quorum(n, used.r, used.w), client_ns=client_ns, coordinated=shares)
     return lambda ages_ns: pbs.stale_share(ends_ns, np.array(ages_ns, dtype=np.float64))
@@ -122,10 +128,10 @@ def _prediction(
 
 def _overall(recording: Recording, name: str) -> float | None:
     """The value of the first bin: reads that follow a write at once."""
-    found = curves(recording).get(f"{name}[age={ages()[0]}]")
-    if isinstance(found, NoValue):
-        raise found
-    return found
+    outcome = curves(recording).get(f"{name}[age={ages()[0]}]")
+    if isinstance(outcome, NoValue):
+        raise outcome
+    return outcome
 
 
 STALENESS = (

@@ -16,8 +16,8 @@ def staleness_curves(points: Mapping[str, Sequence[Mapping[str, float]]]) -> Ite
         points: name of each point -> the metrics of its runs; the table shows their medians.
     """
     for name, runs in points.items():
-        for metric, words in CURVES.items():
+        for metric, curve in CURVES.items():
             keys = [f"{metric}[age={age}]" for age in ages()]
             values = [[metrics[key] for metrics in runs if key in metrics] for key in keys]
             if any(values):
-                yield f"{name} {words}".strip(), *(f"{median(those):.1%}" if those else "" for those in values)
+                yield f"{name} {curve}".strip(), *(f"{median(samples):.1%}" if samples else "" for samples in values)

@@ -14,7 +14,7 @@ from splitbrain.experiments.recording import Observed, of_kinds
 
 
 class Confirmed(NamedTuple):
-    """A primary knew that the log is confirmed up to this position."""
+    """A log position, and when the primary confirmed the write at it."""
 
     position: int
     time_ns: int
@@ -24,7 +24,7 @@ class Loss(NamedTuple):
     """The confirmed writes that a new primary lacked."""
 
     entries: int
-    span_ns: int  # from the last confirmation that it has to the last one overall
+    span_ns: int  # from the last confirmed write that it has to the last one overall
 
 
 class Database(NamedTuple):
@@ -38,33 +38,37 @@ def databases(sample: Sample) -> Iterator[Database]:
     """The services in which a server was promoted. Other services, such as a replicated monitor, may commit too."""
     events = list(of_kinds(sample.recording.events, Promoted, Committed))
     for servers in sample.recording.topology.services.values():
-        here = [seen for seen in events if seen.node in servers]
-        if any(isinstance(seen.event, Promoted) for seen in here):
-            yield Database(servers, here)
+        service_events = [observed for observed in events if observed.node in servers]
+        if any(isinstance(observed.event, Promoted) for observed in service_events):
+            yield Database(servers, service_events)
 
 
 class _Replication:
-    """Follows the confirmed writes of a database through its promotions. An entry is named by its term and position."""
+    """Tracks the confirmed writes of a database through its promotions. Entries are identified by (term, position)."""
 
     def __init__(self, database: Database, warm_up_ns: int = 0) -> None:
         self.warm_up_ns = warm_up_ns
         self.lags_ns: list[int] = []
         self.losses: list[Loss] = []
         self.is_certain = True  # False: logs have diverged, and the run does not record a promoted server's last term
-        self.awaited = {node: deque[Confirmed]() for node in database.servers}  # the writes that each has yet to apply
+        self.awaited = {
+            node: deque[Confirmed]() for node in database.servers
+        }  # the writes that each server has yet to apply
         self._log: list[tuple[int, int]] = []  # term and time of each confirmed entry that the primary has
-        self._terms: dict[int, tuple[NodeId, int, int]] = {}  # -> its primary; position and term of the entry before it
+        self._terms: dict[
+            int, tuple[NodeId, int, int]
+        ] = {}  # term -> (primary, position and term of the previous entry)
         self._term = 0
         self._no_ops: set[tuple[int, int]] = set()
         self._lost: set[tuple[int, int]] = set()
-        for seen in database.events:
-            event = seen.event
+        for observed in database.events:
+            event = observed.event
             if isinstance(event, Promoted):
-                self._promote(seen.node, event)
-            elif isinstance(event, Committed) and self._terms.get(event.term, (None,))[0] == seen.node:
-                self._confirm(seen.node, event, seen.time_ns)
+                self._promote(observed.node, event)
+            elif isinstance(event, Committed) and self._terms.get(event.term, (None,))[0] == observed.node:
+                self._confirm(observed.node, event, observed.time_ns)
             elif isinstance(event, Committed):
-                self._apply(seen.node, event.index, seen.time_ns)
+                self._apply(observed.node, event.index, observed.time_ns)
 
     def _term_at(self, position: int, term: int) -> int:
         """The term of an entry in the log of a term's primary."""
@@ -101,7 +105,7 @@ class _Replication:
         return True
 
     def _confirm(self, node: NodeId, event: Committed, time_ns: int) -> None:
-        if event.term < self._term:  # a replaced primary goes on, and its successor lacks what it confirms
+        if event.term < self._term:  # a deposed primary keeps confirming writes that its successor lacks
             entry = event.term, event.index
             if self.losses and self._term_at(event.index, self._term) != event.term and self._lose(entry):
                 self.losses[-1] = self.losses[-1]._replace(entries=self.losses[-1].entries + 1)
@@ -121,7 +125,7 @@ class _Replication:
 
 
 def lags_ns(database: Database, warm_up_ns: int) -> list[int]:
-    """From the confirmation of each write until each standby has applied it.
+    """The time from the confirmation of each write until each standby has applied it.
 
     Writes that are confirmed during the warm-up, and those that a standby never applies, are left out.
     """
@@ -129,7 +133,7 @@ def lags_ns(database: Database, warm_up_ns: int) -> list[int]:
 
 
 def losses(database: Database) -> list[Loss]:
-    """One for each promotion after the first confirmation.
+    """The loss at each promotion after the first confirmation.
 
     Raises: NoValue if logs have diverged, and the run does not record which of them a promoted server had.
     """
@@ -142,8 +146,13 @@ def losses(database: Database) -> list[Loss]:
 def _lag(per_mille: int, sample: Sample) -> float | None:
     run = sample.recording
     followed = [_Replication(database, run.warm_up_ns) for database in databases(sample)]
-    open_ns = [run.end_ns - write.time_ns for one in followed for waiting in one.awaited.values() for write in waiting]
-    ended_ns = (lag_ns for one in followed for lag_ns in one.lags_ns)
+    open_ns = [
+        run.end_ns - write.time_ns
+        for replication in followed
+        for waiting in replication.awaited.values()
+        for write in waiting
+    ]
+    ended_ns = (lag_ns for replication in followed for lag_ns in replication.lags_ns)
     return delay_ms(ended_ns, open_ns, per_mille, "a standby had not applied some writes")
 
 

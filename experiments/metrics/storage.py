@@ -7,11 +7,11 @@ from splitbrain.experiments.recording import of_kinds
 
 def _amplification(sample: Sample) -> float | None:
     given = written = 0
-    for seen in of_kinds(sample.recording.events, RowsWritten):
-        assert isinstance(seen.event, RowsWritten)
-        if seen.time_ns >= sample.recording.warm_up_ns:
-            given += seen.event.row_bytes
-            written += seen.event.disk_bytes
+    for observed in of_kinds(sample.recording.events, RowsWritten):
+        assert isinstance(observed.event, RowsWritten)
+        if observed.time_ns >= sample.recording.warm_up_ns:
+            given += observed.event.row_bytes
+            written += observed.event.disk_bytes
     return written / given if given else None
 
 

@@ -10,7 +10,7 @@ from splitbrain.experiments.recording import Recording, of_kinds
 
 
 def by_store(run: Recording, kind: type[Event], operations: Iterable[Operation]) -> dict[str, list[Operation]]:
-    """Store -> the operations that were sent to it, or to a service that calls it. Others are left out.
+    """Group operations by the store that they were sent to, directly or through a service. Others are left out.
 
     Args:
         kind: the stores are the services that declare this event.
@@ -20,15 +20,15 @@ def by_store(run: Recording, kind: type[Event], operations: Iterable[Operation])
     topology = run.topology
     if topology.focus or len(topology.services) == 1 or not run.known_of:
         return {topology.focus or next(iter(topology.services)): list(operations)}
-    stores = {name for name, known in run.known_of.items() if kind in known.system_events}
+    stores = {name for name, service in run.known_of.items() if kind in service.system_events}
     store_of: dict[NodeId, str | None] = {}
-    found = defaultdict(list)
-    for one in operations:
-        if one.node not in store_of:
-            store_of[one.node] = _store_behind(run, topology.service_of(one.node), stores)
-        if (store := store_of[one.node]) is not None:
-            found[store].append(one)
-    return dict(found)
+    by_name = defaultdict(list)
+    for operation in operations:
+        if operation.node not in store_of:
+            store_of[operation.node] = _store_behind(run, topology.service_of(operation.node), stores)
+        if (store := store_of[operation.node]) is not None:
+            by_name[store].append(operation)
+    return dict(by_name)
 
 
 def _store_behind(run: Recording, service: str, stores: set[str]) -> str | None:
@@ -41,7 +41,7 @@ def _store_behind(run: Recording, service: str, stores: set[str]) -> str | None:
 
 def reached_from(run: Recording, service: str) -> set[str]:
     """A service and those that it called, directly or through others."""
-    began = ((one.node, one.event) for one in of_kinds(run.events, CallBegan))
+    began = ((observed.node, observed.event) for observed in of_kinds(run.events, CallBegan))
     calls = {(node, call.service) for node, call in began if isinstance(call, CallBegan)}
     reached = {service}
     while more := {called for node, called in calls if run.topology.service_of(node) in reached} - reached:

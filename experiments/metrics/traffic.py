@@ -25,9 +25,9 @@ def _commits(sample: Sample) -> int | None:
 
 def _messages(sample: Sample) -> Iterator[MessageSent]:
     """The recorded messages, of the sample's type if it has one."""
-    for seen in sample.recording.messages if sample.messages is None else sample.messages:
-        assert isinstance(seen.event, MessageSent)
-        yield seen.event
+    for observed in sample.recording.messages if sample.messages is None else sample.messages:
+        assert isinstance(observed.event, MessageSent)
+        yield observed.event
 
 
 def _sent(sample: Sample) -> int:
@@ -42,9 +42,9 @@ def _bytes(sample: Sample) -> int | None:
 def _bytes_between_regions(sample: Sample) -> int | None:
     regions = sample.recording.topology.regions
     crossing = (
-        seen.event.bytes
-        for seen in sample.recording.messages
-        if isinstance(seen.event, MessageSent) and regions[seen.node] != regions[seen.event.target]
+        observed.event.bytes
+        for observed in sample.recording.messages
+        if isinstance(observed.event, MessageSent) and regions[observed.node] != regions[observed.event.target]
     )
     return sum(crossing) if sample.recording.messages else None
 
@@ -55,20 +55,20 @@ def _messages_per_commit(sample: Sample) -> float | None:
 
 
 def _loads(sample: Sample) -> Iterator[tuple[NodeId, Span, ServerLoad]]:
-    """Each server's load reports with their periods. Raises NoValue if one mixes the warm-up with all the rest."""
+    """Each server's load reports with their periods. Raises NoValue if one report spans warm-up and measurement."""
     run, span = sample.recording, measured(sample.recording)
     reported_ns: dict[NodeId, int] = defaultdict(int)
-    for seen in of_kinds(run.events, ServerLoad):
-        if isinstance(seen.event, ServerLoad) and seen.node in run.topology.servers:
-            period = Span(reported_ns[seen.node], seen.time_ns)
-            reported_ns[seen.node] = seen.time_ns
-            if seen.event.queue_max and period.begin_ns < span.begin_ns < span.end_ns <= period.end_ns:
+    for observed in of_kinds(run.events, ServerLoad):
+        if isinstance(observed.event, ServerLoad) and observed.node in run.topology.servers:
+            period = Span(reported_ns[observed.node], observed.time_ns)
+            reported_ns[observed.node] = observed.time_ns
+            if observed.event.queue_max and period.begin_ns < span.begin_ns < span.end_ns <= period.end_ns:
                 raise NoValue("the load of the CPUs was recorded together with that of the warm-up")
-            yield seen.node, period, seen.event
+            yield observed.node, period, observed.event
 
 
 def _utilisation(sample: Sample, pick: Callable[[Iterable[float]], float]) -> float | None:
-    """A report counts by the share of its period that is measured; a server without any was idle."""
+    """The utilisation that `pick` selects among servers. A report is weighted by the measured share of its period."""
     run, span = sample.recording, measured(sample.recording)
     busy_ns = dict.fromkeys(_with_cpu(run), 0.0)
     for node, period, load in _loads(sample):
@@ -80,7 +80,7 @@ def _utilisation(sample: Sample, pick: Callable[[Iterable[float]], float]) -> fl
 
 
 def _with_cpu(run: Recording) -> list[NodeId]:
-    modelled = {service for service, known in run.known_of.items() if known.has_cpu}
+    modelled = {service for service, description in run.known_of.items() if description.has_cpu}
     return [node for node in run.topology.servers if run.topology.service_of(node) in modelled]
 
 
@@ -155,7 +155,7 @@ TRAFFIC = (
         "utilisation_max",
         "share",
         "time that the busiest server's modelled CPU worked / time, from the end of the warm-up until clients stopped "
-        "asking; with cluster.cpu",
+        "sending; with cluster.cpu",
         lambda sample: _utilisation(sample, max),
         "lower",
         0.05,

@@ -1,4 +1,4 @@
-"""Metrics of transactions: aborts, retries, anomalies (see `isolation`), and those of a flash sale."""
+"""Metrics of transactions: aborts, retries, anomalies (counted in `isolation`), and the results of a flash sale."""
 
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
@@ -29,12 +29,12 @@ OF_VALUES = (
 
 def _begun(sample: Sample) -> list[Operation]:
     """The transactions after the warm-up, at all transactional stores."""
-    return [one for those in by_store(sample.recording, TriedAgain, sample.calls_of("txn")).values() for one in those]
+    return [txn for txns in by_store(sample.recording, TriedAgain, sample.calls_of("txn")).values() for txn in txns]
 
 
 def _aborts(begun: Iterable[Operation]) -> int:
-    """Aborts by the store; rollbacks that a client asked for do not count."""
-    ends = (one.error or "" for one in begun if one.outcome == "fail")
+    """Count the aborts by the store; rollbacks that a client requested do not count."""
+    ends = (txn.error or "" for txn in begun if txn.outcome == "fail")
     return sum(error.startswith(ABORTED) and error != ROLLED_BACK for error in ends)
 
 
@@ -44,11 +44,11 @@ def _abort_share(sample: Sample) -> float | None:
 
 
 def _retries(sample: Sample) -> int:
-    """A transaction of the warm-up may be tried again after it. A process runs one transaction at a time."""
+    """Count retries, except those of transactions of the warm-up. A process runs one transaction at a time."""
     run = sample.recording
-    early = (one for one in of_functions(run.history, "txn") if one.intended_ns < run.warm_up_ns)
-    until_ns = {one.process: one.ended_ns or run.end_ns for one in early} if run.warm_up_ns else {}
-    tries = ((one.time_ns, one.event) for one in of_kinds(run.events, TriedAgain))
+    early = (item for item in of_functions(run.history, "txn") if item.intended_ns < run.warm_up_ns)
+    until_ns = {item.process: item.ended_ns or run.end_ns for item in early} if run.warm_up_ns else {}
+    tries = ((item.time_ns, item.event) for item in of_kinds(run.events, TriedAgain))
     return sum(at_ns >= until_ns.get(tried.process, 0) for at_ns, tried in tries if isinstance(tried, TriedAgain))
 
 
@@ -67,43 +67,49 @@ def _counted(count: Callable[[Anomalies], int]) -> Callable[[Sample], float | No
         counts = [
             count(Anomalies(begun, partial(_other_writes, run, store), since_ns=run.warm_up_ns))
             for store, begun in by_store(run, TriedAgain, of_functions(run.history, "txn")).items()
-            if any(one.intended_ns >= run.warm_up_ns for one in begun)
+            if any(txn.intended_ns >= run.warm_up_ns for txn in begun)
         ]
         return sum(counts) if counts else None
 
     return measure
 
 
-def _orders(one: Operation) -> list[tuple[Any, Any, Any]]:
+def _orders(operation: Operation) -> list[tuple[Any, Any, Any]]:
     """(name, product, number of the item) of each acknowledged order, by a transaction or by a `buy` from a counter."""
-    if one.outcome != "ok":
+    if operation.outcome != "ok":
         return []
-    if one.function == "buy":
-        return [((one.process, one.invoke_ns), one.key, one.result)] if type(one.result) is int else []
-    written = {key: value for f, key, value in steps_of(one) if f == "w"}
+    if operation.function == "buy":
+        return (
+            [((operation.process, operation.invoke_ns), operation.key, operation.result)]
+            if type(operation.result) is int
+            else []
+        )
+    written = {key: value for f, key, value in steps_of(operation) if f == "w"}
     orders = ((key, key.split("/")[1], item) for key, item in written.items() if key.startswith(ORDER))
     return [(key, product, item) for key, product, item in orders if SOLD + product in written]
 
 
 def _oversold(sample: Sample) -> int:
-    """Orders of an item that an earlier order had, of any workload or of the warm-up."""
+    """Count the orders of an item that had been sold already, in any workload or in the warm-up."""
     run, count = sample.recording, 0
     history = run.history if run.all_workloads is None else run.all_workloads
-    counted = {(one.process, one.invoke_ns) for name in ("txn", "buy") for one in sample.calls_of(name)}
+    counted = {(sale.process, sale.invoke_ns) for name in ("txn", "buy") for sale in sample.calls_of(name)}
     for sales in by_store(run, TriedAgain, of_functions(history, "txn", "buy")).values() if counted else ():
-        names: dict[tuple[Any, Any], set[Any]] = {}  # of the orders of each item; one may be written twice
-        for one in sorted(sales, key=lambda one: one.return_ns or 0):
-            for name, product, item in _orders(one):
+        names: dict[tuple[Any, Any], set[Any]] = {}  # the orders of each item; an order may be written twice
+        for sale in sorted(sales, key=lambda sale: sale.return_ns or 0):
+            for name, product, item in _orders(sale):
                 earlier = names.setdefault((product, item), set())
-                count += bool(earlier) and name not in earlier and (one.process, one.invoke_ns) in counted
+                count += bool(earlier) and name not in earlier and (sale.process, sale.invoke_ns) in counted
                 earlier.add(name)
     return count
 
 
 def _sale_latency_p50_ms(sample: Sample) -> float | None:
-    sales = (one for name in ("txn", "buy") for one in sample.calls_of(name) if _orders(one))
-    of_clients = (one for one in sales if one.node in sample.recording.topology.clients)  # a counter is no buyer
-    return in_ms(percentile(sorted_ns((one.return_ns or 0) - one.intended_ns for one in of_clients), 500))
+    sales = (sale for name in ("txn", "buy") for sale in sample.calls_of(name) if _orders(sale))
+    of_clients = (
+        sale for sale in sales if sale.node in sample.recording.topology.clients
+    )  # a counter service is not a buyer
+    return in_ms(percentile(sorted_ns((sale.return_ns or 0) - sale.intended_ns for sale in of_clients), 500))
 
 
 def _wrong_totals(store: Anomalies) -> int:

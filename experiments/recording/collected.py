@@ -1,4 +1,4 @@
-"""Collects operations one by one: in memory while they are few, else in a temporary file."""
+"""Collects operations one at a time: in memory while there are few, and in a temporary file beyond that."""
 
 import tempfile
 from collections.abc import Iterable, Sequence
@@ -14,7 +14,7 @@ from splitbrain.experiments.recording.databases import short_connection, small_c
 from splitbrain.experiments.recording.long_history import LongHistory
 from splitbrain.experiments.recording.stored_values import JSON_COLUMNS, OPERATION, all_to_json
 
-PART = 20_480  # rows that are written at once
+PART = 20_480  # rows per temporary file
 WAITING = 20_000  # most operations that may wait for an earlier one to end
 NO_TIME = -1
 
@@ -37,7 +37,7 @@ class Collected:
     def __init__(self, topology: Topology) -> None:
         self._topology = topology
         self._joiner = Joiner(WAITING)
-        self._held: list[tuple[int, Operation]] = []  # each with its place in the history
+        self._held: list[tuple[int, Operation]] = []  # each with its index in the history
         self._folder: tempfile.TemporaryDirectory[str] | None = None
         self._parts: list[Path] = []
         self._files = self._count = 0
@@ -56,35 +56,37 @@ class Collected:
             return others
         if self._folder is None and len(others) + self._count <= long_history.HELD:
             self._held.sort(key=lambda pair: pair[0])
-            return sorted((*others, *(one for _, one in self._held)), key=lambda one: one.invoke_ns)
+            return sorted(
+                (*others, *(operation for _, operation in self._held)), key=lambda operation: operation.invoke_ns
+            )
         return self._joined(others)
 
-    def _add(self, given: list[tuple[int, Operation]]) -> None:
-        self._held += given
-        self._count += len(given)
+    def _add(self, operations: list[tuple[int, Operation]]) -> None:
+        self._held += operations
+        self._count += len(operations)
         if len(self._held) > (PART if self._parts else long_history.HELD):
             self._parts += self._written(self._held)
             self._held = []
 
     def _joined(self, others: Sequence[Operation]) -> LongHistory:
-        """Merge all into one file. Of two operations that began at once, the one from `others` comes first."""
+        """Merge the collected operations and `others` into one file. On equal invoke times `others` come first."""
         folder = Path(self._open_folder().name)
-        mine = [*self._parts, *self._written(self._held)]
+        collected_files = [*self._parts, *self._written(self._held)]
         if isinstance(others, LongHistory):
-            theirs = [folder / "others.parquet"]
-            others.write(theirs[0])
+            other_files = [folder / "others.parquet"]
+            others.write(other_files[0])
         else:
-            theirs = self._written(list(enumerate(others)))
+            other_files = self._written(list(enumerate(others)))
         sources = " UNION ALL BY NAME ".join(
             f"SELECT *, {number} AS source FROM {parquet.files(files)}"
-            for number, files in enumerate((theirs, mine))
+            for number, files in enumerate((other_files, collected_files))
             if files
         )
         path = folder / "history.parquet"
         with small_connection() as connection:
             rows = f"SELECT * EXCLUDE (source, place) FROM ({sources}) ORDER BY invoke_ns, source, place"
             connection.execute(f"COPY ({rows}) TO {parquet.quoted(str(path))} (FORMAT parquet, ROW_GROUP_SIZE {PART})")
-        for part in (*mine, *theirs):
+        for part in (*collected_files, *other_files):
             part.unlink()
         return FileOfItsOwn(self._open_folder(), path, len(others) + self._count)
 
@@ -92,35 +94,35 @@ class Collected:
         self._folder = self._folder or tempfile.TemporaryDirectory(prefix="splitbrain-calls-")
         return self._folder
 
-    def _written(self, placed: Sequence[tuple[int, Operation]]) -> list[Path]:
+    def _written(self, indexed: Sequence[tuple[int, Operation]]) -> list[Path]:
         """Write these operations to files of up to PART rows, and return the paths."""
         folder, files = Path(self._open_folder().name), []
         with short_connection() as connection:
-            for begin in range(0, len(placed), PART):
+            for begin in range(0, len(indexed), PART):
                 files.append(folder / f"{self._files:05}.parquet")
                 self._files += 1
-                connection.register("given", _columns(self._topology, placed[begin : begin + PART]))
+                connection.register("given", _columns(self._topology, indexed[begin : begin + PART]))
                 connection.sql(f"SELECT {COLUMNS} FROM given").write_parquet(str(files[-1]))
         return files
 
 
-def _columns(topology: Topology, placed: Sequence[tuple[int, Operation]]) -> dict[str, Any]:
-    """Operations as the columns of a history's file, and `place`."""
+def _columns(topology: Topology, indexed: Sequence[tuple[int, Operation]]) -> dict[str, Any]:
+    """The columns of a history file for these operations, plus `place`, their index."""
     import numpy as np
 
     def texts(values: Iterable[str | None]) -> Any:
-        column = np.empty(len(placed), dtype=object)
+        column = np.empty(len(indexed), dtype=object)
         column[:] = list(values)
         return column
 
-    those = [one for _, one in placed]
+    operations = [operation for _, operation in indexed]
     columns: dict[str, Any] = {
-        "place": np.array([place for place, _ in placed], dtype=np.int64),
-        "region": texts(topology.regions[one.node] for one in those),
-        "answered": np.array([is_answered(one) for one in those], dtype=np.bool_),
+        "place": np.array([index for index, _ in indexed], dtype=np.int64),
+        "region": texts(topology.regions[operation.node] for operation in operations),
+        "answered": np.array([is_answered(operation) for operation in operations], dtype=np.bool_),
     }
     for name in OPERATION:
-        values = [getattr(one, name) for one in those]
+        values = [getattr(operation, name) for operation in operations]
         if name in JSON_COLUMNS:
             columns[name] = texts(all_to_json(values))
         elif name.endswith("_ns"):

@@ -1,4 +1,4 @@
-"""Services that call one another may share data. Others are separate systems, even if their keys are alike."""
+"""Splits a run into sets of services that call one another. Separate sets share no data, even if keys are equal."""
 
 from msgspec.structs import replace
 
@@ -8,31 +8,37 @@ from splitbrain.experiments.recording.services import asked_by
 
 
 def by_connected_services(run: Recording) -> dict[str, Recording]:
-    """`connected_parts`, each under the names of its services in one text."""
+    """`connected_parts`, keyed by the comma-separated names of each part's services."""
     return {", ".join(services): part for services, part in connected_parts(run).items()}
 
 
 def connected_parts(run: Recording) -> dict[tuple[str, ...], Recording]:
-    """Connected services -> the run with their clients' operations alone; {} if all these are connected."""
+    """For each set of connected services, the run with only their clients' operations; {} if there is just one set."""
     topology = run.topology
-    asked = tuple(dict.fromkeys(topology.asked))
-    if len(asked) < 2 or not run.known_of or not all(known.shows_calls for known in run.known_of.values()):
+    targets = tuple(dict.fromkeys(topology.asked))
+    if (
+        len(targets) < 2
+        or not run.known_of
+        or not all(description.shows_calls for description in run.known_of.values())
+    ):
         return {}
     connected = _connected(run)
     parts = {}
-    for services in dict.fromkeys(connected[service] for service in asked):
-        if history := asked_by(run.history, [one for one in topology.clients if topology.service_of(one) in services]):
-            parts[tuple(one for one in asked if one in services)] = replace(run, history=history)
+    for services in dict.fromkeys(connected[service] for service in targets):
+        if history := asked_by(
+            run.history, [member for member in topology.clients if topology.service_of(member) in services]
+        ):
+            parts[tuple(member for member in targets if member in services)] = replace(run, history=history)
     return parts if len(parts) > 1 else {}
 
 
 def _connected(run: Recording) -> dict[str, frozenset[str]]:
-    """Service -> those that calls connect it with, in any direction and through others; itself among them.
+    """For each service, the services that calls connect it with, transitively and in either direction, and itself.
 
-    A shared keeper or monitor connects nothing.
+    A shared coordinator or monitor does not connect its callers.
     """
     connected = {service: frozenset([service]) for service in run.topology.services}
-    calls = ((one.node, one.event) for one in of_kinds(run.events, CallBegan))
+    calls = ((observed.node, observed.event) for observed in of_kinds(run.events, CallBegan))
     for node, called in {(node, call.service) for node, call in calls if isinstance(call, CallBegan)}:
         if run.known_of[called].only_coordinates:
             continue

@@ -1,4 +1,4 @@
-"""Connections to DuckDB for reading a run's files: with little memory, and with rows in their order."""
+"""DuckDB connections for reading a run's files, which use little memory and preserve the order of rows."""
 
 import os
 import tempfile
@@ -15,14 +15,14 @@ if TYPE_CHECKING:
 
 DUCKDB_MB = 96  # memory limit of a query
 LARGE_BYTES = 4_000_000  # a larger file gets a connection with a memory limit
-COPY_AT = 5  # queries of a large file; a copy takes about as long as so many
+COPY_AT = 5  # a large file is copied at this query; a copy takes about as long as that many queries
 
 
 class SmallDatabase:
-    """DuckDB with little memory: the rest goes to disk. Rows keep their order."""
+    """A DuckDB database with a low memory limit, which spills to disk. Rows keep their order."""
 
     def __init__(self) -> None:
-        import duckdb  # here, since a short history does not need it
+        import duckdb  # imported late: a short history does not need it
 
         self._spill = tempfile.TemporaryDirectory(prefix="splitbrain-duckdb-")
         self.folder = Path(self._spill.name)
@@ -34,7 +34,7 @@ class SmallDatabase:
         )
 
     def cursor(self) -> "duckdb.DuckDBPyConnection":
-        """A connection of its own to the same database."""
+        """A new connection to the same database."""
         return _ordered_cursor(self._connection)
 
     def close(self) -> None:
@@ -85,7 +85,7 @@ def _is_large(path: Path) -> bool:
 
 
 class QueriedFile:
-    """A Parquet file that gets many queries, with their database.
+    """A Parquet file that is queried many times, and the database that runs the queries.
 
     DuckDB spends half of such a query on gzip. So a large file is soon copied, with a faster compression, into the
     database's temporary folder.
@@ -97,11 +97,11 @@ class QueriedFile:
 
     @cached_property
     def database(self) -> SmallDatabase:
-        """Opened by the first query."""
+        """The database, opened by the first query."""
         return SmallDatabase()
 
     def begin_query(self) -> Path:
-        """Count a query. Returns what it should read: the file, or its copy with the same rows in the same order."""
+        """Count a query, and return the path to read: the file, or its copy with the same rows in the same order."""
         self._queries += 1
         if self._queries == COPY_AT and _is_large(self._path):
             self._copy()
@@ -116,7 +116,7 @@ class QueriedFile:
         try:
             with self.database.cursor() as connection:
                 connection.execute(query, [parquet.exactly(self._path)])
-        except duckdb.Error:  # no room on the disk or in memory; the file itself will do
+        except duckdb.Error:  # out of disk space or memory; keep reading the original
             copy.unlink(missing_ok=True)
         else:
             self._path = copy

@@ -11,7 +11,7 @@ from splitbrain.experiments.recording.long_history import LongHistory
 from splitbrain.experiments.recording.recording import Recording, Reread, of_kinds
 
 WITHOUT_REPLY = ("timed-out", "no-answer", "caller-crashed")
-"""The errors that a caller records by itself."""
+"""The errors that a caller records without getting a reply."""
 UNCAUGHT = "call-failed"
 
 
@@ -20,11 +20,15 @@ def errors_replied(run: Recording) -> Counter[str]:
     history = run.history
     if isinstance(history, LongHistory):
         query = "SELECT error, count(*) FROM history WHERE NOT answered AND intended_ns >= ? GROUP BY 1"
-        found = Counter(dict(history.ask(query, run.warm_up_ns)))
+        counts = Counter(dict(history.ask(query, run.warm_up_ns)))
     else:
-        lost = (one for one in history if one.error and one.intended_ns >= run.warm_up_ns and not is_answered(one))
-        found = Counter(one.error for one in lost)
-    return Counter({error: found[error] for error in sorted(filter(None, found)) if error not in WITHOUT_REPLY})
+        lost = (
+            operation
+            for operation in history
+            if operation.error and operation.intended_ns >= run.warm_up_ns and not is_answered(operation)
+        )
+        counts = Counter(operation.error for operation in lost)
+    return Counter({error: counts[error] for error in sorted(filter(None, counts)) if error not in WITHOUT_REPLY})
 
 
 class FailedCall(NamedTuple):
@@ -40,7 +44,7 @@ class Uncaught(NamedTuple):
 
     service: str
     function: str
-    calls: tuple[FailedCall, ...]  # its failed calls, one of which it did not catch; (): they are not known
+    calls: tuple[FailedCall, ...]  # its failed calls, one of which it did not catch; () if unknown
 
 
 class _Request(NamedTuple):
@@ -54,7 +58,7 @@ class _Request(NamedTuple):
 def uncaught(run: Recording) -> Counter[Uncaught]:
     """How often each function answered `call-failed` to a request from after the warm-up.
 
-    Of a run that is too long for memory only the requests of clients count, without their calls: reading all events
+    For a run that is too long for memory, only the requests of clients count, without their calls: reading all events
     again would take too long.
     """
     if isinstance(run.events, Reread) or isinstance(run.history, LongHistory):
@@ -66,38 +70,54 @@ def uncaught(run: Recording) -> Counter[Uncaught]:
         if error == UNCAUGHT and call.began_ns >= run.warm_up_ns:
             requests.append(call)
     by_begin = {process: Intervals(calls, lambda pair: (pair[0].began_ns,) * 2) for process, calls in failed.items()}
-    found: Counter[Uncaught] = Counter()
-    for one in requests:
-        begun = by_begin[one.process].overlapping(one.began_ns, one.ended_ns) if one.process in by_begin else ()
-        its = {FailedCall(call.service, call.function, error) for call, error in begun if call.ended_ns <= one.ended_ns}
-        found[Uncaught(one.service, one.function, tuple(sorted(its)))] += 1
-    return found
+    counts: Counter[Uncaught] = Counter()
+    for request in requests:
+        begun = (
+            by_begin[request.process].overlapping(request.began_ns, request.ended_ns)
+            if request.process in by_begin
+            else ()
+        )
+        failures = {
+            FailedCall(call.service, call.function, error) for call, error in begun if call.ended_ns <= request.ended_ns
+        }
+        counts[Uncaught(request.service, request.function, tuple(sorted(failures)))] += 1
+    return counts
 
 
 def _of_long_run(run: Recording) -> Counter[Uncaught]:
     if not isinstance(run.history, LongHistory):
-        return Counter(Uncaught(one.service, one.function, ()) for one in _of_clients(run))
-    found: Counter[Uncaught] = Counter()
+        return Counter(Uncaught(request.service, request.function, ()) for request in _of_clients(run))
+    counts: Counter[Uncaught] = Counter()
     query = """SELECT node, function, count(*) FROM history WHERE error = ? AND intended_ns >= ?
                GROUP BY ALL ORDER BY ALL"""
     for node, function, count in run.history.ask(query, UNCAUGHT, run.warm_up_ns):
-        found[Uncaught(run.topology.service_of(node), function, ())] += count
-    return found
+        counts[Uncaught(run.topology.service_of(node), function, ())] += count
+    return counts
 
 
 def _of_clients(run: Recording) -> Iterator[_Request]:
-    for one in run.history:
-        if one.error == UNCAUGHT and one.intended_ns >= run.warm_up_ns and one.ended_ns is not None:
-            yield _Request(one.process, run.topology.service_of(one.node), one.function, one.invoke_ns, one.ended_ns)
+    for operation in run.history:
+        if operation.error == UNCAUGHT and operation.intended_ns >= run.warm_up_ns and operation.ended_ns is not None:
+            yield _Request(
+                operation.process,
+                run.topology.service_of(operation.node),
+                operation.function,
+                operation.invoke_ns,
+                operation.ended_ns,
+            )
 
 
 def _failed_calls(run: Recording) -> Iterator[tuple[int, _Request, str]]:
     """Each call between services that failed: the process whose request caused it, the call, and its error."""
     opened: dict[int, tuple[int, CallBegan]] = {}
-    for seen in of_kinds(run.events, CallBegan, CallEnded):
-        event = seen.event
+    for observed in of_kinds(run.events, CallBegan, CallEnded):
+        event = observed.event
         if isinstance(event, CallBegan):
-            opened[event.process] = seen.time_ns, event
+            opened[event.process] = observed.time_ns, event
         elif isinstance(event, CallEnded) and event.error is not None and event.process in opened:
             began_ns, call = opened.pop(event.process)
-            yield call.cause, _Request(call.process, call.service, call.function, began_ns, seen.time_ns), event.error
+            yield (
+                call.cause,
+                _Request(call.process, call.service, call.function, began_ns, observed.time_ns),
+                event.error,
+            )

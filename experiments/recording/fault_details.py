@@ -17,7 +17,7 @@ PLAIN = {
     "region_cut": (" alone", " cut off"),
     "reorder": (", overtaken", ", so out of order"),
 }
-"""Fault -> a phrase in its recorded detail, and what is shown instead."""
+"""For each fault, a phrase in its recorded detail and the text that is shown instead."""
 
 
 def plain_detail(fault: str, detail: str) -> str:

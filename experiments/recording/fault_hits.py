@@ -33,28 +33,28 @@ def hits(recording: Recording) -> Iterator[Hit]:
     """The effect of each injection, in order."""
     # A crash is carried out before its injection is recorded, a moment later.
     spans = [(fault.planned_ns, recording.fault_end_ns(fault)) for fault in recording.faults]
-    felled = Intervals(of_kinds(recording.events, *FELLED), attrgetter("time_ns", "time_ns"))
-    unsent_ns = sorted(one.intended_ns for one in recording.abandoned) if spans else []
+    failures = Intervals(of_kinds(recording.events, *FELLED), attrgetter("time_ns", "time_ns"))
+    unsent_ns = sorted(operation.intended_ns for operation in recording.abandoned) if spans else []
     counts = _open_during(spans, _unanswered(recording)) if spans else []
-    for fault, (begin_ns, end_ns), cut in zip(recording.faults, spans, counts, strict=True):
+    for fault, (begin_ns, end_ns), unanswered in zip(recording.faults, spans, counts, strict=True):
         unsent = max(0, bisect_right(unsent_ns, end_ns) - bisect_left(unsent_ns, begin_ns))
-        down = {seen.node for seen in felled.overlapping(begin_ns, end_ns)}.intersection(fault.nodes)
-        yield Hit(fault, fault.messages, cut + unsent, len(down))
+        down = {observed.node for observed in failures.overlapping(begin_ns, end_ns)}.intersection(fault.nodes)
+        yield Hit(fault, fault.messages, unanswered + unsent, len(down))
 
 
 def _unanswered(recording: Recording) -> Iterator[tuple[int, int]]:
-    """When each operation began and ended that got no answer in time. A failed compare counts as answered."""
+    """(invoke, end) of each operation that got no answer in time. A failed compare counts as answered."""
     history = recording.history
-    found: Iterable[tuple[int, int | None]]
+    times: Iterable[tuple[int, int | None]]
     if isinstance(history, LongHistory):
-        found = history.ask("SELECT invoke_ns, ended_ns FROM history WHERE NOT answered")
+        times = history.ask("SELECT invoke_ns, ended_ns FROM history WHERE NOT answered")
     else:
-        found = ((one.invoke_ns, one.ended_ns) for one in history if not is_answered(one))
-    return ((invoke_ns, ended_ns or recording.end_ns) for invoke_ns, ended_ns in found)
+        times = ((operation.invoke_ns, operation.ended_ns) for operation in history if not is_answered(operation))
+    return ((invoke_ns, ended_ns or recording.end_ns) for invoke_ns, ended_ns in times)
 
 
 def _open_during(spans: Sequence[tuple[int, int]], operations: Iterable[tuple[int, int]]) -> list[int]:
-    """For each span, the operations that were open at some time in it: those begun by its end, less those over before.
+    """Count the operations open during each span: those begun by its end, minus those that ended before its start.
 
     The operations are read once, since a long run has millions of them, and hundreds of faults.
     """

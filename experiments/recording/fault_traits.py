@@ -6,13 +6,13 @@ import msgspec
 
 
 class FaultTraits(msgspec.Struct, frozen=True, kw_only=True):
-    """The attributes of a `Fault` class, which explains them. The defaults are those of an unknown fault."""
+    """A copy of the attributes of a `Fault` class, which documents them. The defaults describe an unknown fault."""
 
     delays_work: bool = True
     loses_requests: bool = True
     repeats_messages: bool = False
     loses_saved_data: bool = False
-    stops: bool | None = None  # None: it may
+    stops: bool | None = None  # None: it may or may not stop a node
     takes_down: bool = False
     is_momentary: bool = False
     stays: bool = False
@@ -65,5 +65,5 @@ _RELEASED = {
 }
 
 RELEASED_TRAITS = {fault: traits for faults, traits in _RELEASED.items() for fault in faults}
-"""For records made without a plan, as programs for earlier releases make them. A new fault needs no row."""
+"""The traits for records made without a plan, as programs for older releases make them. New faults need no row."""
 UNKNOWN = FaultTraits()

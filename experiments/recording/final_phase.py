@@ -12,7 +12,7 @@ from splitbrain.experiments.recording.recording import HeldEvents, Observed, Rec
 
 
 def final_servers(run: Recording) -> dict[int, NodeId]:
-    """The process of each final read -> the server that it was sent to."""
+    """Maps the process of each final read to the server that it was sent to."""
     events = of_kinds((run.whole or run).events, FinalReadSent) if run.final else ()
     return {sent.process: sent.server for observed in events if isinstance(sent := observed.event, FinalReadSent)}
 

@@ -1,4 +1,4 @@
-"""Splits a recording by group, for systems that keep their keys in several groups."""
+"""Splits a recording by consensus group, for systems that shard their keys over several groups."""
 
 from collections import defaultdict
 
@@ -15,45 +15,45 @@ OF_ALL = (NodeStarted, NodeStopped)
 
 
 def has_groups(run: Recording) -> bool:
-    """Whether its system has many groups."""
+    """Whether the run's system has several groups."""
     return next(of_kinds(run.events, InGroup, RoleInGroup), None) is not None
 
 
 def may_have_groups(run: Recording) -> bool:
-    """Whether its system is one of many groups, by the events that it can emit."""
+    """Whether the run's system may have several groups, judging by the events that it can emit."""
     return any(issubclass(kind, InGroup) for kind in run.system_events or ())
 
 
 def is_new_group(part: Recording) -> bool:
-    """Whether a group's recording is that of one which a split began, and which has had no leader yet."""
+    """Whether `part` is the recording of a group that a split created, and that has had no leader yet."""
     if not may_have_groups(part) or has_groups(part):
         return False
-    roles = (seen.event for seen in of_kinds(part.events, RoleChanged))
-    if any(isinstance(one, RoleChanged) and one.role == "leader" for one in roles):
+    roles = (observed.event for observed in of_kinds(part.events, RoleChanged))
+    if any(isinstance(event, RoleChanged) and event.role == "leader" for event in roles):
         return False
     return any(of_kinds(part.events, LogChanged))  # only a split writes entries without a leader
 
 
 def by_group(run: Recording) -> dict[int, Recording]:
-    """Group -> the recording with that group's events alone; {} for a system that is one group.
+    """For each group, the recording with only that group's events; {} for a system with a single group.
 
     Operations are left out, because clients address the system and not its groups.
     """
     if not has_groups(run):
         return {}
-    found: dict[int, HeldEvents] = defaultdict(HeldEvents)
+    events_of: dict[int, HeldEvents] = defaultdict(HeldEvents)
     shared: list[Observed] = []
-    for seen in run.events:  # once for all groups, though that takes memory in long runs
-        if isinstance(seen.event, InGroup):
-            group = seen.event.group
-            if group not in found:
-                found[group] += shared
-            found[group].append(Observed(seen.time_ns, seen.node, seen.event.event))
-        elif isinstance(seen.event, OF_ALL):
-            shared.append(seen)
-            for those in found.values():
-                those.append(seen)
+    for observed in run.events:  # one pass for all groups, though that takes memory in long runs
+        if isinstance(observed.event, InGroup):
+            group = observed.event.group
+            if group not in events_of:
+                events_of[group] += shared
+            events_of[group].append(Observed(observed.time_ns, observed.node, observed.event.event))
+        elif isinstance(observed.event, OF_ALL):
+            shared.append(observed)
+            for events in events_of.values():
+                events.append(observed)
     return {
-        group: msgspec.structs.replace(run, events=found[group], history=[], abandoned=[], reach=None)
-        for group in sorted(found)
+        group: msgspec.structs.replace(run, events=events_of[group], history=[], abandoned=[], reach=None)
+        for group in sorted(events_of)
     }

@@ -1,4 +1,4 @@
-"""When nodes believed that they led, from their changes of role; each group of a service has leaders of its own."""
+"""Reconstructs from role changes when each node believed that it was leader, separately for each group."""
 
 import math
 from bisect import bisect_left, bisect_right
@@ -17,11 +17,11 @@ from splitbrain.experiments.recording.intervals import Intervals
 ALL = 0
 """The group number of a service that has only one group."""
 
-_LATE_NS = 1_000_000_000  # an election that a fault has begun may end so long after its heal
+_LATE_NS = 1_000_000_000  # an election that a fault triggered may end this long after the fault is healed
 
 
 class Belief(NamedTuple):
-    """A time in which a node believes that it leads: from its election to its next role change, crash, or the end."""
+    """An interval in which a node believes it is leader: from its election to a role change, a crash, or the end."""
 
     node: NodeId
     term: int
@@ -42,7 +42,8 @@ class Change(NamedTuple):
 def changes(events: Iterable[Observed]) -> Iterator[Change]:
     """All changes of role, in order of time."""
     for time_ns, node, event in (
-        (seen.time_ns, seen.node, seen.event) for seen in of_kinds(events, RoleChanged, RoleInGroup, NodeStopped)
+        (observed.time_ns, observed.node, observed.event)
+        for observed in of_kinds(events, RoleChanged, RoleInGroup, NodeStopped)
     ):
         if isinstance(event, RoleInGroup):
             assert isinstance(event.event, RoleChanged)
@@ -52,37 +53,37 @@ def changes(events: Iterable[Observed]) -> Iterator[Change]:
 
 
 def beliefs(events: Iterable[Observed], end_ns: int) -> list[Belief]:
-    """All times in which a node believed that it led, in order of their start."""
+    """All intervals in which a node believed that it was leader, in order of their start."""
     open_: dict[tuple[NodeId, int], tuple[int, int]] = {}
-    found = []
+    intervals = []
     for time_ns, node, group, now in changes(events):
-        over = [place for place in open_ if place[0] == node] if now is None else [(node, group)]
-        for place in over:
-            if place in open_:
-                term, start_ns = open_.pop(place)
-                found.append(Belief(node, term, start_ns, time_ns, place[1]))
+        over = [key for key in open_ if key[0] == node] if now is None else [(node, group)]
+        for key in over:
+            if key in open_:
+                term, start_ns = open_.pop(key)
+                intervals.append(Belief(node, term, start_ns, time_ns, key[1]))
         if now is not None and now.role == "leader":
             open_[node, group] = (now.term, time_ns)
-    found += [
+    intervals += [
         Belief(node, term, start_ns, max(start_ns, end_ns), group) for (node, group), (term, start_ns) in open_.items()
     ]
-    return sorted(found, key=lambda belief: (belief.start_ns, belief.node, belief.group))
+    return sorted(intervals, key=lambda belief: (belief.start_ns, belief.node, belief.group))
 
 
 def by_group(held: Iterable[Belief]) -> list[list[Belief]]:
     """The beliefs of each group."""
     ordered = sorted(held, key=lambda belief: belief.group)
-    return [list(those) for _, those in groupby(ordered, key=lambda belief: belief.group)]
+    return [list(group) for _, group in groupby(ordered, key=lambda belief: belief.group)]
 
 
 def overlap_ns(held: Iterable[Belief]) -> int:
     """The total time in which two or more nodes believed that they led the same group, in the same term or not."""
-    doubled = [step for group in by_group(held) for step in _doubled(group)]
+    doubled = [step for group in by_group(held) for step in _with_two_leaders(group)]
     return sum(end_ns - start_ns for start_ns, end_ns in _joined(doubled))
 
 
-def _doubled(held: Iterable[Belief]) -> Iterator[tuple[int, int]]:
-    """When two or more led, as (start, end)."""
+def _with_two_leaders(held: Iterable[Belief]) -> Iterator[tuple[int, int]]:
+    """The (start, end) of each interval in which two or more nodes believed that they were leader."""
     steps = sorted(step for belief in held for step in ((belief.start_ns, 1), (belief.end_ns, -1)))
     leaders = since_ns = 0
     for time_ns, change in steps:
@@ -106,7 +107,7 @@ def reelections_ns(
     """For each leader that a fault deposed: the time from that fault to the next election in a later term of its group.
 
     The leader is the node with the latest term of those that believed that they led. Of several faults that hit it,
-    the last one counts that stopped, paused or cut it off, or else the last one. A fault that it outlasted is left out.
+    the last that stopped, paused or cut it off counts, or else the last of all. A fault that it outlasted is left out.
 
     Args:
         stops: (node, time) of each crash. On Ray a process ends before the injection of its crash is recorded.
@@ -114,7 +115,7 @@ def reelections_ns(
     groups = [Intervals(group, attrgetter("start_ns", "end_ns")) for group in by_group(held)]
     in_order = sorted(stops, key=itemgetter(1))
     causes: dict[Belief, tuple[bool, int, int]] = {}  # (whether the fault disables it, when it hit, the next election)
-    for fault in (one for one in faults if one.traits.delays_work):
+    for fault in (candidate for candidate in faults if candidate.traits.delays_work):
         for (stopped, at_ns), group in product(_hits(fault, in_order), groups):
             present = group.overlapping(at_ns, at_ns)
             leader = max(present, key=lambda belief: (belief.term, belief.start_ns), default=None)
@@ -128,7 +129,7 @@ def reelections_ns(
 
 
 def _successor(held: Sequence[Belief], leader: Belief, at_ns: int) -> Belief | None:
-    """The first of these, in order of their start, that begins at this time or later in a later term."""
+    """The first belief of a later term that begins at or after `at_ns`. `held` is sorted by start."""
     first = bisect_left(held, at_ns, key=attrgetter("start_ns"))
     return next((held[index] for index in range(first, len(held)) if held[index].term > leader.term), None)
 
@@ -143,8 +144,10 @@ def _hits(fault: FaultRecord, stops: Sequence[tuple[NodeId, int]]) -> list[tuple
         return [(None, fault.injected_ns)]
     until_ns = math.inf if fault.healed_ns is None else max(fault.injected_ns, fault.healed_ns)
     first = bisect_left(stops, fault.earliest_ns, key=itemgetter(1))
-    own = (stop for stop in stops[first : bisect_right(stops, until_ns, key=itemgetter(1))] if stop[0] in fault.nodes)
-    return sorted(own) or [(None, fault.injected_ns)]
+    caused = (
+        stop for stop in stops[first : bisect_right(stops, until_ns, key=itemgetter(1))] if stop[0] in fault.nodes
+    )
+    return sorted(caused) or [(None, fault.injected_ns)]
 
 
 def _may_depose(fault: FaultRecord, leader: Belief, successor: Belief) -> bool:

@@ -1,7 +1,7 @@
-"""A history that is too long to hold: it stays in a Parquet file, and only the needed part is read.
+"""A history that is too long for memory: it stays in a Parquet file, and only the needed part is read.
 
 It can be used like any sequence of operations. Callers that need only a part use `pieces`, for the operations of some
-keys, or `ask`, for a query that DuckDB answers. Nothing here holds more than ROWS rows, or the memory that DuckDB is
+keys, or `ask`, which runs an SQL query in DuckDB. Nothing here holds more than ROWS rows, or the memory that DuckDB is
 allowed.
 """
 
@@ -24,28 +24,28 @@ if TYPE_CHECKING:
     import duckdb
     from numpy.typing import NDArray
 
-ROWS = 4_096  # that are fetched at once
-BATCH = 100_000  # operations in a range of time
+ROWS = 4_096  # rows fetched at once
+BATCH = 100_000  # operations per range of `time_ranges`
 ENDLESS_NS = 1 << 62
 HELD = 100_000
-"""Operations that may be held at once: about 50 MB."""
-FEW_PIECES = 16  # splitting the file takes about as long as so many passes
+"""The most operations to keep in memory at once: about 50 MB."""
+FEW_PIECES = 16  # splitting the file takes about as long as this many passes over it
 
 
 NUMBERED = f"SELECT * EXCLUDE file_row_number, file_row_number AS place FROM {parquet.NUMBERED_FILE}"
 OF_KEYS = "coalesce(key IN (SELECT unnest(?)), false)"
-"""A look-up for each row. `coalesce` prevents a join that may reorder the rows."""
+"""A filter on a list of keys, as a look-up per row. `coalesce` prevents a join that may reorder the rows."""
 
 
 class Placed(NamedTuple):
-    """An operation, and its place in the history."""
+    """An operation and its index in the history."""
 
     place: int
     operation: Operation
 
 
 class LongHistory(Sequence[Operation]):
-    """The operations of a `history.parquet`, in order of invocation; all, or those for which a condition holds."""
+    """The operations of a `history.parquet` in order of invocation, optionally filtered by an SQL condition."""
 
     def __init__(self, path: Path, count: int) -> None:
         self.path = path
@@ -74,10 +74,10 @@ class LongHistory(Sequence[Operation]):
             raise IndexError(place)
         if self._where == "true":
             return next(self.placed("place = ?", place % self._count)).operation
-        return next(one for number, one in enumerate(self) if number == place % self._count)
+        return next(operation for number, operation in enumerate(self) if number == place % self._count)
 
     def only(self, where: str, *values: Any) -> "LongHistory":
-        """Those for which a condition on the columns of the file holds."""
+        """A view of the operations that match an SQL condition on the file's columns."""
         ((count,),) = self.ask(f"SELECT count(*) FROM history WHERE {where}", *values)
         part = copy(self)
         part._count, part._where = count, f"({self._where}) AND ({where})"
@@ -85,42 +85,42 @@ class LongHistory(Sequence[Operation]):
         return part
 
     def placed(self, where: str = "true", *values: Any) -> Iterator[Placed]:
-        """The operations for which a condition holds, each with its place in the file."""
+        """The operations that match an SQL condition, each with its index in the file."""
         names = ", ".join(f'"{name}"' for name in OPERATION)
-        for place, *row in self.ask(f"SELECT place, {names} FROM history WHERE {where}", *values):
-            yield Placed(place, operation_of(row))
+        for index, *row in self.ask(f"SELECT place, {names} FROM history WHERE {where}", *values):
+            yield Placed(index, operation_of(row))
 
     def ask(self, query: str, *values: Any) -> Iterator[tuple[Any, ...]]:
-        """The rows of a query over `history`, which has the columns of the file and `place`."""
-        with self._asked(query, values) as found:
-            while rows := found.fetchmany(ROWS):
+        """Run an SQL query and yield its rows. The table `history` has the file's columns and `place`, the index."""
+        with self._asked(query, values) as result:
+            while rows := result.fetchmany(ROWS):
                 yield from rows
 
     def arrays(self, query: str, *values: Any) -> "dict[str, NDArray[Any]]":
         """Like `ask`, but returns the whole result in memory, one array per column."""
-        with self._asked(query, values) as found:
-            return found.fetchnumpy()
+        with self._asked(query, values) as result:
+            return result.fetchnumpy()
 
     def time_ranges(self) -> list[tuple[int, int]]:
-        """Ranges of ns, each without its end, that cover all time in order; about BATCH operations begin in each.
+        """Half-open ranges of ns that cover all time in order; about BATCH operations begin in each.
 
         A query that sorts takes one range at a time: DuckDB needs minutes, or fails, to sort all within its memory.
         """
         numbered = "SELECT invoke_ns, row_number() OVER () AS number FROM history"
-        found = self.ask(f"SELECT invoke_ns FROM ({numbered}) WHERE number % {BATCH} = 0")
-        return list(pairwise(sorted({-ENDLESS_NS, ENDLESS_NS, *(at_ns for (at_ns,) in found)})))
+        rows = self.ask(f"SELECT invoke_ns FROM ({numbered}) WHERE number % {BATCH} = 0")
+        return list(pairwise(sorted({-ENDLESS_NS, ENDLESS_NS, *(at_ns for (at_ns,) in rows)})))
 
     def write(self, path: Path) -> None:
-        """Write these operations to a file of their own, each with its place in this one's."""
+        """Write these operations to a new file, each with its index in this history's file as `place`."""
         rows, values = self._rows()
         with small_connection() as connection:
             connection.execute(f"COPY ({rows}) TO {parquet.quoted(str(path))} (FORMAT parquet)", values)
 
     @contextmanager
     def _asked(self, query: str, values: Sequence[Any]) -> "Iterator[duckdb.DuckDBPyConnection]":
-        rows, own = self._rows()
+        rows, view_values = self._rows()
         with self._file.database.cursor() as connection:
-            yield connection.execute(f"WITH history AS ({rows}) {query}", [*own, *values])
+            yield connection.execute(f"WITH history AS ({rows}) {query}", [*view_values, *values])
 
     def _rows(self) -> tuple[str, list[Any]]:
         """The query for these operations, and its parameters. Each call stands for one pass over the file."""
@@ -132,7 +132,7 @@ class LongHistory(Sequence[Operation]):
         return NUMBERED, self._file.begin_query()
 
     def pieces(self) -> Iterator["Piece"]:
-        """All operations, whole keys at a time: as many as may be held, or one large key.
+        """Split the operations by key into pieces: as many keys as fit in memory, or one key that is larger.
 
         Keys come in the order of their first operation. However many pieces there are, the file is read a fixed number
         of times: beyond FEW_PIECES, one pass splits it into a temporary file for each piece.
@@ -154,7 +154,7 @@ class LongHistory(Sequence[Operation]):
             yield Piece(self, tuple(keys), count)
 
     def _partitioned(self, pieces: list["Piece"]) -> list["Piece"]:
-        """The same pieces, each with a file of its own if there is room for that."""
+        """The same pieces, each with a separate file if there is room for that."""
         import duckdb
 
         try:
@@ -168,13 +168,15 @@ class LongHistory(Sequence[Operation]):
 
 
 class _Partition(LongHistory):
-    """The operations of some keys in a temporary file, with their places in the whole history."""
+    """The operations of some keys in a temporary file, with their indexes in the whole history."""
 
     def __init__(self, whole: LongHistory, files: Partitions, number: int, count: int) -> None:
         super().__init__(files.paths[number], count)
-        self._where = "place IS NOT NULL"  # not "true", which says that an operation's index is its place
+        self._where = (
+            "place IS NOT NULL"  # not "true", which would mean that an operation's index in this view is its `place`
+        )
         self._file = whole._file  # for its database
-        self._files = files  # keeps them from being deleted
+        self._files = files  # keeps the files from being deleted
 
     def _source(self) -> tuple[str, Path]:
         return f"FROM {parquet.FILE}", self.path
@@ -182,20 +184,20 @@ class _Partition(LongHistory):
 
 @dataclass(frozen=True)
 class Piece:
-    """Some keys of a long history."""
+    """The operations of some keys of a long history."""
 
     history: LongHistory
     keys: tuple[str, ...]
-    count: int  # of their operations
+    count: int  # the number of operations
 
     @property
     def is_large(self) -> bool:
-        """Whether these operations are too many to hold; then they are of one key."""
+        """Whether these operations are too many for memory; such a piece has a single key."""
         return self.count > HELD
 
     @classmethod
     def all_of(cls, history: LongHistory) -> "Piece":
-        """All keys together."""
+        """A piece with all keys of a history."""
         keys = tuple(key for (key,) in history.ask("SELECT DISTINCT key FROM history ORDER BY key"))
         return cls(history, keys, len(history))
 
@@ -203,28 +205,28 @@ class Piece:
         return self.where("true")
 
     def where(self, condition: str, *values: Any) -> Iterator[Placed]:
-        """Those of its operations for which a condition holds."""
+        """The piece's operations that match an SQL condition."""
         of_keys, keys = self._of_keys()
         return self.history.placed(f"{of_keys} AND ({condition})", *keys, *values)
 
     def fields(self, names: Sequence[str]) -> dict[str, list[Any]]:
-        """Some fields of all its operations, and their places, without an object for each operation."""
+        """Columns of the named fields and of `place`, without building an object for each operation."""
         columns = ", ".join(f'"{name}"' for name in ("place", *names))
         of_keys, keys = self._of_keys()
-        found = self.history.arrays(f"SELECT {columns} FROM history WHERE {of_keys}", *keys)
-        fields = {name: column.tolist() for name, column in found.items()}
+        arrays = self.history.arrays(f"SELECT {columns} FROM history WHERE {of_keys}", *keys)
+        fields = {name: column.tolist() for name, column in arrays.items()}
         return fields | {name: values_of(fields[name]) for name in JSON_COLUMNS if name in fields}
 
     def by_key(self) -> Iterator[tuple[str, list[Placed]]]:
         """All operations of each key."""
-        found: dict[str, list[Placed]] = defaultdict(list)
-        for one in self:
-            found[one.operation.key].append(one)
+        of_key: dict[str, list[Placed]] = defaultdict(list)
+        for indexed in self:
+            of_key[indexed.operation.key].append(indexed)
         for key in self.keys:
-            yield key, found.pop(key)
+            yield key, of_key.pop(key)
 
     def _of_keys(self) -> tuple[str, list[Any]]:
-        """The condition for its operations, and its parameters."""
+        """The SQL condition that selects the piece's operations, and its parameters."""
         return ("true", []) if self.count == len(self.history) else (OF_KEYS, [list(self.keys)])
 
 
@@ -232,11 +234,11 @@ def of_functions(history: Sequence[Operation], *functions: str) -> Sequence[Oper
     """The operations that called one of these functions."""
     if isinstance(history, LongHistory):
         return history.only("list_contains(?, function)", list(functions))
-    return [one for one in history if one.function in functions]
+    return [operation for operation in history if operation.function in functions]
 
 
 def by_key(history: Sequence[Operation]) -> Iterator[tuple[str, list[Placed]]]:
-    """The operations of each key with their places, keys in the order of their first operation.
+    """The operations of each key with their indexes, keys in the order of their first operation.
 
     For a long history, only as many keys are in memory as `pieces` returns together.
     """
@@ -244,7 +246,7 @@ def by_key(history: Sequence[Operation]) -> Iterator[tuple[str, list[Placed]]]:
         for piece in history.pieces():
             yield from piece.by_key()
         return
-    found: dict[str, list[Placed]] = defaultdict(list)
-    for place, operation in enumerate(history):
-        found[operation.key].append(Placed(place, operation))
-    yield from found.items()
+    of_key: dict[str, list[Placed]] = defaultdict(list)
+    for index, operation in enumerate(history):
+        of_key[operation.key].append(Placed(index, operation))
+    yield from of_key.items()

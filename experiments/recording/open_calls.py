@@ -1,4 +1,4 @@
-"""Calls between services that have no outcome yet. If a server crashes before the answers, its calls end with it."""
+"""Tracks calls between services that have no outcome yet. A server's crash ends the calls that it has open."""
 
 from collections.abc import Iterator
 from typing import Generic, TypeVar
@@ -11,7 +11,7 @@ T = TypeVar("T")
 
 
 class OpenCalls(Generic[T]):
-    """Pairs the end of each call with a note from its start. Events must come in order of time."""
+    """Pairs the end of each call with a value (the note) stored at its start. Events must come in order of time."""
 
     def __init__(self) -> None:
         self._noted: dict[int, tuple[NodeId, T]] = {}  # by process, with the server that called
@@ -30,7 +30,7 @@ class OpenCalls(Generic[T]):
                 yield self._noted.pop(process)[1], CallEnded(process, "info", None, "caller-crashed")
 
     def note_of(self, process: int) -> T | None:
-        """What was noted of a process's open call; None if it has none."""
+        """The note of a process's open call; None if it has none."""
         noted = self._noted.get(process)
         return None if noted is None else noted[1]
 

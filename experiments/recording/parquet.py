@@ -1,4 +1,4 @@
-"""How to read Parquet files with DuckDB.
+"""SQL fragments for reading Parquet files with DuckDB.
 
 DuckDB treats a path as a glob pattern, and a folder such as `node=3` in it as a column. It would then read rows of
 other runs too, and replace our values. So every path goes through `exactly`, and every query turns such columns off.
@@ -9,12 +9,12 @@ from glob import escape
 from pathlib import Path
 
 FILE = "read_parquet(?, hive_partitioning = false)"
-"""The rows of the file that is given as `exactly` its path."""
+"""SQL for the rows of one file; the parameter is `exactly(path)`."""
 NUMBERED_FILE = "read_parquet(?, hive_partitioning = false, file_row_number = true)"
 
 
 def exactly(path: Path | str) -> str:
-    """The pattern that matches this path alone."""
+    """The glob pattern that matches only this path."""
     return escape(str(path))
 
 

@@ -1,4 +1,4 @@
-"""The events of a run whose level of recording left some kinds out."""
+"""Guards the events of a run whose recording level left some kinds out."""
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import Any

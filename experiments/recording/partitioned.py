@@ -17,7 +17,7 @@ OPTIONS = "FORMAT parquet, COMPRESSION snappy, ROW_GROUP_SIZE 20480"
 
 
 class Partitions:
-    """Files with the rows of each batch of keys. They are deleted when the last reference to this is gone."""
+    """Files with the rows of each batch of keys. They are deleted when the last reference to the object is gone."""
 
     def __init__(self, rows: str, values: Sequence[Any], batches: Sequence[Sequence[str]]) -> None:
         """Args:

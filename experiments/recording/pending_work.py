@@ -16,14 +16,14 @@ from splitbrain.experiments.recording.open_calls import OpenCalls
 SETTLE = SettleTimes()
 """The shortest settle times; a system's settings can only make them longer."""
 
-OPEN = "no-answer"  # in place of the error of an attempt that the run's end cut off
+OPEN = "no-answer"  # the error of an attempt that was still open when the run ended
 
 Call: TypeAlias = tuple[str, str, str]
-"""(service, function, key)"""
+"""A call, identified by (service, function, key)."""
 
 
 class Span(NamedTuple):
-    """A time in which work may be held up."""
+    """An interval in which work may be delayed."""
 
     begin_ns: int
     end_ns: int
@@ -38,10 +38,10 @@ class Attempt(NamedTuple):
 
 
 def settle_times_in(run: Recording, least: SettleTimes = SETTLE) -> SettleTimes:
-    """The longest settle times of a run's services; none before final reads."""
+    """The longest settle times of a run's services; zero if its last reads are those of a final phase."""
     if run.is_settled:
         return SettleTimes(0, 0)
-    return reduce(SettleTimes.at_least, (known.settle_times for known in run.known_of.values()), least)
+    return reduce(SettleTimes.at_least, (service.settle_times for service in run.known_of.values()), least)
 
 
 def faults_in(run: Recording) -> list[Span]:
@@ -58,14 +58,16 @@ def attempts_in(run: Recording) -> Iterator[Attempt]:
 def attempts_by_caller(run: Recording) -> Iterator[tuple[NodeId, Attempt]]:
     """Like `attempts_in`, each with the node that made it."""
     calls = OpenCalls[tuple[NodeId, int, Call]]()  # with the caller and the time of each start
-    for one in of_kinds(run.events, CallBegan, CallEnded, NodeStopped, RoleChanged):
-        if isinstance(event := one.event, CallBegan):
-            calls.begin(one.node, event, (one.node, one.time_ns, (event.service, event.function, event.key)))
+    for observed in of_kinds(run.events, CallBegan, CallEnded, NodeStopped, RoleChanged):
+        if isinstance(event := observed.event, CallBegan):
+            calls.begin(
+                observed.node, event, (observed.node, observed.time_ns, (event.service, event.function, event.key))
+            )
         elif isinstance(event, RoleChanged) and event.role != "leader":
             event = NodeStopped()  # a leader that steps down drops its calls, as in a crash
-        for (caller, began_ns, call), end in calls.ended_by(one.node, event):
+        for (caller, began_ns, call), end in calls.ended_by(observed.node, event):
             meaning = meaning_of(end.error)
             error = None if meaning is None or meaning.answered else end.error
-            yield caller, Attempt(call, Span(began_ns, one.time_ns), error)
+            yield caller, Attempt(call, Span(began_ns, observed.time_ns), error)
     for caller, began_ns, call in calls.notes():
         yield caller, Attempt(call, Span(began_ns, run.end_ns), OPEN)

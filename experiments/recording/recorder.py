@@ -1,4 +1,4 @@
-"""Sorts the entries of a run's journals into a `Recording`."""
+"""Builds a `Recording` from the entries of a run's journals."""
 
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
@@ -36,13 +36,13 @@ from splitbrain.experiments.recording.recording import (
 
 
 class History(Protocol):
-    """Collects the events of clients, and makes a history of them."""
+    """Collects the invokes and returns of clients, and builds a history from them."""
 
     def take(self, time_ns: int, node: NodeId, item: Invoke | Return) -> None:
         """Add one event."""
 
     def told(self) -> Sequence[Operation]:
-        """The whole history, in order of invocation; `take` must not be called after this."""
+        """Build the history, in order of invocation. `take` must not be called afterwards."""
 
 
 class HeldHistory:
@@ -68,12 +68,12 @@ def record(
     told_until_ns: int = 0,
     common: Common | None = None,
 ) -> Recording:
-    """Sort journal entries (of all hosts, in order of time) into a recording.
+    """Build a recording from the journal entries of all hosts, in order of time.
 
     Args:
-        again: returns the same entries once more; None: the recording must hold all events, however many they are.
-        told_until_ns: the time of the last event, if its entry is not among these.
-        common: figures of the events that were left out of the entries because they are too many.
+        again: returns the same entries once more; None: the recording keeps all events in memory.
+        told_until_ns: the time of the last event, if its entry is not among `entries`.
+        common: a summary of the events that were left out of `entries` because they are too many.
     """
     recorder = Recorder(again=again, told_until_ns=told_until_ns, common=common)
     recorder.take(entries)
@@ -81,7 +81,7 @@ def record(
 
 
 class Recorder:
-    """Sorts journal entries into a recording, in batches of any size."""
+    """Builds a recording from journal entries, which may arrive in batches of any size."""
 
     def __init__(
         self,
@@ -91,9 +91,7 @@ class Recorder:
         told_until_ns: int = 0,
         common: Common | None = None,
     ) -> None:
-        """Args:
-        history: collects the events of clients; None: the recording holds them, however many they are.
-        """
+        """Take the arguments of `record`, and `history`, which collects the clients' events (default: in memory)."""
         self._history = history or HeldHistory()
         self._events = Events(again, common)
         self._messages: list[Observed] = []
@@ -116,21 +114,21 @@ class Recorder:
         }
 
     def take(self, entries: Iterable[Written]) -> None:
-        """The next entries, of all hosts in order of time."""
-        places, others, let_go, end_ns = self._places, self._events.take, self._events.let_go, self._end_ns
-        reach, passed = -1, 0
+        """Add the next entries, of all hosts in order of time."""
+        handlers, others, dropped_kinds, end_ns = self._places, self._events.take, self._events.let_go, self._end_ns
+        reach, dropped = -1, 0
         for time_ns, node, item in entries:
             if time_ns > end_ns:
                 end_ns = time_ns
             kind = type(item)
-            if kind not in let_go:
-                places.get(kind, others)(time_ns, node, item)
+            if kind not in dropped_kinds:
+                handlers.get(kind, others)(time_ns, node, item)
                 continue
-            passed += 1  # most events of a long run
+            dropped += 1  # most events of a long run
             if isinstance(item, Committed) and item.index > reach:
                 reach = item.index
         self._end_ns = end_ns
-        self._events.count(passed)
+        self._events.count(dropped)
         if self._reach is not None and reach > self._reach:
             self._reach = reach
 
@@ -169,8 +167,8 @@ class Recorder:
                 self._bound_ns = max(self._bound_ns, item.bound_ns)
 
     def told(self, topology: Topology, duration_ns: int, warm_up_ns: int) -> Recording:
-        """The recording. `take` must not be called after this."""
-        self._places.clear()  # a reference cycle, which would leave all events to the garbage collector
+        """Build the recording. `take` must not be called afterwards."""
+        self._places.clear()  # break a reference cycle, which would leave all events to the garbage collector
         return Recording(
             topology=topology,
             duration_ns=duration_ns if self._final is None else min(duration_ns, self._final.healed_ns),

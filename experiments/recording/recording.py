@@ -44,12 +44,12 @@ class FaultRecord(msgspec.Struct, frozen=True, kw_only=True):
     fault: str
     planned_ns: int
     injected_ns: int
-    healed_ns: int | None  # None: not before the recording ends
+    healed_ns: int | None  # None if it was not healed before the recording ends
     nodes: tuple[NodeId, ...]
     detail: str
     step: str = ""  # the step's name in the schedule, if it has one
-    messages: int = 0  # that it dropped, delayed, duplicated or corrupted
-    declared: FaultTraits | None = None  # by its class; None: the record was made without a plan
+    messages: int = 0  # messages that it dropped, delayed, duplicated or corrupted
+    declared: FaultTraits | None = None  # as its class declares them; None if the record was made without a plan
 
     @property
     def traits(self) -> FaultTraits:
@@ -80,29 +80,29 @@ class Unsent(msgspec.Struct, frozen=True):
 
 
 class KnownOf(msgspec.Struct, frozen=True):
-    """The facts about a service that only the plan has; see the fields of `Recording`."""
+    """The facts about a service that come from the plan, not the journal. `Recording` documents the first two."""
 
     deciders: tuple[NodeId, ...]
     system_events: tuple[type[Event], ...]
     model: str | None = None  # for linearizability, as the file names it; None: that of its clients' workload
     settle_times: SettleTimes = SettleTimes()
-    quorums: dict[str, Quorums] = {}  # by workload; none for a system without a choice
-    shows_calls: bool = False  # whether the record has all that it asks of other services
-    only_coordinates: bool = False  # whether it keeps none of its callers' keys
+    quorums: dict[str, Quorums] = {}  # by workload; empty if the system has no configurable quorums
+    shows_calls: bool = False  # whether the recording has all of its calls to other services
+    only_coordinates: bool = False  # whether it stores none of its callers' keys
     has_voters: bool = False  # whether it declares servers of which a majority is enough to answer
-    longest_timeout_ns: int = 0  # of its settings that say how long it waits for a server or a client
+    longest_timeout_ns: int = 0  # the longest of its settings for how long it waits for a server or a client
     has_invariants: bool = True  # whether its class states any, or runs inside a replica, which has those of Raft
-    unchecked: str = ""  # why some of them are never checked
+    unchecked: str = ""  # why some of its invariants are never checked
     has_cpu: bool = False  # whether its servers' CPUs are modelled
-    calls: tuple[str, ...] = ()  # the services that its class says it calls
+    calls: tuple[str, ...] = ()  # the services that its class declares it calls
     retried_calls: tuple[str, ...] = RETRIED_CALLS  # the functions that it calls until they answer
 
 
 class FinalRecord(msgspec.Struct, frozen=True):
-    """How far the final phase of a run came. Times are ns since the start of the run."""
+    """How far the final phase of a run got. Times are ns since the start of the run."""
 
     healed_ns: int
-    wait_from_ns: int | None = None  # all other operations have ended; None: the run was interrupted before
+    wait_from_ns: int | None = None  # when all other operations had ended; None if the run was interrupted earlier
     reads_from_ns: int | None = None
     traffic: Traffic | None = None  # before the wait
 
@@ -113,13 +113,13 @@ class FinalRecord(msgspec.Struct, frozen=True):
 
 
 class Recording(msgspec.Struct, frozen=True, kw_only=True):
-    """One run, finished or cut off."""
+    """The history, events and faults of one run, finished or interrupted."""
 
     topology: Topology
     duration_ns: int  # planned; less if a stop condition began the final phase early
     warm_up_ns: int
     end_ns: int  # the last entry's time: before the planned end if the run was stopped or interrupted
-    history: Sequence[Operation]  # in order of invocation; a `LongHistory` where they are too many to hold
+    history: Sequence[Operation]  # in order of invocation; a `LongHistory` if it is too long for memory
     abandoned: list[Unsent] = []  # operations that no client process was free for
     events: Sequence[Observed]  # all but invokes, returns and faults, in order of time
     messages: list[Observed] = []  # `MessageSent`, at the level of recording that keeps them
@@ -128,29 +128,29 @@ class Recording(msgspec.Struct, frozen=True, kw_only=True):
     traffic: Traffic  # summed over hosts
     models: dict[str, str] = {}  # workload -> its model for linearizability
     clock_bound_ns: int = 0  # how far two hosts' clocks may be apart
-    within_ns: dict[str, int] = {}  # checker -> the bound that the file gives it, in place of its own
+    within_ns: dict[str, int] = {}  # checker -> the bound that the file sets instead of the default
     deciders: tuple[NodeId, ...] | None = None  # the servers that vote at first; None: all servers
-    system_events: tuple[type[Event], ...] | None = None  # of its servers, as far as recorded; None: any
+    system_events: tuple[type[Event], ...] | None = None  # the kinds that its servers emit and it records; None: any
     unrecorded: frozenset[type[Event]] = frozenset()  # kinds that its nodes may emit, and its level leaves out
     looked: bool = False  # whether the invariants of actors were checked during the run
     copies_may_differ: bool = False  # whether its services could refuse one copy of a request and carry out another
-    stored_verdicts: Mapping[str, Any] | None = None  # by checker, if models of the user's own must not be loaded
-    known_of: dict[str, "KnownOf"] = {}  # of each of several services
+    stored_verdicts: Mapping[str, Any] | None = None  # by checker, if user-defined models must not be loaded
+    known_of: dict[str, "KnownOf"] = {}  # by service, if there are several
     reach: int | None = None  # the largest log index that a node knew to be committed; None: see `events`
-    counts: "ServiceCounts | None" = None  # of a recording as a service sees it; None: see `events`
-    whole: "Recording | None" = None  # of a recording as a service sees it: that of all services
-    all_workloads: Sequence[Operation] | None = None  # of a recording of one workload: the history of all
+    counts: "ServiceCounts | None" = None  # set in a service's view; None: count from `events`
+    whole: "Recording | None" = None  # in a service's view: the recording of all services
+    all_workloads: Sequence[Operation] | None = None  # in a workload's view: the history of all workloads
     final: FinalRecord | None = None  # None: it has no final phase
     is_settled: bool = False  # whether its last reads are final reads, which get no allowance for work under way
 
     @property
     def asked_until_ns(self) -> int:
-        """When clients stopped asking: as planned, or earlier with the run."""
+        """When clients stopped sending: at the planned time, or at the run's end if that was earlier."""
         return min(self.duration_ns, self.end_ns)
 
     @property
     def untrusted_models(self) -> list[str]:
-        """The models of the user's own that it names, unless they may be loaded."""
+        """The user-defined models that the run names, if they must not be loaded."""
         models = () if self.stored_verdicts is None else self.models.values()
         return sorted({str(model) for model in models if ":" in str(model)})
 
@@ -159,7 +159,7 @@ class Recording(msgspec.Struct, frozen=True, kw_only=True):
         return self.end_ns if fault.healed_ns is None else fault.healed_ns
 
     def delay_end_ns(self, fault: FaultRecord) -> int:
-        """When a fault no longer delays work. A change that stays, such as an upgrade, ends with its last restart."""
+        """When a fault stopped delaying work. A permanent change, such as an upgrade, ends with its last restart."""
         end_ns = self.fault_end_ns(fault)
         if not fault.traits.stays:
             return end_ns
@@ -168,7 +168,7 @@ class Recording(msgspec.Struct, frozen=True, kw_only=True):
 
 
 TRACED: frozenset[type[Event]] = frozenset((ToldItself, Handled, DiskSynced, OperationSeen, Waited, Deployed))
-"""Events for traces alone, which read them from the journal: see `splitbrain.experiments.exporters.spans`."""
+"""Events that only traces use; `experiments.exporters.spans` reads them from the journal."""
 
 ELSEWHERE: frozenset[type[Event]] = TRACED | frozenset(
     (
@@ -187,9 +187,9 @@ ELSEWHERE: frozenset[type[Event]] = TRACED | frozenset(
 """Events that `record` puts into other fields than `events`, or leaves out."""
 
 MANY = 200_000
-"""With more events than this a recording does not hold them, if they can be read again."""
+"""A recording with more events than this does not keep them in memory, if they can be read again."""
 MANY_OF_A_KIND = 20_000
-"""Then it still holds the events of kinds with no more than this."""
+"""Such a recording still keeps in memory the kinds that have at most this many events."""
 
 
 class IndexedEvents:
@@ -201,9 +201,9 @@ class IndexedEvents:
 
 
 class Reread(Sequence[Observed], IndexedEvents):
-    """Events that are too many to hold: each iteration reads the journal again.
+    """Events that are too many for memory: each iteration reads the journal again.
 
-    Events of rare kinds are in memory all the same; `of_kinds` returns them quickly.
+    Events of rare kinds stay in memory, so `of_kinds` returns them quickly.
     """
 
     def __init__(
@@ -213,8 +213,8 @@ class Reread(Sequence[Observed], IndexedEvents):
         rare: Mapping[type[Event], Sequence[tuple[int, Observed]] | None],
     ) -> None:
         """Args:
-        count: their number; None: they are counted on demand.
-        rare: kind -> its events, each with its place among all; None: there are too many of that kind.
+        count: the number of events; None: they are counted on demand.
+        rare: kind -> its events, each with its index among all events; None if that kind has too many.
         """
         self._again = again
         self._count = count
@@ -229,15 +229,15 @@ class Reread(Sequence[Observed], IndexedEvents):
         return (Observed(*entry) for entry in self._again() if type(entry.item) not in ELSEWHERE)
 
     def of_kinds(self, kinds: tuple[type[Event], ...]) -> Iterator[Observed]:
-        """The events of some kinds, in order; the journal is read again only if one of these has many."""
-        known = [self._rare[kind] for kind in kinds if kind in self._rare]
-        rare = [events for events in known if events is not None]
-        if len(rare) == len(known):
+        """The events of some kinds, in order; the journal is read again only if one of the kinds is frequent."""
+        lists = [self._rare[kind] for kind in kinds if kind in self._rare]
+        rare = [events for events in lists if events is not None]
+        if len(rare) == len(lists):
             return (observed for _, observed in heapq.merge(*rare, key=lambda pair: pair[0]))
         return (observed for observed in self if isinstance(observed.event, kinds))
 
     def held_if_few(self) -> "HeldEvents | Reread":
-        """All of them in memory, if they are no more than MANY; the journal is read again only if a kind has many."""
+        """All events in memory, if there are at most MANY; the journal is read again only if a kind is frequent."""
         if len(self) > MANY:
             return self
         rare = [events for events in self._rare.values() if events is not None]
@@ -276,16 +276,15 @@ class HeldEvents(list[Observed], IndexedEvents):
     """Events in memory, with an index by kind."""
 
     @cached_property
-    def _places(self) -> dict[type[Event], list[int]]:
-        places: dict[type[Event], list[int]] = defaultdict(list)
-        for place, observed in enumerate(self):
-            places[type(observed.event)].append(place)
-        return dict(places)
+    def _indexes(self) -> dict[type[Event], list[int]]:
+        indexes: dict[type[Event], list[int]] = defaultdict(list)
+        for index, observed in enumerate(self):
+            indexes[type(observed.event)].append(index)
+        return dict(indexes)
 
     def of_kinds(self, kinds: tuple[type[Event], ...]) -> Iterator[Observed]:
-        """Those of some kinds, in order."""
-        places = chain.from_iterable(self._places.get(kind, ()) for kind in dict.fromkeys(kinds))
-        return map(self.__getitem__, sorted(places))
+        indexes = chain.from_iterable(self._indexes.get(kind, ()) for kind in dict.fromkeys(kinds))
+        return map(self.__getitem__, sorted(indexes))
 
 
 def of_kinds(events: Iterable[Observed], *kinds: type[Event]) -> Iterator[Observed]:
@@ -296,7 +295,7 @@ def of_kinds(events: Iterable[Observed], *kinds: type[Event]) -> Iterator[Observ
 
 
 class Common(NamedTuple):
-    """Summary figures of the events that are too many to hold."""
+    """A summary of the events that are too many for memory."""
 
     counts: Mapping[type[Event], int]  # by kind
     reach: int | None = None  # the largest index of `Committed`, if that is one of the kinds
@@ -309,38 +308,38 @@ def too_many(counts: Mapping[type[Event], int]) -> dict[type[Event], int]:
 
 
 class Events:
-    """Collects the events of a run, and drops kinds with too many if they can be read again."""
+    """Collects the events of a run, and drops frequent kinds from memory if they can be read again."""
 
     def __init__(self, again: Callable[[], Iterable[Entry]] | None, common: Common | None = None) -> None:
         self._again = again
         self._count = 0
         self._all = HeldEvents()
-        self._rare: dict[type[Event], list[tuple[int, Observed]] | None] | None = None  # None: all are held
-        self.let_go: set[type[Event]] = set()  # the kinds with too many
+        self._rare: dict[type[Event], list[tuple[int, Observed]] | None] | None = None  # None while all are in memory
+        self.let_go: set[type[Event]] = set()  # the frequent kinds, which are dropped
         if common is not None:
             self._rare = dict.fromkeys(common.counts)
             self.let_go.update(common.counts)
             self.count(sum(common.counts.values()))
 
     def count(self, passed: int) -> None:
-        """Count this many events of dropped kinds."""
+        """Add `passed` events of dropped kinds to the total."""
         self._count += passed
 
     def take(self, time_ns: int, node: NodeId, event: Event) -> None:
         """Add one event."""
-        place = self._count
+        index = self._count
         self._count += 1
         if self._rare is None:
             self._all.append(Observed(time_ns, node, event))
             if self._again is not None and self._count > MANY:
-                self._let_go()
+                self._drop_frequent_kinds()
         elif type(event) not in self.let_go:
-            self._sort_in(place, Observed(time_ns, node, event), self._rare)
+            self._keep_if_rare(index, Observed(time_ns, node, event), self._rare)
 
     def hold_less(self) -> None:
-        """Drop kinds with too many from now on, though all together are not too many yet."""
+        """Drop frequent kinds from now on, even though the total is still below MANY."""
         if self._rare is None:
-            self._let_go()
+            self._drop_frequent_kinds()
 
     def told(self) -> Sequence[Observed]:
         """All events, in the order in which they were added."""
@@ -348,21 +347,21 @@ class Events:
             return self._all
         return Reread(self._again, self._count, self._rare)
 
-    def _let_go(self) -> None:
+    def _drop_frequent_kinds(self) -> None:
         self._rare = {}
-        for place, observed in enumerate(self._all):
-            self._sort_in(place, observed, self._rare)
+        for index, observed in enumerate(self._all):
+            self._keep_if_rare(index, observed, self._rare)
         self._all.clear()
 
-    def _sort_in(
-        self, place: int, observed: Observed, rare: dict[type[Event], list[tuple[int, Observed]] | None]
+    def _keep_if_rare(
+        self, index: int, observed: Observed, rare: dict[type[Event], list[tuple[int, Observed]] | None]
     ) -> None:
         kind = type(observed.event)
         held = rare.setdefault(kind, [])
         if held is None:
             return
         if len(held) < MANY_OF_A_KIND:
-            held.append((place, observed))
+            held.append((index, observed))
         else:
             rare[kind] = None
             self.let_go.add(kind)

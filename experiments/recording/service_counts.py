@@ -1,4 +1,4 @@
-"""Counts of services' events for metrics. They are taken during another pass over the record, since a pass is slow."""
+"""Counts of services' events for metrics. A pass over the events is slow, so they are taken during another one."""
 
 from array import array
 from collections.abc import Iterable
@@ -11,7 +11,7 @@ from splitbrain.actors.service_engine import Worked
 
 
 class ServiceCounts(msgspec.Struct):
-    """Of one service, or of all; after the warm-up."""
+    """Calls, retries and working times after the warm-up, of one service or of all."""
 
     calls_made: int = 0
     retries: int = 0  # requests to it that were sent once more ...
@@ -33,11 +33,11 @@ class ServiceCounts(msgspec.Struct):
 
 def together(counts: Iterable[ServiceCounts]) -> ServiceCounts:
     """The sum over several services. Only retries by clients count as retries of the whole."""
-    whole = ServiceCounts()
-    for one in counts:
-        whole.calls_made += one.calls_made
-        whole.retries += one.retries_of_clients
-        whole.retries_of_clients += one.retries_of_clients
-        whole.waited_ns += one.waited_ns
-        whole.worked_ns += one.worked_ns
-    return whole
+    total = ServiceCounts()
+    for service in counts:
+        total.calls_made += service.calls_made
+        total.retries += service.retries_of_clients
+        total.retries_of_clients += service.retries_of_clients
+        total.waited_ns += service.waited_ns
+        total.worked_ns += service.worked_ns
+    return total

@@ -1,4 +1,4 @@
-"""The requests to each service, from clients and other services, and the recording as one service sees it."""
+"""Splits a recording by service or workload. A service's view has the requests of clients and other services."""
 
 from array import array
 from bisect import bisect_left, bisect_right
@@ -40,7 +40,7 @@ class Moments:
         self._times_ns, self._processes = array("q"), array("q")
 
     def add(self, time_ns: int, process: int) -> None:
-        """Note the next one."""
+        """Append a pair; its time must not be earlier than the last one's."""
         self._times_ns.append(time_ns)
         self._processes.append(process)
 
@@ -55,7 +55,7 @@ class Called:
 
     def __init__(self, topology: Topology) -> None:
         self.collected = Collected(topology)  # the workload is the calling service, named by `caller`
-        self.again = Moments()  # when each was sent once more
+        self.again = Moments()  # when each call was retried
         self.counts = ServiceCounts()
 
     @cached_property
@@ -70,26 +70,26 @@ def caller(service: str, workloads: Collection[str]) -> str:
 
 
 def services_of_nodes(topology: Topology) -> dict[NodeId, str]:
-    """Node -> the service that it belongs to, or that it asks as a client."""
+    """Maps each node to the service that it belongs to, or that it calls as a client."""
     return {node: topology.service_of(node) for node in range(len(topology.regions))}
 
 
 def calls(run: Recording) -> dict[str, Called]:
-    """Service -> the calls that other services made to it."""
+    """For each service, the calls that other services made to it."""
     topology = run.topology
     called = {name: Called(topology) for name in topology.services}
     callers = {name: caller(name, run.models) for name in topology.services}
     service_of = services_of_nodes(topology)
     opened = OpenCalls[Called]()
-    for seen in of_kinds(run.events, CallBegan, CallEnded, Retried, NodeStopped, Worked):
-        time_ns, node, event = seen.time_ns, seen.node, seen.event
+    for observed in of_kinds(run.events, CallBegan, CallEnded, Retried, NodeStopped, Worked):
+        time_ns, node, event = observed.time_ns, observed.node, observed.event
         of_client = node in topology.clients
         counts = called[service_of[node]].counts
         if isinstance(event, CallBegan):
             opened.begin(node, event, called[event.service])
             name = callers[service_of[node]]
-            asked = Invoke(event.process, name, event.function, event.key, event.value, time_ns - event.waited_ns)
-            called[event.service].collected.take(time_ns, node, asked)
+            invoke = Invoke(event.process, name, event.function, event.key, event.value, time_ns - event.waited_ns)
+            called[event.service].collected.take(time_ns, node, invoke)
         elif isinstance(event, Retried):
             if (service := opened.note_of(event.process)) is not None:
                 service.again.add(time_ns, event.process)
@@ -106,9 +106,9 @@ def calls(run: Recording) -> dict[str, Called]:
 
 
 def by_service(run: Recording) -> dict[str, Recording]:
-    """Service -> the recording as that service sees it; {} of a system alone.
+    """For each service, the recording as that service sees it; {} for a run of a single system.
 
-    Only its servers count. The history holds all that was asked of it, by clients and by other services.
+    Only its servers count. The history has all requests to it, by clients and by other services.
     """
     if not names(run):
         return {}
@@ -118,13 +118,13 @@ def by_service(run: Recording) -> dict[str, Recording]:
 
 
 def by_workload(run: Recording) -> dict[str, Recording]:
-    """Workload -> the recording with only its operations. In a service's recording, calling services are workloads."""
+    """For each workload, the recording with only its operations. In a service's view, callers count as workloads."""
     parts = {}
-    for name in sorted(workloads_in(run.history) | {one.workload for one in run.abandoned}):
+    for name in sorted(workloads_in(run.history) | {operation.workload for operation in run.abandoned}):
         parts[name] = msgspec.structs.replace(
             run,
             history=of_workloads(run.history, [name]),
-            abandoned=[one for one in run.abandoned if one.workload == name],
+            abandoned=[operation for operation in run.abandoned if operation.workload == name],
             all_workloads=run.history,
         )
     return parts
@@ -134,14 +134,14 @@ def workloads_in(history: Sequence[Operation]) -> set[str]:
     """The names of the workloads in a history."""
     if isinstance(history, LongHistory):
         return {name for (name,) in history.ask("SELECT DISTINCT workload FROM history")}
-    return {one.workload for one in history}
+    return {operation.workload for operation in history}
 
 
 def of_workloads(history: Sequence[Operation], names: Collection[str]) -> Sequence[Operation]:
     """The operations of these workloads."""
     if isinstance(history, LongHistory):
         return history.only("list_contains(?, workload)", list(names))
-    return [one for one in history if one.workload in names]
+    return [operation for operation in history if operation.workload in names]
 
 
 def asked_by(history: Sequence[Operation], nodes: Collection[NodeId]) -> Sequence[Operation]:
@@ -149,50 +149,50 @@ def asked_by(history: Sequence[Operation], nodes: Collection[NodeId]) -> Sequenc
     if isinstance(history, LongHistory):
         return history.only("list_contains(?, node)", sorted(nodes))
     wanted = frozenset(nodes)
-    return [one for one in history if one.node in wanted]
+    return [operation for operation in history if operation.node in wanted]
 
 
 def _events_by_service(run: Recording, called: Mapping[str, Called]) -> dict[str, Sequence[Observed]]:
-    """Service -> the events of its nodes. A repeated request counts for the service that was asked."""
+    """For each service, the events of its nodes. A retry counts for the service that was called."""
     topology, events = run.topology, run.events
     service_of = services_of_nodes(topology)
 
-    def concerned(seen: Observed) -> str | None:
-        if isinstance(seen.event, Retried) and seen.node < topology.server_count:
-            moment = seen.time_ns, seen.event.process
-            return next((name for name, one in called.items() if moment in one.again), None)
-        return service_of.get(seen.node)
+    def concerned(observed: Observed) -> str | None:
+        if isinstance(observed.event, Retried) and observed.node < topology.server_count:
+            moment = observed.time_ns, observed.event.process
+            return next((name for name, service in called.items() if moment in service.again), None)
+        return service_of.get(observed.node)
 
     def is_of(name: str) -> Callable[[Observed], bool]:
-        return lambda seen: concerned(seen) == name
+        return lambda observed: concerned(observed) == name
 
     if isinstance(events, Reread):
         return {name: events.only(is_of(name)) for name in called}
-    found = {name: HeldEvents() for name in called}
-    for seen in events:
-        if (name := concerned(seen)) is not None:
-            found[name].append(seen)
-    return dict(found)
+    by_name = {name: HeldEvents() for name in called}
+    for observed in events:
+        if (name := concerned(observed)) is not None:
+            by_name[name].append(observed)
+    return dict(by_name)
 
 
 def _of_service(run: Recording, service: str, called: Called, events: Sequence[Observed]) -> Recording:
     topology = run.topology
     nodes = frozenset(node for node, name in services_of_nodes(topology).items() if name == service)
-    asked = asked_by(run.history, nodes)
-    known = run.known_of.get(service)
-    history = called.collected.told(asked)
-    models = _models(run.models, workloads_in(asked), workloads_in(history))
-    if known is not None and known.model is not None:
-        models = dict.fromkeys(models, known.model)
+    of_clients = asked_by(run.history, nodes)
+    description = run.known_of.get(service)
+    history = called.collected.told(of_clients)
+    models = _models(run.models, workloads_in(of_clients), workloads_in(history))
+    if description is not None and description.model is not None:
+        models = dict.fromkeys(models, description.model)
     return msgspec.structs.replace(
         run,
         topology=topology.only(service),
         history=history,
-        abandoned=[one for one in run.abandoned if one.node in nodes],
+        abandoned=[operation for operation in run.abandoned if operation.node in nodes],
         events=events,
         models=models,
-        deciders=None if known is None else known.deciders,
-        system_events=None if known is None else known.system_events,
+        deciders=None if description is None else description.deciders,
+        system_events=None if description is None else description.system_events,
         reach=None,
         counts=called.counts,
         whole=run,

@@ -16,7 +16,7 @@ OPERATION = Operation.__struct_fields__
 
 
 def to_json(value: Any) -> str:
-    """A value as JSON text. If msgspec wrote a null, Python's encoder repeats it: that keeps NaN and infinity."""
+    """A value as JSON text. msgspec writes NaN and infinity as null, so such text is redone by Python's encoder."""
     text = msgspec.json.encode(value)
     if b"null" in text:
         return json.dumps(msgspec.to_builtins(value, str_keys=True), separators=(",", ":"))
@@ -24,7 +24,7 @@ def to_json(value: Any) -> str:
 
 
 def all_to_json(values: Sequence[Any]) -> list[str]:
-    """Like `to_json` for many values at once. They are encoded one a line, since JSON text has no line breaks."""
+    """Like `to_json` for many values at once. They are encoded one per line, since JSON text has no line breaks."""
     lines = _ENCODER.encode_lines(values)
     texts = lines.decode().split("\n")[: len(values)]
     if b"null" in lines:
@@ -64,7 +64,7 @@ def _immutable(value: Any) -> Any:
 def operation_of(row: Sequence[Any]) -> Operation:
     """An operation from the columns of OPERATION, in their order."""
     process, node, workload, function, key, value, intended_ns, invoke_ns, return_ns, outcome, result, error, end = row
-    return Operation(  # each by its name, since a dictionary of them takes five times as long
+    return Operation(  # explicit keywords, since unpacking a dictionary takes five times as long
         process=process,
         node=node,
         workload=workload,

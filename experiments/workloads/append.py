@@ -28,7 +28,7 @@ class Append(Workload, frozen=True):
         return (Call("read", f"k{number + 1}", None) for number in range(self.keys))
 
     def problems(self) -> list[tuple[str, str]]:
-        found = super().problems()
+        problems = super().problems()
         if self.keys < 1:
-            found.append(("keys", "at least 1 key is needed"))
-        return found
+            problems.append(("keys", "at least 1 key is needed"))
+        return problems

@@ -1,4 +1,4 @@
-"""Any functions of a service, with keys drawn evenly. Every value is unique in the run."""
+"""Calls to arbitrary functions of a service, with uniformly drawn keys. Every value is unique in the run."""
 
 import random
 from collections.abc import Mapping
@@ -15,7 +15,7 @@ from splitbrain.experiments.workloads.register import pick
 class Calls(Workload, frozen=True):
     """Call functions of a service by name, each with a key and a unique number."""
 
-    model = ""  # the meaning of these functions is unknown: name the model for checkers of operations
+    model = ""  # the meaning of these functions is unknown, so checkers of operations need a model to be named
 
     mix: Annotated[dict[str, float], Unit.MIX] = msgspec.field(default_factory=dict)
     keys: int = 8
@@ -25,9 +25,9 @@ class Calls(Workload, frozen=True):
         return Call(pick(self.mix, rng), key, unique)
 
     def problems(self) -> list[tuple[str, str]]:
-        found = super().problems()
+        problems = super().problems()
         if not self.mix:
-            found.append(("mix", "name the functions that are called, such as mix: {order: 100%}"))
+            problems.append(("mix", "name the functions that are called, such as mix: {order: 100%}"))
         if self.keys < 1:
-            found.append(("keys", "at least 1 key is needed"))
-        return found
+            problems.append(("keys", "at least 1 key is needed"))
+        return problems

@@ -36,9 +36,9 @@ class Carts(SettlingWorkload, frozen=True):
         return map(self.settled_call, range(self.keys))
 
     def problems(self) -> list[tuple[str, str]]:
-        found = super().problems()
+        problems = super().problems()
         if self.keys < 1:
-            found.append(("keys", "at least 1 cart is needed"))
+            problems.append(("keys", "at least 1 cart is needed"))
         if self.reads + self.removes > 1:
-            found.append(("removes", "with `reads` that is more than all operations"))
-        return found
+            problems.append(("removes", "with `reads` that is more than all operations"))
+        return problems

@@ -1,4 +1,4 @@
-"""Changes of replicated data types: random operations of the keys' type."""
+"""Random updates of conflict-free replicated data types (CRDTs), drawn to suit the type of the keys."""
 
 import random
 from collections.abc import Callable, Iterable, Mapping
@@ -54,11 +54,11 @@ def in_map(rng: random.Random, unique: int) -> Value:
 
 
 def in_text(rng: random.Random, _: int) -> Value:
-    """Type a few letters, or remove one."""
-    place = rng.randrange(20)
+    """Insert a few characters, or remove one."""
+    index = rng.randrange(20)
     if rng.random() < 0.3:
-        return "remove", place
-    return "insert", (place, "".join(one_of(rng, LETTERS) for _ in range(3)))
+        return "remove", index
+    return "insert", (index, "".join(one_of(rng, LETTERS) for _ in range(3)))
 
 
 DRAWN: dict[str, Callable[[random.Random, int], Value]] = {
@@ -70,4 +70,4 @@ DRAWN: dict[str, Callable[[random.Random, int], Value]] = {
     "multi-value": lambda _, unique: ("write", unique),
     "text": in_text,
 }
-"""Type -> a function that draws (operation, value)."""
+"""For each data type, a function that draws (operation, value)."""

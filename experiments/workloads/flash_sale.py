@@ -27,7 +27,7 @@ class FlashSale(TransactionWorkload, frozen=True):
     take: Literal["read-write", "for-update", "conditional"] = "read-write"  # how a buyer changes the counter
 
     def plan(self, draws: random.Random) -> Value:
-        """See `TransactionWorkload.plan`: the product."""
+        """Draw the product to buy."""
         return f"p{draws.randrange(self.products) + 1}"
 
     def steps(self, plan: Any, done: tuple[Step, ...], unique: Callable[[], int]) -> tuple[Step, ...]:
@@ -40,16 +40,16 @@ class FlashSale(TransactionWorkload, frozen=True):
             return ()
         count = done[-1][2] or 0
         order = f"{ORDER}{plan}/{unique()}"
-        if done[-1][0] == "w":  # by the conditional update
+        if done[-1][0] == "w":  # the conditional update took an item
             return (("w", order, count),)
         if self.take == "conditional" or count >= self.stock:
             return ()
         return (("w", counter, count + 1), ("w", order, count + 1))
 
     def problems(self) -> list[tuple[str, str]]:
-        found = super().problems()
-        found += [(name, "at least 1 is needed") for name in ("products", "stock") if getattr(self, name) < 1]
-        return found
+        problems = super().problems()
+        problems += [(name, "at least 1 is needed") for name in ("products", "stock") if getattr(self, name) < 1]
+        return problems
 
 
 class Report(TransactionWorkload, frozen=True):
@@ -58,7 +58,7 @@ class Report(TransactionWorkload, frozen=True):
     model: ClassVar = "flash-sale"
 
     def plan(self, draws: random.Random) -> Value:
-        """See `TransactionWorkload.plan`: they are all the same."""
+        """Draw nothing: all reports are the same."""
         return None
 
     def steps(self, plan: Any, done: tuple[Step, ...], unique: Callable[[], int]) -> tuple[Step, ...]:

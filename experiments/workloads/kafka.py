@@ -23,14 +23,16 @@ class Kafka(Workload, frozen=True):
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
         steps: list[Any] = []
-        for place in range(rng.randrange(self.longest) + 1):
+        for index in range(rng.randrange(self.longest) + 1):
             if rng.random() < self.sends:
-                steps.append(("send", str(rng.randrange(self.partitions)), unique * self.longest + place))
+                steps.append(("send", str(rng.randrange(self.partitions)), unique * self.longest + index))
             else:
                 steps.append(("poll",))
         return Call("txn", "", tuple(steps))
 
     def problems(self) -> list[tuple[str, str]]:
-        found = super().problems()
-        found += [("partitions", "there must be 1 at least")] if self.partitions < 1 else []
-        return found + ([("longest", f"from 1 to {_MAX_STEPS} steps")] if not 1 <= self.longest <= _MAX_STEPS else [])
+        problems = super().problems()
+        problems += [("partitions", "there must be 1 at least")] if self.partitions < 1 else []
+        return problems + (
+            [("longest", f"from 1 to {_MAX_STEPS} steps")] if not 1 <= self.longest <= _MAX_STEPS else []
+        )

@@ -1,4 +1,4 @@
-"""Accounts stored as their movements: clients move money, and ask for the current or an earlier balance."""
+"""Accounts stored as their movements: clients move money, and query the current or an earlier balance."""
 
 import random
 from collections.abc import Iterable, Mapping
@@ -13,7 +13,7 @@ from splitbrain.experiments.workloads.register import pick
 
 
 class Ledger(Workload, frozen=True):
-    """Moves money to accounts and from them, and asks for balances; `look` is for a read model."""
+    """Deposits and withdraws money, and queries balances; `look` queries a read model."""
 
     functions: ClassVar = ("move", "balance", "past", "look")
     model: ClassVar = "ledger"
@@ -21,7 +21,7 @@ class Ledger(Workload, frozen=True):
     accounts: int = 20  # number of accounts; fewer give more conflicts
     most: Int64 = 50  # largest amount of a move
     deposits: Share = 0.5  # the share of the moves that are deposits
-    ago_ns: DurationNs = 2 * SECOND  # how far back `past` may ask
+    ago_ns: DurationNs = 2 * SECOND  # how far back `past` may query
     mix: Annotated[dict[str, float], Unit.MIX] = msgspec.field(default_factory=lambda: {"move": 0.8, "balance": 0.2})
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
@@ -36,10 +36,10 @@ class Ledger(Workload, frozen=True):
         return (Call(function, f"k{number + 1}", None) for number in range(self.accounts))
 
     def problems(self) -> list[tuple[str, str]]:
-        found = super().problems()
-        found += [(name, "it must be 1 at least") for name in ("accounts", "most") if getattr(self, name) < 1]
+        problems = super().problems()
+        problems += [(name, "it must be 1 at least") for name in ("accounts", "most") if getattr(self, name) < 1]
         if self.ago_ns <= 0:
-            found.append(("ago_ns", "it must be above 0"))
+            problems.append(("ago_ns", "it must be above 0"))
         if unknown := [name for name in self.mix if name not in self.functions]:
-            found.append(("mix", f"there is no {unknown[0]}; there are {', '.join(self.functions)}"))
-        return found
+            problems.append(("mix", f"there is no {unknown[0]}; there are {', '.join(self.functions)}"))
+        return problems

@@ -1,4 +1,4 @@
-"""Messages to a log, each of which must have its effect."""
+"""Messages sent to a log; a consumer must apply the effect of each."""
 
 import random
 from collections.abc import Iterable, Mapping

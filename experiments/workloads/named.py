@@ -1,4 +1,4 @@
-"""The workload that a file or a plan names: a row of WORKLOADS, or a class of the user's own."""
+"""Looks up the workload that a file or a plan names: an entry of WORKLOADS, or a user-defined class."""
 
 from splitbrain.actors.workload import Workload
 from splitbrain.cluster.own_class import load_subclass
@@ -11,5 +11,5 @@ def workload_named(name: str) -> type[Workload]:
 
 
 def own_workload(place: str) -> type[Workload]:
-    """The class at `path/to/file.py:ClassName`. Raises NoSuchClass."""
+    """Load the user-defined workload at `path/to/file.py:ClassName`. Raises NoSuchClass."""
     return load_subclass(place, Workload)

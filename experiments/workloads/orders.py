@@ -1,4 +1,4 @@
-"""Orders, of each of which another service must be notified."""
+"""Orders whose events must reach another service."""
 
 import random
 from collections.abc import Iterable, Mapping

@@ -32,14 +32,14 @@ class Register(Workload, frozen=True):
         return (Call("read", f"k{number + 1}", None) for number in range(self.keys))
 
     def problems(self) -> list[tuple[str, str]]:
-        found = super().problems()
+        problems = super().problems()
         if self.keys < 1:
-            found.append(("keys", "at least 1 key is needed"))
-        return found
+            problems.append(("keys", "at least 1 key is needed"))
+        return problems
 
 
 def pick(mix: Mapping[str, float], rng: random.Random) -> str:
-    """One function, drawn by its share."""
+    """Draw a function from `mix`, with a probability proportional to its share."""
     draw = rng.random() * sum(mix.values())
     for function, share in mix.items():
         draw -= share

@@ -1,4 +1,4 @@
-"""A shop on a transactional store. Each method of its service is a workload of its own, with the level that it needs.
+"""A shop on a transactional store. Each of its methods is a separate workload, with its own isolation level.
 
 Products have counters and orders as in a flash sale. A customer has an account, whose balance only falls, so no balance
 occurs twice. Charging a balance that another transaction has replaced is a lost update.
@@ -33,7 +33,7 @@ class Shop(TransactionWorkload, frozen=True, kw_only=True):
     products: int = 10  # how many products there are, each with a counter
 
     def plan(self, draws: random.Random) -> Value:
-        """See `TransactionWorkload.plan`: (customer, product, price)."""
+        """Draw (customer, product, price)."""
         return draws.randrange(self.customers), draws.randrange(self.products), draws.randrange(1, 100)
 
     def steps(self, plan: Any, done: tuple[Step, ...], unique: Callable[[], int]) -> tuple[Step, ...]:
@@ -44,18 +44,18 @@ class Shop(TransactionWorkload, frozen=True, kw_only=True):
                 "charge": (("r", account, None),),
                 "reserve": (("add", counter, (1, 1 << 40)),),
                 "receipt": (("r", account, None),),
-                "browse": tuple(("r", f"{SOLD}p{(product + one) % self.products}", None) for one in range(3)),
+                "browse": tuple(("r", f"{SOLD}p{(product + offset) % self.products}", None) for offset in range(3)),
                 "report": (("range", all_of(SOLD), None), ("range", all_of(ORDER), None)),
                 "dashboard": (("range", all_of(SOLD), None),),
             }[self.method]
-        _, last, found = done[-1]
+        _, last, value = done[-1]
         if self.method == "charge" and len(done) == 1:
-            return (("w", account, (BALANCE if found is None else found) - price),)
+            return (("w", account, (BALANCE if value is None else value) - price),)
         if self.method == "reserve" and last == counter:
-            return (("w", f"{ORDER}p{product}/{unique()}", found),)
+            return (("w", f"{ORDER}p{product}/{unique()}", value),)
         return ()
 
     def problems(self) -> list[tuple[str, str]]:
-        found = super().problems()
-        found += [(name, "at least 1 is needed") for name in ("customers", "products") if getattr(self, name) < 1]
-        return found
+        problems = super().problems()
+        problems += [(name, "at least 1 is needed") for name in ("customers", "products") if getattr(self, name) < 1]
+        return problems

@@ -1,4 +1,4 @@
-"""Keys with siblings: get, put over what was seen, delete. Every value is unique in the run."""
+"""Keys with siblings: get, and put or delete with the context of the last read. Every value is unique in the run."""
 
 import random
 from collections.abc import Iterable, Mapping
@@ -33,7 +33,7 @@ class Siblings(ContextWorkload, frozen=True):
         return map(self.settled_call, range(self.keys))
 
     def problems(self) -> list[tuple[str, str]]:
-        found = super().problems()
+        problems = super().problems()
         if self.keys < 1:
-            found.append(("keys", "at least 1 key is needed"))
-        return found
+            problems.append(("keys", "at least 1 key is needed"))
+        return problems

@@ -15,7 +15,7 @@ from splitbrain.actors.settings import Most, Share
 _MAX_STEPS = 1_000
 
 
-class _Drawn(TransactionWorkload, frozen=True):
+class _RandomTransactions(TransactionWorkload, frozen=True):
     """Transactions of random length, with random steps."""
 
     known_before: ClassVar = True
@@ -26,11 +26,11 @@ class _Drawn(TransactionWorkload, frozen=True):
     writes: Share = 0.5  # the share of the steps that write
 
     def plan(self, draws: random.Random) -> Value:
-        """See `TransactionWorkload.plan`: (f, which of the keys in use) of each step."""
+        """Draw the steps, each as (function, index among the keys in use)."""
         return tuple(self.drawn_step(draws) for _ in range(draws.randrange(self.longest) + 1))
 
     def drawn_step(self, draws: random.Random) -> tuple[str, int]:
-        """One step: what it does, and on which of the keys in use."""
+        """Draw one step: its function, and the index of its key among the keys in use."""
         f = "w" if draws.random() < self.writes else "r"
         return f, draws.randrange(self.keys)
 
@@ -39,7 +39,7 @@ class _Drawn(TransactionWorkload, frozen=True):
             return ()
         generation = unique() // (self.keys * self.writes_per_key)
         return tuple(
-            step for f, place in plan for step in self.asked(f, generation * self.keys + place, generation, unique)
+            step for f, index in plan for step in self.asked(f, generation * self.keys + index, generation, unique)
         )
 
     def asked(self, f: str, key: int, generation: int, unique: Callable[[], int]) -> tuple[Step, ...]:
@@ -47,23 +47,23 @@ class _Drawn(TransactionWorkload, frozen=True):
         return ((f, f"k{key}", unique() if f == "w" else None),)
 
     def problems(self) -> list[tuple[str, str]]:
-        found = super().problems()
+        problems = super().problems()
         if self.keys < 1:
-            found.append(("keys", "at least 1 key is needed"))
+            problems.append(("keys", "at least 1 key is needed"))
         if self.writes_per_key < 1:
-            found.append(("writes_per_key", "at least 1 write is needed"))
+            problems.append(("writes_per_key", "at least 1 write is needed"))
         if not 1 <= self.longest <= _MAX_STEPS:
-            found.append(("longest", f"a transaction has from 1 to {_MAX_STEPS:,} steps"))
-        return found
+            problems.append(("longest", f"a transaction has from 1 to {_MAX_STEPS:,} steps"))
+        return problems
 
 
-class ReadWriteRegister(_Drawn, frozen=True):
+class ReadWriteRegister(_RandomTransactions, frozen=True):
     """Transactions that read and write registers."""
 
     model: ClassVar = "rw-register"
 
 
-class ListAppend(_Drawn, frozen=True):
+class ListAppend(_RandomTransactions, frozen=True):
     """Transactions that read lists and append to them."""
 
     model: ClassVar = "list-append"
@@ -72,28 +72,28 @@ class ListAppend(_Drawn, frozen=True):
         return (("append", f"k{key}", unique()) if f == "w" else ("r", f"k{key}", None),)
 
 
-class Predicate(_Drawn, frozen=True):
+class Predicate(_RandomTransactions, frozen=True):
     """Transactions that read ranges, too, while others create keys in them. Each reads a key before it writes it."""
 
     model: ClassVar = "predicate"
 
     writes_per_key: int = 4
-    ranges: Share = 0.3  # the share of the reads that ask for a range
-    for_update: bool = False  # a key is locked when it is read to be written (`select for update`)
+    ranges: Share = 0.3  # the share of the reads that query a range
+    for_update: bool = False  # whether to lock a key when it is read to be written (`select for update`)
 
     def drawn_step(self, draws: random.Random) -> tuple[str, int]:
-        f, place = super().drawn_step(draws)
-        return ("range" if f == "r" and draws.random() < self.ranges else f), place
+        f, index = super().drawn_step(draws)
+        return ("range" if f == "r" and draws.random() < self.ranges else f), index
 
     def asked(self, f: str, key: int, generation: int, unique: Callable[[], int]) -> tuple[Step, ...]:
         if f == "range":  # all keys in use
             first = generation * self.keys
-            return ((f, (_sorted(first), _sorted(first + self.keys)), None),)
+            return ((f, (_sortable_key(first), _sortable_key(first + self.keys)), None),)
         if f == "r":
-            return (("r", _sorted(key), None),)
-        return ("lock" if self.for_update else "r", _sorted(key), None), ("w", _sorted(key), unique())
+            return (("r", _sortable_key(key), None),)
+        return ("lock" if self.for_update else "r", _sortable_key(key), None), ("w", _sortable_key(key), unique())
 
 
-def _sorted(key: int) -> str:
+def _sortable_key(key: int) -> str:
     """A key's name, padded so that names sort like their numbers."""
     return f"k{key:09}"

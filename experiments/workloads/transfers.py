@@ -1,6 +1,6 @@
-"""Transfers between the accounts that each customer has at several places.
+"""Transfers between the accounts that each customer has at several services.
 
-A customer's own accounts always have the same total, so that a single read shows whether it saw a part of a transfer.
+A customer's accounts always have the same total, so a single read shows whether it saw part of a transfer.
 """
 
 import random
@@ -28,13 +28,15 @@ class Transfers(SettlingWorkload, frozen=True):
         key = f"k{rng.randrange(self.customers) + 1}"
         if rng.random() < self.reads:
             return self.read(key)
-        gets, amount = rng.choice(self.places), rng.randint(1, self.most)
-        change = {place: amount * (len(self.places) - 1) if place == gets else -amount for place in self.places}
-        return Call("transfer", key, tuple((f"{place}/{key}", change[place]) for place in self.places))
+        receiver, amount = rng.choice(self.places), rng.randint(1, self.most)
+        change = {
+            service: amount * (len(self.places) - 1) if service == receiver else -amount for service in self.places
+        }
+        return Call("transfer", key, tuple((f"{service}/{key}", change[service]) for service in self.places))
 
     def read(self, key: str) -> Call:
         """A read of all accounts of a customer."""
-        return Call("read", key, tuple(f"{place}/{key}" for place in self.places))
+        return Call("read", key, tuple(f"{service}/{key}" for service in self.places))
 
     def settled_call(self, number: int) -> Call:
         return self.read(f"k{number % self.customers + 1}")
@@ -43,11 +45,11 @@ class Transfers(SettlingWorkload, frozen=True):
         return map(self.settled_call, range(self.customers))
 
     def problems(self) -> list[tuple[str, str]]:
-        found = super().problems()
+        problems = super().problems()
         if self.customers < 1:
-            found.append(("customers", "at least 1 is needed"))
+            problems.append(("customers", "at least 1 is needed"))
         if len(set(self.places)) < max(2, len(self.places)):
-            found.append(("places", "name 2 services at least, each once"))
+            problems.append(("places", "name 2 services at least, each once"))
         if self.most < 1:
-            found.append(("most", "it must be 1 at least"))
-        return found
+            problems.append(("most", "it must be 1 at least"))
+        return problems

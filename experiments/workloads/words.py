@@ -55,12 +55,12 @@ class Words(ContextWorkload, frozen=True):
         return max(1, self.keys * FIRST_LETTERS[letter] // _BOUNDS[-1])
 
     def problems(self) -> list[tuple[str, str]]:
-        found = super().problems()
+        problems = super().problems()
         if self.keys < 1:
-            found.append(("keys", "at least 1 key is needed"))
+            problems.append(("keys", "at least 1 key is needed"))
         if not 1 <= self.value_bytes <= _MAX_VALUE_BYTES:
-            found.append(("value_bytes", f"from 1 to {_MAX_VALUE_BYTES:,}"))
-        return found
+            problems.append(("value_bytes", f"from 1 to {_MAX_VALUE_BYTES:,}"))
+        return problems
 
 
 def first_letter(rng: random.Random) -> str:
