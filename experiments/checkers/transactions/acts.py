@@ -1,4 +1,4 @@
-"""What the transactions of a history did, as columns with a row for each micro-operation."""
+"""The micro-operations of a history's transactions, as columns."""
 
 from __future__ import annotations
 
@@ -19,18 +19,18 @@ NAMES = ("txn", "transaction")
 
 
 class Acts(NamedTuple):
-    """Rows are micro-operations, in the order of the history; those of one transaction are adjacent."""
+    """One row per micro-operation, in history order. The rows of a transaction are adjacent."""
 
     history: Columns
     store: Transactions
-    node: Ints  # the transaction: a row of the history
+    node: Ints  # the transaction: its row in the history, and its node in the dependency graph
     outcome: NDArray[np.int8]  # of the transaction
     kind: NDArray[np.int8]
-    key: Ints  # from 0, without gaps
-    keys: int  # how many there are
-    length: Ints  # of a list that was read; else ALONE or NOTHING
-    begin: Ints  # of its values among all
-    place: Ints  # in the store
+    key: Ints  # keys are numbered from 0, without gaps
+    keys: int  # number of distinct keys
+    length: Ints  # length of the list that was read, or ALONE or NOTHING
+    begin: Ints  # index of its first value in `values`
+    place: Ints  # its index in the store
 
     @property
     def values(self) -> Ints:
@@ -38,48 +38,48 @@ class Acts(NamedTuple):
         return self.store.steps().values
 
     def step(self, row: int | np.integer[Any]) -> tuple[str, Any, Any]:
-        """A micro-operation, decoded."""
+        """Decode one row into (f, key, value)."""
         return self.store.step(int(self.place[row]))
 
     def of(self, node: int) -> tuple[tuple[str, Any, Any], ...]:
-        """All that a transaction did."""
+        """Decode all micro-operations of a transaction."""
         begin, end = np.searchsorted(self.node, (node, node + 1))
         return tuple(self.step(row) for row in range(int(begin), int(end)))
 
 
 def acts_of(history: Sequence[Operation], kinds: Sequence[str], checker: str) -> Acts:
-    """The micro-operations of a history's transactions: from their results, or else from their requests.
+    """Extract the micro-operations of each transaction from its result, or from its request if it has no result.
 
-    A failed transaction may have done writes that its result lacks, so both count. The reads of one that succeeded
-    without a result are left out.
+    A failed transaction may have done writes that its result lacks, so both are used. If a transaction succeeded
+    without a result, its reads are left out.
 
-    Raises: UnknownFunction; BadOperation for a value that is not a transaction of these kinds of micro-operations.
+    Raises: UnknownFunction; BadOperation for a value that is not a transaction of micro-operations of these `kinds`.
     """
     columns = columns_of(history)
     _refuse_others(columns, checker)
-    table, asked, answered = columns.value.table, columns.value.codes, columns.result.codes
+    table, requests, results = columns.value.table, columns.value.codes, columns.result.codes
     if not isinstance(table, Transactions):
         _refuse_values(columns, kinds, checker)
-        table, asked, answered = Transactions(), np.zeros_like(asked), np.zeros_like(answered)
+        table, requests, results = Transactions(), np.zeros_like(requests), np.zeros_like(results)
     steps = table.steps()
-    partly = np.flatnonzero((columns.outcome == FAIL) & (answered != 0))
-    chosen = np.concatenate((np.where(answered != 0, answered, asked), asked[partly]))
+    failed_with_result = np.flatnonzero((columns.outcome == FAIL) & (results != 0))
+    chosen = np.concatenate((np.where(results != 0, results, requests), requests[failed_with_result]))
     counts = steps.first[chosen + 1] - steps.first[chosen]
-    place = ranges(steps.first[chosen], counts)
-    node = np.repeat(np.concatenate((np.arange(len(columns)), partly)), counts)
-    if len(partly):
+    index = ranges(steps.first[chosen], counts)
+    node = np.repeat(np.concatenate((np.arange(len(columns)), failed_with_result)), counts)
+    if len(failed_with_result):
         order = np.argsort(node, kind="stable")
-        place, node = place[order], node[order]
-    silent = (columns.outcome == OK) & (answered == 0)
-    if silent.any():
-        known = ~silent[node] | (steps.kind[place] != READ) | (steps.length[place] != NOTHING)
-        place, node = place[known], node[known]
-    kind = steps.kind[place]
+        index, node = index[order], node[order]
+    without_result = (columns.outcome == OK) & (results == 0)
+    if without_result.any():
+        keep = ~without_result[node] | (steps.kind[index] != READ) | (steps.length[index] != NOTHING)
+        index, node = index[keep], node[keep]
+    kind = steps.kind[index]
     wrong = np.flatnonzero(~np.isin(kind, [KINDS.index(name) for name in kinds]))
     if len(wrong):
-        shown = table.step(int(place[wrong[0]]))
-        raise BadOperation(f"{checker} knows {', '.join(kinds)}, but no {shown!r}", place=int(node[wrong[0]]))
-    names, key = np.unique(steps.key[place], return_inverse=True)
+        step = table.step(int(index[wrong[0]]))
+        raise BadOperation(f"{checker} knows {', '.join(kinds)}, but no {step!r}", place=int(node[wrong[0]]))
+    names, key = np.unique(steps.key[index], return_inverse=True)
     return Acts(
         history=columns,
         store=table,
@@ -88,9 +88,9 @@ def acts_of(history: Sequence[Operation], kinds: Sequence[str], checker: str) ->
         kind=kind,
         key=key,
         keys=len(names),
-        length=steps.length[place],
-        begin=steps.begin[place],
-        place=place,
+        length=steps.length[index],
+        begin=steps.begin[index],
+        place=index,
     )
 
 
@@ -103,8 +103,8 @@ def _refuse_others(history: Columns, checker: str) -> None:
 
 
 def _refuse_values(history: Columns, kinds: Sequence[str], checker: str) -> None:
-    """Raises BadOperation for the first value that is no transaction."""
+    """Raises BadOperation for the first value that is not a transaction."""
     for row, value in enumerate(history.value.decode()):
         if value is not None and Transactions().add([value]) is None:
-            what = f"{checker} knows micro-operations [f, key, value] with f {' or '.join(kinds)}"
-            raise BadOperation(f"{what}, but no {str(value)[:60]}", place=row)
+            expected = f"{checker} knows micro-operations [f, key, value] with f {' or '.join(kinds)}"
+            raise BadOperation(f"{expected}, but no {str(value)[:60]}", place=row)

@@ -1,7 +1,8 @@
-"""Reads whose value has several possible sources, as that of a key that was deleted: tries the sources.
+"""Backtracking over ambiguous reads, whose value has several possible sources (a deleted key, for example).
 
-A level holds if it does with some source for each read. It is broken if it is with every choice of sources for a few of
-the reads, the others left out. Each trial judges the whole history, so their number is limited.
+A level holds if it holds for some choice of one source per read. It is violated if, for some subset of the reads, every
+choice violates it even with the other ambiguous reads ignored. Each trial checks the whole history, so the number of
+trials is limited.
 """
 
 from bisect import bisect_left
@@ -17,8 +18,8 @@ from splitbrain.experiments.checkers.transactions.levels import LEVELS, broken_b
 from splitbrain.experiments.checkers.transactions.observed import OutOfBudget
 from splitbrain.experiments.checkers.transactions.registers import AT_FIRST, Registers
 
-ROWS = 40_000  # micro-operations of all trials together
-FEWEST, MOST = 4, 200  # trials
+ROWS = 40_000  # budget: micro-operations summed over all trials
+FEWEST, MOST = 4, 200  # bounds on the number of trials
 IN_TIME = broken_by(["G-single-realtime"])
 """The levels at which a read can't return a version that was overwritten before it began."""
 ANY_AGE = certain(["strong-read-committed"])
@@ -29,17 +30,17 @@ Sources = Mapping[int, int]  # an index in `Registers.ambiguous` -> a transactio
 def with_sources_tried(
     registers: Registers, known: Findings, check: Callable[[Registers], Findings], *, level: str, clock_bound_ns: int
 ) -> Findings:
-    """The findings for a level once the sources of ambiguous reads are tried.
+    """Extend the findings for a level by trying sources for the ambiguous reads.
 
     Args:
-        known: the findings without these reads.
-        check: gives the findings of registers.
+        known: the findings with the ambiguous reads left out.
+        check: computes the findings for one choice of sources.
     """
     return _Trials(registers, check, level, clock_bound_ns).findings(known)
 
 
 class _Trials:
-    """Repairs a guess of all sources, one group of reads at a time; groups grow until one has no repair."""
+    """Guesses a source for every read, then repairs the guess group by group. Groups grow until one can't be repaired."""
 
     def __init__(
         self, registers: Registers, check: Callable[[Registers], Findings], level: str, clock_bound_ns: int
@@ -56,14 +57,18 @@ class _Trials:
         self.options = cache(self._options)
 
     def _options(self, index: int) -> list[int]:
-        """The sources of a read, the likeliest first; at a level of real time only those that it allows, if any."""
-        one = self.registers.ambiguous[index]
-        node, key = one.reads[0].node, one.reads[0].key
+        """The possible sources of a read, likeliest first. Real-time levels exclude stale sources, unless all are
+        stale.
+        """
+        ambiguous = self.registers.ambiguous[index]
+        node, key = ambiguous.reads[0].node, ambiguous.reads[0].key
         if self.level in ANY_AGE:
-            return sorted(one.sources(), key=lambda source: -NEVER_NS if source == AT_FIRST else self.ended[source])
+            return sorted(
+                ambiguous.sources(), key=lambda source: -NEVER_NS if source == AT_FIRST else self.ended[source]
+            )
         done = bisect_left(self.ends[key], self.began[node] - self.slack_ns)
         overwritten_ns = self.begins[key][done - 1] - self.slack_ns if done else -NEVER_NS
-        ends = {source: -NEVER_NS if source == AT_FIRST else self.ended[source] for source in one.sources()}
+        ends = {source: -NEVER_NS if source == AT_FIRST else self.ended[source] for source in ambiguous.sources()}
         sources = sorted(
             ends, key=lambda source: (ends[source] > self.ended[node], abs(ends[source] - self.began[node]))
         )
@@ -105,37 +110,39 @@ class _Trials:
         return known._replace(decided=guessed.decided, unsure=guessed.unsure).doubting(LEVELS.keys() - kept, why)
 
     def _suspects(self, guessed: Findings, groups: Mapping[int, frozenset[int]]) -> frozenset[int]:
-        """The reads of the smallest anomaly, with the groups that they are in; more reads if that was tried before."""
-        breaking = (some for kind, some in guessed.cases.items() if self.level in broken_by([kind]))
-        nodes = min((one["operations"] for some in breaking for one in some), key=lambda nodes: len(nodes) or NEVER_NS)
-        reads = [one.reads[0] for one in self.registers.ambiguous]
+        """The reads of the smallest anomaly, joined with their groups. If that set was already tried, widen it."""
+        breaking = (cases for kind, cases in guessed.cases.items() if self.level in broken_by([kind]))
+        nodes = min(
+            (entry["operations"] for cases in breaking for entry in cases), key=lambda nodes: len(nodes) or NEVER_NS
+        )
+        reads = [entry.reads[0] for entry in self.registers.ambiguous]
         choices = [index for index in range(len(reads)) if len(self.options(index)) > 1]
-        found = _joined([index for index in choices if reads[index].node in nodes], groups)
-        if found and found not in groups.values():
-            return found
+        suspects = _joined([index for index in choices if reads[index].node in nodes], groups)
+        if suspects and suspects not in groups.values():
+            return suspects
         keys = {write.key for write in self.registers.writes if write.node in nodes}
         middle = sum(nodes) // max(1, len(nodes))
-        others = [index for index in choices if index not in found]
+        others = [index for index in choices if index not in suspects]
         others.sort(key=lambda index: (abs(reads[index].node - middle), reads[index].key not in keys))
         tried = set(groups.values())
         for count in range(1, len(others) + 1):
-            if (wider := _joined([*found, *others[:count]], groups)) not in tried:
+            if (wider := _joined([*suspects, *others[:count]], groups)) not in tried:
                 return wider
         return frozenset(choices or (0,))
 
     def _repair(self, group: list[int], known: Findings) -> tuple[Sources | None, Findings]:
-        """Sources for some reads that keep the level; if there are none, the findings that all choices share."""
+        """Find sources for a group of reads that satisfy the level, or else add the levels that every choice violates."""
         count = len(self.registers.ambiguous)
         forced = {index: self.options(index)[0] for index in range(count) if len(self.options(index)) == 1}
         broken = set(IN_TIME if self.level in IN_TIME else LEVELS)
         likeliest = None
         for chosen in product(*map(self.options, group)):
             sources = dict(zip(group, chosen, strict=True))
-            found = self._try(forced | sources)
-            if self.level not in found.broken:
+            findings = self._try(forced | sources)
+            if self.level not in findings.broken:
                 return sources, known
-            broken &= found.broken
-            likeliest = likeliest or found
+            broken &= findings.broken
+            likeliest = likeliest or findings
         assert likeliest is not None
         return None, known._replace(cases={**known.cases, **likeliest.cases}, broken=known.broken | broken)
 

@@ -1,4 +1,4 @@
-"""A checker for each of the usual levels of isolation: an experiment names the one that its store promises."""
+"""One checker per common isolation level, so that an experiment can name the level that its store promises."""
 
 from collections.abc import Callable, Sequence
 from typing import Any
@@ -31,8 +31,8 @@ NAMED = {
 
 def checker_of(history: Sequence[Operation]) -> Callable[..., Verdict]:
     """The checker for a history's transactions, chosen by the first `append`, `range` or list that was read."""
-    for one in history:
-        values: tuple[Any, ...] = (one.value, one.result)
+    for operation in history:
+        values: tuple[Any, ...] = (operation.value, operation.result)
         steps = [step for value in values if _is_list(value) for step in value if _is_list(step) and step]
         kinds = {step[0] for step in steps}
         if "range" in kinds:
@@ -47,7 +47,7 @@ def _is_list(value: Any) -> bool:
 
 
 def _level(name: str) -> Checker:
-    """The row of a level."""
+    """Build the checker for a level."""
 
     def keeps(history: Sequence[Operation], *, clock_bound_ns: int = 0, initial: Any = INFERRED) -> Verdict:
         return checker_of(history)(history, consistency=name, clock_bound_ns=clock_bound_ns, initial=initial)
@@ -55,8 +55,8 @@ def _level(name: str) -> Checker:
     def of_run(run: Recording) -> Verdict:
         """Judge the transactions of each model separately, since they share no keys. Returns the worst verdict."""
         parts: dict[str, list[Operation]] = {}
-        for one in run.history:
-            parts.setdefault(run.models.get(one.workload, ""), []).append(one)
+        for operation in run.history:
+            parts.setdefault(run.models.get(operation.workload, ""), []).append(operation)
         verdicts = [keeps(part, clock_bound_ns=run.clock_bound_ns) for part in parts.values() or [[]]]
         return msgspec.structs.replace(worst_of(verdicts), checked=sum(verdict.checked for verdict in verdicts))
 

@@ -1,8 +1,8 @@
-"""The shortest cycle of each kind, the worst kinds first.
+"""Finds short dependency cycles of each kind, the most severe kinds first.
 
-Each kind is a rule for the edges of a cycle. Strongly connected components under the rule say whether there is one;
-breadth-first searches from edges that the kind needs find short ones. The searches have a budget of steps, not of time,
-so that a history always gets the same verdict.
+Each kind is a rule for the edges of a cycle. Strongly connected components under the rule show whether a cycle exists;
+breadth-first searches from the edges that the kind requires then find short ones. The searches are limited in steps,
+not in time, so that a history always gets the same verdict.
 """
 
 from __future__ import annotations
@@ -32,9 +32,9 @@ from splitbrain.experiments.checkers.transactions.levels import SUFFIXES, broken
 from splitbrain.experiments.checkers.transactions.store import Ints
 
 STEPS = 500_000  # edges that the searches for one kind may follow
-MANY = 100_000  # with more edges on cycles, skip kinds that would break no further level
+MANY = 100_000  # with more edges than this on cycles, skip kinds that would violate no further level
 ANY, ONE, APART = "any", "one", "apart"
-"""How many read-write edges a cycle has: any number, one, or none next to another one."""
+"""How many read-write edges a cycle may have: any number, exactly one, or any number but no two adjacent."""
 
 
 class Rule(NamedTuple):
@@ -42,9 +42,9 @@ class Rule(NamedTuple):
 
     kind: str
     allowed: tuple[int, ...]
-    needs: tuple[int, ...]  # one of these
+    needs: tuple[int, ...]  # the cycle must have an edge of one of these kinds
     reads: str
-    rests_on: int  # DATA, RANGES, SESSIONS or TIME: what at least one edge rests on, and none on more
+    rests_on: int  # DATA, RANGES, SESSIONS or TIME: the highest `rests_on` among the cycle's edges
 
 
 SUFFIX = dict(zip((DATA, SESSIONS, TIME), SUFFIXES, strict=True))
@@ -53,11 +53,11 @@ BY_RANGES = {
     "G-nonadjacent": "predicate-G-nonadjacent",
     "G2-item": "predicate-G2",
 }
-"""The names of cycles that only ranges show. Each has a read-write edge."""
+"""Names of the cycles that only range reads reveal. Each has a read-write edge."""
 
 
 def named(kind: str, rests_on: int) -> str:
-    """The name of a kind of cycle, by what its edges rest on."""
+    """The anomaly name for a kind of cycle, given the highest `rests_on` of its edges."""
     return BY_RANGES[kind] if rests_on == RANGES else kind + SUFFIX[rests_on]
 
 
@@ -82,11 +82,11 @@ class Hop(NamedTuple):
     target: int
     kind: int
     rests_on: int
-    row: int  # the micro-operation that shows it; -1: none does
+    row: int  # the micro-operation that witnesses the edge, or -1
 
 
 def kind_of(cycle: Sequence[Hop]) -> str:
-    """The name of a cycle."""
+    """Classify a cycle: return its anomaly name."""
     kinds = [hop.kind for hop in cycle]
     rests_on = max(hop.rests_on for hop in cycle)
     reads = kinds.count(RW)
@@ -96,7 +96,7 @@ def kind_of(cycle: Sequence[Hop]) -> str:
         return named("G1c" if WR in kinds else "G0", rests_on)
     if reads == 1:
         return named("G-single", rests_on)
-    apart = all((one, two) != (RW, RW) for one, two in zip(kinds, kinds[1:] + kinds[:1], strict=True))
+    apart = all((kind, next_kind) != (RW, RW) for kind, next_kind in zip(kinds, kinds[1:] + kinds[:1], strict=True))
     return named("G-nonadjacent" if apart else "G2-item", rests_on)
 
 
@@ -104,35 +104,37 @@ class Found(NamedTuple):
     """Cycles by kind, and what is known of kinds whose search ran out of budget."""
 
     cycles: dict[str, list[list[Hop]]]
-    proven: dict[str, int]  # kind -> transactions of a component that holds such a cycle or a worse one, not shown
+    proven: dict[
+        str, int
+    ]  # kind -> size of a component known to hold such a cycle or a worse one, though none was found
     unfinished: tuple[str, ...]  # kinds for which it is unknown whether such cycles exist
 
 
 class Times(NamedTuple):
-    """When each node began and ended; unknown ones began before all and never ended."""
+    """When each node began and ended. An unknown writer began before everything else and never ended."""
 
     began: Ints
     ended: Ints
 
 
 def find_cycles(graph: Edges, nodes: int, times: Times) -> Found:
-    """One short cycle of each kind in each component.
+    """Find one short cycle of each kind in each strongly connected component.
 
     Args:
         graph: all edges.
-        times: of the first nodes; all others are passages.
+        times: covers the lowest-numbered nodes; all others are auxiliary nodes.
     """
-    found = Found({}, {}, ())
+    result = Found({}, {}, ())
     core = components(graph, nodes)
     graph = only(graph, (core[graph.source] == core[graph.target]) & (core[graph.source] >= 0))
     if not len(graph.source):
-        return found
+        return result
     unfinished = []
     for rule in RULES:
         if rule.rests_on and not (graph.rests_on == rule.rests_on).any():
             continue
         # Cycles that rest on ranges are always searched for, because no other count covers them.
-        breaks_more = rule.rests_on == RANGES or not broken_by([rule.kind]) <= broken_by(found.cycles)
+        breaks_more = rule.rests_on == RANGES or not broken_by([rule.kind]) <= broken_by(result.cycles)
         if len(graph.source) > MANY and not breaks_more:
             continue
         allowed = np.isin(graph.kind, (*rule.allowed, PROCESS, REALTIME, THROUGH))
@@ -143,35 +145,35 @@ def find_cycles(graph: Edges, nodes: int, times: Times) -> Found:
         search = Search(only(part, group >= 0), group[group >= 0], rule, times)
         for number, cycle in search.best.items():
             if cycle is not None and kind_of(cycle) == rule.kind:
-                found.cycles.setdefault(rule.kind, []).append(cycle)
+                result.cycles.setdefault(rule.kind, []).append(cycle)
             elif cycle is None and search.is_cut_off and rule.reads == ONE:
                 unfinished.append(rule.kind)
             elif cycle is None and search.is_cut_off:
-                found.proven[rule.kind] = len(np.unique(part.source[group == number]))
-    return found._replace(unfinished=tuple(unfinished))
+                result.proven[rule.kind] = len(np.unique(part.source[group == number]))
+    return result._replace(unfinished=tuple(unfinished))
 
 
 def _groups(part: Edges, nodes: int, rule: Rule) -> Ints:
-    """For each edge the component in which it lies on a closed walk of the rule; -1 if there is none.
+    """For each edge, the component in which it lies on a closed walk that obeys the rule, or -1.
 
-    If read-write edges must not be adjacent, each node has two copies: reached by a read-write edge, or not. From the
-    first copy only other edges continue. Passages keep the copy.
+    If read-write edges must not be adjacent, each node has two copies: one reached by a read-write edge, and one
+    reached by any other. No read-write edge leaves the former. An edge out of an auxiliary node stays in its copy.
     """
     if rule.reads == ANY:
-        found = components(part, nodes)
-        return np.where(found[part.source] == found[part.target], found[part.source], -1)
+        component = components(part, nodes)
+        return np.where(component[part.source] == component[part.target], component[part.source], -1)
     reads = part.kind == RW
     double = together(
         (
             part._replace(target=np.where(reads, part.target + nodes, part.target)),
             part._replace(
-                source=np.where(reads, 0, part.source + nodes),  # no such edge: one from a node to itself
+                source=np.where(reads, 0, part.source + nodes),  # a self-loop marks an edge that does not exist
                 target=np.where(reads, 0, np.where(part.kind == THROUGH, part.target + nodes, part.target)),
             ),
         )
     )
-    found = components(only(double, double.source != double.target), 2 * nodes)
-    group = np.where(found[double.source] == found[double.target], found[double.source], -1)
+    component = components(only(double, double.source != double.target), 2 * nodes)
+    group = np.where(component[double.source] == component[double.target], component[double.source], -1)
     group[double.source == double.target] = -1
     return np.maximum(group[: len(reads)], group[len(reads) :])
 
@@ -189,9 +191,9 @@ class Search:
         self._begin = np.searchsorted(source, np.arange(len(self._names) + 1)).tolist()
         self._source, self._target = source.tolist(), target.tolist()
         self._kind, self._rests_on, self._row = part.kind.tolist(), part.rests_on.tolist(), part.row.tolist()
-        shown = np.minimum(self._names, len(times.began) - 1)  # passages are last, and never asked for
-        self._began, self._ended = times.began[shown], times.ended[shown]
-        self._is_passage = np.isin(self._names, part.source[part.kind == THROUGH]).tolist()
+        clamped = np.minimum(self._names, len(times.began) - 1)  # auxiliary nodes are last; their times are unused
+        self._began, self._ended = times.began[clamped], times.ended[clamped]
+        self._is_auxiliary = np.isin(self._names, part.source[part.kind == THROUGH]).tolist()
         needed = np.isin(part.kind, rule.needs)
         starts = np.flatnonzero(part.rests_on == rule.rests_on if rule.rests_on else needed)
         self.best: dict[int, list[Hop] | None] = dict.fromkeys(np.unique(group[starts]).tolist())
@@ -210,81 +212,85 @@ class Search:
 
     def _back_in_time(self, starts: Ints, group: Ints, source: Ints, target: Ints) -> None:
         """Search for paths to a transaction that ended before the first one began, the largest step back first."""
-        starts = starts[~np.array(self._is_passage)[target[starts]]]
+        starts = starts[~np.array(self._is_auxiliary)[target[starts]]]
         apart = self._ended[target[starts]].astype(float) - self._began[source[starts]]
         starts = starts[np.argsort(apart, kind="stable")]
         self._try(starts, group, 4, in_time=True)
 
     def _try(self, starts: Ints, group: Ints, longest: int, *, in_time: bool = False) -> None:
-        """Search from some edges for cycles of at most so many edges, and shorter than those known."""
+        """Search from each edge in `starts` for a cycle of at most `longest` edges that is shorter than the best so
+        far.
+        """
         for edge, number in zip(starts.tolist(), group[starts].tolist(), strict=True):
-            known = self.best.get(number)
-            limit = longest if known is None else min(longest, len(known) - 1)
+            best = self.best.get(number)
+            limit = longest if best is None else min(longest, len(best) - 1)
             if self._steps <= 0:
                 return
             if limit > 1 and number in self.best:
-                self.best[number] = self._from(edge, limit, in_time) or known
+                self.best[number] = self._from(edge, limit, in_time) or best
 
     def _from(self, start: int, limit: int, in_time: bool) -> list[Hop] | None:
-        """The shortest cycle of at most `limit` edges through an edge; None if there is none, or the budget ends.
+        """The shortest cycle of at most `limit` edges through `start`, or None if there is none or the budget ends.
+
+        A position is 2 * node + state. State 1 means that the next edge must not be a read-write edge.
 
         Args:
-            in_time: whether the last edge is one of real time, to where the search began.
+            in_time: close the cycle with a real-time edge back to the origin.
         """
-        home, begin, target = self._source[start], self._begin, self._target
+        origin, begin, target = self._source[start], self._begin, self._target
         first = 2 * target[start] + (self._rule.reads != ANY and self._kind[start] == RW)
-        came: dict[int, tuple[int, int]] = {first: (-1, start)}  # node and state -> the one before, and the edge
+        parents: dict[int, tuple[int, int]] = {first: (-1, start)}  # position -> previous position and edge
         layer = [first]
         for _ in range(limit - in_time):
-            places: list[int] = []
-            passages = [place for place in layer if self._is_passage[place >> 1]]
-            for place in passages:  # it grows by what they lead to
-                node = place >> 1
+            frontier: list[int] = []
+            auxiliary = [position for position in layer if self._is_auxiliary[position >> 1]]
+            for position in auxiliary:  # grows during iteration
+                node = position >> 1
                 self._steps -= begin[node + 1] - begin[node]
                 for edge in range(begin[node], begin[node + 1]):
-                    other = 2 * target[edge] + (place & 1)
-                    if other not in came:
-                        came[other] = (place, edge)
-                        (passages if self._is_passage[other >> 1] else places).append(other)
-            places += [place for place in layer if not self._is_passage[place >> 1]]
+                    other = 2 * target[edge] + (position & 1)
+                    if other not in parents:
+                        parents[other] = (position, edge)
+                        (auxiliary if self._is_auxiliary[other >> 1] else frontier).append(other)
+            frontier += [position for position in layer if not self._is_auxiliary[position >> 1]]
             layer = []
-            for place in places:
-                if self._is_home(place, home, start, in_time):
-                    return self._cycle(came, place, home if in_time else None)
-                self._follow(place, came, layer)
+            for position in frontier:
+                if self._closes_cycle(position, origin, start, in_time):
+                    return self._cycle(parents, position, origin if in_time else None)
+                self._follow(position, parents, layer)
             if self._steps < 0 or not layer:
                 break
         return None
 
-    def _follow(self, place: int, came: dict[int, tuple[int, int]], layer: list[int]) -> None:
-        """Go on from a transaction along all edges that the rule allows in its state."""
-        reads, node, state = self._rule.reads, place >> 1, place & 1
+    def _follow(self, position: int, parents: dict[int, tuple[int, int]], layer: list[int]) -> None:
+        """Add to `layer` the unvisited successors that the rule allows from this position."""
+        reads, node, state = self._rule.reads, position >> 1, position & 1
         self._steps -= self._begin[node + 1] - self._begin[node]
         for edge in range(self._begin[node], self._begin[node + 1]):
             is_read = self._kind[edge] == RW and reads != ANY
             if is_read and state:
                 continue
             other = 2 * self._target[edge] + (is_read or (state and reads == ONE))
-            if other not in came:
-                came[other] = (place, edge)
+            if other not in parents:
+                parents[other] = (position, edge)
                 layer.append(other)
 
-    def _is_home(self, place: int, home: int, start: int, in_time: bool) -> bool:
-        """Whether a walk closes here, and keeps the rule."""
-        node, state = place >> 1, place & 1
+    def _closes_cycle(self, position: int, origin: int, start: int, in_time: bool) -> bool:
+        """Whether the walk can close at this position and obey the rule."""
+        node, state = position >> 1, position & 1
         if in_time:
-            return bool(self._ended[node] < self._began[home]) and (self._rule.reads != ONE or state == 1)
-        if node != home:
+            return bool(self._ended[node] < self._began[origin]) and (self._rule.reads != ONE or state == 1)
+        if node != origin:
             return False
         if self._rule.reads == ONE:
             return state == 1
         return self._rule.reads == ANY or not (state and self._kind[start] == RW)
 
-    def _cycle(self, came: dict[int, tuple[int, int]], place: int, home: int | None) -> list[Hop]:
-        """The way back to the first edge, without passages; closed by time if `home` is given."""
-        path, last = [], place >> 1
-        while place >= 0:
-            place, edge = came[place]
+    def _cycle(self, parents: dict[int, tuple[int, int]], position: int, origin: int | None) -> list[Hop]:
+        """Reconstruct the cycle without auxiliary nodes. If `origin` is given, close it with a real-time edge."""
+        path, last = [], position >> 1
+        while position >= 0:
+            position, edge = parents[position]
             path.append(edge)
         path.reverse()
         hops: list[Hop] = []
@@ -295,19 +301,19 @@ class Search:
             else:
                 source = int(self._names[self._source[edge]])
                 hops.append(Hop(source, target, self._kind[edge], self._rests_on[edge], row))
-        if home is not None:
-            hops.append(Hop(int(self._names[last]), int(self._names[home]), REALTIME, TIME, -1))
+        if origin is not None:
+            hops.append(Hop(int(self._names[last]), int(self._names[origin]), REALTIME, TIME, -1))
         return _simple(hops, self._rule)
 
 
 def _simple(cycle: list[Hop], rule: Rule) -> list[Hop]:
-    """A part of a closed walk that visits no transaction twice, and still keeps the rule."""
+    """Reduce a closed walk to a simple cycle that still obeys the rule."""
     seen: dict[int, int] = {}
-    for place, hop in enumerate(cycle):
+    for index, hop in enumerate(cycle):
         if hop.source in seen:
             first = seen[hop.source]
-            inner, outer = cycle[first:place], cycle[:first] + cycle[place:]
+            inner, outer = cycle[first:index], cycle[:first] + cycle[index:]
             kept = next((part for part in (outer, inner) if rule.reads != APART or "G2" not in kind_of(part)), inner)
             return _simple(kept, rule)
-        seen[hop.source] = place
+        seen[hop.source] = index
     return cycle

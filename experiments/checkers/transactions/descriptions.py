@@ -8,10 +8,10 @@ from splitbrain.experiments.checkers.transactions.acts import Acts
 from splitbrain.experiments.checkers.transactions.cycles import Hop
 from splitbrain.experiments.checkers.transactions.graph import FORCED, PROCESS, REALTIME, RW, WR
 
-ENDING = 3  # elements of a list in a picture
+ENDING = 3  # list elements shown in a picture
 
 Case = dict[str, Any]
-"""`what` in a sentence, and the `operations` that it is about, by their places in the history."""
+"""One occurrence of an anomaly: `what` describes it, and `operations` holds the history indices of its transactions."""
 
 
 def case(what: str, *operations: int, keys: Iterable[Any] = (), **facts: Any) -> Case:
@@ -21,7 +21,7 @@ def case(what: str, *operations: int, keys: Iterable[Any] = (), **facts: Any) ->
 
 
 def txn(node: int, acts: Acts) -> str:
-    """A transaction in a sentence; those that the history does not show have no number."""
+    """A transaction's name in a sentence. Writers that are not in the history have no number."""
     return f"txn {node}" if node < len(acts.history) else "an unknown txn"
 
 
@@ -35,34 +35,34 @@ def cycle_case(cycle: Sequence[Hop], acts: Acts) -> Case:
 
 def _hop(hop: Hop, acts: Acts) -> str:
     """Why one transaction comes before another."""
-    one, other = txn(hop.source, acts), txn(hop.target, acts)
+    source, target = txn(hop.source, acts), txn(hop.target, acts)
     if hop.kind == PROCESS:
-        return f"process {acts.history.process[hop.source]} ran {one} before {other}"
+        return f"process {acts.history.process[hop.source]} ran {source} before {target}"
     if hop.kind == REALTIME:
-        return f"{one} had completed before {other} began"
+        return f"{source} had completed before {target} began"
     if hop.row < 0:
-        return f"{one} came before {other}"
+        return f"{source} came before {target}"
     function, key, value = acts.step(hop.row)
     if hop.kind == WR:
         last = _last_of(acts.of(hop.source), key, value) if isinstance(value, tuple) else value
-        return f"{other} read {show(last)} in {show(key)} from {one}"
+        return f"{target} read {show(last)} in {show(key)} from {source}"
     if hop.kind in (RW, FORCED) and function == "r":
-        return f"{one} wrote {show(key)} before {other} did (txn {acts.node[hop.row]} later read its {show(value)})"
+        return f"{source} wrote {show(key)} before {target} did (txn {acts.node[hop.row]} later read its {show(value)})"
     if hop.kind in (RW, FORCED):
-        return f"{one} read {show(key)} and missed the {show(value)} that {other} wrote"
+        return f"{source} read {show(key)} and missed the {show(value)} that {target} wrote"
     if function == "append":
-        return f"{other} appended {show(value)} to {show(key)} after what {one} had appended"
-    return f"{other} overwrote {one}'s value of {show(key)} with {show(value)}"
+        return f"{target} appended {show(value)} to {show(key)} after what {source} had appended"
+    return f"{target} overwrote {source}'s value of {show(key)} with {show(value)}"
 
 
 def _last_of(steps: Sequence[tuple[str, Any, Any]], key: Any, value: Sequence[Any]) -> Any:
-    """The last element of a list that this transaction appended; if there is none, the list's last element."""
-    own = [one for function, where, one in steps if (function, where) == ("append", key)]
-    return next((one for one in reversed(value) if one in own), value[-1])
+    """The last element of `value` that these steps appended to the key, or else the last element of `value`."""
+    appended = [element for function, step_key, element in steps if (function, step_key) == ("append", key)]
+    return next((element for element in reversed(value) if element in appended), value[-1])
 
 
 def in_short(steps: Sequence[tuple[str, Any, Any]]) -> str:
-    """A transaction for a picture: `x=[1 2] y+3` read x and appended 3 to y, `a..d={b=1}` a range that held b."""
+    """Abbreviate a transaction for a picture: `x=[1 2]` is a read, `y+3` an append, `a..d={b=1}` a range read."""
     return " ".join(
         _range(key, value) if function == "range" else f"{key}{MARKS[function]}{_value(value)}"
         for function, key, value in steps

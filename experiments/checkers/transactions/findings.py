@@ -1,4 +1,4 @@
-"""What a history shows of all levels: its anomalies, the levels that they break, and the levels that are left open."""
+"""What a history shows about each isolation level: its anomalies, the violated levels, and the undecided ones."""
 
 from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import suppress
@@ -22,7 +22,7 @@ SEARCHES: Mapping[str, tuple[str, Callable[[Observed], list[Case]]]] = {
     "causal": ("cause-missed-process", partial(violations, rule=Visible(True, True, sessions=True))),
     "prefix": ("long-fork", without_snapshots),
 }
-"""The levels that no kind of cycle defines, the weakest first -> the anomaly, and the search that decides the level."""
+"""Levels that no kind of cycle defines, weakest first -> (anomaly, the search that decides the level)."""
 
 WITHOUT_CONFLICTS: Mapping[str, tuple[str, int, Callable[[Observed], list[Case]]]] = {
     "strong-snapshot-isolation": (
@@ -38,35 +38,38 @@ WITHOUT_CONFLICTS: Mapping[str, tuple[str, int, Callable[[Observed], list[Case]]
     "snapshot-isolation": ("G-nonadjacent", DATA, partial(without_snapshots, exclusive=True)),
     "parallel-snapshot-isolation": ("G-single", DATA, partial(conflict_violations, rule=Visible(True, True))),
 }
-"""The levels that two writes of unknown order can break in either order, the strongest first -> the kind of cycle that
-every order then has, what it rests on, and the search."""
-FEW = 100  # the most transactions for these searches
+"""Levels that two unordered writes can violate in either order, strongest first -> (the kind of cycle that every order
+then has, its `rests_on`, the search).
+"""
+FEW = 100  # the WITHOUT_CONFLICTS searches run only on histories of at most this many transactions
 
 
 class Findings(NamedTuple):
-    """What is known of the levels."""
+    """What is known so far about each isolation level."""
 
     cases: Mapping[str, Sequence[Case]]  # by kind of anomaly
     broken: set[str]
-    unsure: Mapping[str, str]  # levels that are not broken but may be -> why
-    decided: tuple[str, ...] = ()  # levels beside the RUNGS for which every anomaly was looked for
+    unsure: Mapping[str, str]  # undecided level -> why it is undecided
+    decided: tuple[str, ...] = ()  # levels other than RUNGS for which every anomaly was checked
 
     def kept(self) -> list[str]:
         """The strongest levels that hold."""
-        return strongest([one for one in (*RUNGS, *self.decided) if one not in self.broken and one not in self.unsure])
+        return strongest(
+            [name for name in (*RUNGS, *self.decided) if name not in self.broken and name not in self.unsure]
+        )
 
     def doubting(self, levels: Collection[str], why: str) -> "Findings":
-        """The same, with these levels left open unless they are broken."""
-        return self._replace(unsure={**{one: why for one in levels if one not in self.broken}, **self.unsure})
+        """A copy in which these levels are undecided, unless they are already violated."""
+        return self._replace(unsure={**{name: why for name in levels if name not in self.broken}, **self.unsure})
 
     def adding(self, kind: str, cases: Sequence[Case]) -> "Findings":
-        """The same with the cases of a new kind."""
+        """A copy with the cases of another kind of anomaly."""
         return self._replace(cases={**self.cases, kind: cases}, broken=self.broken | broken_by([kind]))
 
 
 def findings_of(acts: Acts, anomalies: Mapping[str, Sequence[Case]], found: Found, level: str) -> Findings:
-    """What anomalies and cycles say, for a verdict by this level."""
-    cases = {kind: list(some) for kind, some in anomalies.items() if some}
+    """Combine anomalies and cycles into findings, for a verdict on `level`."""
+    cases = {kind: list(of_kind) for kind, of_kind in anomalies.items() if of_kind}
     for kind, cycles in found.cycles.items():
         cases[kind] = [*cases.get(kind, ()), *(cycle_case(cycle, acts) for cycle in cycles)]
     for kind, size in found.proven.items():
@@ -78,7 +81,7 @@ def findings_of(acts: Acts, anomalies: Mapping[str, Sequence[Case]], found: Foun
 
 
 def searched(findings: Findings, level: str, observed: Callable[[], Observed]) -> Findings:
-    """The findings after the search for a level in SEARCHES. The weakest broken level names a violation."""
+    """Run the search for a level in SEARCHES. A violation is named after the weakest level that it violates."""
     if level in findings.broken:
         return findings
     reads = observed()
@@ -89,21 +92,23 @@ def searched(findings: Findings, level: str, observed: Callable[[], Observed]) -
         return findings.doubting(broken_by([kind]), f"the search for {kind} ran out of budget")
     if not cases:
         return findings._replace(decided=(*findings.decided, level))
-    below = [one for one in SEARCHES if one != level and one in certain([level]) and one != "monotonic-atomic-view"]
+    below = [
+        name for name in SEARCHES if name != level and name in certain([level]) and name != "monotonic-atomic-view"
+    ]
     if below:
         findings = searched(findings, below[-1], lambda: reads)
     return findings if level in findings.broken else findings.adding(kind, cases)
 
 
 def with_writes_ordered(findings: Findings, acts: Acts, observed: Callable[[], Observed]) -> Findings:
-    """The findings after trying the unknown orders of writes, if a level of snapshots is the strongest that holds.
+    """Try the unknown orders of writes, if the strongest level that holds is a form of snapshot isolation.
 
-    For a long history, or if the budget runs out, the cycles of the known orders stand.
+    If the history is long or the budget runs out, the findings from the known orders are returned unchanged.
     """
     for level, (kind, rests_on, search) in WITHOUT_CONFLICTS.items() if len(acts.history) <= FEW else ():
         if level in findings.kept():
             reads = observed()
-            by_ranges = rests_on == DATA and any(one.lacked for one in reads.reads)
+            by_ranges = rests_on == DATA and any(read.lacked for read in reads.reads)
             with suppress(OutOfBudget):
                 if cases := search(reads):
                     findings = findings.adding(named(kind, RANGES if by_ranges else rests_on), cases)

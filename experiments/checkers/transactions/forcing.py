@@ -1,10 +1,11 @@
 """Infers the order of two writes where the opposite order would make a cycle.
 
 Two transactions write a key, and a third one reads what the first wrote. If the first comes before the second, so does
-the reader; if the second comes before the reader, it also comes before the first. Both add edges, from which others
-follow: this goes on until nothing new is found (after Papadimitriou's polygraphs, J. ACM 26(4), 1979).
+the reader; if the second comes before the reader, it also comes before the first. Both rules add edges, and they are
+applied until a fixed point (after Papadimitriou's polygraphs, J. ACM 26(4), 1979).
 
-Long histories are searched in windows of time. Every finding holds for the whole history, but some are missed.
+Long histories are searched in overlapping windows. Every inferred edge holds for the whole history, but some are
+missed.
 """
 
 from __future__ import annotations
@@ -34,11 +35,14 @@ from splitbrain.experiments.checkers.transactions.graph import (
 from splitbrain.experiments.checkers.transactions.registers import AT_FIRST, Read, Registers, Write
 from splitbrain.experiments.checkers.transactions.time_order import process_order, realtime_order
 
-FIRST_PASSAGE = AT_FIRST - 1  # from here down, two nodes for each key that are not transactions
-WINDOW, STEP = 1_000, 700  # transactions of a window, and from its beginning to that of the next one
+FIRST_PASSAGE = AT_FIRST - 1  # auxiliary nodes, two per key, are numbered from here downwards
+WINDOW, STEP = 1_000, 700  # transactions per window, and between the starts of two windows
 STAGES = tuple((rests_on, everything) for rests_on in (DATA, RANGES, SESSIONS, TIME) for everything in (False, True))
-"""What edges may rest on, and whether all transactions need one order, as in serializable histories. Otherwise only
-transactions that saw one another have one, which snapshots keep too."""
+"""(highest `rests_on` of the edges used, whether all transactions must be totally ordered, as serializability
+requires).
+
+Without a total order, only transactions that saw one another are ordered, which also holds under snapshot isolation.
+"""
 
 
 class Edge(NamedTuple):
@@ -52,39 +56,41 @@ class Edge(NamedTuple):
 
 
 def forced_edges(registers: Registers, clock_bound_ns: int = 0) -> Edges:
-    """The edges that are forced, of windows in which these lead to a cycle."""
+    """The forced edges of every window in which they lead to a cycle."""
     count = len(registers.acts.history)
-    found: list[Edge] = []
+    forced: list[Edge] = []
     for begin in range(0, max(1, count - WINDOW + STEP), STEP):
         window = Window(registers, begin, min(count, begin + WINDOW), clock_bound_ns)
         if window.is_cyclic():
-            found += window.forced()
+            forced += window.forced()
     parts = [edges(np.empty(0, np.int64), np.empty(0, np.int64), RW)]
-    for one in dict.fromkeys(found):
-        source, target, row = (np.array([value]) for value in (one.source, one.target, one.row))
-        # The other order of two writes would leave a cycle with a read-write edge: so this one counts as such.
-        parts.append(edges(source, target, RW if one.kind == WW else one.kind, row, one.rests_on))
+    for edge in dict.fromkeys(forced):
+        source, target, row = (np.array([value]) for value in (edge.source, edge.target, edge.row))
+        # The opposite order of the two writes would give a cycle with a read-write edge, so count this edge as one.
+        parts.append(edges(source, target, RW if edge.kind == WW else edge.kind, row, edge.rests_on))
     return together(parts)
 
 
 class Window:
-    """Some transactions that follow one another in the history, and the unknown ones that they read from."""
+    """A run of consecutive transactions, and the unknown writers that they read from."""
 
     def __init__(self, registers: Registers, begin: int, end: int, clock_bound_ns: int) -> None:
         reads = _between(registers.reads, begin, end)
         self._writes = _between(registers.writes, begin, end)
         nodes = len(registers.acts.history)
         self._reads = [
-            one for one in reads if one.writer == AT_FIRST or one.writer >= nodes or begin <= one.writer < end
+            read for read in reads if read.writer == AT_FIRST or read.writer >= nodes or begin <= read.writer < end
         ]
-        self._edges = [Edge(one.writer, one.node, WR, DATA, one.row) for one in self._reads if one.writer != AT_FIRST]
-        self._edges += self._of_first_values()
+        self._edges = [
+            Edge(read.writer, read.node, WR, DATA, read.row) for read in self._reads if read.writer != AT_FIRST
+        ]
+        self._edges += self._of_initial_values()
         lacked = list(self._of_gaps(registers, begin, end))
-        self._has_gaps = bool(lacked) or any(one.lacked for one in self._reads)
+        self._has_gaps = bool(lacked) or any(read.lacked for read in self._reads)
         self._edges += lacked
         self._edges += _in_time(registers.acts.history, begin, end, registers.nodes, clock_bound_ns)
 
-    def _of_first_values(self) -> Iterator[Edge]:
+    def _of_initial_values(self) -> Iterator[Edge]:
         """A reader of the initial value precedes all writers of that key."""
         readers: dict[int, dict[int, None]] = defaultdict(dict)
         for read in self._reads:
@@ -93,7 +99,7 @@ class Window:
         return self._before_writes(readers, FIRST_PASSAGE, DATA)
 
     def _of_gaps(self, registers: Registers, begin: int, end: int) -> Iterator[Edge]:
-        """A reader of a range that lacked a key precedes all writers of that key."""
+        """A transaction whose range read did not return a key precedes all writers of that key."""
         readers = readers_of(registers.gaps, self._writes, begin, end)
         for read in self._reads:
             if read.writer == AT_FIRST and read.lacked:
@@ -101,76 +107,76 @@ class Window:
         return self._before_writes(readers, FIRST_PASSAGE - registers.acts.keys, RANGES)
 
     def _before_writes(self, readers: Mapping[int, Mapping[int, None]], first: int, rests_on: int) -> Iterator[Edge]:
-        """From some readers of each key to all its writers: through one node for each key, not each pair.
+        """Edges from each key's readers to all its writers, through one auxiliary node per key instead of pairwise.
 
         Args:
-            first: the node for key 0; those for the others follow it downwards.
+            first: the auxiliary node of key 0; that of key k is `first - k`.
         """
         writes = [write for write in self._writes if write.key in readers]
-        # A transaction that did both follows all other readers and precedes all other writers.
+        # A transaction that both read and wrote the key follows all other readers and precedes all other writers.
         both = {write.key: write.node for write in writes if write.node in readers[write.key]}
         for key, nodes in readers.items():
-            passage = first - key
-            middle = both.get(key, passage)
+            auxiliary = first - key
+            middle = both.get(key, auxiliary)
             yield from (Edge(node, middle, RW, rests_on) for node in nodes if node != middle)
-            if middle != passage:
-                yield Edge(middle, passage, RW, rests_on)
+            if middle != auxiliary:
+                yield Edge(middle, auxiliary, RW, rests_on)
         for write in writes:
             if write.node != both.get(write.key):
                 yield Edge(first - write.key, write.node, RW, rests_on, write.row)
 
     def is_cyclic(self) -> bool:
-        """Whether there is no order of all transactions in time."""
+        """Whether the forced edges rule out every total order that respects real time."""
         return self._forced(TIME, True)[1]
 
     def forced(self) -> list[Edge]:
-        """All edges that are forced, each by the weakest assumptions."""
-        found: list[Edge] = []
+        """All forced edges, each derived under the weakest assumptions that imply it."""
+        forced: list[Edge] = []
         cyclic: set[tuple[int, bool]] = set()
         for rests_on, everything in STAGES:
-            if any(weaker <= rests_on and (everything or not whole) for weaker, whole in cyclic):
+            if any(weaker <= rests_on and (everything or not is_total) for weaker, is_total in cyclic):
                 continue
             if rests_on == RANGES and not self._has_gaps:
                 continue
             new, is_cyclic = self._forced(rests_on, everything)
-            found += new
+            forced += new
             self._edges += new
             if is_cyclic:
                 cyclic.add((rests_on, everything))
-        return found
+        return forced
 
     def _forced(self, rests_on: int, everything: bool) -> tuple[list[Edge], bool]:
-        """The new edges of a stage, and whether they end in a cycle."""
+        """The new edges of a stage, and whether they lead to a cycle."""
         known = {one for one in self._edges if one.rests_on <= rests_on}
-        found: list[Edge] = []
+        forced: list[Edge] = []
         left_out = () if everything else (RW, FORCED)
         order = Order([one for one in self._edges if one.rests_on <= rests_on and one.kind not in left_out])
         count = -1
-        while len(found) > count and not order.is_cyclic:
-            count = len(found)
+        while len(forced) > count and not order.is_cyclic:
+            count = len(forced)
             for edge in self._new(order, everything, rests_on):
                 if edge not in known:
                     known.add(edge)
-                    found.append(edge)
+                    forced.append(edge)
                     if everything or edge.kind == WW:
                         order.add(edge.source, edge.target)
-        return found, order.is_cyclic
+        return forced, order.is_cyclic
 
     def _new(self, order: Order, everything: bool, rests_on: int) -> Iterator[Edge]:
         """Edges that the order implies: to the next write after a read, and from the last write before it."""
-        place, before, after = order.place, order.before, order.after
+        position, before, after = order.place, order.before, order.after
         writers: dict[int, int] = defaultdict(int)
         rows = {}
         for write in self._writes:
-            if write.node in place:
-                writers[write.key] |= 1 << place[write.node]
-                rows[write.key, place[write.node]] = write
+            if write.node in position:
+                writers[write.key] |= 1 << position[write.node]
+                rows[write.key, position[write.node]] = write
         for read in self._reads:
-            if read.writer == AT_FIRST or read.node not in place or read.writer not in place:
+            if read.writer == AT_FIRST or read.node not in position or read.writer not in position:
                 continue
             if read.lacked and rests_on == DATA:
                 continue
-            reader, writer = place[read.node], place[read.writer]
+            reader, writer = position[read.node], position[read.writer]
             others = writers[read.key] & ~(1 << reader | 1 << writer)
             later = others & after[writer] & ~after[reader]
             while later:
@@ -186,7 +192,7 @@ class Window:
 
 
 class Order:
-    """A transitive order as bit sets. Positions are those of one topological order."""
+    """A transitive closure, as bit sets. Bit positions follow one topological order."""
 
     def __init__(self, found: Sequence[Edge]) -> None:
         following: dict[int, list[int]] = defaultdict(list)
@@ -195,7 +201,7 @@ class Order:
             following[edge.source].append(edge.target)
             waits[edge.target] += 1
         order = [node for node in following if not waits[node]]
-        for node in order:  # it grows while it is read
+        for node in order:  # grows during iteration
             for other in following.get(node, ()):
                 waits[other] -= 1
                 if not waits[other]:
@@ -218,19 +224,19 @@ class Order:
 
     def add(self, source: int, target: int) -> None:
         """Put one node, with its predecessors, before another node and its successors."""
-        one, other = self.place[source], self.place[target]
-        if self.after[one] >> other & 1:
+        source_bit, target_bit = self.place[source], self.place[target]
+        if self.after[source_bit] >> target_bit & 1:
             return
-        ahead, behind = self.before[one] | 1 << one, self.after[other] | 1 << other
+        ahead, behind = self.before[source_bit] | 1 << source_bit, self.after[target_bit] | 1 << target_bit
         self.is_cyclic = self.is_cyclic or bool(ahead & behind)
-        for bit in _bits(ahead & ~self.before[other]):
+        for bit in _bits(ahead & ~self.before[target_bit]):
             self.after[bit] |= behind
-        for bit in _bits(behind & ~self.after[one]):
+        for bit in _bits(behind & ~self.after[source_bit]):
             self.before[bit] |= ahead
 
 
 def _bits(number: int) -> Iterator[int]:
-    """The places of the bits that are set."""
+    """The positions of the set bits."""
     while number:
         yield (number & -number).bit_length() - 1
         number &= number - 1
@@ -250,10 +256,12 @@ def _node(step: Read | Write) -> int:
 
 
 def _in_time(history: Columns, begin: int, end: int, nodes: int, clock_bound_ns: int) -> Iterator[Edge]:
-    """The order of processes and of real time in a window; passages have numbers from `nodes` on."""
-    some = history.take(np.arange(begin, end))
-    in_time, _ = realtime_order(some, end - begin, clock_bound_ns)
-    found = together((process_order(some), in_time))
-    source, target = (np.where(one < end - begin, one + begin, one + nodes) for one in (found.source, found.target))
-    rests_on = np.where(found.kind == THROUGH, TIME, found.rests_on)
-    return map(Edge, source.tolist(), target.tolist(), found.kind.tolist(), rests_on.tolist())
+    """The process and real-time edges within a window. Auxiliary nodes are numbered from `nodes` upwards."""
+    window = history.take(np.arange(begin, end))
+    in_time, _ = realtime_order(window, end - begin, clock_bound_ns)
+    order = together((process_order(window), in_time))
+    source, target = (
+        np.where(column < end - begin, column + begin, column + nodes) for column in (order.source, order.target)
+    )
+    rests_on = np.where(order.kind == THROUGH, TIME, order.rests_on)
+    return map(Edge, source.tolist(), target.tolist(), order.kind.tolist(), rests_on.tolist())

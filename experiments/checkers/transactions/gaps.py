@@ -30,7 +30,7 @@ class Gap(NamedTuple):
 class Gaps(NamedTuple):
     """All gaps of a history, in the order of its transactions."""
 
-    rank: Mapping[int, int]  # of each key that was written, by its code: its place in their order
+    rank: Mapping[int, int]  # code of a written key -> its index in key order
     found: Sequence[Gap]
 
 
@@ -38,24 +38,24 @@ NO_GAPS = Gaps({}, ())
 
 
 def gap_edges(gaps: Gaps, writes: Sequence[Write], nodes: int) -> tuple[Edges, int]:
-    """From each transaction to all others that wrote a key in one of its gaps.
+    """Read-write edges from each transaction to all others that wrote a key in one of its gaps.
 
-    The writes, in the order of their keys, are the leaves of a binary tree of passages. A gap is covered by a few of
-    its nodes; the transaction's own writes split the gap.
+    The writes, sorted by key, are the leaves of a segment tree of auxiliary nodes, so a few tree nodes cover a gap. The
+    transaction's own writes split the gap.
 
     Args:
-        nodes: how many there are so far.
+        nodes: the number of nodes in the graph so far.
 
-    Returns: the edges, and how many nodes there are now.
+    Returns: the edges, and the new number of nodes.
     """
     ranked = sorted((gaps.rank[write.key], write.node, write.row) for write in writes if write.key in gaps.rank)
     if not gaps.found or not ranked:
         return edges(np.empty(0, np.int64), np.empty(0, np.int64), RW), nodes
-    parts = np.array(list(_without_own(gaps.found, ranked)), np.int64).reshape(-1, 3)
+    spans = np.array(list(_without_own(gaps.found, ranked)), np.int64).reshape(-1, 3)
     size = 1 << (len(ranked) - 1).bit_length()
-    source, entry = _covered(parts, size)
+    source, entry = _covered(spans, size)
     _, writer, row = np.array(ranked, np.int64).T
-    inner = np.arange(2, 2 * size)  # node 1 is the root, and those below node n are 2 n and 2 n + 1
+    inner = np.arange(2, 2 * size)  # node 1 is the root; the children of node n are 2n and 2n + 1
     tree = (
         edges(source, nodes + entry, RW, rests_on=RANGES),
         edges(nodes + inner // 2, nodes + inner, THROUGH),
@@ -65,22 +65,22 @@ def gap_edges(gaps: Gaps, writes: Sequence[Write], nodes: int) -> tuple[Edges, i
 
 
 def _without_own(gaps: Sequence[Gap], ranked: Sequence[tuple[int, int, int]]) -> Iterator[tuple[int, int, int]]:
-    """(transaction, first, end) of the writes in each gap, but for those of the transaction itself."""
+    """Yield (transaction, first, end) spans of `ranked` that cover each gap, skipping the transaction's own writes."""
     own: dict[int, list[int]] = defaultdict(list)
-    for place, (_, node, _) in enumerate(ranked):
-        own[node].append(place)
+    for index, (_, node, _) in enumerate(ranked):
+        own[node].append(index)
     for gap in gaps:
         begin, end = (bisect_left(ranked, (rank,)) for rank in (gap.first, gap.end))
         mine = own.get(gap.node, [])
-        for place in (*mine[bisect_left(mine, begin) : bisect_left(mine, end)], end):
-            if begin < place:
-                yield gap.node, begin, place
-            begin = place + 1
+        for index in (*mine[bisect_left(mine, begin) : bisect_left(mine, end)], end):
+            if begin < index:
+                yield gap.node, begin, index
+            begin = index + 1
 
 
-def _covered(parts: Ints, size: int) -> tuple[Ints, Ints]:
-    """The transaction and the node of the tree for each step of covering all parts, from the leaves up."""
-    node, low, high = parts[:, 0], parts[:, 1] + size, parts[:, 2] + size
+def _covered(spans: Ints, size: int) -> tuple[Ints, Ints]:
+    """Cover each span with segment tree nodes, bottom up. Returns the transaction and the tree node of each cover edge."""
+    node, low, high = spans[:, 0], spans[:, 1] + size, spans[:, 2] + size
     sources, entries = [], []
     while len(node):
         for odd, entry in ((low & 1 == 1, low), (high & 1 == 1, high - 1)):
@@ -93,19 +93,19 @@ def _covered(parts: Ints, size: int) -> tuple[Ints, Ints]:
 
 
 def readers_of(gaps: Gaps, writes: Sequence[Write], begin: int, end: int) -> dict[int, dict[int, None]]:
-    """Which of some transactions lacked each of the keys that were written: a key's code -> their places."""
+    """For each written key's code, the transactions from `begin` to before `end` that have the key in a gap."""
     code = {gaps.rank[write.key]: write.key for write in writes if write.key in gaps.rank}
     ranks = sorted(code)
-    found: dict[int, dict[int, None]] = defaultdict(dict)
+    readers: dict[int, dict[int, None]] = defaultdict(dict)
     first = bisect_left(gaps.found, (begin,))
     for gap in gaps.found[first : bisect_left(gaps.found, (end,), first)]:
         for rank in ranks[bisect_left(ranks, gap.first) : bisect_left(ranks, gap.end)]:
-            found[code[rank]][gap.node] = None
-    return found
+            readers[code[rank]][gap.node] = None
+    return readers
 
 
 def gaps_between(node: int, first: int, end: int, shown: Sequence[Any]) -> Iterator[Gap]:
-    """The gaps of a range, from one rank up to another, that showed the keys of some ranks."""
+    """The gaps of a range read over the ranks from `first` to before `end` that returned the ranks in `shown`."""
     for rank in (*sorted(shown), end):
         if first < rank:
             yield Gap(node, first, rank)

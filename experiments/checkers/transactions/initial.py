@@ -12,13 +12,16 @@ class _Default(Enum):
 
 
 INFERRED: Any = _Default.INFERRED
-"""No initial value was given: a value that is read and never written may be one. None says that keys start empty."""
+"""No initial value was given, so a value that is read but never written may be one. None means that keys start empty.
+"""
 
 
 def by_key(initial: Any, *, lists: bool = False) -> Mapping[str, Any] | None:
-    """The initial values by the names of their keys, if `initial` is a map or its pairs; None if it is one for all."""
+    """The initial values by key name, if `initial` is a map or a list of pairs. None if it is one value for all keys."""
     pairs = tuple(initial.items()) if isinstance(initial, Mapping) else initial
-    if not isinstance(pairs, tuple | list) or not all(isinstance(one, tuple | list) and len(one) == 2 for one in pairs):
+    if not isinstance(pairs, tuple | list) or not all(
+        isinstance(pair, tuple | list) and len(pair) == 2 for pair in pairs
+    ):
         return None
     if lists and not all(isinstance(value, tuple | list | None) for _, value in pairs):
         return None
@@ -26,7 +29,7 @@ def by_key(initial: Any, *, lists: bool = False) -> Mapping[str, Any] | None:
 
 
 def note_on_inferred(key: Any, value: Any, count: int) -> str:
-    """The note for a history in which `count` keys were given an inferred initial value, with one of them."""
+    """The note that initial values were inferred for `count` keys, with `key` and `value` as the example."""
     more = f" (and so for {count - 1:,} more)" if count > 1 else ""
     return (
         f"{show(value)} in {show(key)} was read but never written, and is taken for its initial value{more}; "

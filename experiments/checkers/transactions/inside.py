@@ -1,4 +1,4 @@
-"""Transactions that contradict themselves: a read differs from what they read or wrote before.
+"""Internal consistency: finds transactions with a read that contradicts their own earlier reads or writes.
 
 Array operations find the suspects, which are then checked one by one.
 """
@@ -18,28 +18,30 @@ from splitbrain.experiments.checkers.transactions.store import READ, Ints
 if TYPE_CHECKING:
     from numpy.typing import NDArray
 
-MOST = 10_000  # transactions that are looked at
+MOST = 10_000  # suspects checked at most
 
 
 def contradictions(lists: Lists) -> Iterator[tuple[str, Case]]:
-    """`internal`: another list than the transaction itself had left; `future-read`: what it appends only later.
+    """Yield (anomaly, case) for each transaction that contradicts itself.
 
-    `own-write-unseen` is the case of `internal` that no level allows (Adya 1999).
+    `internal`: a read differs from the list that the transaction's earlier steps imply. `future-read`: it has an
+    element that the transaction appends only later. `own-write-unseen`: the case of `internal` that no level allows
+    (Adya 1999).
     """
     suspects = _suspects(lists)[:MOST].tolist()
     repeated = {lists.acts.step(row)[1:] for row in lists.appends.row[lists.appends.twice].tolist() if suspects}
     for node in suspects:
-        found = problem_with(lists.acts.of(node), repeated)
-        if found is not None:
-            kind, what = found
-            yield kind, case(f"txn {node} {what}", node)
+        problem = problem_with(lists.acts.of(node), repeated)
+        if problem is not None:
+            kind, description = problem
+            yield kind, case(f"txn {node} {description}", node)
             unseen = _own_write_unseen(lists.acts.of(node))
             if unseen is not None:
                 yield "own-write-unseen", case(f"txn {node} {unseen}", node)
 
 
 def _own_write_unseen(steps: Sequence[tuple[str, Any, Any]]) -> str | None:
-    """The end of a sentence, if a read lacks an earlier append of its transaction or does not end with the last one."""
+    """Describe a read that lacks an earlier append of its transaction or does not end with the last one, if any."""
     added: dict[Any, tuple[Any, ...]] = {}
     for function, key, value in steps:
         own = added.get(key, ())
@@ -51,27 +53,27 @@ def _own_write_unseen(steps: Sequence[tuple[str, Any, Any]]) -> str | None:
 
 
 def problem_with(steps: Sequence[tuple[str, Any, Any]], repeated: Container[tuple[Any, Any]]) -> tuple[str, str] | None:
-    """What is wrong with a transaction on lists in itself: the anomaly, and the end of a sentence.
+    """The first internal inconsistency of a transaction on lists, as (anomaly, the rest of a sentence "txn N ...").
 
     Args:
-        repeated: keys and elements that were appended more than once, so that their writer is unknown.
+        repeated: (key, element) pairs that were appended more than once, so that their writer is unknown.
     """
-    known: dict[Any, tuple[Any, ...]] = {}  # what it had read
-    added: dict[Any, tuple[Any, ...]] = {}  # what it appended since
-    for place, (function, key, value) in enumerate(steps):
+    last_read: dict[Any, tuple[Any, ...]] = {}  # key -> the list that it last read
+    added: dict[Any, tuple[Any, ...]] = {}  # key -> what it has appended since
+    for index, (function, key, value) in enumerate(steps):
         if function == "append":
             added[key] = (*added.get(key, ()), value)
             continue
-        found, own = value or (), added.get(key, ())
-        later = [one for kind, where, one in steps[place:] if (kind, where) == ("append", key)]
-        early = [one for one in later if one in found and (key, one) not in repeated]
+        returned, own = value or (), added.get(key, ())
+        later = [element for kind, step_key, element in steps[index:] if (kind, step_key) == ("append", key)]
+        early = [element for element in later if element in returned and (key, element) not in repeated]
         if early:
             return "future-read", f"read {show(early[0])} in {show(key)} before it appended that"
-        if key in known and found != known[key] + own:
-            return "internal", f"read {show(found)} in {show(key)} instead of {show(known[key] + own)}"
-        if own and found[-len(own) :] != own:
-            return "internal", f"read {show(found)} in {show(key)} after it had appended {show(own)}"
-        known[key], added[key] = found, ()
+        if key in last_read and returned != last_read[key] + own:
+            return "internal", f"read {show(returned)} in {show(key)} instead of {show(last_read[key] + own)}"
+        if own and returned[-len(own) :] != own:
+            return "internal", f"read {show(returned)} in {show(key)} after it had appended {show(own)}"
+        last_read[key], added[key] = returned, ()
     return None
 
 
@@ -84,7 +86,7 @@ def _suspects(lists: Lists) -> Ints:
     rows, pair = rows[order], pair[order]
     same = np.diff(pair) == 0
     several = np.concatenate((same, [False])) | np.concatenate(([False], same)) if len(rows) else same
-    rows, pair = rows[several], pair[several]  # of keys that a transaction uses more than once
+    rows, pair = rows[several], pair[several]  # only keys that a transaction uses more than once
     if not len(rows):
         return rows
     is_read = acts.kind[rows] == READ
@@ -97,8 +99,8 @@ def _suspects(lists: Lists) -> Ints:
     seen = np.where(before >= 0, lists.versions.first[acts.key[rows]] + length[before], 0)
     wrong |= ~is_read & (version[rows] < seen)
     wrong |= np.isin(rows, reads.row[~reads.fits])
-    found: Ints = np.unique(acts.node[rows[wrong]])
-    return found
+    suspects: Ints = np.unique(acts.node[rows[wrong]])
+    return suspects
 
 
 def _last_read(pair: Ints, is_read: NDArray[np.bool_]) -> Ints:
@@ -109,7 +111,7 @@ def _last_read(pair: Ints, is_read: NDArray[np.bool_]) -> Ints:
 
 
 def _wrong_lengths(pair: Ints, is_read: NDArray[np.bool_], length: Ints) -> NDArray[np.bool_]:
-    """Reads that are not longer than the one before by what was appended since."""
+    """Reads whose length is not that of the previous read plus the number of appends since."""
     before = _last_read(pair, is_read)
     appended = np.cumsum(~is_read)
     wrong: NDArray[np.bool_] = is_read & (before >= 0) & (length != length[before] + appended - appended[before])
@@ -117,14 +119,14 @@ def _wrong_lengths(pair: Ints, is_read: NDArray[np.bool_], length: Ints) -> NDAr
 
 
 def _wrong_ends(values: Ints, begin: Ints, pair: Ints, is_read: NDArray[np.bool_], length: Ints) -> NDArray[np.bool_]:
-    """Appends that the next read does not show in their place, counted from its end."""
+    """Appends that the next read does not have at the expected index, counted from its end."""
     count = len(pair)
-    behind = np.minimum.accumulate(np.where(is_read, np.arange(count), count)[::-1])[::-1]
-    read = np.minimum(behind, count - 1)
-    checked: NDArray[np.bool_] = ~is_read & (behind < count) & (pair[read] == pair)
+    next_read = np.minimum.accumulate(np.where(is_read, np.arange(count), count)[::-1])[::-1]
+    read = np.minimum(next_read, count - 1)
+    checked: NDArray[np.bool_] = ~is_read & (next_read < count) & (pair[read] == pair)
     appended = np.cumsum(~is_read)
-    place = length[read] - (appended[read] - appended) - 1
-    there = np.flatnonzero(checked & (place >= 0))
-    right = there[values[begin[read[there]] + place[there]] == values[begin[there]]]
+    index = length[read] - (appended[read] - appended) - 1
+    in_range = np.flatnonzero(checked & (index >= 0))
+    right = in_range[values[begin[read[in_range]] + index[in_range]] == values[begin[in_range]]]
     checked[right] = False
     return checked

@@ -1,4 +1,4 @@
-"""From anomalies and edges to a verdict: which levels a history keeps, and what breaks the next one."""
+"""Turns anomalies and edges into a verdict: which levels a history satisfies, and what violates the next one."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ from splitbrain.experiments.checkers.verdict import Verdict, first_in_reason
 NEVER = (1 << 63) - 1
 Steps = Sequence[tuple[str, Any, Any]]
 
-LITTLE_KNOWN = ("ROLA", "causal-cerone", "prefix", "monotonic-view", "consistent-view")  # names of levels
+LITTLE_KNOWN = ("ROLA", "causal-cerone", "prefix", "monotonic-view", "consistent-view")  # explained in verdicts
 
 
 def judge(
@@ -47,62 +47,64 @@ def judge(
     further: Callable[[Findings, str], Findings] | None = None,
     notes: Sequence[str] = (),
 ) -> Verdict:
-    """The verdict by one level, with the others in the evidence.
+    """The verdict on one level. The evidence reports on the others.
 
     Args:
         anomalies: all anomalies other than cycles.
-        steps: what pictures show of a transaction; None: what `acts` have.
-        further: completes the findings for a level, where anomalies and cycles do not decide it.
+        steps: returns the micro-operations that pictures show for a transaction; by default those in `acts`.
+        further: runs further searches for a level that anomalies and cycles do not decide.
         notes: the assumptions that the history does not confirm.
     """
-    asked = level_named(level)
-    level = OF_SINGLE_OBJECTS.get(asked, asked)
+    requested = level_named(level)
+    level = OF_SINGLE_OBJECTS.get(requested, requested)
     findings = findings_of(acts, anomalies, found, level)
     findings = findings if further is None else further(findings, level)
-    cases, answered = findings.cases, int((acts.history.outcome == OK).sum())
+    cases, succeeded = findings.cases, int((acts.history.outcome == OK).sum())
     evidence = ladder(acts, cases, findings.broken, set(findings.unsure), level, steps or acts.of, findings.decided)
-    is_broken = asked in findings.broken
+    is_broken = requested in findings.broken
     verdict = verdict_of(
         cases,
         history=acts.history,
-        checked=answered,
+        checked=succeeded,
         method=method,
-        unknown=_why_unknown(findings, asked, level) if answered else "no transaction succeeded",
+        unknown=_why_unknown(findings, requested, level) if succeeded else "no transaction succeeded",
         harmless=[kind for kind in cases if not is_broken or level not in broken_by([kind])],
         keys=acts.keys,
-        consistency=asked,
+        consistency=requested,
     )
     verdict.evidence.update(evidence | ({"assumed": list(notes)} if notes else {}))
     if verdict.valid is not False:
         return verdict
     smallest = violation_of(*_smallest(acts, cases, evidence["breaks"], level), acts.history)
-    further_cases = (one for one in verdict.violations if structs.replace(one, in_reason=True) != smallest)
+    further_cases = (
+        violation for violation in verdict.violations if structs.replace(violation, in_reason=True) != smallest
+    )
     return structs.replace(verdict, reason=evidence["ladder"], violations=first_in_reason((smallest, *further_cases)))
 
 
-def _why_unknown(findings: Findings, asked: str, level: str) -> str:
+def _why_unknown(findings: Findings, requested: str, level: str) -> str:
     """Why a level is not known to hold; empty if it is."""
     if level in certain(findings.kept()):
         return ""
-    if asked != level:
-        return f"{asked} is a model of single objects; {level} would imply it, but was not shown to hold"
+    if requested != level:
+        return f"{requested} is a model of single objects; {level} would imply it, but was not shown to hold"
     return findings.unsure.get(
         level, f"no anomaly found violates {level}, but it also forbids some that are not checked"
     )
 
 
 def cycles_of(history: Columns, edges: tuple[Edges, int], clock_bound_ns: int = 0) -> Found:
-    """Cycles of data, of processes and of real time.
+    """Find the cycles of data dependencies, process order and real-time order.
 
     Args:
-        edges: between transactions by what they read and wrote, and the number of nodes.
+        edges: the data dependencies between transactions, and the number of nodes.
     """
-    data, opaque = edges
-    in_time, nodes = realtime_order(history, opaque, clock_bound_ns)
-    began, ended = np.full(opaque, -NEVER), np.full(opaque, NEVER)
-    answered = history.outcome == OK
+    data, data_nodes = edges
+    in_time, nodes = realtime_order(history, data_nodes, clock_bound_ns)
+    began, ended = np.full(data_nodes, -NEVER), np.full(data_nodes, NEVER)
+    succeeded = history.outcome == OK
     began[: len(history)] = history.invoke_ns
-    ended[: len(history)][answered] = history.return_ns[answered] + 2 * clock_bound_ns
+    ended[: len(history)][succeeded] = history.return_ns[succeeded] + 2 * clock_bound_ns
     return find_cycles(together((data, process_order(history), in_time)), nodes, Times(began, ended))
 
 
@@ -115,64 +117,67 @@ def ladder(
     steps: Callable[[int], Steps],
     decided: Sequence[str] = (),
 ) -> dict[str, Any]:
-    """The strongest levels that hold, the weakest that do not, and the fewest transactions that break one of these.
+    """Evidence: the strongest satisfied levels, the weakest violated ones, and the smallest case that violates one.
 
     Args:
-        level: if it is broken, the transactions that are shown break it.
-        decided: levels beside the RUNGS that hold unless they are broken or unsure.
+        level: if it is violated, the case that is shown violates it.
+        decided: levels other than RUNGS that hold unless they are in `broken` or `unsure`.
     """
     kept = strongest([level for level in (*RUNGS, *decided) if level not in broken and level not in unsure])
-    lost = weakest([level for level in LEVELS if level in broken])
+    violated = weakest([level for level in LEVELS if level in broken])
     satisfied = f"the history satisfies {_listed(kept)}" if kept else ""
-    if not lost:
-        return {"keeps": kept, "breaks": lost, "ladder": satisfied}
-    kind, shown = _smallest(acts, cases, lost, level)
+    if not violated:
+        return {"keeps": kept, "breaks": violated, "ladder": satisfied}
+    kind, shown = _smallest(acts, cases, violated, level)
     words = f"{satisfied}, but violates" if kept else "the history violates even"
     shown_as = window(acts, shown["operations"], steps)
     return {
         "keeps": kept,
-        "breaks": lost,
-        "ladder": f"{words} {_listed(lost)}; {kind}: {shown['what']}",
+        "breaks": violated,
+        "ladder": f"{words} {_listed(violated)}; {kind}: {shown['what']}",
         "broken_by": {"anomaly": kind, **as_evidence(shown)},
         "window": shown_as,
         "picture": text_picture(shown_as),
     }
 
 
-def _smallest(acts: Acts, cases: Mapping[str, Sequence[Case]], lost: Sequence[str], level: str) -> tuple[str, Case]:
-    """(kind, case) of the fewest transactions that break a `lost` level, if possible one that `level` implies."""
-    shown_levels = certain([level]).intersection(lost) or lost
+def _smallest(acts: Acts, cases: Mapping[str, Sequence[Case]], violated: Sequence[str], level: str) -> tuple[str, Case]:
+    """The (kind, case) with the fewest transactions that violates one of `violated`, preferably one implied by `level`."""
+    shown_levels = certain([level]).intersection(violated) or violated
     breaking = [
-        (kind, one) for kind, some in cases.items() if not broken_by([kind]).isdisjoint(shown_levels) for one in some
+        (kind, example)
+        for kind, of_kind in cases.items()
+        if not broken_by([kind]).isdisjoint(shown_levels)
+        for example in of_kind
     ]
     return min(breaking, key=lambda pair: len(pair[1]["operations"]) or len(acts.history))
 
 
 def _listed(levels: Sequence[str]) -> str:
-    """Levels in a sentence. Names that few readers know get their meaning."""
+    """Join level names for a sentence, explaining the little-known ones."""
     return " and ".join(f"{name} ({LEVELS[name].meaning})" if name in LITTLE_KNOWN else name for name in levels)
 
 
 def window(acts: Acts, nodes: Sequence[int], steps: Callable[[int], Steps] | None = None) -> list[dict[str, Any]]:
-    """Some transactions as pictures need them.
+    """The rows of a picture for some transactions.
 
     Args:
-        steps: what is shown of each; None: what `acts` have.
+        steps: returns the micro-operations to show for a transaction; by default those in `acts`.
     """
     steps_of = steps or acts.of
     return [_facts(acts.history[node], node, steps_of(node)) for node in nodes]
 
 
-def _facts(one: Operation, node: int, steps: Steps) -> dict[str, Any]:
-    """A transaction as pictures need it."""
+def _facts(operation: Operation, node: int, steps: Steps) -> dict[str, Any]:
+    """One transaction as a row of a picture."""
     return {
         "operation": node,
         "name": f"txn {node}",
-        "process": one.process,
+        "process": operation.process,
         "function": f"txn {node}:",
         "value": in_short(steps),
-        "outcome": one.outcome,
+        "outcome": operation.outcome,
         "result": None,
-        "invoke_ns": one.invoke_ns,
-        "return_ns": one.return_ns,
+        "invoke_ns": operation.invoke_ns,
+        "return_ns": operation.return_ns,
     }

@@ -1,4 +1,4 @@
-"""Levels of isolation, what each forbids, and which a history keeps.
+"""Isolation levels: the anomalies that each forbids, and the implications between them.
 
 Names and implications are those of Adya (1999), Bailis and others (VLDB 2014), Cerone and others (CONCUR 2015) and
 Daudjee and Salem (VLDB 2006), under the names that Elle gives them.
@@ -11,12 +11,12 @@ from typing import NamedTuple
 from splitbrain.experiments.checkers.linearizable.models import UnusableModel
 
 CYCLES = ("G0", "G1c", "G-single", "G-nonadjacent", "G2-item", "G2")
-"""Kinds of cycles, the worst first. Each has a form with edges of processes, and one with those of real time."""
+"""Kinds of cycles, most severe first. Each also has a `-process` and a `-realtime` form."""
 SUFFIXES = ("", "-process", "-realtime")
 
 
 class Level(NamedTuple):
-    """A level of isolation."""
+    """An isolation level."""
 
     above: tuple[str, ...]  # weaker levels, whose anomalies it forbids as well
     forbids: tuple[str, ...]
@@ -108,7 +108,7 @@ LEVELS: dict[str, Level] = {
         "serializable, in the order of real time",
     ),
 }
-"""Level -> what it adds to weaker ones. A level is listed after all levels that it implies."""
+"""Level -> what it adds to the weaker levels. A level is listed after all levels that it implies."""
 
 RUNGS = (
     "read-uncommitted",
@@ -131,7 +131,7 @@ BY_CYCLES = (
     "strong-read-uncommitted",
     "strong-read-committed",
 )
-"""Levels that are decided in the same way, but named as kept only in a verdict by one of them."""
+"""Levels that are decided like RUNGS, but are listed as satisfied only in a verdict on that level."""
 
 OF_SINGLE_OBJECTS = {
     "linearizable": "strict-serializable",
@@ -140,7 +140,7 @@ OF_SINGLE_OBJECTS = {
         ("PRAM", "monotonic-reads", "monotonic-writes", "read-your-writes", "writes-follow-reads"), "causal"
     ),
 }
-"""Elle's models of single objects -> the weakest level that implies each. No anomaly of transactions rules them out."""
+"""Elle's single-object models -> the weakest level that implies each. No transactional anomaly rules them out."""
 
 OTHER_NAMES = {
     "PL-1": "read-uncommitted",
@@ -170,15 +170,15 @@ DEFAULT = "strict-serializable"
 
 
 def level_named(name: str) -> str:
-    """A level's own name. Raises UnusableModel if there is none of this name."""
+    """The canonical name of a level, given any of its spellings or aliases. Raises UnusableModel for an unknown name."""
     plain = name.strip().removeprefix(":").replace("_", "-").replace(" ", "-").lower()
-    names = {one.lower(): one for one in (*LEVELS, *OTHER_NAMES, *OF_SINGLE_OBJECTS)}
+    names = {known.lower(): known for known in (*LEVELS, *OTHER_NAMES, *OF_SINGLE_OBJECTS)}
     if plain not in names:
         near = get_close_matches(plain, names, 1, cutoff=0.5)
         hint = f"did you mean {names[near[0]]!r}?" if near else f"there are {', '.join(LEVELS)}"
         raise UnusableModel(f"there is no level {name!r}; {hint}")
-    found = names[plain]
-    return OTHER_NAMES.get(found, found)
+    matched = names[plain]
+    return OTHER_NAMES.get(matched, matched)
 
 
 ALSO = {
@@ -195,42 +195,42 @@ ALSO = {
 
 
 def implied(anomaly: str) -> set[str]:
-    """An anomaly, and all that it is a case of: a cycle of a worse kind, and one without processes or real time."""
+    """An anomaly and all that it is a special case of: less severe cycles, and forms with process or real-time edges."""
     kind = next((kind for kind in CYCLES if anomaly in {kind + suffix for suffix in SUFFIXES}), None)
     if kind is None:
         return {anomaly, *ALSO.get(anomaly, ())}
     kinds = CYCLES[:2] if kind == "G0" else (kind,) if kind == "G1c" else CYCLES[CYCLES.index(kind) :]
     suffixes = SUFFIXES[SUFFIXES.index(anomaly.removeprefix(kind)) :]
-    return {one + suffix for one in kinds for suffix in suffixes}
+    return {weaker_kind + suffix for weaker_kind in kinds for suffix in suffixes}
 
 
 def broken_by(anomalies: Iterable[str]) -> set[str]:
-    """The levels that a history with these anomalies does not keep."""
-    found = {one for anomaly in anomalies for one in implied(anomaly)}
+    """The levels that these anomalies violate."""
+    present = {kind for anomaly in anomalies for kind in implied(anomaly)}
     broken: set[str] = set()
     for name, level in LEVELS.items():  # weaker ones come first
-        if not found.isdisjoint(level.forbids) or not broken.isdisjoint(level.above):
+        if not present.isdisjoint(level.forbids) or not broken.isdisjoint(level.above):
             broken.add(name)
     return broken
 
 
 def weaker(level: str) -> set[str]:
-    """All levels that one implies, without itself."""
+    """All levels that `level` implies, excluding itself."""
     above = LEVELS[level].above
-    return {*above, *(one for name in above for one in weaker(name))}
+    return {*above, *(weaker_level for name in above for weaker_level in weaker(name))}
 
 
 def certain(kept: Collection[str]) -> set[str]:
-    """Some levels, and all that they imply."""
-    return {*kept, *(one for level in kept for one in weaker(level))}
+    """The given levels and all levels that they imply."""
+    return {*kept, *(weaker_level for level in kept for weaker_level in weaker(level))}
 
 
 def strongest(levels: Collection[str]) -> list[str]:
-    """Those of some levels that no other one of them implies."""
-    covered = {one for level in levels for one in weaker(level)}
+    """The maximal elements of `levels`: those that no other implies."""
+    covered = {weaker_level for level in levels for weaker_level in weaker(level)}
     return [name for name in LEVELS if name in levels and name not in covered]
 
 
 def weakest(levels: Collection[str]) -> list[str]:
-    """Those of some levels that imply no other one of them."""
+    """The minimal elements of `levels`: those that imply no other."""
     return [name for name in LEVELS if name in levels and weaker(name).isdisjoint(levels)]

@@ -26,11 +26,11 @@ METHOD = "cycles of transactions, by the order of appends"
 def list_append(
     history: Sequence[Operation], *, consistency: str = DEFAULT, clock_bound_ns: int = 0, initial: Any = INFERRED
 ) -> Verdict:
-    """Transactions of `append` and `r` on lists keep a level of isolation: by default they are strictly serializable.
+    """Transactions of `append` and `r` on lists satisfy an isolation level, by default strict serializability.
 
     Values are micro-operations [f, key, value]; a read returns the whole list, and no element is appended to a list
-    twice. The longest read of a key shows the order of its appends; from it follows which transactions came before
-    which. A cycle among them, or a read that no order allows, breaks a level.
+    twice. The longest read of a key shows the order of its appends; that gives the dependencies between transactions. A
+    dependency cycle, or a read that no order allows, violates a level.
 
     Sound: a level that is reported as broken is broken. Complete for what was read: appends that were never read have
         no known order.
@@ -38,13 +38,14 @@ def list_append(
     Args:
         consistency: the level, in LEVELS; the others are judged as well, and listed in the evidence.
         clock_bound_ns: how far each clock may be off.
-        initial: what each list holds at first, or a map of such by key; None: nothing. Without it, elements that nobody
+        initial: the initial value of all lists, or a map from key to list; None: empty. Without it, elements that
+        nobody
             appended are initial ones if they begin every read of their list.
     """
     lists = lists_of(acts_of(history, ("append", "r"), "list-append"))
-    inside: dict[str, list[Case]] = {"internal": [], "own-write-unseen": [], "future-read": []}
-    for kind, one in contradictions(lists):
-        inside[kind].append(one)
+    internal: dict[str, list[Case]] = {"internal": [], "own-write-unseen": [], "future-read": []}
+    for kind, example in contradictions(lists):
+        internal[kind].append(example)
     anomalies = {
         "duplicate-elements": list(wrong.duplicates(lists)),
         "G1a": list(wrong.aborted_reads(lists)),
@@ -53,17 +54,17 @@ def list_append(
         "cyclic-versions": list(wrong.cyclic_versions(lists)),
         "incompatible-order": list(wrong.incompatible_orders(lists)),
         "unwritten-read": list(wrong.unwritten_reads(lists, initial)),
-        **inside,
+        **internal,
         "lost-update": list(wrong.lost_updates(lists)),
     }
-    found = cycles_of(lists.acts.history, list_edges(lists), clock_bound_ns)
+    cycles = cycles_of(lists.acts.history, list_edges(lists), clock_bound_ns)
     notes = _assumed(lists, bool(anomalies["unwritten-read"])) if initial is INFERRED else []
     further = partial(_further, lists, clock_bound_ns)
-    return judge(lists.acts, anomalies, found, level=consistency, method=METHOD, further=further, notes=notes)
+    return judge(lists.acts, anomalies, cycles, level=consistency, method=METHOD, further=further, notes=notes)
 
 
 def _further(lists: Lists, clock_bound_ns: int, findings: Findings, level: str) -> Findings:
-    """Decide a level that cycles leave open. An element that was appended twice leaves all levels open."""
+    """Decide a level that cycles leave undecided. An element that was appended twice makes all levels undecided."""
     observed = cache(partial(of_lists, lists, clock_bound_ns))
     findings = with_writes_ordered(findings, lists.acts, observed)
     if level in SEARCHES and level not in certain(findings.kept()):

@@ -11,28 +11,30 @@ from splitbrain.experiments.checkers.transactions.passages import Group, Sources
 def list_edges(lists: Lists) -> tuple[Edges, int]:
     """The write-write, write-read and read-write edges.
 
-    Returns: the edges, and how many nodes there are: transactions, unknown ones, passages.
+    Returns: the edges, and the number of nodes (transactions, unknown writers and auxiliary nodes).
     """
     versions, reads = lists.versions, lists.reads
     known = np.flatnonzero(~versions.passed)
-    one, two = known[:-1], known[1:]
-    same = versions.key[one] == versions.key[two]
-    parts = [edges(versions.writer[one[same]], versions.writer[two[same]], WW, versions.row[two[same]])]
+    earlier, later = known[:-1], known[1:]
+    same = versions.key[earlier] == versions.key[later]
+    parts = [edges(versions.writer[earlier[same]], versions.writer[later[same]], WW, versions.row[later[same]])]
     # Versions that imply no order are skipped: the previous and the next version count instead.
-    places, count = np.arange(len(versions.key)), len(versions.key)
-    before = np.maximum.accumulate(np.where(versions.passed, -1, places))
-    behind = np.append(np.minimum.accumulate(np.where(versions.passed, count, places)[::-1])[::-1], count)
+    indices, count = np.arange(len(versions.key)), len(versions.key)
+    before = np.maximum.accumulate(np.where(versions.passed, -1, indices))
+    behind = np.append(np.minimum.accumulate(np.where(versions.passed, count, indices)[::-1])[::-1], count)
     seen = np.flatnonzero(reads.fits & (reads.length > 0))
     begin = versions.first[reads.key[seen]]
     shown = before[begin + reads.length[seen] - 1]
     seen, shown = seen[shown >= begin], shown[shown >= begin]
     parts.append(edges(versions.writer[shown], reads.node[seen], WR, reads.row[seen]))
-    parts.append(_of_misfits(lists))
-    place, end = versions.first[reads.key] + reads.length, versions.first[reads.key + 1]
-    next_one = behind[place]
-    unseen = np.flatnonzero(reads.fits & (next_one < end))
-    parts.append(edges(reads.node[unseen], versions.writer[next_one[unseen]], RW, versions.row[next_one[unseen]]))
-    final = np.flatnonzero(reads.fits & (next_one >= end))
+    parts.append(_of_non_prefix_reads(lists))
+    after_read, end = versions.first[reads.key] + reads.length, versions.first[reads.key + 1]
+    next_version = behind[after_read]
+    unseen = np.flatnonzero(reads.fits & (next_version < end))
+    parts.append(
+        edges(reads.node[unseen], versions.writer[next_version[unseen]], RW, versions.row[next_version[unseen]])
+    )
+    final = np.flatnonzero(reads.fits & (next_version >= end))
     last = known[np.flatnonzero(np.diff(versions.key[known], append=-1))]  # the last version of each key
     sources = Sources(
         group=np.concatenate((versions.key[last], reads.key[final])),
@@ -45,8 +47,8 @@ def list_edges(lists: Lists) -> tuple[Edges, int]:
     return together([*parts, tail]), nodes
 
 
-def _of_misfits(lists: Lists) -> Edges:
-    """Reads that are not a prefix of the longest one still show the writer of their last element."""
+def _of_non_prefix_reads(lists: Lists) -> Edges:
+    """Write-read edges for reads that are not a prefix of the longest one, from the writer of their last element."""
     acts, reads = lists.acts, lists.reads
     rows = np.flatnonzero(~reads.fits)
     if not len(rows):
@@ -64,7 +66,7 @@ def _of_misfits(lists: Lists) -> Edges:
         if not twice
     }
     last = acts.values[acts.begin[reads.row[rows]] + reads.length[rows] - 1]
-    shown = [writers.get(pair, -1) for pair in zip(reads.key[rows].tolist(), last.tolist(), strict=True)]
-    source = np.array(shown, np.int64)
-    there = source >= 0
-    return edges(source[there], reads.node[rows[there]], WR, reads.row[rows[there]])
+    last_writers = [writers.get(pair, -1) for pair in zip(reads.key[rows].tolist(), last.tolist(), strict=True)]
+    source = np.array(last_writers, np.int64)
+    has_writer = source >= 0
+    return edges(source[has_writer], reads.node[rows[has_writer]], WR, reads.row[rows[has_writer]])

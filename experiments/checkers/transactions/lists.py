@@ -1,4 +1,4 @@
-"""The versions of lists that transactions append to, and what follows from them.
+"""Recovers the version order of each list, and the writer of each version.
 
 The longest read of a key gives the order of its versions. Every other read must be a prefix of it; what nobody read
 was appended later (Kingsbury and Alvaro, VLDB 2020, section 4).
@@ -21,7 +21,7 @@ AT_ONCE = 1 << 21  # elements that are compared at a time
 
 
 class Reads(NamedTuple):
-    """All reads of transactions that succeeded."""
+    """All reads of successful transactions."""
 
     row: Ints
     node: Ints
@@ -36,21 +36,21 @@ class Versions(NamedTuple):
     first: Ints  # start of each key's versions, and the end of the last
     key: Ints
     element: Ints
-    writer: Ints  # a transaction, or a node that stands for one that is unknown
+    writer: Ints  # a transaction, or a placeholder node for an unknown writer
     row: Ints  # the append; -1: unknown
     aborted: NDArray[np.bool_]  # whether only a transaction that failed appended it
     again: NDArray[np.bool_]  # whether the element also occurs earlier in the list
     passed: NDArray[np.bool_]  # whether it implies no order: it is repeated, aborted, or has several writers
-    nodes: int  # transactions and unknown ones
+    nodes: int  # number of transactions and unknown writers
 
 
 class Appends(NamedTuple):
-    """All appends, but for those of transactions that failed."""
+    """All appends, except those of failed transactions."""
 
     row: Ints
     node: Ints
     key: Ints
-    version: Ints  # that it made; -1: none that was read
+    version: Ints  # the version that it created, or -1 if that was never read
     twice: NDArray[np.bool_]  # whether an equal element was appended to the same list
     last: NDArray[np.bool_]  # whether it is unread, and so comes after all versions
 
@@ -62,7 +62,7 @@ class Lists(NamedTuple):
     reads: Reads
     versions: Versions
     appends: Appends
-    failed: Ints  # appends of transactions that failed, but for elements that another one appended too
+    failed: Ints  # rows of failed appends, except where a transaction that did not fail appended the same element
 
 
 def lists_of(acts: Acts) -> Lists:
@@ -82,10 +82,10 @@ def lists_of(acts: Acts) -> Lists:
     return _joined(acts, reads, first, element)
 
 
-def _refuse(acts: Acts, wrong: NDArray[np.bool_], what: str) -> None:
+def _refuse(acts: Acts, wrong: NDArray[np.bool_], problem: str) -> None:
     rows = np.flatnonzero(wrong)
     if len(rows):
-        raise BadOperation(f"{acts.step(rows[0])!r} {what}", place=int(acts.node[rows[0]]))
+        raise BadOperation(f"{acts.step(rows[0])!r} {problem}", place=int(acts.node[rows[0]]))
 
 
 def _fitting(acts: Acts, reads: Reads, first: Ints, element: Ints) -> NDArray[np.bool_]:
@@ -95,38 +95,38 @@ def _fitting(acts: Acts, reads: Reads, first: Ints, element: Ints) -> NDArray[np
     cuts = np.searchsorted(ends, np.arange(AT_ONCE, (ends[-1] if len(ends) else 0) + AT_ONCE, AT_ONCE)) + 1
     begin = 0
     for end in np.unique(np.minimum(cuts, len(ends))).tolist():
-        some = slice(begin, end)
-        length = reads.length[some]
-        found = acts.values[ranges(acts.begin[reads.row[some]], length)]
-        due = element[ranges(first[reads.key[some]], length)]
-        wrong = np.flatnonzero(found != due)
+        batch = slice(begin, end)
+        length = reads.length[batch]
+        actual = acts.values[ranges(acts.begin[reads.row[batch]], length)]
+        expected = element[ranges(first[reads.key[batch]], length)]
+        wrong = np.flatnonzero(actual != expected)
         fits[begin + np.searchsorted(np.cumsum(length), wrong, side="right")] = False
         begin = end
     return fits
 
 
 class _Elements:
-    """Elements of lists as numbers, so that equal ones of one key have the same."""
+    """Numbers (key, element) pairs, so that equal pairs get the same number."""
 
     def __init__(self, *elements: Ints) -> None:
         self._known = np.unique(np.concatenate(elements))
 
     def of(self, key: Ints, element: Ints) -> Ints:
-        """The number of each; all elements must be known."""
-        found: Ints = key * len(self._known) + np.searchsorted(self._known, element)
-        return found
+        """The number of each pair. Every element must have been passed to the constructor."""
+        numbers: Ints = key * len(self._known) + np.searchsorted(self._known, element)
+        return numbers
 
 
 def _joined(acts: Acts, reads: Reads, first: Ints, element: Ints) -> Lists:
     """Match each version with the append that made it."""
-    alive = np.flatnonzero((acts.kind == APPEND) & (acts.outcome != FAIL))
+    not_failed = np.flatnonzero((acts.kind == APPEND) & (acts.outcome != FAIL))
     failed = np.flatnonzero((acts.kind == APPEND) & (acts.outcome == FAIL))
-    misfits = reads.row[~reads.fits]
-    torn = acts.values[ranges(acts.begin[misfits], acts.length[misfits])]
-    appended, lost = acts.values[acts.begin[alive]], acts.values[acts.begin[failed]]
-    elements = _Elements(appended, lost, element, torn)
+    non_prefix = reads.row[~reads.fits]
+    non_prefix_elements = acts.values[ranges(acts.begin[non_prefix], acts.length[non_prefix])]
+    appended, lost = acts.values[acts.begin[not_failed]], acts.values[acts.begin[failed]]
+    elements = _Elements(appended, lost, element, non_prefix_elements)
     key = np.repeat(np.arange(acts.keys), np.diff(first))
-    version, append = elements.of(key, element), elements.of(acts.key[alive], appended)
+    version, append = elements.of(key, element), elements.of(acts.key[not_failed], appended)
     by_version, by_append = np.argsort(version, kind="stable"), np.argsort(append, kind="stable")
     again = np.zeros(len(version), np.bool_)
     again[by_version[1:]] = np.diff(version[by_version]) == 0
@@ -136,20 +136,29 @@ def _joined(acts: Acts, reads: Reads, first: Ints, element: Ints) -> Lists:
     twice[by_append[:-1]] |= same
     made_by = _find(append, by_append, version)
     known = (made_by >= 0) & ~twice[made_by] if len(append) else np.zeros(len(version), np.bool_)
-    taken_back = elements.of(acts.key[failed], lost)
-    aborted = (made_by < 0) & np.isin(version, taken_back)
+    rolled_back = elements.of(acts.key[failed], lost)
+    aborted = (made_by < 0) & np.isin(version, rolled_back)
     passed = again | aborted | ((made_by >= 0) & ~known)
     nodes = len(acts.history)
-    writer = np.where(known, acts.node[alive][made_by] if len(alive) else 0, nodes + np.cumsum(~known) - 1)
+    writer = np.where(known, acts.node[not_failed][made_by] if len(not_failed) else 0, nodes + np.cumsum(~known) - 1)
     read_as = _find(version, by_version, append)
-    in_misfits = np.isin(append, elements.of(np.repeat(acts.key[misfits], acts.length[misfits]), torn))
-    row = np.where(known, alive[made_by] if len(alive) else -1, -1)
+    in_non_prefix = np.isin(
+        append, elements.of(np.repeat(acts.key[non_prefix], acts.length[non_prefix]), non_prefix_elements)
+    )
+    row = np.where(known, not_failed[made_by] if len(not_failed) else -1, -1)
     return Lists(
         acts=acts,
         reads=reads,
         versions=Versions(first, key, element, writer, row, aborted, again, passed, nodes + int((~known).sum())),
-        appends=Appends(alive, acts.node[alive], acts.key[alive], read_as, twice, (read_as < 0) & ~twice & ~in_misfits),
-        failed=failed[~np.isin(taken_back, append)],
+        appends=Appends(
+            not_failed,
+            acts.node[not_failed],
+            acts.key[not_failed],
+            read_as,
+            twice,
+            (read_as < 0) & ~twice & ~in_non_prefix,
+        ),
+        failed=failed[~np.isin(rolled_back, append)],
     )
 
 
@@ -157,5 +166,5 @@ def _find(known: Ints, order: Ints, sought: Ints) -> Ints:
     """The first position of each sought number in `known`, which `order` sorts; -1 if it is absent."""
     if not len(known):
         return np.full(len(sought), -1)
-    place = order[np.minimum(np.searchsorted(known, sought, sorter=order), len(known) - 1)]
-    return np.where(known[place] == sought, place, -1)
+    index = order[np.minimum(np.searchsorted(known, sought, sorter=order), len(known) - 1)]
+    return np.where(known[index] == sought, index, -1)

@@ -1,4 +1,4 @@
-"""Who read from whom, in one form for lists and registers: the input of `visibility.py` and `snapshots.py`."""
+"""The reads-from relation, in one form for lists and registers: the input of `visibility.py` and `snapshots.py`."""
 
 from __future__ import annotations
 
@@ -15,22 +15,22 @@ from splitbrain.experiments.checkers.transactions.gaps import readers_of
 from splitbrain.experiments.checkers.transactions.lists import Lists
 from splitbrain.experiments.checkers.transactions.registers import AT_FIRST, Registers
 
-STEPS, SORTS = 150_000, 4  # the budget of `without_order`: so many edges of all sorts together, or so many sorts
-NAMED = 6  # transactions in a sentence
+STEPS, SORTS = 150_000, 4  # budget of `without_order`: total edges sorted, but at least this many sorts
+NAMED = 6  # transactions named in a sentence at most
 Pair = tuple[int, int]
 
 
 class OutOfBudget(Exception):
-    """A search has taken all the steps that it may."""
+    """A search has used up its budget of steps."""
 
 
 class Observation(NamedTuple):
-    """A read of what other transactions left in a key."""
+    """A read of a version that another transaction wrote, or of the initial value."""
 
     node: int
     key: int
-    writer: int  # of the version; AT_FIRST: none
-    seen: Sequence[int]  # all transactions whose writes it shows: of a list, the writer of each element
+    writer: int  # AT_FIRST for the initial value
+    seen: Sequence[int]  # all transactions whose writes it observes; for a list, the writer of each element
     lacked: bool = False  # whether it is a key that a range did not return
 
 
@@ -38,22 +38,22 @@ class Observed(NamedTuple):
     """The reads and writes of a history without aborted or intermediate reads."""
 
     acts: Acts
-    reads: Sequence[Observation]  # those of a transaction in its order
+    reads: Sequence[Observation]  # a transaction's reads are in program order
     writes: Mapping[int, Mapping[int, int]]  # key -> transaction -> a micro-operation that wrote it
     following: Mapping[Pair, Sequence[int]]  # key and writer, or AT_FIRST -> writers that are known to come next
     clock_bound_ns: int
 
     def dependencies(self) -> Iterator[Pair]:
         """The write-read and the known write-write edges."""
-        yield from ((one.writer, one.node) for one in self.reads if one.writer != AT_FIRST)
+        yield from ((read.writer, read.node) for read in self.reads if read.writer != AT_FIRST)
         for (_, writer), later in self.following.items():
             yield from ((writer, other) for other in later if writer != AT_FIRST)
 
     def ends(self) -> list[int]:
-        """When each transaction ended, or else began: an order by these is close to that of the commits."""
+        """When each transaction ended, or began if it did not succeed. Sorting by this approximates commit order."""
         history = self.acts.history
-        found: list[int] = np.where(history.outcome == OK, history.return_ns, history.invoke_ns).tolist()
-        return found
+        times: list[int] = np.where(history.outcome == OK, history.return_ns, history.invoke_ns).tolist()
+        return times
 
 
 def of_lists(lists: Lists, clock_bound_ns: int) -> Observed:
@@ -61,54 +61,54 @@ def of_lists(lists: Lists, clock_bound_ns: int) -> Observed:
     versions, reads, appends = lists.versions, lists.reads, lists.appends
     writers = np.where((versions.row < 0) | versions.passed, AT_FIRST, versions.writer).tolist()
     first = versions.first.tolist()
-    found = []
+    observations = []
     for node, key, length in zip(reads.node.tolist(), reads.key.tolist(), reads.length.tolist(), strict=True):
-        seen = [one for one in writers[first[key] : first[key] + length] if one not in (node, AT_FIRST)]
-        found.append(Observation(node, key, seen[-1] if seen else AT_FIRST, seen))
+        seen = [item for item in writers[first[key] : first[key] + length] if item not in (node, AT_FIRST)]
+        observations.append(Observation(node, key, seen[-1] if seen else AT_FIRST, seen))
     writes: dict[int, dict[int, int]] = defaultdict(dict)
     once = ~appends.twice
-    for key, node, row in zip(*(one[once].tolist() for one in (appends.key, appends.node, appends.row)), strict=True):
+    for key, node, row in zip(*(item[once].tolist() for item in (appends.key, appends.node, appends.row)), strict=True):
         writes[key][node] = row
     following: dict[Pair, Sequence[int]] = {}
     for key, nodes in writes.items():
         known = dict.fromkeys((AT_FIRST, *writers[first[key] : first[key + 1]]))
-        following |= {(key, one): (other,) for one, other in pairwise(known)}
+        following |= {(key, item): (other,) for item, other in pairwise(known)}
         following[key, next(reversed(known))] = [node for node in nodes if node not in known]
-    return Observed(lists.acts, found, writes, following, clock_bound_ns)
+    return Observed(lists.acts, observations, writes, following, clock_bound_ns)
 
 
 def of_registers(registers: Registers, clock_bound_ns: int, *, gaps: bool) -> Observed:
     """The observations of registers.
 
     Args:
-        gaps: whether each written key in the gap of a range is a read of its initial value.
+        gaps: treat each written key in the gap of a range as a read of its initial value.
     """
     writes: dict[int, dict[int, int]] = defaultdict(dict)
     for write in registers.writes:
         writes[write.key][write.node] = write.row
-    found, count = [], len(registers.acts.history)
+    observations, count = [], len(registers.acts.history)
     following: dict[Pair, list[int]] = defaultdict(list)
     for read in registers.reads:
         if read.writer < count:
             seen = () if read.writer == AT_FIRST else (read.writer,)
-            found.append(Observation(read.node, read.key, read.writer, seen, read.lacked))
+            observations.append(Observation(read.node, read.key, read.writer, seen, read.lacked))
             if writes[read.key].get(read.node, -1) > read.row:
                 following[read.key, read.writer].append(read.node)
     for key, nodes in readers_of(registers.gaps, registers.writes, 0, count).items() if gaps else ():
-        found += (Observation(node, key, AT_FIRST, (), lacked=True) for node in nodes)
-    return Observed(registers.acts, found, writes, following, clock_bound_ns)
+        observations += (Observation(node, key, AT_FIRST, (), lacked=True) for node in nodes)
+    return Observed(registers.acts, observations, writes, following, clock_bound_ns)
 
 
 def without_order(
     known: Sequence[Pair], priority: Sequence[int], repairs: Callable[[list[int]], Sequence[Pair] | None]
 ) -> set[int] | None:
-    """Search for a topological order without a flaw. Raises OutOfBudget.
+    """Search by backtracking for a topological order without a conflict. Raises OutOfBudget.
 
     Args:
-        repairs: gives the edges of which one is needed to remove some flaw of an order, the likeliest last; None if it
-            has no flaw.
+        repairs: given an order, returns alternative edges (likeliest last), one of which is needed to resolve one of
+            its conflicts; or None if it has no conflict.
 
-    Returns: None if there is such an order; else the nodes of the cycles that the search met.
+    Returns: None if there is such an order; else the nodes of the cycles that the search ran into.
     """
     untried: list[tuple[Pair, ...]] = [()]
     involved: set[int] = set()
@@ -127,33 +127,33 @@ def without_order(
 
 
 def listed(nodes: Iterable[int]) -> str:
-    """Some transactions in a sentence."""
+    """Join the names of transactions for a sentence."""
     names = [f"txn {node}" for node in sorted(nodes)]
     return ", ".join(names[:NAMED]) + (", ..." if len(names) > NAMED else "")
 
 
 def path(following: Mapping[int, Iterable[int]], start: int, goal: int) -> list[int]:
-    """The nodes of a shortest path of one edge or more, with both ends. It must exist."""
-    came: dict[int, int] = {}
+    """The nodes of a shortest path of at least one edge, including both ends. The path must exist."""
+    parents: dict[int, int] = {}
     queue = [start]
-    for node in queue:  # it grows while it is read
+    for node in queue:  # grows during iteration
         for other in following.get(node, ()):
-            if other not in came:
-                came[other] = node
+            if other not in parents:
+                parents[other] = node
                 queue.append(other)
-        if goal in came:
+        if goal in parents:
             break
-    found = [goal, came[goal]]
-    while found[-1] != start:
-        found.append(came[found[-1]])
-    return found[::-1]
+    nodes = [goal, parents[goal]]
+    while nodes[-1] != start:
+        nodes.append(parents[nodes[-1]])
+    return nodes[::-1]
 
 
 def a_cycle(pairs: Sequence[Pair]) -> list[int]:
-    """A shortest cycle through the last edge that lies on one; its first node is its last too. It must exist."""
+    """A shortest cycle through the last edge that lies on a cycle, with its first node repeated. A cycle must exist."""
     following: dict[int, list[int]] = defaultdict(list)
-    for one, other in pairs:
-        following[one].append(other)
-    found = components(following)
-    one, other = next(pair for pair in reversed(pairs) if found.get(pair[0], -1) == found.get(pair[1], -2))
-    return [one, *path(following, other, one)]
+    for source, target in pairs:
+        following[source].append(target)
+    component = components(following)
+    source, target = next(pair for pair in reversed(pairs) if component.get(pair[0], -1) == component.get(pair[1], -2))
+    return [source, *path(following, target, source)]

@@ -1,4 +1,4 @@
-"""Edges from each of some transactions to all others of a group, without one for each pair."""
+"""Edges from transactions to all others of a group, through auxiliary nodes instead of one edge per pair."""
 
 from __future__ import annotations
 
@@ -13,38 +13,38 @@ if TYPE_CHECKING:
 
 
 class Sources(NamedTuple):
-    """Transactions that come before all of a group."""
+    """Transactions that precede all members of a group."""
 
     group: Ints
     node: Ints
     kind: NDArray[np.int8]  # of their edges
-    rests_on: NDArray[np.int8] | None = None  # of their edges; None: on data
+    rests_on: NDArray[np.int8] | None = None  # of their edges; None means DATA
 
 
 class Group(NamedTuple):
-    """Transactions that come after others, by the groups that they belong to."""
+    """The members of each group."""
 
     group: Ints
     node: Ints
-    row: Ints  # the micro-operation that shows it
+    row: Ints  # the micro-operation that witnesses the edge
 
 
 def to_all_others(sources: Sources, targets: Group, nodes: int) -> tuple[Edges, int]:
-    """From each source to all transactions of its group but itself.
+    """Edges from each source to all transactions of its group except itself.
 
-    Each group has two chains of passages, one to its members from a place on and one to those before it: a source that
-    belongs to the group goes around itself.
+    Each group has two chains of auxiliary nodes: one reaches any suffix of its members, the other any prefix. A source
+    that is a member enters both chains and so skips itself.
 
     Args:
-        nodes: how many there are so far.
+        nodes: the number of nodes in the graph so far.
 
-    Returns: the edges, and how many nodes there are now.
+    Returns: the edges, and the new number of nodes.
     """
     pair = targets.group * nodes + targets.node
     pair, first_of = np.unique(pair, return_index=True)
     group, target, row = (column[first_of] for column in targets)
     count = len(pair)
-    on, back = nodes + np.arange(count), nodes + count + np.arange(count)
+    forward, backward = nodes + np.arange(count), nodes + count + np.arange(count)
     same = np.diff(group) == 0
     sought = sources.group * nodes + sources.node
     own = np.searchsorted(pair, sought)
@@ -54,10 +54,10 @@ def to_all_others(sources: Sources, targets: Group, nodes: int) -> tuple[Edges, 
     later, earlier = np.flatnonzero(begin < end), np.flatnonzero(is_own & (own > first))
     rests_on = np.full(len(sought), DATA, np.int8) if sources.rests_on is None else sources.rests_on
     parts = (
-        edges(on, target, THROUGH, row),
-        edges(back, target, THROUGH, row),
-        edges(on[:-1][same], on[1:][same], THROUGH),
-        edges(back[1:][same], back[:-1][same], THROUGH),
+        edges(forward, target, THROUGH, row),
+        edges(backward, target, THROUGH, row),
+        edges(forward[:-1][same], forward[1:][same], THROUGH),
+        edges(backward[1:][same], backward[:-1][same], THROUGH),
         edges(sources.node[later], nodes + begin[later], sources.kind[later], rests_on=rests_on[later]),
         edges(
             sources.node[earlier], nodes + count + own[earlier] - 1, sources.kind[earlier], rests_on=rests_on[earlier]

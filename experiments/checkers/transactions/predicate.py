@@ -1,4 +1,4 @@
-"""Transactions that read ranges of keys, in which others create keys.
+"""The checker for transactions with range reads, which finds phantoms and other predicate anomalies.
 
 A range read also shows which keys are absent. The keys that it returns count as ordinary reads. A transaction that
 missed a key precedes all writers of that key. An anomaly that only such edges show is a predicate anomaly.
@@ -35,41 +35,41 @@ from splitbrain.experiments.checkers.transactions.store import hashable
 from splitbrain.experiments.checkers.verdict import Verdict
 
 METHOD = "cycles of transactions, by who read whose writes, and by the keys that ranges lacked"
-OWN = "own"  # in place of a range: the transaction wrote the key itself
+OWN = "own"  # used instead of a range if the transaction wrote the key itself
 MANY = "predicate-many-preceders"
 Step = tuple[str, Any, Any]
 
 
 class Seen(NamedTuple):
-    """What a transaction saw of a key."""
+    """A transaction's latest observation of a key."""
 
-    value: Any  # None: it was not there
-    between: Any  # the range that showed it; None: it was read by itself
+    value: Any  # None if the key was absent
+    between: Any  # the range that was read, None for a single-key read, or OWN
 
 
 def predicate(
     history: Sequence[Operation], *, consistency: str = DEFAULT, clock_bound_ns: int = 0, initial: Any = INFERRED
 ) -> Verdict:
-    """Transactions with range reads keep a level of isolation; predicate anomalies are counted.
+    """Transactions with range reads satisfy an isolation level; predicate anomalies are counted.
 
-    Beside `r` and `w` of registers there is `range`, with the key [low, high]: it returns [key, value] of all keys from
-    low up to but not including high. A write of nothing deletes.
+    Besides the `r` and `w` of registers there is `range`, with the key [low, high]: it returns [key, value] of all keys
+    from low up to but not including high. A write of null deletes.
 
-    The counted anomalies are P1 (dirty reads), P2 (a key that changes while it is in
-    use), P3 (phantoms: a range in which keys appear), predicate-many-preceders (two ranges of one transaction that
-    overlap and differ there, or a range that lacks what a transaction wrote that is seen elsewhere) and predicate-G2
-    (transactions that each lack in a range what another one created).
+    The counted anomalies are P1 (dirty reads), P2 (a key that changes while it is in use), P3 (phantoms: a range in
+    which keys appear), predicate-many-preceders (two ranges of one transaction differ where they overlap, or a range
+    misses a write of a transaction that is otherwise visible) and predicate-G2 (each transaction's range misses a key
+    that another one created).
 
     Sound: a level that is reported as broken is broken. Most is found if transactions read keys before they write them.
 
     Args:
         consistency: the level, in LEVELS; the others are judged as well, and listed in the evidence.
         clock_bound_ns: how far each clock may be off.
-        initial: the initial value of all registers, or a map of such by key; None: they start empty. Without it, the
+        initial: the initial value of all registers, or a map from key to value; None: they start empty. Without it, the
             one value of a register that is read and never written is its initial one.
     """
     _refuse(history)
-    history = sorted(history, key=attrgetter("invoke_ns"))  # as columns are, whose rows number the transactions
+    history = sorted(history, key=attrgetter("invoke_ns"))  # like `Columns`, so that transaction numbers agree
     singles, lacked, expected = _only_registers(history, initial)
     acts = acts_of(singles, ("r", "w"), "predicate")
     first = np.searchsorted(acts.node, np.arange(len(history))).tolist()
@@ -77,9 +77,9 @@ def predicate(
     registers = registers_of(acts, initial, clock_bound_ns=clock_bound_ns, lacked=rows)
     registers = registers._replace(gaps=_gaps_of(history, registers, expected))
     changes: dict[str, list[Case]] = defaultdict(list)
-    for kind, one in _changes(history):
-        changes[kind].append(one)
-    reported = {node for kind in ("P3", MANY) for one in changes[kind] for node in one["operations"]}
+    for kind, example in _changes(history):
+        changes[kind].append(example)
+    reported = {node for kind in ("P3", MANY) for example in changes[kind] for node in example["operations"]}
     model = RegisterModel(
         METHOD,
         partial(_anomalies, changes),
@@ -91,7 +91,7 @@ def predicate(
 
 
 def _anomalies(changes: Mapping[str, list[Case]], registers: Registers) -> dict[str, list[Case]]:
-    """All anomalies but cycles, with those that single transactions show."""
+    """All anomalies except cycles, including the `changes` seen within single transactions."""
     return {
         "P1": [*registers.wrong.get("G1a", ()), *intermediate_reads(registers)],
         **changes,
@@ -102,24 +102,24 @@ def _anomalies(changes: Mapping[str, list[Case]], registers: Registers) -> dict[
     }
 
 
-def _steps(one: Operation) -> Sequence[Step]:
-    """What a transaction did, as far as it is known."""
-    steps: Any = one.result or one.value or ()
-    if one.outcome == "ok" and not one.result:  # without a result its reads are unknown
+def _steps(operation: Operation) -> Sequence[Step]:
+    """A transaction's micro-operations, as far as they are known."""
+    steps: Any = operation.result or operation.value or ()
+    if operation.outcome == "ok" and not operation.result:  # without a result its reads are unknown
         steps = [step for step in steps if step[0] == "w" or step[2] is not None]
     return hashable(steps)
 
 
 def _refuse(history: Sequence[Operation]) -> None:
-    """Raises UnknownFunction or BadOperation for anything but a transaction of these micro-operations."""
-    for place, one in enumerate(history):
-        if one.function not in NAMES:
-            raise UnknownFunction(f"predicate knows txn, but no {one.function!r}", place=place)
-        value: Any = one.value
+    """Raises UnknownFunction or BadOperation for anything but a transaction of `r`, `w` and `range`."""
+    for index, operation in enumerate(history):
+        if operation.function not in NAMES:
+            raise UnknownFunction(f"predicate knows txn, but no {operation.function!r}", place=index)
+        value: Any = operation.value
         wrong = [step for step in value or () if not _is_known(step)] if isinstance(value, tuple | list) else [value]
         if wrong and wrong != [None]:
-            known = "predicate knows [r key value], [w key value] and [range [low high] [[key value] ...]]"
-            raise BadOperation(f"{known}, but no {show(wrong[0])}", place=place)
+            supported = "predicate knows [r key value], [w key value] and [range [low high] [[key value] ...]]"
+            raise BadOperation(f"{supported}, but no {show(wrong[0])}", place=index)
 
 
 def _is_known(step: Any) -> bool:
@@ -139,88 +139,95 @@ def _order(key: Any) -> tuple[int, Any]:
 def _only_registers(
     history: Sequence[Operation], initial: Any
 ) -> tuple[list[Operation], list[tuple[int, int]], Sequence[Any]]:
-    """The history with reads of single keys in place of ranges.
+    """Rewrite the history with reads of single keys instead of range reads.
 
-    Most keys that a range lacks were never written before, and are left to `Gaps`. The others are *expected*: they are
-    deleted at some time or hold something at first. Where such a key is missing, or one that the transaction writes,
-    nothing is read in it.
+    Most keys that a range lacks were never written before, and `Gaps` handles them. The others are *expected*: they are
+    deleted at some time or have an initial value. If an expected key, or one that the transaction writes, is missing
+    from a range, that becomes a read of None.
 
-    Returns: the history; the transaction and the index of each read of a missing key; the expected keys.
+    Returns: the history; (transaction, step index) of each read of a missing key; the expected keys.
     """
-    shown = [_singles(one)[0] for one in history]
-    written = {(key, value) for steps in shown for f, key, value in steps if f == "w"}
+    single_steps = [_singles(operation)[0] for operation in history]
+    written = {(key, value) for steps in single_steps for f, key, value in steps if f == "w"}
     given = initial is not INFERRED and initial is not None
-    odd = {key for steps in shown for f, key, value in steps if given or _is_odd(f, key, value, written)}
-    expected = sorted(odd | _given_keys(initial, history, odd), key=_order)
-    done, lacked = [], []
-    for node, (one, steps) in enumerate(zip(history, shown, strict=True)):
+    special = {
+        key
+        for steps in single_steps
+        for f, key, value in steps
+        if given or _deletes_or_reads_unwritten(f, key, value, written)
+    }
+    expected = sorted(special | _given_keys(initial, history, special), key=_order)
+    rewritten, lacked = [], []
+    for node, (operation, steps) in enumerate(zip(history, single_steps, strict=True)):
         singles, missing = steps, list[int]()
-        if one.outcome == "ok" and any(step[0] == "range" for step in _steps(one)):
-            own = sorted({key for f, key, _ in steps if f == "w"} - odd, key=_order)
-            singles, missing = _singles(one, (expected, own))
+        if operation.outcome == "ok" and any(step[0] == "range" for step in _steps(operation)):
+            own = sorted({key for f, key, _ in steps if f == "w"} - special, key=_order)
+            singles, missing = _singles(operation, (expected, own))
         lacked += [(node, index) for index in missing]
         value = tuple(singles)
-        done.append(msgspec.structs.replace(one, value=value, result=value if one.outcome == "ok" else None))
-    return done, lacked, expected
+        rewritten.append(
+            msgspec.structs.replace(operation, value=value, result=value if operation.outcome == "ok" else None)
+        )
+    return rewritten, lacked, expected
 
 
 def _given_keys(initial: Any, history: Sequence[Operation], known: Collection[Any]) -> set[Any]:
-    """The keys that only a map of initial values names. JSON has them as text, also where the ranges are numbers."""
+    """Keys that appear only in the map of initial values. JSON keys are strings, so convert them if ranges are numeric."""
     names = (by_key(initial) or {}).keys() - set(map(str, known))
-    bounds = (key[0] for one in history for f, key, _ in _steps(one) if f == "range")
+    bounds = (key[0] for operation in history for f, key, _ in _steps(operation) if f == "range")
     are_numbers = bool(names) and isinstance(next(bounds, None), int)
     return {int(name) if are_numbers and name.removeprefix("-").isdecimal() else name for name in names}
 
 
-def _is_odd(f: str, key: Any, value: Any, written: Container[tuple[Any, Any]]) -> bool:
+def _deletes_or_reads_unwritten(f: str, key: Any, value: Any, written: Container[tuple[Any, Any]]) -> bool:
     """Whether a step deletes, or reads a value that nobody wrote."""
     return value is None if f == "w" else value is not None and (key, value) not in written
 
 
-def _singles(one: Operation, expected: Sequence[Sequence[Any]] = ()) -> tuple[list[Step], list[int]]:
-    """What a transaction did to single keys, and which of these steps read an expected key that a range lacked.
+def _singles(operation: Operation, expected: Sequence[Sequence[Any]] = ()) -> tuple[list[Step], list[int]]:
+    """A transaction's steps on single keys, and the indices of those that read an expected key missing from a range.
 
     Args:
         expected: sorted lists of keys.
     """
     steps: list[Step] = []
     missing: list[int] = []
-    for step in _steps(one):
+    for step in _steps(operation):
         if step[0] != "range":
             steps.append(step)
-        elif one.outcome == "ok":
-            there = dict(step[2] or ())
-            steps += (("r", key, value) for key, value in there.items())
-            lacked = [("r", key, None) for keys in expected for key in _within(step[1], keys) if key not in there]
+        elif operation.outcome == "ok":
+            returned = dict(step[2] or ())
+            steps += (("r", key, value) for key, value in returned.items())
+            lacked = [("r", key, None) for keys in expected for key in _within(step[1], keys) if key not in returned]
             missing += range(len(steps), len(steps) + len(lacked))
             steps += lacked
     return steps, missing
 
 
 def _within(between: Sequence[Any], keys: Sequence[Any]) -> Sequence[Any]:
-    """Those of some keys, in their order, that lie in a range."""
+    """The slice of the sorted `keys` that lies in a range."""
     low, high = map(_order, between)
     return keys[bisect_left(keys, low, key=_order) : bisect_left(keys, high, key=_order)]
 
 
 def _gaps_of(history: Sequence[Operation], registers: Registers, expected: Sequence[Any]) -> Gaps:
-    """The parts of ranges that lacked a written key, but for the expected keys, whose absence is read one by one."""
+    """The parts of ranges that lacked a written key. Expected keys are excluded: they become reads of single keys."""
     acts = registers.acts
     names = {write.key: write.row for write in registers.writes}
     code = {acts.step(row)[1]: key for key, row in names.items()}
     keys = sorted(code.keys() - set(expected), key=_order)
-    rank = {key: place for place, key in enumerate(keys)}
-    found: list[Gap] = []
-    for node, one in enumerate(history):
-        for f, between, pairs in _steps(one) if one.outcome == "ok" else ():
+    rank = {key: index for index, key in enumerate(keys)}
+    gaps: list[Gap] = []
+    for node, operation in enumerate(history):
+        for f, between, pairs in _steps(operation) if operation.outcome == "ok" else ():
             if f == "range":
                 first, end = (bisect_left(keys, _order(key), key=_order) for key in between)
                 shown = [rank[key] for key, _ in pairs or () if first <= rank.get(key, -1) < end]
-                found += gaps_between(node, first, end, shown)
-    return Gaps({code[key]: place for key, place in rank.items()}, found)
+                gaps += gaps_between(node, first, end, shown)
+    return Gaps({code[key]: index for key, index in rank.items()}, gaps)
 
 
-class _Sights:
+class _TransactionView:
     """What a transaction has seen of each key so far."""
 
     def __init__(self) -> None:
@@ -228,19 +235,19 @@ class _Sights:
         self.ranges: list[Any] = []
 
     def look(self, key: Any, now: Seen) -> Seen | None:
-        """Note what a key shows now. Returns what it showed before, if that was something else."""
+        """Record an observation of a key. Returns the previous observation if its value differs."""
         before = self.seen.get(key)
-        if before is None:  # each range that spans it lacked it
+        if before is None:  # any earlier range that spans the key observed it as absent
             spans = (between for between in reversed(self.ranges) if _within(between, (key,)))
             before = next((Seen(None, between) for between in spans), None)
         self.seen[key] = now
         return before if before is not None and before.value != now.value else None
 
     def read_range(self, between: Any, pairs: Sequence[Any]) -> Iterator[tuple[Any, Seen, Seen]]:
-        """(key, before, now) of each key that a range shows in another way."""
-        there = dict(pairs)
-        there.update((key, None) for key in list(self.seen) if key not in there and _within(between, (key,)))
-        for key, value in there.items():
+        """Record a range read. Yields (key, before, now) for each key whose value has changed."""
+        returned = dict(pairs)
+        returned.update((key, None) for key in list(self.seen) if key not in returned and _within(between, (key,)))
+        for key, value in returned.items():
             now = Seen(value, between)
             before = self.look(key, now)
             if before is not None:
@@ -249,28 +256,30 @@ class _Sights:
 
 
 def _changes(history: Sequence[Operation]) -> Iterator[tuple[str, Case]]:
-    """Keys that a transaction saw in two ways: one case of each kind for each transaction."""
-    for place, one in enumerate(history):
-        sights = _Sights()
-        found: dict[str, Case] = {}
-        for function, key, value in _steps(one) if one.outcome == "ok" else ():
+    """Find keys whose value changed within a transaction: at most one case of each kind per transaction."""
+    for index, operation in enumerate(history):
+        view = _TransactionView()
+        cases: dict[str, Case] = {}
+        for function, key, value in _steps(operation) if operation.outcome == "ok" else ():
             changed: list[tuple[Any, Seen, Seen]] = []
             if function == "w":
-                sights.seen[key] = Seen(value, OWN)
+                view.seen[key] = Seen(value, OWN)
             elif function == "range":
-                changed += sights.read_range(key, value or ())
+                changed += view.read_range(key, value or ())
             else:
                 now = Seen(value, None)
-                before = sights.look(key, now)
+                before = view.look(key, now)
                 changed += [] if before is None else [(key, before, now)]
-            for at, before, now in changed:
-                what = f"txn {place} saw {show(before.value)} in {show(at)}, and later {show(now.value)}"
-                found.setdefault(_kind(before, now), case(what, place, keys=[at]))
-        yield from found.items()
+            for changed_key, before, now in changed:
+                description = (
+                    f"txn {index} saw {show(before.value)} in {show(changed_key)}, and later {show(now.value)}"
+                )
+                cases.setdefault(_kind(before, now), case(description, index, keys=[changed_key]))
+        yield from cases.items()
 
 
 def _kind(before: Seen, now: Seen) -> str:
-    """The name of the anomaly in which a transaction sees a key in two ways."""
+    """The name of the anomaly in which a transaction observes two different values of a key."""
     if before.between == OWN:
         return "internal"
     if before.value is not None:  # a row that was read has changed or is gone (Berenson and others 1995, P2)
@@ -280,11 +289,11 @@ def _kind(before: Seen, now: Seen) -> str:
     return "P2" if before.between is None and now.between is None else "P3"
 
 
-def _without_reported(found: Found, reported: Container[int]) -> Found:
-    """Drop the predicate-many-preceders cycles through transactions that were already reported by themselves."""
-    left = [cycle for cycle in found.cycles.get(MANY, ()) if not any(hop.source in reported for hop in cycle)]
-    others = {kind: cycles for kind, cycles in found.cycles.items() if kind != MANY}
-    return found._replace(cycles=others | ({MANY: left} if left else {}))
+def _without_reported(result: Found, reported: Container[int]) -> Found:
+    """Drop the predicate-many-preceders cycles through transactions that already have a case of their own."""
+    left = [cycle for cycle in result.cycles.get(MANY, ()) if not any(hop.source in reported for hop in cycle)]
+    others = {kind: cycles for kind, cycles in result.cycles.items() if kind != MANY}
+    return result._replace(cycles=others | ({MANY: left} if left else {}))
 
 
 PREDICATE = Checker(

@@ -11,18 +11,20 @@ from splitbrain.experiments.checkers.transactions.registers import Read, Registe
 
 
 def intermediate_reads(registers: Registers) -> Iterator[Case]:
-    """G1b: a read shows what its writer then overwrote."""
+    """G1b: a read returned a value that its writer went on to overwrite."""
     for read in registers.reads:
         if (read.key, read.value, read.writer) in registers.overwritten:
             _, key, value = registers.acts.step(read.row)
-            what = f"txn {read.node} read {show(value)} in {show(key)} from txn {read.writer}, which overwrote it"
-            yield case(what, read.node, read.writer, keys=[key])
+            description = (
+                f"txn {read.node} read {show(value)} in {show(key)} from txn {read.writer}, which overwrote it"
+            )
+            yield case(description, read.node, read.writer, keys=[key])
 
 
 def _updates(registers: Registers) -> Iterator[tuple[Read, Any]]:
-    """The first read of a key by a transaction that then wrote it, and the value that it wrote.
+    """Yield the first read of a key by each transaction that then wrote it, with the value written.
 
-    A range that lacked the key counts beside that.
+    A range read that lacked the key is yielded separately from an ordinary read.
     """
     wrote = {(write.key, write.node): write for write in registers.writes}
     seen = set()
@@ -37,7 +39,7 @@ def lost_updates(registers: Registers, *, by_ranges: bool = False) -> Iterator[C
     """Several transactions read the same version of a key, and each wrote to it.
 
     Args:
-        by_ranges: give instead the cases that need a range that lacked the key.
+        by_ranges: yield instead the cases that depend on a range read that lacked the key.
     """
     groups: dict[tuple[int, Any, int], list[Read]] = defaultdict(list)
     for read, _ in _updates(registers):
@@ -46,10 +48,12 @@ def lost_updates(registers: Registers, *, by_ranges: bool = False) -> Iterator[C
         single = [read.node for read in reads if not read.lacked]
         nodes = list(dict.fromkeys(read.node for read in reads)) if by_ranges else single
         if len(nodes) > 1 and not (by_ranges and len(single) > 1):
-            one, other = nodes[:2]
+            first_txn, second_txn = nodes[:2]
             _, key, value = registers.acts.step(reads[0].row)
-            what = f"txn {one} and txn {other} both read {show(value)} in {show(key)} and then wrote to it"
-            yield case(what, one, other, keys=[key])
+            description = (
+                f"txn {first_txn} and txn {second_txn} both read {show(value)} in {show(key)} and then wrote to it"
+            )
+            yield case(description, first_txn, second_txn, keys=[key])
 
 
 def cyclic_versions(registers: Registers) -> Iterator[Case]:

@@ -21,9 +21,9 @@ def register_edges(registers: Registers, clock_bound_ns: int = 0) -> tuple[Edges
     """The write-read edges, the certain write-write and read-write edges, and the forced edges.
 
     The initial value comes before all writes. A transaction that reads a value and then writes overwrites it. A write
-    that began after another one had ended is the later one: that rests on real time.
+    that began after another one had ended is the later one; edges that follow from this are marked TIME.
 
-    Returns: the edges, and how many nodes there are: transactions, unknown ones, passages.
+    Returns: the edges, and the number of nodes (transactions, unknown writers and auxiliary nodes).
     """
     reads, writes = registers.reads, registers.writes
     parts = [_edges([(read.writer, read.node, read.row) for read in reads if read.writer != AT_FIRST], WR)]
@@ -51,22 +51,22 @@ def register_edges(registers: Registers, clock_bound_ns: int = 0) -> tuple[Edges
     return together([*parts, at_first, overwritten, lacked, _edges(installed, WW)]), nodes
 
 
-def _edges(found: Sequence[tuple[int, int, int]], kind: int, rests_on: int = 0) -> Edges:
-    source, target, row = np.array(found, np.int64).reshape(-1, 3).T
+def _edges(triples: Sequence[tuple[int, int, int]], kind: int, rests_on: int = 0) -> Edges:
+    source, target, row = np.array(triples, np.int64).reshape(-1, 3).T
     return edges(source, target, kind, row, rests_on)
 
 
 def _before_all(reads: Sequence[tuple[Read, int]], writes: Iterable[Write], nodes: int) -> tuple[Edges, int]:
-    """Each reader of a group comes before all that wrote to it. For a lacked key that rests on ranges."""
+    """Read-write edges from each reader of a group to all its writers, marked RANGES if a range lacked the key."""
     columns = [(read.node, group, read.lacked) for read, group in reads]
     node, group, lacked = np.array(columns, np.int64).reshape(-1, 3).T
     sources = Sources(group, node, np.full(len(node), RW, np.int8), np.where(lacked, RANGES, DATA).astype(np.int8))
-    group, node, row = np.array([(one.key, one.node, one.row) for one in writes], np.int64).reshape(-1, 3).T
+    group, node, row = np.array([(write.key, write.node, write.row) for write in writes], np.int64).reshape(-1, 3).T
     return to_all_others(sources, Group(group, node, row), nodes)
 
 
 def _later_writes(registers: Registers, clock_bound_ns: int) -> list[tuple[int, int, int]]:
-    """For each read the write that ended first among those that began after the one it read from had ended."""
+    """For each read, an edge to the earliest-ending write among those that began after the read's writer had ended."""
     history = registers.acts.history
     began, ended = history.invoke_ns.tolist(), history.return_ns.tolist()
     by_key: Mapping[int, list[Write]] = defaultdict(list)
@@ -78,11 +78,11 @@ def _later_writes(registers: Registers, clock_bound_ns: int) -> list[tuple[int, 
         return other if ended[other.node] < ended[one.node] else one
 
     first = {key: list(accumulate(reversed(writes), sooner)) for key, writes in by_key.items()}
-    found = []
+    triples = []
     for read in registers.reads:
         if 0 <= read.writer < len(history) and ended[read.writer] != NEVER_NS and read.key in begins:
             later = len(begins[read.key]) - bisect_right(begins[read.key], ended[read.writer] + 2 * clock_bound_ns)
             if later:
                 write = first[read.key][later - 1]
-                found.append((read.node, write.node, write.row))
-    return found
+                triples.append((read.node, write.node, write.row))
+    return triples

@@ -1,4 +1,4 @@
-"""The verdict on registers, with or without ranges: cycles first, then what these leave open."""
+"""The verdict on registers, with or without ranges: cycles first, then searches for the levels left undecided."""
 
 from collections.abc import Callable, Mapping, Sequence
 from functools import cache, partial
@@ -28,17 +28,17 @@ SNAPSHOTS = "strong-snapshot-isolation"
 
 
 class RegisterModel(NamedTuple):
-    """How one checker of registers names and shows what is found."""
+    """The parts in which the rw-register and predicate checkers differ."""
 
     method: str
-    anomalies: Callable[[Registers], Mapping[str, Sequence[Case]]]  # all but cycles
+    anomalies: Callable[[Registers], Mapping[str, Sequence[Case]]]  # finds all anomalies except cycles
     clock_bound_ns: int
-    without_reported: Callable[[Found], Found] = lambda found: found  # drops cycles that another anomaly stands for
-    steps: Callable[[int], Steps] | None = None  # what pictures show of a transaction
+    without_reported: Callable[[Found], Found] = lambda found: found  # drops cycles that are already reported
+    steps: Callable[[int], Steps] | None = None  # the micro-operations that pictures show for a transaction
 
 
 def judge_registers(registers: Registers, model: RegisterModel, *, level: str, inferred: bool) -> Verdict:
-    """The verdict by one level.
+    """The verdict on one level.
 
     Args:
         inferred: whether the initial values were inferred rather than given.
@@ -65,7 +65,7 @@ def judge_registers(registers: Registers, model: RegisterModel, *, level: str, i
 def _with_ambiguous(
     registers: Registers, model: RegisterModel, edges: tuple[Edges, int], findings: Findings, level: str
 ) -> Findings:
-    """Complete findings that left out the ambiguous reads: by an order that explains all reads, or else by trials."""
+    """Extend findings to the ambiguous reads: look for an order that explains all reads, or else try their sources."""
     bound_ns = model.clock_bound_ns
     if not findings.cases and has_serial_order(registers, edges, bound_ns):
         return findings
@@ -83,15 +83,15 @@ def _cycles(registers: Registers, edges: tuple[Edges, int], model: RegisterModel
 
 
 def _findings(registers: Registers, *, model: RegisterModel, level: str) -> Findings:
-    found = _cycles(registers, register_edges(registers, model.clock_bound_ns), model)
-    return _searched(registers, model, findings_of(registers.acts, model.anomalies(registers), found, level), level)
+    cycles = _cycles(registers, register_edges(registers, model.clock_bound_ns), model)
+    return _searched(registers, model, findings_of(registers.acts, model.anomalies(registers), cycles, level), level)
 
 
 def _searched(registers: Registers, model: RegisterModel, findings: Findings, level: str) -> Findings:
-    """The findings after the searches that a level needs.
+    """Run the searches that a level needs.
 
-    Cycles show a causal violation only where the order of its writes was inferred, which windows limit. So causal
-    consistency is searched before a level above it is said to hold, unless real time has ordered those writes.
+    Cycles reveal a causal violation only where the order of its writes was inferred, and windows limit that inference.
+    So search for causal violations before reporting that a stronger level holds, unless real time orders those writes.
     """
     kept, observed = certain(findings.kept()), cache(partial(of_registers, registers, model.clock_bound_ns))
     if "causal-cerone" in kept and (findings.cases or level not in IN_TIME):

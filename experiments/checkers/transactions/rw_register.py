@@ -20,9 +20,9 @@ METHOD = "cycles of transactions, by who read whose writes"
 def rw_register(
     history: Sequence[Operation], *, consistency: str = DEFAULT, clock_bound_ns: int = 0, initial: Any = INFERRED
 ) -> Verdict:
-    """Transactions of `r` and `w` on registers keep a level of isolation: by default they are strictly serializable.
+    """Transactions of `r` and `w` on registers satisfy an isolation level, by default strict serializability.
 
-    Values are micro-operations [f, key, value]; a write of nothing deletes. A value that is written to a register once
+    Values are micro-operations [f, key, value]; a write of null deletes. A value that is written to a register once
     names its writer, but most writes have no known order, so that less is found than with `list-append`.
 
     Sound: a level that is reported as broken is broken.
@@ -30,7 +30,7 @@ def rw_register(
     Args:
         consistency: the level, in LEVELS; the others are judged as well, and listed in the evidence.
         clock_bound_ns: how far each clock may be off.
-        initial: the initial value of all registers, or a map of such by key; None: they start empty. Without it, the
+        initial: the initial value of all registers, or a map from key to value; None: they start empty. Without it, the
             one value of a register that is read and never written is its initial one.
     """
     registers = registers_of(acts_of(history, ("r", "w"), "rw-register"), initial, clock_bound_ns=clock_bound_ns)

@@ -1,6 +1,6 @@
-"""Searches for an order of all transactions, in real time, in which every read returns the last value written.
+"""Searches for a serial order that respects real time and in which every read returns the last value written.
 
-It is a topological sort of the known dependencies with backtracking. It compares values, so it needs no read's writer.
+It is a topological sort of the known dependencies with backtracking. It compares values, so writers may be unknown.
 For snapshot isolation each writer is split into its start and its commit, and holds its keys locked between the two
 (Biswas and Enea, OOPSLA 2019, section 4.3).
 """
@@ -16,8 +16,8 @@ from splitbrain.experiments.checkers.transactions.graph import FORCED, RW, THROU
 from splitbrain.experiments.checkers.transactions.registers import AT_FIRST, Registers
 from splitbrain.experiments.checkers.transactions.time_order import process_order, realtime_order
 
-STEPS, STEPS_A_TRANSACTION = 100_000, 30  # the budget
-SPARES = 3  # transactions of unknown outcome that are tried at one step
+STEPS, STEPS_A_TRANSACTION = 100_000, 30  # the search budget: a base, plus steps per transaction
+SPARES = 3  # transactions of unknown outcome tried per step
 Version = tuple[Any, int]  # a value and its writer
 
 
@@ -34,11 +34,11 @@ class _Task(NamedTuple):
 def has_serial_order(
     registers: Registers, known: tuple[Edges, int], clock_bound_ns: int, *, snapshots: bool = False
 ) -> bool:
-    """Whether the search found an order that shows a history to be strictly serializable. Only cycles may break that.
+    """Whether the search finds a strictly serializable order. The history must have no anomalies other than cycles.
 
     Args:
-        known: the edges between transactions by what they read and wrote, and the number of nodes.
-        snapshots: show strong snapshot isolation instead.
+        known: the data dependencies between transactions, and the number of nodes.
+        snapshots: look for an order that shows strong snapshot isolation instead.
     """
     history = registers.acts.history
     in_time, nodes = realtime_order(history, known[1], clock_bound_ns)
@@ -71,7 +71,7 @@ def _tasks(registers: Registers) -> dict[int, _Task]:
     tasks = {node: _Task(end_ns, {}, [], {}, node) for node, end_ns in ends}
     for read in registers.reads:
         tasks[read.node].sources.append((read.key, read.writer))
-    for read in (*registers.reads, *(one.reads[0] for one in registers.ambiguous)):
+    for read in (*registers.reads, *(ambiguous.reads[0] for ambiguous in registers.ambiguous)):
         tasks[read.node].reads[read.key] = read.value
     for write in registers.writes:
         tasks[write.node].writes[write.key] = write.value
@@ -82,9 +82,9 @@ def _split(tasks: dict[int, _Task], graph: Edges, nodes: int, in_time: int) -> t
     """Give each writer a second node, its start, with its reads. The lock of key k is the register -1 - k.
 
     Args:
-        in_time: the first passage of real time; those before it belong to read-write edges.
+        in_time: the first auxiliary node of the real-time order; lower ones belong to read-write edges.
 
-    Returns: the edges between the halves, and how many nodes there are now.
+    Returns: the edges between the halves, and the new number of nodes.
     """
     start = np.arange(nodes)
     for node, task in list(tasks.items()):
@@ -96,28 +96,28 @@ def _split(tasks: dict[int, _Task], graph: Edges, nodes: int, in_time: int) -> t
         else:
             task.reads.update(locks)
     graph = only(graph, graph.kind != FORCED)
-    from_passage = (graph.kind == THROUGH) & (graph.source < in_time)
+    from_auxiliary = (graph.kind == THROUGH) & (graph.source < in_time)
     source = np.where(graph.kind == RW, start[graph.source], graph.source)
-    target = np.where((graph.kind == RW) | from_passage, graph.target, start[graph.target])
+    target = np.where((graph.kind == RW) | from_auxiliary, graph.target, start[graph.target])
     halves = edges(start, np.arange(nodes), RW)
     return together((graph._replace(source=source, target=target), halves)), 2 * nodes
 
 
 class _Search:
-    """The tasks that have run so far, and the registers after them. Nodes without a task are passed at once."""
+    """The tasks that have run so far, and the registers after them. Nodes without a task are released at once."""
 
     def __init__(self, tasks: Mapping[int, _Task], graph: Edges, nodes: int, at_first: Mapping[int, Any]) -> None:
         self.tasks = tasks
         self.following: list[list[int]] = [[] for _ in range(nodes)]
         self.waits = [0] * nodes
-        for one, other in zip(graph.source.tolist(), graph.target.tolist(), strict=True):
-            self.following[one].append(other)
-            self.waits[other] += 1
-        self.readers = Counter(source for task in tasks.values() for source in task.sources)  # that have yet to run
+        for predecessor, successor in zip(graph.source.tolist(), graph.target.tolist(), strict=True):
+            self.following[predecessor].append(successor)
+            self.waits[successor] += 1
+        self.readers = Counter(source for task in tasks.values() for source in task.sources)  # those yet to run
         self.now: dict[int, Version] = defaultdict(lambda: (None, AT_FIRST))
         self.now.update({key: (value, AT_FIRST) for key, value in at_first.items()})
         self.left = sum(task.end_ns != NEVER_NS for task in tasks.values())
-        self.state = 0  # equal for equal states; hashes of integers are the same in every process
+        self.state = 0  # a hash of the state; hashes of integers are the same in every process
         self.ready: set[int] = set()
         self.spare: set[int] = set()  # ready as well, but of unknown outcome and not known to be read from
         self.log: list[tuple[int, list[int], dict[int, Version], int]] = []
@@ -130,8 +130,8 @@ class _Search:
         return self.ready if self.tasks[node].end_ns != NEVER_NS or self.following[node] else self.spare
 
     def _release(self, done: list[int]) -> list[int]:
-        """Remove the edges of these nodes, and of the passages that this frees. Returns all of them."""
-        for node in done:  # it grows while it is read
+        """Remove the outgoing edges of these nodes, and of the auxiliary nodes that this frees. Returns all such nodes."""
+        for node in done:  # grows during iteration
             for other in self.following[node]:
                 self.waits[other] -= 1
                 if not self.waits[other]:
@@ -139,17 +139,17 @@ class _Search:
         return done
 
     def options(self) -> Iterator[int]:
-        """The tasks that can run now, the most urgent first; then some spare ones.
+        """The tasks that can run now, earliest end first; then a few spare ones (of unknown outcome).
 
-        Those are the latest that write what a ready task has to find, and the latest of all. A task that only reads is
-        never a wrong choice.
+        The spare ones are the latest that write a value that a ready task needs, and the latest overall. A read-only
+        task is never a wrong choice, so it is offered alone.
         """
-        able = sorted((self.tasks[node].end_ns, node) for node in self.ready if self._can_run(node))
-        reader = next((node for _, node in able if not self.tasks[node].writes), None)
+        runnable = sorted((self.tasks[node].end_ns, node) for node in self.ready if self._can_run(node))
+        reader = next((node for _, node in runnable if not self.tasks[node].writes), None)
         if reader is not None:
             yield reader
             return
-        yield from (node for _, node in able)
+        yield from (node for _, node in runnable)
         reads = (pair for node in self.ready for pair in self.tasks[node].reads.items())
         wanted = {(key, value) for key, value in reads if self.now[key][0] != value}
         helpful = (node for node in self.spare if not wanted.isdisjoint(self.tasks[node].writes.items()))
@@ -157,7 +157,7 @@ class _Search:
         yield from dict.fromkeys((*first, *filter(self._can_run, nlargest(SPARES, self.spare))))
 
     def _can_run(self, node: int) -> bool:
-        """Whether it finds what it read, and overwrites no version that another task has yet to read."""
+        """Whether the registers hold what the task read, and it overwrites no version that another has yet to read."""
         task = self.tasks[node]
         if any(self.now[key][0] != value for key, value in task.reads.items()):
             return False
@@ -165,7 +165,7 @@ class _Search:
         return all(self.readers[version] == task.sources.count(version) for version in versions)
 
     def run(self, node: int) -> None:
-        """Make a task the next."""
+        """Append a task to the order."""
         task, pool = self.tasks[node], self._pool(node)
         pool.remove(node)
         self.log.append((node, self._release([node]), {key: self.now[key] for key in task.writes}, self.state))
@@ -178,15 +178,15 @@ class _Search:
         self.left -= task.end_ns != NEVER_NS
 
     def _number(self, key: int) -> int:
-        """Stands for a register's state. It is the same for all deletes, and for all writes of spare tasks."""
+        """Hash a register's state. All deletes hash alike, and so do all writes of spare tasks."""
         value, writer = self.now[key]
         is_spare = writer != AT_FIRST and self._pool(writer) is self.spare
         return hash((2 * key, 0 if value is None else 1 if is_spare else writer + 3))
 
     def undo(self) -> None:
-        """Take back the last task."""
+        """Undo the last `run`."""
         node, released, before, self.state = self.log.pop()
-        for other in (other for one in released for other in self.following[one]):
+        for other in (other for freed in released for other in self.following[freed]):
             self.waits[other] += 1
             self.ready.discard(other)
             self.spare.discard(other)

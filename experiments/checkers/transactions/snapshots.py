@@ -19,17 +19,17 @@ from splitbrain.experiments.checkers.transactions.time_order import process_orde
 def without_snapshots(
     observed: Observed, *, exclusive: bool = False, sessions: bool = False, in_time: bool = False
 ) -> list[Case]:
-    """One case if no order of commits gives each transaction a prefix to read. Raises OutOfBudget.
+    """Return one case if no commit order gives each transaction a prefix to read, else none. Raises OutOfBudget.
 
     Args:
-        exclusive: whether of two writers of a key one must have committed before the other started.
-        sessions: whether a snapshot holds the earlier transactions of its process.
-        in_time: whether it holds all that had ended; this takes time in the square of their number.
+        exclusive: of two writers of a key, one must commit before the other starts.
+        sessions: a snapshot must include the earlier transactions of its process.
+        in_time: it must include all transactions that had ended; this takes quadratic time.
     """
     earlier = process_order(observed.acts.history)
     before = list(zip(earlier.source.tolist(), earlier.target.tolist(), strict=True)) if sessions else []
     before += _in_time(observed) if in_time else ()
-    known = [*((_commit(one), _start(other)) for one, other in before), *_known(observed, exclusive)]
+    known = [*((_commit(first), _start(second)) for first, second in before), *_known(observed, exclusive)]
     priority = [end for end in observed.ends() for _ in range(2)]
     halves = without_order(known, priority, lambda order: next(_conflicts(observed, order, exclusive), None))
     if halves is None:
@@ -57,7 +57,7 @@ def _commit(node: int) -> int:
 
 
 def _known(observed: Observed, exclusive: bool) -> Iterator[Pair]:
-    """The edges between halves that need no choice."""
+    """The edges between starts and commits that hold in every order."""
     yield from ((_start(node), _commit(node)) for node in range(len(observed.acts.history)))
     for (_, writer), later in observed.following.items():
         if writer != AT_FIRST:
@@ -70,16 +70,16 @@ def _known(observed: Observed, exclusive: bool) -> Iterator[Pair]:
 
 
 def _conflicts(observed: Observed, order: Sequence[int], exclusive: bool) -> Iterator[Sequence[Pair]]:
-    """For each flaw of an order the edges of which one is needed to remove it."""
-    index = {half: at for at, half in enumerate(order)}
+    """For each conflict in an order, yield alternative edges, one of which is needed to resolve it."""
+    index = {half: position for position, half in enumerate(order)}
     commits = {key: sorted(index[_commit(node)] for node in nodes) for key, nodes in observed.writes.items()}
     for read in observed.reads:
-        some, start = commits.get(read.key, ()), _start(read.node)
-        following = 0 if read.writer == AT_FIRST else bisect_right(some, index[_commit(read.writer)])
-        if following < len(some) and some[following] < index[start]:
-            other = order[some[following]]
+        positions, start = commits.get(read.key, ()), _start(read.node)
+        following = 0 if read.writer == AT_FIRST else bisect_right(positions, index[_commit(read.writer)])
+        if following < len(positions) and positions[following] < index[start]:
+            other = order[positions[following]]
             yield [(start, other)] if read.writer == AT_FIRST else [(other, _commit(read.writer)), (start, other)]
-    for some in commits.values() if exclusive else ():
-        for one, other in pairwise(order[at] // 2 for at in some):
-            if index[_start(other)] < index[_commit(one)]:
-                yield [(_commit(other), _start(one)), (_commit(one), _start(other))]
+    for positions in commits.values() if exclusive else ():
+        for first, other in pairwise(order[position] // 2 for position in positions):
+            if index[_start(other)] < index[_commit(first)]:
+                yield [(_commit(other), _start(first)), (_commit(first), _start(other))]

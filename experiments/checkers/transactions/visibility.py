@@ -1,11 +1,11 @@
 """Decides the levels that say which transactions a reader must see: atomic views, read atomic, causal consistency.
 
 Each level has a rule for what is *visible* to a read. A visible transaction that wrote the key must precede the writer
-of the version that was read. The level holds iff some order of all transactions keeps these constraints and the known
-dependencies (Biswas and Enea, OOPSLA 2019, section 3; the axioms are those of Cerone and others, CONCUR 2015).
+of the version that was read. The level holds iff some order of all transactions satisfies these constraints and the
+known dependencies (Biswas and Enea, OOPSLA 2019, section 3; the axioms are those of Cerone and others, CONCUR 2015).
 
 Constraints are generated lazily: take an order, add those that it breaks, and repeat until none is broken or no order
-is left. So only writers between a version and its reader are looked at, which are few.
+is left. So only writers between a version and its reader are examined, which are few.
 """
 
 from bisect import bisect_left, bisect_right
@@ -30,21 +30,21 @@ from splitbrain.experiments.checkers.transactions.observed import (
 from splitbrain.experiments.checkers.transactions.registers import AT_FIRST
 from splitbrain.experiments.checkers.transactions.time_order import process_order
 
-STEPS, STEPS_A_READ = 5_000_000, 200  # the budget
+STEPS, STEPS_A_READ = 5_000_000, 200  # the search budget: a base, plus steps per read
 BITS_A_STEP = 4_096
-MOST = 1_000  # cases
+MOST = 1_000  # cases reported at most
 
 
 class Visible(NamedTuple):
-    """A rule for the transactions that a read must see, beside those that it shows."""
+    """A rule for which transactions must be visible to a read, besides those whose writes it returned."""
 
-    later_reads: bool = False  # what later reads of its transaction show counts as well as what earlier ones do
-    transitive: bool = False  # and all that these saw
+    later_reads: bool = False  # those observed by later reads of its transaction, not only by earlier ones
+    transitive: bool = False  # and all that were visible to them
     sessions: bool = False  # and the earlier transactions of its process
 
 
 class Missed(NamedTuple):
-    """A read, and a visible writer of its key that an order has after the version that it returned."""
+    """A read, and a visible writer of its key that is ordered after the version that the read returned."""
 
     read: Observation
     writer: int
@@ -64,7 +64,7 @@ def conflict_violations(observed: Observed, rule: Visible) -> list[Case]:
 
 
 class _Search:
-    """The rounds of one rule."""
+    """Lazy constraint generation for one visibility rule."""
 
     def __init__(self, observed: Observed, rule: Visible) -> None:
         self.observed, self.rule = observed, rule
@@ -78,9 +78,9 @@ class _Search:
         self.known = list(observed.dependencies())
         if rule.sessions:
             sessions = process_order(observed.acts.history)
-            for one, other in zip(sessions.source.tolist(), sessions.target.tolist(), strict=True):
-                self.saw[other][one] = None
-                self.known.append((one, other))
+            for earlier, later in zip(sessions.source.tolist(), sessions.target.tolist(), strict=True):
+                self.saw[later][earlier] = None
+                self.known.append((earlier, later))
 
     def violations(self) -> list[Case]:
         ends = self.observed.ends()
@@ -88,10 +88,10 @@ class _Search:
         while (order := in_order((*self.known, *added), ends)) is not None:
             self._spend(len(order) + len(self.known))
             missed = list(self._missed(order))
-            certain = [one for one in missed if self._is_certain(one)]
+            certain = [miss for miss in missed if self._is_certain(miss)]
             if certain or not missed:
-                return [self._case([one]) for one in certain[:MOST]]
-            added |= {(one.writer, one.read.writer): one for one in missed}
+                return [self._case([miss]) for miss in certain[:MOST]]
+            added |= {(miss.writer, miss.read.writer): miss for miss in missed}
         cycle = a_cycle([*self.known, *added])
         return [self._case([added[pair] for pair in pairwise(cycle) if pair in added], cycle)]
 
@@ -107,28 +107,28 @@ class _Search:
             read, writer = missed
             chain = path(self.saw, read.node, writer)
             involved.update(chain)
-            turned = [(one, other) for one, other in pairwise(chain) if other not in read_from[one]]
-            options = turned if read.writer == AT_FIRST else [*turned, (writer, read.writer)]
-            return [(one, other) for one, other in options if (other, one) not in known]
+            reversals = [(reader, seen) for reader, seen in pairwise(chain) if seen not in read_from[reader]]
+            options = reversals if read.writer == AT_FIRST else [*reversals, (writer, read.writer)]
+            return [(reader, seen) for reader, seen in options if (seen, reader) not in known]
 
         on_cycles = without_order(self.known, self.observed.ends(), repairs)
         if on_cycles is None:
             return []
         nodes = involved | on_cycles
-        what = f"in every order of {listed(nodes)}, one of them misses a write that it must see"
-        return [case(f"{what}, since a writer of a key sees the writers before it", *nodes)]
+        description = f"in every order of {listed(nodes)}, one of them misses a write that it must see"
+        return [case(f"{description}, since a writer of a key sees the writers before it", *nodes)]
 
     def _with_earlier_writers(self, saw: dict[int, dict[int, None]], order: list[int]) -> dict[int, dict[int, None]]:
-        """What each transaction saw, and the writers of its keys that an order has before it."""
-        index = {node: at for at, node in enumerate(order)}
-        found = defaultdict(dict, {node: dict(seen) for node, seen in saw.items()})
+        """Add to what each transaction saw the writers of its keys that precede it in `order`."""
+        index = {node: position for position, node in enumerate(order)}
+        extended = defaultdict(dict, {node: dict(seen) for node, seen in saw.items()})
         for nodes in self.observed.writes.values():
             writers = sorted(nodes, key=index.__getitem__)
-            for at, node in enumerate(writers[1:], 1):
-                earlier = writers[at - 1 if self.rule.transitive else 0 : at]
+            for position, node in enumerate(writers[1:], 1):
+                earlier = writers[position - 1 if self.rule.transitive else 0 : position]
                 self._spend(len(earlier))
-                found[node].update(dict.fromkeys(earlier))
-        return found
+                extended[node].update(dict.fromkeys(earlier))
+        return extended
 
     def _spend(self, steps: int) -> None:
         self.steps -= steps
@@ -141,32 +141,36 @@ class _Search:
         return read.writer == AT_FIRST or missed.writer in self.observed.following.get((read.key, read.writer), ())
 
     def _missed(self, order: Sequence[int]) -> Iterator[Missed]:
-        """For each read the last visible writer that this order has between the version and the reader."""
-        index = {node: at for at, node in enumerate(order)} | {AT_FIRST: -1}
+        """For each read, the last visible writer that `order` puts between the version and the reader."""
+        index = {node: position for position, node in enumerate(order)} | {AT_FIRST: -1}
         writers = {key: sorted(index[node] for node in nodes) for key, nodes in self.observed.writes.items()}
         between: dict[int, list[tuple[Observation, range]]] = defaultdict(list)
         oldest: dict[int, int] = {}  # reader -> the lowest index of such a writer
         for node, reads in self.reads.items():
             for read in reads:
-                some = writers.get(read.key, ())
-                span = range(bisect_right(some, index[read.writer]), bisect_left(some, index[node]))
+                positions = writers.get(read.key, ())
+                span = range(bisect_right(positions, index[read.writer]), bisect_left(positions, index[node]))
                 if span:
                     between[node].append((read, span))
-                    oldest[node] = min(oldest.get(node, len(order)), some[span[0]])
-        pasts = self._pasts(order, index, oldest) if self.rule.transitive else ((one, self.saw[one]) for one in oldest)
+                    oldest[node] = min(oldest.get(node, len(order)), positions[span[0]])
+        pasts = (
+            self._pasts(order, index, oldest)
+            if self.rule.transitive
+            else ((candidate, self.saw[candidate]) for candidate in oldest)
+        )
         for node, past in pasts:
             for read, span in between[node]:
                 self._spend(len(span))
                 visible = past if self.rule.later_reads else self._seen_before(read)
-                last = (order[writers[read.key][at]] for at in reversed(span))
-                writer = next((one for one in last if one in visible), None)
+                last = (order[writers[read.key][position]] for position in reversed(span))
+                writer = next((candidate for candidate in last if candidate in visible), None)
                 if writer is not None:
                     yield Missed(read, writer)
 
     def _seen_before(self, read: Observation) -> set[int]:
         reads = self.reads[read.node]
-        count = next(at for at, one in enumerate(reads) if one is read)
-        return {node for one in reads[:count] for node in one.seen}
+        count = next(position for position, other in enumerate(reads) if other is read)
+        return {node for other in reads[:count] for node in other.seen}
 
     def _pasts(
         self, order: Sequence[int], index: dict[int, int], oldest: dict[int, int]
@@ -179,7 +183,7 @@ class _Search:
                 if index[other] > needed[node]:
                     needed[other] = min(needed.get(other, len(order)), needed[node])
                     last_user.setdefault(other, node)
-        pasts: dict[int, int] = {}  # bit d stands for the transaction d places earlier
+        pasts: dict[int, int] = {}  # bit d represents the transaction d positions earlier
         for node in filter(needed.__contains__, order):
             past, width = 1, index[node] - needed[node] + 1
             for other in self.saw[node]:
@@ -194,18 +198,20 @@ class _Search:
                 yield node, _Past(past.to_bytes(width // 8 + 1, "little"), index[node], index)
 
     def _case(self, missed: Sequence[Missed], cycle: Sequence[int] = ()) -> Case:
-        """The reads that contradict one another or the known order of a cycle, in a sentence."""
+        """Describe reads that contradict one another or the known edges of a cycle."""
         parts, keys, nodes = [], [], list(cycle)
         for read, writer in missed:
             _, key, value = self.observed.acts.step(self.observed.writes[read.key][writer])
             chain = path(self.saw, read.node, writer)
             through = f" through {', '.join(f'txn {node}' for node in chain[1:-1][:4])}" if len(chain) > 2 else ""
-            what = f"txn {read.node} saw txn {writer}{through}, but missed its {show(value)} in {show(key)}"
-            parts.append(what if read.writer == AT_FIRST else f"{what} and read txn {read.writer}'s version")
+            description = f"txn {read.node} saw txn {writer}{through}, but missed its {show(value)} in {show(key)}"
+            parts.append(
+                description if read.writer == AT_FIRST else f"{description} and read txn {read.writer}'s version"
+            )
             nodes += [*chain, read.writer]
             keys.append(key)
-        what = ", and ".join(parts) + ("; no order of these writes allows that" if cycle else "")
-        return case(what, *(node for node in nodes if node != AT_FIRST), keys=keys)
+        description = ", and ".join(parts) + ("; no order of these writes allows that" if cycle else "")
+        return case(description, *(node for node in nodes if node != AT_FIRST), keys=keys)
 
 
 class _Past:
