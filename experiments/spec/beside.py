@@ -9,7 +9,7 @@ from splitbrain.experiments.spec.document import Tree
 from splitbrain.experiments.spec.latency import FILE, names_a_file
 
 NAMING = ("capacity", "fault", "latency", "model", "mutant", "prices", "system", "use")
-"""Keys whose values name a file, or a class in one: path/to/file.py:ClassName."""
+"""Keys whose values may name a file, or a class in a file: path/to/file.py:ClassName."""
 WHOLE = ("capacity", "latency", "model", "prices")
 """Keys that name a whole file. Under the other keys a plain word such as raft is never taken for a file."""
 
@@ -17,19 +17,19 @@ WHOLE = ("capacity", "latency", "model", "prices")
 def beside(tree: Tree, folder: Path, key: str = "") -> Tree:
     """The tree with absolute paths for the named files that exist in this folder."""
     if isinstance(tree.value, dict):
-        inside = {name: beside(inner, folder, _naming(key, name)) for name, inner in tree.value.items()}
-        return Tree(tree.mark, inside, tree.keys)
+        children = {name: beside(inner, folder, _naming(key, name)) for name, inner in tree.value.items()}
+        return Tree(tree.mark, children, tree.keys)
     if isinstance(tree.value, list):
         return Tree(tree.mark, [beside(inner, folder, key) for inner in tree.value])
     if key not in NAMING or not isinstance(tree.value, str) or (key == "latency" and not names_a_file(tree.value)):
         return tree
     path, colon, name = tree.value.rpartition(":") if ".py:" in tree.value else (tree.value, "", "")
-    there = file_in(folder, path) if name or key in WHOLE else None
-    return tree if there is None else Tree(tree.mark, f"{there.resolve()}{colon}{name}")
+    resolved = file_in(folder, path) if name or key in WHOLE else None
+    return tree if resolved is None else Tree(tree.mark, f"{resolved.resolve()}{colon}{name}")
 
 
 def files_named(tree: Tree, key: str = "") -> Iterator[str]:
-    """The files that an experiment file names, as it writes them."""
+    """The files that an experiment file refers to, with their paths as written."""
     if isinstance(tree.value, dict):
         for name, inner in tree.value.items():
             yield from files_named(inner, _naming(key, name))
@@ -44,7 +44,7 @@ def files_named(tree: Tree, key: str = "") -> Iterator[str]:
 
 
 def _naming(key: str, name: str) -> str:
-    """The last part of a dotted path; `latency.file` counts as `latency`."""
+    """The key that a value counts as: the last part of a dotted path, but `latency` for `latency.file`."""
     return key if (key, name) == ("latency", FILE) else name.rpartition(".")[2]
 
 

@@ -9,7 +9,7 @@ CATALOG = Path(__file__).resolve().parents[1] / "catalog"
 
 
 def experiment_file(named: Path) -> Path:
-    """The file that a path means: `first` may stand for first.yaml in this folder, or for one of the catalogue."""
+    """Resolve a name: `first` may mean first.yaml in the current folder, or else a built-in experiment."""
     if named.name != str(named) or os.path.exists(named):
         return named
     name = f"{named}.yaml"
@@ -17,7 +17,7 @@ def experiment_file(named: Path) -> Path:
 
 
 def built_in_hint(missing: Path) -> str:
-    """The end of an error about a file that does not exist, if a built-in experiment has its name; else empty."""
+    """A hint to append to a "no such file" error if a built-in experiment has that name; else empty."""
     if os.path.lexists(missing) or missing.stem not in names_of_experiments():
         return ""
     return f"; for the built-in experiment write only its name: {missing.stem}"
@@ -29,5 +29,5 @@ def names_of_experiments() -> list[str]:
 
 
 def path_of(experiment: str) -> str:
-    """A file of the catalogue as it can be typed: from the current folder if that is shorter."""
+    """The path of a built-in experiment, relative to the current folder if that is shorter."""
     return near(CATALOG / f"{experiment}.yaml")

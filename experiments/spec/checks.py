@@ -69,7 +69,7 @@ def check_file(file: ExperimentFile, variants: tuple[str, ...]) -> Iterator[Find
         yield from _known_checker(("check", number), name, file)
     for number, (name, options) in enumerate(checks_of(file).items()):
         if "model" not in options:
-            yield from _judges(("check", number), name, file)
+            yield from _check_understands(("check", number), name, file)
     for number, line in enumerate(file.check):
         if not isinstance(line, str):
             yield from _checker(("check", number), line)
@@ -82,7 +82,7 @@ def check_file(file: ExperimentFile, variants: tuple[str, ...]) -> Iterator[Find
 
 
 def _systems(file: ExperimentFile) -> Iterator[Finding]:
-    """Either one system, or several services with one each."""
+    """Check that the file has either one system, or services with one system each."""
     if file.system is not None and file.services is not None:
         yield ("system",), "system and services say the same thing in two ways; leave one out"
     elif file.services is not None:
@@ -97,7 +97,7 @@ def _systems(file: ExperimentFile) -> Iterator[Finding]:
 
 
 def _system(choice: Any, here: Path) -> Iterator[Finding]:
-    """Exactly one system, with settings that go together, and a mutant that it has."""
+    """Check that exactly one system is named, that its settings are consistent, and that its mutant exists."""
     names = [*chosen(choice, SYSTEMS), *(["use"] if choice.use is not None else [])]
     if len(names) != 1:
         there_are = f"there are {', '.join(SYSTEMS)}, and use: path/to/file.py:ClassName"
@@ -121,16 +121,16 @@ def _system(choice: Any, here: Path) -> Iterator[Finding]:
 
 
 def _mutant(system: str, mutant: str) -> Iterator[str]:
-    """Errors in the name of a mutant, or in the path of a user's own."""
-    from splitbrain.chaos.zoo import MUTANTS, mutant_class  # here: few files name one
+    """Errors in the name of a built-in mutant, or in the path of a user-defined one."""
+    from splitbrain.chaos.zoo import MUTANTS, mutant_class  # lazy: few files name a mutant
 
     try:
         mutant_class(system, mutant)
     except NoSuchClass as reason:
         yield str(reason)
     except KeyError:
-        there = did_you_mean(mutant, MUTANTS.get(system, {}))
-        yield f"there is no mutant {mutant!r} of {short_name(system)}; {there}"
+        hint = did_you_mean(mutant, MUTANTS.get(system, {}))
+        yield f"there is no mutant {mutant!r} of {short_name(system)}; {hint}"
 
 
 def _problems(path: Path, settings: Settings) -> Iterator[Finding]:
@@ -151,8 +151,8 @@ def _times(file: ExperimentFile) -> Iterator[Finding]:
         yield ("repeat",), "a list of seeds says how many runs there are; leave repeat out"
 
 
-def _judges(path: Path, checker: str, file: ExperimentFile) -> Iterator[Finding]:
-    """Whether a checker understands what some workload of the file asks for."""
+def _check_understands(path: Path, checker: str, file: ExperimentFile) -> Iterator[Finding]:
+    """Check that a checker understands the operations of at least one of the file's workloads."""
     kinds = {workload.name: workload.kind for workload in workloads_of(file)}
     if kinds and checker in CHECKERS and not any(map(CHECKERS[checker].understands, kinds.values())):
         fitting = (name for name, row in CHECKERS.items() if row.models and any(map(row.understands, kinds.values())))
@@ -161,7 +161,7 @@ def _judges(path: Path, checker: str, file: ExperimentFile) -> Iterator[Finding]
 
 
 def _known_checker(path: Path, name: str, file: ExperimentFile) -> Iterator[Finding]:
-    """A checker, or one `of` a service."""
+    """Check that a checker exists, and so does the service in `CHECKER of SERVICE`."""
     checker, service = parted(name)
     if checker not in CHECKERS:
         yield path, f"there is no checker {checker!r}; {did_you_mean(checker, CHECKERS)}"
@@ -170,7 +170,7 @@ def _known_checker(path: Path, name: str, file: ExperimentFile) -> Iterator[Find
 
 
 def _checker(path: Path, line: CheckFile) -> Iterator[Finding]:
-    """A checker with options."""
+    """Check an entry of `check` that has options."""
     given = line.model_dump(exclude_none=True)
     if len(given) != 1:
         yield path, "name one checker with its options, such as {linearizable: {model: register}}"
@@ -198,7 +198,7 @@ def _sometimes(file: ExperimentFile) -> Iterator[Finding]:
     for number, text in enumerate(file.hunt.sometimes):
         yield from _expectation(("hunt", "sometimes", number), text, file, ())
     if file.hunt.calm and file.hunt.calm >= file.duration:
-        yield ("hunt", "calm"), "nothing is left of the run before the calm"
+        yield ("hunt", "calm"), "the recovery phase (`calm`) takes up the whole run; shorten it"
 
 
 def _unrecorded(file: ExperimentFile) -> Iterator[Finding]:
@@ -224,7 +224,7 @@ def _expectation(path: Path, text: str, file: ExperimentFile, variants: tuple[st
     if line.checker is not None:
         yield from _known_checker(path, line.checker, file)
     if line.checker is not None and "model" not in checks_of(file).get(line.checker, {}):
-        yield from _judges(path, line.checker, file)
+        yield from _check_understands(path, line.checker, file)
     for reference in line.references:
         yield from _labels(path, reference, file)
     yield from ((path, message) for message in percent_left_out(line))
@@ -241,7 +241,9 @@ def _missing_metrics(file: ExperimentFile) -> Iterator[Finding]:
             line = expect.parse(text)
         except expect.MalformedExpectation:
             continue  # reported elsewhere
-        for name in (one.name for one in line.references if not line.variants and one.variant is None):
+        for name in (
+            reference.name for reference in line.references if not line.variants and reference.variant is None
+        ):
             if not METRICS[name].is_told(recorded):
                 unrecorded = " with record: history" if METRICS[name].is_told(events) else ""
                 yield ("expect", number), f"{names} has no {name}{unrecorded}"
@@ -249,17 +251,17 @@ def _missing_metrics(file: ExperimentFile) -> Iterator[Finding]:
 
 def _claim(path: Path, claim: ClaimFile, file: ExperimentFile, variants: tuple[str, ...]) -> Iterator[Finding]:
     written = {"figure": claim.figure, "at_least": claim.at_least, "at_most": claim.at_most}
-    figures = {name: expect.quantity(text) for name, text in written.items() if text is not None}
+    values = {name: expect.quantity(text) for name, text in written.items() if text is not None}
     if claim.kind == "other-inputs" and not claim.input:
         yield path, "say how the inputs differ from the text's: input: ..."
     if claim.kind != "text" and claim.verdict == "disagrees":
         yield (*path, "verdict"), "only a statement of the text can disagree; reword this one to say what the run shows"
     if claim.shown_by:
-        if claim.metric or figures:
+        if claim.metric or values:
             yield path, "shown_by replaces metric and figure; leave them out"
-        yield from _shown(path, claim, file)
+        yield from _check_shown_by(path, claim, file)
         return
-    if not claim.metric or not figures:
+    if not claim.metric or not values:
         yield path, "say what measures it: metric and figure, metric and at_least or at_most, or shown_by"
         return
     try:
@@ -272,7 +274,7 @@ def _claim(path: Path, claim: ClaimFile, file: ExperimentFile, variants: tuple[s
         yield (*path, "metric"), f"there is no variant {variant!r}; {did_you_mean(variant, variants)}"
     if variant is None and len(variants) > 1:
         yield (*path, "metric"), f"name the variant: {variants[0]}.{claim.metric}"
-    yield from _figures(path, figures, reference)
+    yield from _check_values(path, values, reference)
     if claim.figure is None and "within" in claim.model_fields_set:
         yield (*path, "within"), "a bound has no tolerance; leave within out, or widen the bound"
     if claim.verdict == "disagrees" and not claim.because:
@@ -280,20 +282,20 @@ def _claim(path: Path, claim: ClaimFile, file: ExperimentFile, variants: tuple[s
     yield from _labels((*path, "metric"), reference, file)
 
 
-def _figures(path: Path, figures: dict[str, Number], reference: expect.Reference) -> Iterator[Finding]:
-    """Problems of a claim's figure or bounds, which are given by their keys."""
-    for name, figure in figures.items():
-        if figure.dimension != reference.dimension:
-            yield (*path, name), f"{reference.name} is {reference.dimension}, and the figure is {figure.dimension}"
+def _check_values(path: Path, values: dict[str, Number], reference: expect.Reference) -> Iterator[Finding]:
+    """Check a claim's expected value or bounds; `values` has them by their keys in the file."""
+    for name, number in values.items():
+        if number.dimension != reference.dimension:
+            yield (*path, name), f"{reference.name} is {reference.dimension}, and the figure is {number.dimension}"
         if is_share(reference):
-            yield from (((*path, name), message) for message in beyond_shares(figure))
-    if "figure" in figures and len(figures) > 1:
+            yield from (((*path, name), message) for message in beyond_shares(number))
+    if "figure" in values and len(values) > 1:
         yield (*path, "figure"), "at_least and at_most replace the figure; leave it out"
-    elif len(figures) > 1 and figures["at_least"].value > figures["at_most"].value:
+    elif len(values) > 1 and values["at_least"].value > values["at_most"].value:
         yield (*path, "at_least"), "at_least is above at_most, so no value can hold; swap them"
 
 
-def _shown(path: Path, claim: ClaimFile, file: ExperimentFile) -> Iterator[Finding]:
+def _check_shown_by(path: Path, claim: ClaimFile, file: ExperimentFile) -> Iterator[Finding]:
     if claim.shown_by not in file.expect:
         yield (*path, "shown_by"), "no line of expect says that; write it there too"
     if claim.verdict != "holds":
@@ -315,7 +317,7 @@ def _labels(path: Path, reference: expect.Reference, file: ExperimentFile) -> It
     elif "workload=" in reference.labels and len(workloads) == 1:
         yield path, f"{reference.name}{reference.labels}: there is one workload; leave the label out"
         return
-    known = {
+    allowed = {
         "service": list(placed(file)),
         "workload": workloads,
         "region": list(dict.fromkeys(regions_of(file))),
@@ -324,8 +326,8 @@ def _labels(path: Path, reference: expect.Reference, file: ExperimentFile) -> It
     }
     for part in filter(None, reference.labels[1:-1].split(",")):
         label, _, value = part.partition("=")
-        if label in known and value not in known[label]:
+        if label in allowed and value not in allowed[label]:
             yield (
                 path,
-                f"{reference.name}{reference.labels}: no {label} is {value!r}; {did_you_mean(value, known[label])}",
+                f"{reference.name}{reference.labels}: no {label} is {value!r}; {did_you_mean(value, allowed[label])}",
             )

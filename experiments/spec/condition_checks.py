@@ -1,4 +1,4 @@
-"""Conditions of a schedule that can never come true, since no system emits their events."""
+"""Finds conditions in a schedule that can never become true, because no system emits their events."""
 
 from collections.abc import Iterator
 
@@ -14,34 +14,34 @@ from splitbrain.experiments.spec.systems import short_name
 
 
 def never_true(schedule: Schedule, systems: tuple[ChosenSystem, ...]) -> Iterator[Finding]:
-    """Each condition's events must be emitted by these systems, their clients or the fabric."""
+    """Check that each condition's event is emitted by one of these systems, their clients or the fabric."""
     events: list[type[Event]] = [*FABRIC_EVENTS]
     for system in systems:
         events += (*system.kind.events, *client_of(system.kind).events)
     names = " and ".join(dict.fromkeys(short_name(system.name) for system in systems))
-    known = {kind.__name__: kind for kind in events}
+    by_name = {kind.__name__: kind for kind in events}
     for path, text in _conditions(schedule):
         try:
             subject = conditions.subject_of(text)
         except conditions.MalformedCondition:  # reported by other checks
             continue
         if subject is not None:
-            yield from ((path, message) for message in _never_emitted(*subject, known, names))
+            yield from ((path, message) for message in _never_emitted(*subject, by_name, names))
 
 
-def _never_emitted(event: str, field: str, known: dict[str, type[Event]], system: str) -> Iterator[str]:
-    if event not in known:
-        yield f"this waits for {event!r}, which {system} never reports; {did_you_mean(event, known)}"
-    elif field and field not in known[event].__struct_fields__:
-        yield f"{event} has no {field!r}; {did_you_mean(field, known[event].__struct_fields__)}"
+def _never_emitted(event: str, field: str, by_name: dict[str, type[Event]], system: str) -> Iterator[str]:
+    if event not in by_name:
+        yield f"this waits for {event!r}, which {system} never reports; {did_you_mean(event, by_name)}"
+    elif field and field not in by_name[event].__struct_fields__:
+        yield f"{event} has no {field!r}; {did_you_mean(field, by_name[event].__struct_fields__)}"
 
 
 def _conditions(schedule: Schedule) -> Iterator[tuple[Path, str]]:
-    """All conditions, with their places."""
+    """All conditions of a schedule, with their paths in the file."""
     if schedule.steady is not None:
         yield ("chaos", "steady_state"), schedule.steady.condition
-    for place, text in enumerate(schedule.stop_when):
-        yield ("chaos", "stop_when", place), text
+    for index, text in enumerate(schedule.stop_when):
+        yield ("chaos", "stop_when", index), text
     for path, step in every_step(schedule):
         if step.when is not None:
             yield (*path, "when"), step.when

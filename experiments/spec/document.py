@@ -72,9 +72,9 @@ class Tree:
 
     def problem(self, path: Iterable[str | int], message: str) -> Problem:
         """A `Problem` at a path, with its line."""
-        way = tuple(path)
-        mark = self.mark_of(way)
-        return Problem(mark.file, mark.line, path_text(way), message)
+        parts = tuple(path)
+        mark = self.mark_of(parts)
+        return Problem(mark.file, mark.line, path_text(parts), message)
 
 
 def read_tree(path: Path) -> Tree:
@@ -172,7 +172,7 @@ def text_of(path: Path) -> str:
 
 
 class _Anchored(NamedTuple):
-    """The value that an alias refers to."""
+    """An anchored value, to which aliases refer."""
 
     tree: Tree
     values: int
@@ -185,11 +185,11 @@ class _Open:
 
     tree: Tree
     anchor: str | None
-    before: int  # values counted before it
-    key: str | None = None  # of a mapping: the key that waits for its value
-    depth: int = 1  # of what it holds, aliases unfolded, itself included
-    last: tuple[int, str] = (-1, "")  # of a mapping: where its last plain value ended, and that value
-    comma: str = ""  # the value that the waiting key follows without a blank
+    before: int  # the count of values when it was opened
+    key: str | None = None  # in a mapping: the key whose value comes next
+    depth: int = 1  # its nesting depth so far, itself included, with aliases expanded
+    last: tuple[int, str] = (-1, "")  # in a mapping: the end offset of the last plain value, and that value
+    comma: str = ""  # the previous value, if `key` follows its comma without a space
 
 
 class _Reader:
@@ -221,10 +221,10 @@ class _Reader:
         return self.root
 
     def path(self) -> str:
-        """Where in the file the reader is."""
-        return path_text(self._way())
+        """The path of the value that is being read."""
+        return path_text(self._path_parts())
 
-    def _way(self) -> Iterator[str | int]:
+    def _path_parts(self) -> Iterator[str | int]:
         for collection in self.open:
             value = collection.tree.value
             if isinstance(value, list):
@@ -259,7 +259,7 @@ class _Reader:
             self._take(tree, event)
 
     def _plain_value(self, value: str, event: Any) -> None:
-        """Report 31,5ms between braces, which is the value 31 and a key 5ms with nothing behind it."""
+        """Report a decimal comma between braces: YAML reads 31,5ms as the value 31 and a key 5ms without a value."""
         mapping = self.open[-1]
         key, before = mapping.key or "", mapping.comma
         if not value and before[-1:].isdecimal() and key[:1].isdecimal():
@@ -284,15 +284,15 @@ class _Reader:
         mapping.keys[key] = mark
 
     def _alias(self, event: Any) -> Tree:
-        found = self.anchors.get(event.anchor)
-        if found is None:
+        anchored = self.anchors.get(event.anchor)
+        if anchored is None:
             inside = any(collection.anchor == event.anchor for collection in self.open)
-            there = "is this very value, which can't hold itself" if inside else "is nowhere above"
-            self._refuse(event, f"the anchor &{event.anchor} {there}")
-        assert found is not None
-        self._count(event, found.values)
-        self._deepen(found.depth, event)
-        return found.tree
+            reason = "is this very value, which can't hold itself" if inside else "is nowhere above"
+            self._refuse(event, f"the anchor &{event.anchor} {reason}")
+        assert anchored is not None
+        self._count(event, anchored.values)
+        self._deepen(anchored.depth, event)
+        return anchored.tree
 
     def _deepen(self, inside: int, event: Any) -> None:
         """Record that the innermost collection holds a value of this depth, and enforce the limit."""

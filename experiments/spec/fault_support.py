@@ -1,4 +1,4 @@
-"""Finds the faults that a fabric or a system declares that it does not support."""
+"""Finds the faults in a file that its fabric or one of its systems does not support."""
 
 from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
@@ -26,7 +26,7 @@ class FaultSupport(NamedTuple):
     topology: Topology
 
     def refusal(self, name: str, fault: Fault) -> str | None:
-        """Why a fault can't be injected, as a message; None if it can. A system counts if the fault may hit it."""
+        """Why a fault can't be injected; None if it can. Only systems that the fault may hit are consulted."""
         fabric = FABRIC_TABLE[self.fabric]
         if (reason := fabric.why_unsupported(name)) is not None:
             return f"{name} can't be injected on {fabric.title}: {reason}"
@@ -59,7 +59,7 @@ def restricts_faults(system: type[Actor]) -> bool:
 
 
 def fault_support(file: ExperimentFile, fabric: str) -> FaultSupport | None:
-    """What decides which faults a valid file may have; None if all are supported."""
+    """The fabric and systems that restrict a valid file's faults; None if they support all faults."""
     systems = systems_of(file)
     is_restricted = any(restricts_faults(system.kind) for system in systems.values())
     if not is_restricted and FABRIC_TABLE[fabric].supported_faults is None:
@@ -69,7 +69,7 @@ def fault_support(file: ExperimentFile, fabric: str) -> FaultSupport | None:
 
 
 def check_support(file: ExperimentFile, fabric: str) -> Iterator[Finding]:
-    """The unsupported faults of an otherwise valid file. Those of its mixes have been left out."""
+    """The unsupported faults of an otherwise valid file. Unsupported steps of mixes were already dropped."""
     if (support := fault_support(file, fabric)) is None:
         return
     for path, step in schedule_of(file, fabric).steps:

@@ -1,7 +1,7 @@
-"""From the settings that actors, workloads and faults declare to models that read them from a file.
+"""Builds file models from the `Settings` classes that actors, workloads and faults declare.
 
-A `Settings` field holds a number of nanoseconds or a share; its unit marker says which text a file must give.
-One model serves the reading, the errors, the JSON Schema and the documentation.
+A `Settings` field holds a plain number, such as nanoseconds or a share; its unit marker determines how a file writes
+it. The same model is used for parsing, error messages, the JSON Schema and the documentation.
 """
 
 import inspect
@@ -24,26 +24,26 @@ from splitbrain.experiments.spec.latency import latency
 from splitbrain.experiments.spec.messages import shown
 from splitbrain.experiments.spec.written import default_text, purposes
 
-MAX_SEED = (1 << 63) - 1  # what the tables of a run can hold
+MAX_SEED = (1 << 63) - 1  # the largest that a run's tables can hold
 
 
 def reading(read: Callable[[Any], Any], schema: dict[str, Any]) -> Kind:
-    """A kind of value that is read from the file by `read`, whose ValueError becomes the message."""
+    """A `Kind` that parses a value with `read`, and reports its ValueError as the message."""
     return Text(read, schema)
 
 
 def read_as(read: Callable[[Any], Any], schema: dict[str, Any]) -> Any:
-    """A type that is read from the file by `read`."""
+    """A type annotation for a value that is parsed with `read`."""
     return Annotated[Any, reading(read, schema)]
 
 
 def text_schema(pattern: str, example: str, description: str) -> dict[str, Any]:
-    """The JSON Schema of a text with a unit."""
+    """The JSON Schema of a string with a unit."""
     return {"type": "string", "pattern": pattern, "examples": [example], "description": description}
 
 
 def target(value: Any) -> tuple[str, ...]:
-    """One word or a list of words that name nodes."""
+    """Parse a target: one word that selects nodes, or a list of such words."""
     words = value if isinstance(value, list) else [value]
     if not words:
         raise ValueError("the list names no nodes")
@@ -54,14 +54,14 @@ def target(value: Any) -> tuple[str, ...]:
 
 
 def target_pair(value: Any) -> tuple[tuple[str, ...], tuple[str, ...]]:
-    """Two targets."""
+    """Parse a list of two targets."""
     if not isinstance(value, list) or len(value) != 2:
         raise ValueError(f"{value!r} is not two targets; write them as [us-east-1, n3]")
     return target(value[0]), target(value[1])
 
 
 def mix(value: Any) -> dict[str, float]:
-    """Shares by function that add up to 100%."""
+    """Parse an operation mix: a share for each function, adding up to 100%."""
     if not isinstance(value, dict) or not value:
         raise ValueError(f"{value!r} is not a mix; write it as {{read: 50%, write: 50%}}")
     shares = {}
@@ -76,34 +76,34 @@ def mix(value: Any) -> dict[str, float]:
 
 
 def halves(value: Any) -> str:
-    """How to split the cluster."""
+    """Parse how to split the cluster in two: `random` or `regions`."""
     if value not in ("random", "regions"):
         raise ValueError(f"{value!r} splits nothing; write random or regions")
     return str(value)
 
 
 def name(value: Any) -> str:
-    """A word that names something."""
+    """Parse a name, which may be any string."""
     if not isinstance(value, str):
         raise ValueError(f"{value!r} is not a name")
     return value
 
 
 def seeds(value: Any) -> tuple[int, ...]:
-    """One seed or several."""
-    found = value if isinstance(value, list) else [value]
-    if not found:
+    """Parse one seed, or a list of distinct seeds."""
+    listed = value if isinstance(value, list) else [value]
+    if not listed:
         raise ValueError("the list is empty; leave it out, or name a seed")
-    for seed in found:
+    for seed in listed:
         if isinstance(seed, bool) or not isinstance(seed, int) or not 0 <= seed <= MAX_SEED:
             raise ValueError(f"{shown(seed)} is not a seed; a seed is a whole number from 0 to {MAX_SEED:,}")
-    if len(set(found)) < len(found):
+    if len(set(listed)) < len(listed):
         raise ValueError("a seed appears twice; the same seed gives the same run")
-    return tuple(found)
+    return tuple(listed)
 
 
 def capacity(value: Any) -> Capacity:
-    """A machine's costs, from the file that holds them."""
+    """Read a machine's costs from the file that `value` names."""
     if not isinstance(value, str):
         raise ValueError(f"{value!r} is not a file; `splitbrain calibrate machine.yaml` makes one")
     try:
@@ -113,7 +113,7 @@ def capacity(value: Any) -> Capacity:
 
 
 def figure(value: Any) -> str:
-    """A number with or without a unit, as an expectation would have it."""
+    """Parse a number with or without a unit, in the syntax of expectations. Returns it as text."""
     if type(value) in (int, float) and not abs(value) <= quantities.MAX_WHOLE:
         raise ValueError(f"{shown(value)} is too large; the limit is {quantities.MAX_WHOLE:,}, so write that or less")
     text = str(value) if isinstance(value, int | float | str) and not isinstance(value, bool) else ""
@@ -136,7 +136,7 @@ _TARGET = {
 }
 
 Duration: TypeAlias = Annotated[
-    int,  # ns
+    int,  # in ns
     reading(quantities.duration_ns, text_schema(_DURATION, "150ms", Unit.DURATION.value)),
 ]
 Seeds: TypeAlias = Annotated[
@@ -223,7 +223,7 @@ UNIT_TYPES: dict[Unit, Any] = {
 }
 
 _WHOLE = Annotated[int, msgspec.Meta(ge=-MAX_INT64, le=quantities.MAX_WHOLE)]
-"""The general limit, for the whole numbers that cost nothing when they are huge."""
+"""An integer with the default limit, for settings that cost nothing when they are huge."""
 
 
 @cache
@@ -235,7 +235,7 @@ def settings_model(kind: type[Settings]) -> type[FileModel]:
 
 
 def _key_of(kind: type[msgspec.Struct], field: msgspec.structs.FieldInfo) -> tuple[Any, Key]:
-    """`file_field` with the general limit, which a field that a user's class declares does not get."""
+    """Like `file_field`, with the default integer limit unless a user-defined class declares the field."""
     owner = next(base for base in kind.__mro__ if field.name in inspect.get_annotations(base))
     return file_field(field, purposes(kind), limited=owner.__module__.startswith("splitbrain."))
 
@@ -246,7 +246,7 @@ def file_field(
     """The type and `Key` that read a struct's field from a file, for `create_model`.
 
     Args:
-        limited: give a whole number that declares no limit the general one.
+        limited: apply the default limit to an integer that declares none.
     """
     purpose = purposes.get(field.name)
     return _type(field.type, limited), Key(_default(field), file_key(field.name), purpose, _written_default(field))
@@ -271,7 +271,7 @@ def attribute_of(field: str) -> str:
 
 
 def _written_default(field: msgspec.structs.FieldInfo) -> Any:
-    """The default as a file would write it, for the schema; inside it is a number."""
+    """The default as a file would write it (`150ms`, not nanoseconds), for the schema."""
     text = None if field.required else default_text(field)
     return None if text in (None, "none") or text.startswith(("{", "[")) else scalar(text)
 
@@ -289,7 +289,7 @@ def _default(field: msgspec.structs.FieldInfo) -> Any:
 
 
 def _type(annotation: Any, limited: bool) -> Any:
-    """The type that reads what a Settings field holds."""
+    """The type annotation that parses a `Settings` field from a file."""
     if get_origin(annotation) is Annotated:
         unit = next((mark for mark in annotation.__metadata__ if isinstance(mark, Unit)), None)
         bounds = [msgspec.Meta(le=mark.value) for mark in annotation.__metadata__ if isinstance(mark, Most)]

@@ -3,7 +3,7 @@
     class CpuFile(FileModel):
         cores: int = key(default=1, ge=1, description="messages that a server works on at once")
 
-All mistakes are found in one pass. A library for this would do more, and would take a small command half of its time
+All errors are found in one pass. A validation library would do more, but would take half of a small command's time
 to import.
 """
 
@@ -37,7 +37,7 @@ MAX_MISTAKES = 1_000  # per file, because finding a similar key for each unknown
 
 
 class Unreadable(ValueError):
-    """Values of a file that can't be read, each with its place and a message."""
+    """Raised for invalid values in a file; `mistakes` has the path and a message for each."""
 
     def __init__(self, mistakes: list[Mistake]) -> None:
         super().__init__("; ".join(mistake.message for mistake in mistakes[:10]))
@@ -45,7 +45,7 @@ class Unreadable(ValueError):
 
 
 class Key(NamedTuple):
-    """A key of a file."""
+    """The declaration of a key: its default, description and limits."""
 
     default: Any = ...  # `...` if the key is required
     alias: str | None = None  # the file's key, if it differs from the attribute's name
@@ -67,12 +67,12 @@ def key(
     written: Any = None,
     **limits: Any,
 ) -> Any:
-    """A key, as the value of an attribute in a model's class. See `Key` and `Limits`."""
+    """Declare a key, as the value of an attribute in a model's class. `limits` are the fields of `Limits`."""
     return Key(default, alias, description, written, Limits(**limits))
 
 
 class Field(NamedTuple):
-    """A key with its place in a model."""
+    """A declared key, with its name, its type and the `Kind` that parses it."""
 
     name: str  # in the file
     key: Key
@@ -106,14 +106,14 @@ class FileModel:
     """A part of a file. Unknown keys are errors, and no value is converted silently."""
 
     model_fields_set: frozenset[str]
-    """Attributes that the file gives a value for."""
+    """The attributes that the file sets explicitly."""
     added: ClassVar[Mapping[str, tuple[Any, Key]]] = {}
-    """Attribute -> type and key, of a class that is made from tables."""
+    """Attribute -> type and key, for the keys that `create_model` adds."""
 
     def __init__(self, **values: Any) -> None:
-        """Take values as `model_validate` reads them; all others have their defaults."""
+        """Set already parsed values; all other attributes get their defaults."""
         keys = _keys_of(type(self))
-        attributes = keys.defaults.copy()  # a step has some 80 keys, and a copy is the fastest way to them
+        attributes = keys.defaults.copy()  # a step has some 80 keys; copying is the fastest way to set them
         for name, value in keys.fresh.items():
             attributes[name] = value.copy()
         attributes.update(values, model_fields_set=frozenset(values))
@@ -128,16 +128,16 @@ class FileModel:
 
     @classmethod
     def model_validate(cls, value: Any) -> Self:
-        """Read the values of a file. Raises Unreadable with all mistakes."""
-        wrong: list[Mistake] = []
-        found = cls.read(value, (), wrong)
-        if found is None or wrong:
-            raise Unreadable(wrong)
-        return found
+        """Parse and validate plain values. Raises Unreadable with all errors."""
+        mistakes: list[Mistake] = []
+        model = cls.read(value, (), mistakes)
+        if model is None or mistakes:
+            raise Unreadable(mistakes)
+        return model
 
     @classmethod
     def read(cls, value: Any, path: Path, wrong: list[Mistake]) -> Self | None:
-        """Read this part of a file, as `Kind.read` does."""
+        """Parse a mapping into this model, and append any errors to `wrong`."""
         if not isinstance(value, dict):
             wrong.append(Mistake(path, not_of(dict, value) + cls._as_mapping(value)))
             return None
@@ -152,8 +152,8 @@ class FileModel:
                 wrong.append(Mistake((*path, name), f"the key {name!r} is missing"))
         if len(values) < len(value):
             unknown = (name for name in value if name not in keys.by_name)
-            words = (Mistake((*path, name), unknown_key(str(name), keys.by_name, path)) for name in unknown)
-            wrong += islice(words, max(0, MAX_MISTAKES - len(wrong)))
+            mistakes = (Mistake((*path, name), unknown_key(str(name), keys.by_name, path)) for name in unknown)
+            wrong += islice(mistakes, max(0, MAX_MISTAKES - len(wrong)))
         return cls(**values)
 
     @classmethod
@@ -172,27 +172,29 @@ class FileModel:
 
     def model_dump(self, *, exclude_none: bool = False) -> dict[str, Any]:
         """Key -> value, including defaults, with nested models as mappings; optionally without None values."""
-        found = {}
+        dumped = {}
         for attribute, field in fields_of(type(self)).items():
             value = getattr(self, attribute)
             if value is not None or not exclude_none:
-                inside = isinstance(value, FileModel)
-                found[field.name] = value.model_dump(exclude_none=exclude_none) if inside else value
-        return found
+                is_nested = isinstance(value, FileModel)
+                dumped[field.name] = value.model_dump(exclude_none=exclude_none) if is_nested else value
+        return dumped
 
     @classmethod
     def model_json_schema(cls) -> Schema:
-        """The JSON Schema of it, with those of all models inside."""
+        """The JSON Schema of this model, with those of nested models under `$defs`."""
         parts: Parts = {}
-        whole = _schema_of(cls, parts)
-        written: dict[str, Schema] = {}
-        while len(written) < len(parts):  # a part may add further parts
-            written |= {name: _schema_of(model, parts) for model, name in list(parts.items()) if name not in written}
-        return {"$defs": dict(sorted(written.items())), **whole}
+        root = _schema_of(cls, parts)
+        definitions: dict[str, Schema] = {}
+        while len(definitions) < len(parts):  # a part may add further parts
+            definitions |= {
+                name: _schema_of(model, parts) for model, name in list(parts.items()) if name not in definitions
+            }
+        return {"$defs": dict(sorted(definitions.items())), **root}
 
 
 class Part(Kind):
-    """A mapping with the keys of a model, which is made when the first such value is read."""
+    """A mapping that a model parses. The model is built on first use."""
 
     def __init__(self, model: Callable[[], type[FileModel]]) -> None:
         self.model = model
@@ -206,7 +208,7 @@ class Part(Kind):
 
 
 def _free_name(name: str, parts: Parts) -> str:
-    """A name that no part has yet."""
+    """Make a name unique among the schema's definitions."""
     return name if name not in parts.values() else _free_name(f"{name}_", parts)
 
 
@@ -217,11 +219,11 @@ def create_model(
     base: type[FileModel] = FileModel,
     about: str | None = None,
 ) -> Any:
-    """A model made from tables.
+    """Create a model class at run time, for keys that come from a table.
 
     Args:
-        added: attribute -> type and key, beside or in place of those of `base`.
-        about: what it is for, in documents.
+        added: attribute -> type and key; these extend or override the keys of `base`.
+        about: the model's description in generated documents.
     """
     return type(name, (base,), {"added": added, "__doc__": about})
 
@@ -236,10 +238,10 @@ def _keys_of(model: type[FileModel]) -> Keys:
     if model not in _KEYS:
         types = get_type_hints(model, include_extras=True)
         declared = ((name, kind, getattr(model, name, None)) for name, kind in types.items())
-        found = {name: (kind, key) for name, kind, key in declared if isinstance(key, Key)}
+        keys = {name: (kind, key) for name, kind, key in declared if isinstance(key, Key)}
         for base in reversed(model.__mro__):
-            found |= vars(base).get("added", {})
-        _KEYS[model] = Keys.of({name: _field(name, *one) for name, one in found.items()})
+            keys |= vars(base).get("added", {})
+        _KEYS[model] = Keys.of({name: _field(name, *declaration) for name, declaration in keys.items()})
     return _KEYS[model]
 
 
@@ -261,8 +263,8 @@ def kind_of(annotation: Any) -> Kind:
         return Limited(kind, Limits(ge=least, le=most)) if bounds else kind
     if origin in (Union, types.UnionType):
         kinds = [kind_of(part) for part in inner if part is not type(None)]
-        one = kinds[0] if len(kinds) == 1 else _number_or_word(*kinds)
-        return Maybe(one) if len(kinds) < len(inner) else one
+        single = kinds[0] if len(kinds) == 1 else _number_or_word(*kinds)
+        return Maybe(single) if len(kinds) < len(inner) else single
     if origin is Literal:
         return Words(inner)
     if origin is list:
@@ -278,21 +280,21 @@ def kind_of(annotation: Any) -> Kind:
     raise TypeError(f"a value of type {annotation} can't be read from a file; give it a unit marker")
 
 
-def _number_or_word(one: Kind, other: Kind) -> Kind:
-    """Either of two, such as int | Literal["all"], in any order."""
-    number, word = (other, one) if one.schema({}).get("type") == "string" else (one, other)
+def _number_or_word(first: Kind, second: Kind) -> Kind:
+    """The `Kind` for a union of a number and a string, such as int | Literal["all"], in either order."""
+    number, word = (second, first) if first.schema({}).get("type") == "string" else (first, second)
     return OneOf(lambda value: not isinstance(value, str) or (len(value) > 19 and value.isdecimal()), number, word)
 
 
 def _schema_of(model: type[FileModel], parts: Parts) -> Schema:
     """The JSON Schema of a model's keys."""
     fields = fields_of(model).values()
-    found: Schema = {"title": model.__name__, "type": "object", "additionalProperties": False}
+    schema: Schema = {"title": model.__name__, "type": "object", "additionalProperties": False}
     if model.__doc__:
-        found["description"] = inspect.cleandoc(model.__doc__)
-    found["properties"] = {field.name: field.kind.schema(parts) | _about(field.key) for field in fields}
+        schema["description"] = inspect.cleandoc(model.__doc__)
+    schema["properties"] = {field.name: field.kind.schema(parts) | _about(field.key) for field in fields}
     required = [field.name for field in fields if field.key.is_required]
-    return found | ({"required": required} if required else {})
+    return schema | ({"required": required} if required else {})
 
 
 def _about(declared: Key) -> Schema:

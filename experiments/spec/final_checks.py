@@ -17,7 +17,7 @@ from splitbrain.experiments.spec.written import duration_text
 
 
 def check_final(file: ExperimentFile) -> Iterator[Finding]:
-    """The errors in the times of the phase, and in the final calls of the workloads. The systems must be valid."""
+    """Errors in the final phase's times and in the workloads' final calls. The systems must be valid."""
     if file.final is None:
         return
     for key, time_ns in (("wait", file.final.wait), ("timeout", file.final.timeout)):
@@ -47,9 +47,9 @@ def _wrong_calls(file: ExperimentFile, workload: NamedWorkload) -> Iterator[str]
     elif len(calls) > most:
         made = f"{name} has more than {most:,} final calls, each for {servers:,} servers"
         yield f"{made}; the limit is {MAX_FINAL_READS:,} final reads, so use fewer keys"
-    elif known := functions_of(systems[service]):
-        for function in dict.fromkeys(call.function for call in calls if call.function not in known):
-            yield f"the final calls of {name} use {function!r}, which the system lacks; it has {', '.join(known)}"
+    elif offered := functions_of(systems[service]):
+        for function in dict.fromkeys(call.function for call in calls if call.function not in offered):
+            yield f"the final calls of {name} use {function!r}, which the system lacks; it has {', '.join(offered)}"
 
 
 def odd_final(file: ExperimentFile) -> Iterator[Finding]:

@@ -1,4 +1,4 @@
-"""The chaos of a file, with its mixes fitted to its cluster and to the faults that its system claims to survive.
+"""Builds a file's fault schedule, fitting its mixes to the cluster and to the systems' fault models.
 
 A step of a mix that exceeds the system's fault model is left out, or its numbers are clipped. So is a step whose target
 the cluster lacks, such as the minority of two servers. The file's own steps are never changed.
@@ -85,7 +85,7 @@ def missing_target(step: Any, topology: Topology | None) -> str | None:
 
 
 class Schedule(NamedTuple):
-    """The chaos of a file, however it is written."""
+    """A file's `chaos` in one form, whether it is written as a list, a mapping or the name of a mix."""
 
     steps: list[tuple[Path, Any]]  # (its path in the file, the step)
     steady: Any  # a SteadyFile, or None
@@ -99,27 +99,27 @@ class Schedule(NamedTuple):
 def schedule_of(file: ExperimentFile, fabric: str = SIMULATOR) -> Schedule:
     """The chaos of a file: its own steps, then those of its mixes. Raises LookupError for an unknown mix."""
     if isinstance(file.chaos, list):
-        return Schedule([(("chaos", place), step) for place, step in enumerate(file.chaos)], None, [], [], [])
-    steps: list[tuple[Path, Any]] = [(("chaos", "steps", place), step) for place, step in enumerate(file.chaos.steps)]
+        return Schedule([(("chaos", index), step) for index, step in enumerate(file.chaos)], None, [], [], [])
+    steps: list[tuple[Path, Any]] = [(("chaos", "steps", index), step) for index, step in enumerate(file.chaos.steps)]
     systems, beyond = bearing(file), file.chaos.beyond_fault_model
-    found = Schedule(steps, file.chaos.steady_state, file.chaos.stop_when, [], [])
+    schedule = Schedule(steps, file.chaos.steady_state, file.chaos.stop_when, [], [])
     topology = topology_of(file) if file.chaos.mixes else None
     for name in file.chaos.mixes:
-        for place, step in enumerate(mixes.load(name)):
+        for index, step in enumerate(mixes.load(name)):
             fitted = fit(step, systems, beyond=beyond)
             if fitted.step is None or any(map(FABRIC_TABLE[fabric].why_unsupported, chosen(step, FAULTS))):
-                found.left_out.extend(chosen(step, FAULTS))
+                schedule.left_out.extend(chosen(step, FAULTS))
             elif (missing := missing_target(step, topology)) is not None:
-                found.left_out.append(missing)
+                schedule.left_out.append(missing)
             else:
-                # A target may still be nobody at the moment, such as the leader during an election.
-                steps.append((("chaos", name, place), fitted.step.model_copy(update={"allow_empty": True})))
-                found.clipped.extend(fitted.clipped)
-    return found
+                # A target may still match no node at times, such as the leader during an election.
+                steps.append((("chaos", name, index), fitted.step.model_copy(update={"allow_empty": True})))
+                schedule.clipped.extend(fitted.clipped)
+    return schedule
 
 
 def why_left_out(left_out: Iterable[str], systems: str, fabric: str = SIMULATOR) -> Iterator[str]:
-    """Up to three lines on `Schedule.left_out`, for systems with these names."""
+    """Explain `Schedule.left_out` in up to three lines. `systems`: the systems' names, as text."""
     faults = list(dict.fromkeys(left_out))
     row = FABRIC_TABLE[fabric]
     if refused := [fault for fault in faults if ON not in fault and row.why_unsupported(fault) is not None]:
@@ -132,13 +132,13 @@ def why_left_out(left_out: Iterable[str], systems: str, fabric: str = SIMULATOR)
 
 def every_step(schedule: Schedule) -> Iterator[tuple[Path, Any]]:
     """All steps with their paths, those inside blocks too."""
-    waiting = list(reversed(schedule.steps))
-    while waiting:
-        path, step = waiting.pop()
+    stack = list(reversed(schedule.steps))
+    while stack:
+        path, step = stack.pop()
         yield path, step
         for block in ("together", "sequence", "one_of"):
             children = enumerate(getattr(step, block) or ())
-            waiting += reversed([((*path, block, place), child) for place, child in children])
+            stack += reversed([((*path, block, index), child) for index, child in children])
 
 
 def bearing(file: ExperimentFile) -> tuple[ChosenSystem, ...]:

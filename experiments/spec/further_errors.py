@@ -16,15 +16,15 @@ RELIED_ON = ("system", "services")
 
 
 def found_without(plain: dict[str, Any], wrong: Sequence[Path], variants: tuple[str, ...]) -> Iterator[Finding]:
-    """The findings about the rest of a file.
+    """Check the rest of a file after removing its unreadable values.
 
     Args:
-        plain: the file's values; the wrong ones are removed in place.
+        plain: the file's values; the unreadable ones are removed in place.
         wrong: the paths of the values that can't be read.
     """
     if any(path[:1] and path[0] in RELIED_ON and len(path) <= 2 for path in wrong):
         return
-    if not all(_taken_out(plain, path) for path in wrong):
+    if not all(_remove_value(plain, path) for path in wrong):
         return
     if any(path[0] == "cluster" for path in wrong) and not _has_servers(plain):
         return
@@ -33,11 +33,11 @@ def found_without(plain: dict[str, Any], wrong: Sequence[Path], variants: tuple[
     except Unreadable:
         return
     for path, message in check_file(file, variants):
-        if not any(_same_place(path, other) for other in wrong):
+        if not any(_overlaps(path, other) for other in wrong):
             yield path, message
 
 
-def _taken_out(plain: Any, path: Path) -> bool:
+def _remove_value(plain: Any, path: Path) -> bool:
     """Remove a value from its mapping; False if it is not in a mapping. List items stay, to keep their indexes."""
     for part in path[:-1]:
         try:
@@ -56,7 +56,7 @@ def _has_servers(plain: dict[str, Any]) -> bool:
     return isinstance(cluster, dict) and ("nodes" in cluster or "regions" in cluster)
 
 
-def _same_place(one: Path, other: Path) -> bool:
+def _overlaps(first: Path, second: Path) -> bool:
     """Whether one path is a prefix of the other."""
-    shared = min(len(one), len(other))
-    return one[:shared] == other[:shared]
+    shared = min(len(first), len(second))
+    return first[:shared] == second[:shared]

@@ -1,4 +1,4 @@
-"""Finds the settings that a file gives, and that have no effect in any of its runs. `setting_needs` has the table."""
+"""Finds settings that a file sets but that have no effect in any of its runs. The rules are in `setting_needs`."""
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping
@@ -17,17 +17,17 @@ from splitbrain.experiments.spec.setting_needs import NEEDS, RETRY, Need, Possib
 
 
 class Part(NamedTuple):
-    """A system or a workload of a file, with the needs of its settings."""
+    """A system or a workload of a file, with the preconditions of its settings."""
 
     path: Path
-    model: FileModel  # what the file gives for it
+    model: FileModel  # its settings as written in the file
     settings: Settings
     needs: Mapping[str, Need]
     regions: tuple[str, ...] = ()  # of its servers
 
 
 def idle_settings(files: Iterable[ExperimentFile]) -> dict[Path, str]:
-    """Path -> a warning, for each setting that has no effect in any of those of these valid files that give it."""
+    """Path -> a warning, for each setting that has no effect in any of the valid `files` that set it."""
     lacking: dict[Path, Need] = {}
     used: set[Path] = set()
     for file in files:
@@ -53,24 +53,24 @@ def is_idle(file: ExperimentFile, path: Path) -> bool:
 
 
 def _given_with_needs(file: ExperimentFile) -> Iterator[tuple[Path, Need, Possible]]:
-    """The settings with a need that a file gives, unless it only turns them off."""
+    """The settings that a file sets and that have a precondition, except those that it sets to off."""
     for part in _parts(file):
-        given = [*_given(part.model), *(one for model in _varied(file, part) for one in _given(model))]
+        given = [*_given(part.model), *(pair for model in _varied(file, part) for pair in _given(model))]
         keys = dict.fromkeys(key for key, value in given if key in part.needs and value)
         possible = _possible(file, part, given) if keys else {}
         yield from (((*part.path, *key.split(".")), part.needs[key], possible) for key in keys)
 
 
 def _parts(file: ExperimentFile) -> Iterator[Part]:
-    """Those of splitbrain's own. A user's class, also as a mutant, may read any setting."""
+    """The built-in systems and workloads. A user-defined class, even a mutant, may read any setting."""
     for (service, system), regions in zip(systems_of(file).items(), placed(file).values(), strict=True):
         if ":" not in system.name + (getattr(system.settings, "mutant", None) or ""):
             choice: Any = file.system if file.services is None else file.services[service]
             needs = RETRY | NEEDS.get(system.name, {})
             yield Part(system.path, model_of(choice, system.name), system.settings, needs, regions)
-    for place, workload in enumerate(workloads_of(file)):
+    for index, workload in enumerate(workloads_of(file)):
         if ":" not in workload.name:
-            choice = file.workload[place] if isinstance(file.workload, list) else file.workload
+            choice = file.workload[index] if isinstance(file.workload, list) else file.workload
             yield Part(workload.path, model_of(choice, workload.name), workload.settings, RETRY)
 
 
@@ -91,7 +91,7 @@ def _values(settings: Settings, prefix: str = "") -> Iterator[tuple[str, Any]]:
 
 
 def _varied(file: ExperimentFile, part: Part) -> Iterator[FileModel]:
-    """What each value under `hunt: vary` gives for this part. Wrong values are left out: a hunt reports them."""
+    """This part's settings for each value under `hunt.vary`. Invalid values are skipped: a hunt reports them."""
     for path, values in file.hunt.vary.items():
         for value in values:
             for key in reversed(path.split(".")):
@@ -107,21 +107,21 @@ def _varied(file: ExperimentFile, part: Part) -> Iterator[FileModel]:
 
 def _possible(file: ExperimentFile, part: Part, given: Iterable[tuple[str, Any]]) -> Possible:
     """The values that the settings of a part may have in some run of this file, or of a hunt with it."""
-    found: dict[str, list[Any]] = defaultdict(list)
+    possible: dict[str, list[Any]] = defaultdict(list)
     steps = [step for _, step in every_step(schedule_of(file))]
     changes = [model_of(step, "configure") for step in steps if "configure" in chosen(step, FAULTS)]
-    outside = [one for one in file.hunt.outside if isinstance(one, dict)]
+    outside = [entry for entry in file.hunt.outside if isinstance(entry, dict)]
     for key, value in (*_values(part.settings), *given):
-        found[key].append(value)
-    for change in (*(one.model_dump() for one in changes), *(one.get("configure") for one in outside)):
+        possible[key].append(value)
+    for change in (*(entry.model_dump() for entry in changes), *(entry.get("configure") for entry in outside)):
         if isinstance(change, dict) and isinstance(change.get("to"), int):
-            found[str(change.get("setting"))].append(change["to"])
+            possible[str(change.get("setting"))].append(change["to"])
     varied = [path.split(".") for path in file.hunt.vary]
-    is_placed_anew = any({"nodes", "regions"} & {*path} or len(path) < len(part.path) for path in varied)
-    more = [MAX_NODES] if is_placed_anew else []
-    found[setting_needs.SERVERS] = [len(part.regions), *more]
-    found[setting_needs.REGIONS] = [len(set(part.regions)), *more]
-    named = [*(name for step in steps for name in chosen(step, FAULTS)), *(key for one in outside for key in one)]
+    varies_placement = any({"nodes", "regions"} & {*path} or len(path) < len(part.path) for path in varied)
+    more = [MAX_NODES] if varies_placement else []
+    possible[setting_needs.SERVERS] = [len(part.regions), *more]
+    possible[setting_needs.REGIONS] = [len(set(part.regions)), *more]
+    named = [*(name for step in steps for name in chosen(step, FAULTS)), *(key for entry in outside for key in entry)]
     is_unknown = "fault" in named or any(step.fault for step in steps) or any(path[0] == "chaos" for path in varied)
-    found[setting_needs.FAULTS] = list(FAULTS) if is_unknown else named
-    return found
+    possible[setting_needs.FAULTS] = list(FAULTS) if is_unknown else named
+    return possible

@@ -32,7 +32,7 @@ class Kind:
         raise NotImplementedError
 
     def schema(self, parts: Parts) -> Schema:
-        """The JSON Schema of it; the models that it refers to are added to `parts`."""
+        """The JSON Schema of this kind; the models that it refers to are added to `parts`."""
         raise NotImplementedError
 
 
@@ -83,7 +83,7 @@ class Words(Kind):
 
 
 class Text(Kind):
-    """A value that a function reads; the message of its ValueError says what is wrong."""
+    """A value that a function parses; the function's ValueError becomes the error message."""
 
     def __init__(self, function: Callable[[Any], Any], schema: Schema) -> None:
         self.function = function
@@ -100,7 +100,7 @@ class Text(Kind):
 
 
 class Maybe(Kind):
-    """A value or none."""
+    """An optional value."""
 
     def __init__(self, inner: Kind) -> None:
         self.inner = inner
@@ -122,7 +122,7 @@ class Several(Kind):
         if not isinstance(value, list):
             wrong.append(Mistake(path, not_of(list, value)))
             return []
-        return [self.item.read(item, (*path, place), wrong) for place, item in enumerate(value)]
+        return [self.item.read(item, (*path, index), wrong) for index, item in enumerate(value)]
 
     def schema(self, parts: Parts) -> Schema:
         return {"type": "array", "items": self.item.schema(parts)}
@@ -168,7 +168,7 @@ class Limits(NamedTuple):
         return None
 
     def broken_by(self, value: Any) -> Iterator[str]:
-        """Messages for the limits that a value breaks, once it is read."""
+        """A message for each limit that a parsed value violates."""
         if (message := self.out_of_range(value)) is not None:
             yield message
         if self.min_length is not None and len(value) < self.min_length:
@@ -197,17 +197,17 @@ class Limited(Kind):
             wrong.append(Mistake(path, message))
             return None
         before = len(wrong)
-        found = self.inner.read(value, path, wrong)
-        if found is not None and len(wrong) == before:
-            wrong.extend(Mistake(path, message) for message in self.limits.broken_by(found))
-        return found
+        parsed = self.inner.read(value, path, wrong)
+        if parsed is not None and len(wrong) == before:
+            wrong.extend(Mistake(path, message) for message in self.limits.broken_by(parsed))
+        return parsed
 
     def schema(self, parts: Parts) -> Schema:
-        found = self.inner.schema(parts)
-        limited = found["anyOf"][0] if isinstance(self.inner, Maybe) else found
+        schema = self.inner.schema(parts)
+        limited = schema["anyOf"][0] if isinstance(self.inner, Maybe) else schema
         names = self.LIMITS | self.LENGTHS.get(limited.get("type", ""), {})
         limited |= {names[name]: limit for name, limit in self.limits._asdict().items() if limit is not None}
-        return found
+        return schema
 
 
 class Prepared(Kind):

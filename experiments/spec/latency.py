@@ -8,18 +8,18 @@ from splitbrain.experiments.spec.quantities import duration_ns
 from splitbrain.experiments.spec.round_trips import Matrix, read_round_trips
 
 TABLES = (".csv", ".tsv", ".txt")
-FILE = "file"  # the key of a table whose rows are chosen by the values of its other columns
+FILE = "file"  # the key that names a CSV file; other keys beside it select rows by column
 HERE = "the experiment file"
 WRITTEN = "written"  # the name of a profile that is not built in
 INSIDE_REGION_RTT_MS = 0.5  # the default if written round trips give none inside a region
 
 
 def latency(value: Any) -> str | Profile:
-    """A profile's name, or the profile that is written out. Raises ValueError."""
+    """Parse `cluster.latency` into a built-in profile's name, or a profile. Raises ValueError."""
     if isinstance(value, str):
         return _profile_of_file(value, {}) if names_a_file(value) else value
     if isinstance(value, dict) and isinstance(value.get(FILE), str):
-        where = {column: str(wanted) for column, wanted in value.items() if column != FILE}
+        where = {column: str(cell) for column, cell in value.items() if column != FILE}
         return _profile_of_file(value[FILE], where)
     if not isinstance(value, dict) or not all(isinstance(row, dict) and row for row in value.values()) or not value:
         raise ValueError(f"{value!r} is neither a profile nor a matrix; write round trips as {{us: {{eu: 80ms}}}}")
@@ -40,17 +40,17 @@ def _profile_of_file(name: str, where: dict[str, str]) -> Profile:
 
 
 def written_profile(rtt_ns: Matrix, source: str = HERE) -> Profile:
-    """The profile of a file's own round trips.
+    """Build a profile from round-trip times that the user gives.
 
-    One direction is used for both if the other is missing. From a region to itself means inside that region.
+    If one direction is missing, the other is used for both. A region's trip to itself is the trip inside that region.
     """
     regions = tuple(dict.fromkeys((*rtt_ns, *(target for row in rtt_ns.values() for target in row))))
     rtt_ms: dict[str, dict[str, float]] = {region: {} for region in regions}
-    for one, row in rtt_ns.items():
-        for other, value_ns in row.items():
-            if one != other:
-                rtt_ms[one][other] = value_ns / 1e6
-                rtt_ms[other].setdefault(one, value_ns / 1e6)
+    for origin, row in rtt_ns.items():
+        for destination, value_ns in row.items():
+            if origin != destination:
+                rtt_ms[origin][destination] = value_ns / 1e6
+                rtt_ms[destination].setdefault(origin, value_ns / 1e6)
     return Profile(
         name=WRITTEN,
         description=f"Round trips as {source} has them, without jitter.",

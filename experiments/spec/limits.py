@@ -1,8 +1,8 @@
-"""Limits on what several values of a file make together: the memory of a run, and the work until its end.
+"""Limits on combinations of a file's values, which bound a run's memory and its total work.
 
-A single number's limit is declared at its field (`Most`), or else is the general one of its type (`quantities`).
+A single number's limit is declared at its field (`Most`), or else is the default for its type (`quantities`).
 Each limit here is about where a simulated run needs more than 24 GB, or many hours; the comments give the measured
-cost of a unit. A setting that has no effect in a file (`setting_needs`) costs nothing, and is not limited here.
+cost per unit. A setting that has no effect in a file (`setting_needs`) costs nothing, and is not limited here.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
@@ -39,7 +39,7 @@ from splitbrain.experiments.spec.problem import Finding, Path
 from splitbrain.experiments.spec.written import duration_text
 
 MAX_ALL_CLIENTS = 50_000_000  # of all workloads; 500 B
-MAX_OPERATIONS = 10_000_000_000  # that the rate of a workload asks for; 5 us or more
+MAX_OPERATIONS = 10_000_000_000  # implied by a workload's rate; 5 us or more
 MAX_ROUNDS = 1_000_000_000  # of a period, on all servers of a service or all clients of a closed loop; 10 to 50 us
 MAX_FAULT_ROUNDS = 500_000_000  # of a fault's period, or steps of a block; 35 to 90 us
 MAX_FINAL_READS = 1_000_000  # of a workload: calls x servers. Validation lists the calls, and clients hold the reads
@@ -47,14 +47,14 @@ MIN_LINK_BYTES_S = 1e-6  # of the fault `bandwidth`; below it a message of 10 kB
 
 
 class Scale(NamedTuple):
-    """How large a service and a run are."""
+    """The size of a service and the length of a run."""
 
     servers: int
     length_ns: int  # 0 if the work need not grow with it: the run may stop early, or is in real time
 
 
 class Product(NamedTuple):
-    """A number that a system's memory or work grows with."""
+    """A product of settings that a system's memory or work grows with, and its limit."""
 
     key: str  # the setting that an error is reported at; "": the number of servers
     text: str
@@ -62,8 +62,8 @@ class Product(NamedTuple):
     value: Callable[[Any, Scale], int]
 
 
-def _compared(settings: Any, scale: Scale) -> int:
-    """Dynamo's Merkle trees: one for each replica of a partition, once a server has met all its peers."""
+def _merkle_trees(settings: Any, scale: Scale) -> int:
+    """The number of Dynamo's Merkle trees: one per replica of a partition; 0 if the run is too short to build all."""
     replicas, rounds = min(settings.n, scale.servers), scale.length_ns // settings.anti_entropy_every_ns
     is_compared = settings.anti_entropy != "none" and replicas > 1 and rounds * replicas >= scale.servers
     return int(settings.partitions * replicas) if is_compared else 0
@@ -83,7 +83,7 @@ PRODUCTS: Mapping[str, tuple[Product, ...]] = {
     ),
     "DynamoSettings": (
         Product("tokens", "tokens x servers", 200_000_000, lambda s, of: s.tokens * of.servers),  # 150 B
-        Product("partitions", "partitions x n with anti-entropy", 10_000_000, _compared),  # 3 kB
+        Product("partitions", "partitions x n with anti-entropy", 10_000_000, _merkle_trees),  # 3 kB
         Product("partitions", "partitions x servers", 20_000_000_000, lambda s, of: s.partitions * of.servers),  # 1 us
     ),
     "BrokerSettings": (
@@ -93,7 +93,7 @@ PRODUCTS: Mapping[str, tuple[Product, ...]] = {
     ),
     "BullySettings": (Product("", "servers x servers", 50_000_000, lambda _, of: of.servers**2),),  # 600 B
 }
-"""Class of settings -> its products. Classes go by name, so that a file imports only the systems that it uses."""
+"""Settings class -> its products. Keyed by name, so that a file imports only the systems that it uses."""
 # fmt: on
 
 PERIODS: Mapping[str, tuple[str, ...]] = {
@@ -105,7 +105,7 @@ PERIODS: Mapping[str, tuple[str, ...]] = {
     "CounterSettings": ("reconcile_ns",),
     "ForwarderSettings": ("timeout_ns",),
 }
-"""Class of settings -> the periods of what its servers repeat without waiting for an answer."""
+"""Settings class -> the periods of tasks that its servers repeat without waiting for an answer."""
 
 FAULT_PERIODS: Mapping[str, tuple[str, ...]] = {
     "clock_strobe": ("time_ns",),
@@ -113,7 +113,7 @@ FAULT_PERIODS: Mapping[str, tuple[str, ...]] = {
     "retry_storm": ("time_ns",),
     "swizzle_clog": ("time_ns",),
 }
-"""Fault -> the times whose sum is the period of what it repeats while it lasts."""
+"""Fault -> the fields whose sum is the period at which it repeats its action."""
 
 
 def check_limits(file: ExperimentFile, fabric: str = SIMULATOR) -> Iterator[Finding]:
@@ -138,7 +138,7 @@ def check_limits(file: ExperimentFile, fabric: str = SIMULATOR) -> Iterator[Find
 def check_step_limits(
     path: Path, step: Any, systems: Iterable[tuple[ChosenSystem, int]], length_ns: int
 ) -> Iterator[Finding]:
-    """The limits that a valid step with one fault exceeds, outside a file; `systems`: each with its servers."""
+    """The limits that a valid single-fault step exceeds, outside a file. `systems`: each with its server count."""
     yield from _of_fault(path, step, length_ns)
     for system, servers in systems:
         if ":" not in system.name:
@@ -146,7 +146,7 @@ def check_step_limits(
 
 
 def _of_system(file: ExperimentFile | None, system: ChosenSystem, scale: Scale) -> Iterator[Finding]:
-    """The first limit that the settings of a system exceed; those after it mostly have the same cause."""
+    """The first limit that a system's settings exceed; later ones usually have the same cause."""
     for here, settings in settings_within(system.path, system.settings):
         for key, message in _exceeded(settings, scale):
             if file is None or not is_idle(file, (*here, key)):
@@ -158,9 +158,9 @@ def _exceeded(settings: Settings, scale: Scale) -> Iterator[tuple[str, str]]:
     """(key, message) for each product that is too large, and each period that is too short."""
     for kind in type(settings).__mro__:
         for key, text, most, count in PRODUCTS.get(kind.__name__, ()):
-            if (made := count(settings, scale)) > most:
+            if (product := count(settings, scale)) > most:
                 value = f"{getattr(settings, key):,}" if key else counted(scale.servers, "server")
-                yield key, f"with {value}, {text} is {made:,}; the limit is {most:,}, so use fewer"
+                yield key, f"with {value}, {text} is {product:,}; the limit is {most:,}, so use fewer"
         for field in PERIODS.get(kind.__name__, ()):
             period = getattr(settings, field)
             period_ns = period[1] if isinstance(period, tuple) else period
@@ -191,9 +191,9 @@ def _configured(
 def _of_workloads(file: ExperimentFile, length_ns: int) -> Iterator[Finding]:
     """Too many clients, or too many operations."""
     workloads = workloads_of(file)
-    if (clients := sum(one.settings.clients for one in workloads)) > MAX_ALL_CLIENTS:
+    if (clients := sum(named.settings.clients for named in workloads)) > MAX_ALL_CLIENTS:
         yield ("workload",), f"{clients:,} clients in all; the limit is {MAX_ALL_CLIENTS:,}, so use fewer"
-    for path, workload in ((one.path, one.settings) for one in workloads):
+    for path, workload in ((named.path, named.settings) for named in workloads):
         if (operations := _arrivals(workload, length_ns)) > MAX_OPERATIONS:
             made = f"that makes {operations:,} operations in {duration_text(length_ns)}"
             key = "phases" if workload.phases else "rate"
@@ -204,7 +204,7 @@ def _of_closed_loops(file: ExperimentFile, length_ns: int, steps: Sequence[Any])
     """Closed loops with too many rounds, unless a fault may slow them down."""
     if any(step.slow_client_ or step.fault for step in steps):
         return
-    for path, workload in ((one.path, one.settings) for one in workloads_of(file) if not one.settings.is_open):
+    for path, workload in ((named.path, named.settings) for named in workloads_of(file) if not named.settings.is_open):
         if (rounds := length_ns // max(1, workload.timeout_ns) * workload.clients) > MAX_ROUNDS:
             clients_text = f"{counted(workload.clients, 'client')} in a closed loop"
             yield (*path, "timeout"), _too_short(workload.timeout_ns, rounds, clients_text, MAX_ROUNDS)
@@ -215,7 +215,7 @@ def _of_closed_loops(file: ExperimentFile, length_ns: int, steps: Sequence[Any])
 
 
 def _answer_ns(file: ExperimentFile) -> int | None:
-    """About how long an operation takes at most without faults; None unless only trips and syncs take time."""
+    """A rough upper bound on an operation's latency without faults; None if more than trips and syncs take time."""
     cluster, profile, regions = file.cluster, profile_in(file), set(regions_of(file))
     if profile is None or profile.jitter_inside_region_ms or len(regions) > 1 or file.services is not None:
         return None
@@ -228,7 +228,7 @@ def _answer_ns(file: ExperimentFile) -> int | None:
 
 
 def _arrivals(workload: Workload, length_ns: int) -> int:
-    """The operations that the rates of a workload ask for; 0 for a closed loop."""
+    """The number of operations that a workload's rates imply; 0 for a closed loop."""
     total, left_ns = 0.0, length_ns
     for phase in workload.phases[:-1]:
         total += phase.rate * min(phase.for_ns, left_ns)
@@ -253,17 +253,17 @@ def _of_fault(path: Path, step: Any, length_ns: int) -> Iterator[Finding]:
 
 
 def _of_block(path: Path, step: Any, length_ns: int) -> Iterator[Finding]:
-    """A block with too many steps before the run ends. The count of injections does not look into `one_of`."""
-    steps, took_ns = _carried_out(step, length_ns)
+    """A block with too many steps before the run ends. Needed because MAX_INJECTIONS ignores `one_of`."""
+    steps, took_ns = _expanded_size(step, length_ns)
     left_ns = max(0, length_ns - (step.at or 0))
     steps = steps if took_ns < left_ns else steps * left_ns // max(1, took_ns)
     if steps > MAX_FAULT_ROUNDS:
         yield path, f"its repeats make {steps:,} steps; the limit is {MAX_FAULT_ROUNDS:,}, so repeat less often"
 
 
-def _carried_out(step: Any, length_ns: int) -> tuple[int, int]:
-    """How many steps a step makes, and about how long they take in ns. Of `one_of` the smallest counts."""
-    inside = [_carried_out(child, length_ns) for child in step.sequence or step.together or step.one_of or ()]
+def _expanded_size(step: Any, length_ns: int) -> tuple[int, int]:
+    """How many steps a step expands to, and about how long they take in ns. For `one_of`, the smallest branch."""
+    inside = [_expanded_size(child, length_ns) for child in step.sequence or step.together or step.one_of or ()]
     if step.one_of:
         steps, took_ns = min(inside)
     elif inside:

@@ -1,4 +1,4 @@
-"""Read an experiment file: tree, extended files, overrides, variants, validation. All mistakes are reported at once."""
+"""Loads an experiment file: parses it, applies `extends`, overrides and variants, and reports all errors at once."""
 
 from collections.abc import Iterator, Mapping
 from itertools import islice
@@ -29,7 +29,7 @@ MAX_PROBLEMS = MAX_MISTAKES
 
 
 class Point(msgspec.Struct, frozen=True, kw_only=True):
-    """One way in which the file's experiment is run."""
+    """One configuration of the experiment: a variant at one point of the matrix."""
 
     variant: str | None
     matrix: dict[str, Any]  # dotted path -> value as written
@@ -43,7 +43,7 @@ class Spec(msgspec.Struct, frozen=True, kw_only=True):
     path: Path
     points: tuple[Point, ...]
     warnings: tuple[Problem, ...] = ()  # settings that are legal but suspicious
-    idle: tuple[Problem, ...] = ()  # those of the warnings that name a setting without effect
+    idle: tuple[Problem, ...] = ()  # the warnings about settings that have no effect
 
 
 def load_spec(
@@ -54,7 +54,7 @@ def load_spec(
     Args:
         sets: dotted path -> value as the file would write it, overriding the file.
         chosen: the one variant that is to run; `sets` override it too.
-        fabric: where it is to run, which decides the faults that it may have, and some limits.
+        fabric: where it will run, which determines the supported faults and some limits.
 
     Raises: InvalidFile with all errors and their lines.
     """
@@ -65,24 +65,24 @@ def spec_of(
     tree: Tree, path: Path, sets: Mapping[str, str], *, chosen: str | None = None, fabric: str = SIMULATOR
 ) -> Spec:
     """Validate the tree of a file. Raises InvalidFile."""
-    for where, text in sets.items():
-        tree = overrides.merged(tree, overrides.assigned(where, text))
+    for dotted, text in sets.items():
+        tree = overrides.merged(tree, overrides.assigned(dotted, text))
     variants = variant_names(tree)
     points: list[Point] = []
     trees: list[Tree] = []
     problems: list[Problem] = []
     warnings: list[Problem] = []
-    for written in places(tree):
-        place = set_again(written, sets) if chosen is not None and written.variant == chosen else written
-        file, found = validate(place.tree, variants, fabric)
-        problems += found
+    for unfolded in places(tree):
+        point = set_again(unfolded, sets) if chosen is not None and unfolded.variant == chosen else unfolded
+        file, errors = validate(point.tree, variants, fabric)
+        problems += errors
         if file is not None:
-            params = dict(sets) | place.params
-            points.append(Point(variant=place.variant, matrix=place.matrix, params=params, file=file))
-            trees.append(place.tree)
-            warnings += [place.tree.problem(odd, message) for odd, message in oddities(file)]
+            params = dict(sets) | point.params
+            points.append(Point(variant=point.variant, matrix=point.matrix, params=params, file=file))
+            trees.append(point.tree)
+            warnings += [point.tree.problem(key_path, message) for key_path, message in oddities(file)]
         elif len(problems) > MAX_PROBLEMS:
-            break  # the same few mistakes in every place of a matrix
+            break  # the same few errors would repeat at every point of a matrix
     warnings += _without_effect(sets, points)
     if not problems:
         problems += _too_many(tree, points)
@@ -95,7 +95,7 @@ def spec_of(
 
 
 def _idle(points: list[Point], trees: list[Tree]) -> Iterator[Problem]:
-    """A warning for each setting without effect, at the first line that gives it."""
+    """A warning for each setting without effect, at the first line that sets it."""
     for path, message in idle_settings(point.file for point in points).items():
         dotted = ".".join(map(str, path))
         written = [(tree, path) for tree in trees if _has(tree, path)]
@@ -113,7 +113,7 @@ def _has(tree: Tree, path: tuple[str | int, ...]) -> bool:
 
 
 def _as_written(tree: Tree, path: tuple[str | int, ...]) -> tuple[str | int, ...]:
-    """A path as the file has it: a service may write multi-raft as `groups` beside `raft`."""
+    """Map a path back to how the file writes it: a service may write multi-raft as `groups` beside `raft`."""
     if path[:1] != ("services",) or path[2:3] != ("multi-raft",) or not _has(tree, (*path[:2], "groups")):
         return path
     return (*path[:2], "groups") if path[3:] == ("groups",) else (*path[:2], "raft", *path[3:])
@@ -122,19 +122,19 @@ def _as_written(tree: Tree, path: tuple[str | int, ...]) -> tuple[str | int, ...
 def validate(
     tree: Tree, variants: tuple[str, ...], fabric: str = SIMULATOR
 ) -> tuple[ExperimentFile | None, list[Problem]]:
-    """The file read from a tree, or None if it has errors, and those errors."""
+    """Validate a tree. Returns the parsed file, or None if it has errors, and the errors."""
     try:
         file = file_model().model_validate(tree.plain())
     except Unreadable as error:
         unreadable = {mistake.path: mistake.message for mistake in error.mistakes}
-        found = list(islice(unreadable.items(), MAX_PROBLEMS))
-        rest = islice(found_without(tree.plain(), list(unreadable), variants), MAX_PROBLEMS - len(found))
-        both = [tree.problem(_as_written(tree, path), message) for path, message in (*found, *rest)]
-        return None, sorted(both, key=lambda problem: problem.line)
-    wrong = list(islice(check_file(file, variants), MAX_PROBLEMS))
-    wrong = wrong or list(islice(check_support(file, fabric), MAX_PROBLEMS))
-    wrong = wrong or list(islice(check_limits(file, fabric), MAX_PROBLEMS))
-    problems = [tree.problem(_as_written(tree, path), message) for path, message in wrong]
+        findings = list(islice(unreadable.items(), MAX_PROBLEMS))
+        rest = islice(found_without(tree.plain(), list(unreadable), variants), MAX_PROBLEMS - len(findings))
+        combined = [tree.problem(_as_written(tree, path), message) for path, message in (*findings, *rest)]
+        return None, sorted(combined, key=lambda problem: problem.line)
+    errors = list(islice(check_file(file, variants), MAX_PROBLEMS))
+    errors = errors or list(islice(check_support(file, fabric), MAX_PROBLEMS))
+    errors = errors or list(islice(check_limits(file, fabric), MAX_PROBLEMS))
+    problems = [tree.problem(_as_written(tree, path), message) for path, message in errors]
     return (None if problems else file), problems
 
 
@@ -153,16 +153,16 @@ def read_extended(path: Path, above: tuple[Path, ...] = ()) -> Tree:
         message = f"there is no file {str(path.parent / extends.value)!r}"
         raise InvalidFile([tree.problem(("extends",), message)])
     if base.resolve() in chain or len(chain) >= MAX_EXTENDED:
-        way = " -> ".join(file.name for file in (*chain, base))
-        raise InvalidFile([tree.problem(("extends",), f"files extend one another without an end: {way}")])
+        cycle = " -> ".join(file.name for file in (*chain, base))
+        raise InvalidFile([tree.problem(("extends",), f"files extend one another without an end: {cycle}")])
     return overrides.merged(read_extended(base, chain), overrides.without(tree, ("extends",)))
 
 
 def set_again(place: Place, sets: Mapping[str, str]) -> Place:
-    """Apply again those of `sets` that the place's variant has overridden."""
-    own = [f"{path}." for path in place.params if path not in place.matrix]
+    """Reapply the command-line overrides that the variant has overridden."""
+    variant_paths = [f"{path}." for path in place.params if path not in place.matrix]
     for path, text in sets.items():
-        if any(one.startswith(f"{path}.") or f"{path}.".startswith(one) for one in own):
+        if any(prefix.startswith(f"{path}.") or f"{path}.".startswith(prefix) for prefix in variant_paths):
             tree = overrides.merged(place.tree, overrides.assigned(path, text))
             place = place._replace(tree=tree, params=place.params | {path: text})
     return place
@@ -172,8 +172,8 @@ def _without_effect(sets: Mapping[str, str], points: list[Point]) -> Iterator[Pr
     """Warnings for command-line values that every variant, or the matrix, overrides."""
     for path, text in sets.items():
         if points and all(str(point.params[path]) != text for point in points):
-            what = f"{overrides.COMMAND_LINE} {path}={text}"
-            yield Problem(what, 0, path, "this has no effect: the file's variants or its matrix set it again")
+            option = f"{overrides.COMMAND_LINE} {path}={text}"
+            yield Problem(option, 0, path, "this has no effect: the file's variants or its matrix set it again")
 
 
 def _too_many(tree: Tree, points: list[Point]) -> list[Problem]:
@@ -188,6 +188,6 @@ def _too_many(tree: Tree, points: list[Point]) -> list[Problem]:
 
 
 def _drawn_steps(file: ExperimentFile) -> int:
-    """The fewest steps that the plan of each seed holds for itself: none, unless the seed draws some."""
+    """A lower bound on the steps that each seed's plan stores separately: 0 unless `one_of` draws steps by seed."""
     steps = list(every_step(schedule_of(file)))
     return sum("one_of" not in path for path, _ in steps) if any(step.one_of for _, step in steps) else 0

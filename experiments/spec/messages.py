@@ -43,7 +43,7 @@ def not_of(kind: type, given: Any) -> str:
 def unknown_key(key: str, known: Iterable[str], parent: Path = ()) -> str:
     """The message for a key that is not allowed under `parent`."""
     above, known = [*map(str, parent)], [*known]
-    if key.isdecimal():  # from a path such as chaos.3.at, whose list is shorter
+    if key.isdecimal():  # from a path such as chaos.3.at, if the list is shorter
         return f"there is no entry {key}; entries count from 0"
     meant = "for" if key == "duration" else ELSEWHERE.get(key.lower())
     if meant in known:
@@ -58,7 +58,7 @@ def unknown_key(key: str, known: Iterable[str], parent: Path = ()) -> str:
 
 def _systems_with(key: str) -> list[str]:
     """The systems that have a setting of this name."""
-    from splitbrain.actors.systems import SYSTEMS  # here: importing all systems is slow
+    from splitbrain.actors.systems import SYSTEMS  # lazy: importing all systems is slow
 
     return [
         name for name, kind in SYSTEMS.items() if key.lower() in map(file_key, kind.settings_type.__struct_fields__)
@@ -66,7 +66,7 @@ def _systems_with(key: str) -> list[str]:
 
 
 def _shown_by(above: Sequence[str]) -> str:
-    """The command that shows all keys of a place; "" for the file's own."""
+    """The command that lists the keys allowed under a path; "" at the top level."""
     names = [part for part in above if not part.isdecimal()]
     if not names:
         return ""
@@ -91,7 +91,7 @@ def _hint(kind: type, given: Any) -> str:
 
 
 def shown(value: Any) -> str:
-    """A value in a message, short enough to read."""
+    """Format a value for an error message, shortened if it is long."""
     if isinstance(value, list | tuple):
         return "a list"
     if isinstance(value, dict):
@@ -102,8 +102,8 @@ def shown(value: Any) -> str:
 
 
 def cut(value: Any) -> str:
-    """A text or a number without quotes, short enough to read."""
-    if isinstance(value, int) and value.bit_length() > 1_000:  # Python refuses to print the longest ones
+    """Format a string or a number without quotes, shortened to 60 characters."""
+    if isinstance(value, int) and value.bit_length() > 1_000:  # Python refuses to print very long integers
         return "a number of more than 300 digits"
     text = str(value)
     return text if len(text) <= 60 else text[:57] + "..."

@@ -1,4 +1,4 @@
-"""Mixes: schedules by name, one YAML file each in chaos/mixes, read as the chaos of any other file is."""
+"""Mixes: named fault schedules, one YAML file each in chaos/mixes, with steps as under a file's `chaos`."""
 
 from functools import cache
 from pathlib import Path
@@ -19,14 +19,14 @@ def names() -> list[str]:
 
 @cache
 def plain_steps(name: str) -> tuple[dict[str, Any], ...]:
-    """The steps of a mix as its file has them. Raises LookupError if there is none of that name."""
+    """The steps of a mix as plain mappings. Raises LookupError for an unknown name."""
     load(name)
     return tuple(read_tree(FOLDER / f"{name}.yaml").plain()["steps"])
 
 
 @cache
 def load(name: str) -> tuple[Any, ...]:
-    """The steps of a mix. Raises LookupError if there is none of that name."""
+    """The parsed steps of a mix. Raises LookupError for an unknown name."""
     path = FOLDER / f"{name}.yaml"
     if name not in names():
         raise LookupError(f"there is no mix {name!r}; {did_you_mean(name, names())}")

@@ -49,7 +49,7 @@ from splitbrain.experiments.workloads import WORKLOADS
 MAX_NODES = 10_000
 MAX_REPEATS = 100_000
 MAX_CLAIMS = 100
-MAX_VARIED = 1_000  # paths, and faults outside the core
+MAX_VARIED = 1_000  # most entries in `hunt.vary` and in the lists under `hunt`
 NAME = r"^[A-Za-z0-9][A-Za-z0-9._-]{0,79}$"
 _Servers: TypeAlias = Annotated[int, msgspec.Meta(le=MAX_NODES)]
 OWN_SYSTEM: dict[str, Any] = {
@@ -63,7 +63,7 @@ OWN_WORKLOAD: dict[str, Any] = {
         key(default=None, description="one of your own: path/to/file.py:ClassName"),
     ),
     "with_": (dict[str, Any] | None, key(default=None, alias="with", description="its settings; optional")),
-    "service": (str | None, key(default=None, description="the service that its clients ask; else the first one")),
+    "service": (str | None, key(default=None, description="the service that its clients call; else the first one")),
 }
 
 
@@ -205,7 +205,7 @@ class HuntFile(FileModel):
         written="0s",
     )
     outside: list[Any] = key(
-        default=[], max_length=MAX_VARIED, description="faults without a time, one of which may last through the calm"
+        default=[], max_length=MAX_VARIED, description="faults without a time, one of which may outlast `calm`"
     )
     answers: list[str] = key(
         default=[], max_length=MAX_VARIED, description="conditions such as leader changes, that trigger drawn faults"
@@ -291,8 +291,8 @@ def file_model() -> type[ExperimentFile]:
     named = _one_of("NamedWorkload", kinds, OWN_WORKLOAD | name)
     workloads = OneOf(
         lambda value: not isinstance(value, list),
-        Prepared(_own_settings_apart, _by_name(workload, own="use")),
-        Several(Prepared(_own_settings_apart, kind_of(named))),
+        Prepared(_nest_user_settings, _by_name(workload, own="use")),
+        Several(Prepared(_nest_user_settings, kind_of(named))),
     )
     steps = Limited(Several(Part(step_model)), Limits(max_length=MAX_STEPS))
     chaos = Prepared(by_mix, kind_of(chaos_model(step_model())))
@@ -326,7 +326,7 @@ def _one_of(
     more: Mapping[str, Any] | None = None,
     base: type[FileModel] = FileModel,
 ) -> type[FileModel]:
-    """A mapping with exactly one of these keys (checked later, with its place), and some more."""
+    """A model with a key for each choice, plus the keys in `more`. Later checks require exactly one choice."""
     fields = {f"{choice}_": (Annotated[Any, kind], key(default=None, alias=choice)) for choice, kind in choices.items()}
     model: type[FileModel] = create_model(name, {**(more or {}), **fields}, base=base)
     return model
@@ -335,7 +335,7 @@ def _one_of(
 def _by_name(model: type[FileModel], own: str = "") -> Kind:
     """The model, or just the name of a choice whose settings all have defaults: `system: raft`.
 
-    `own` is the key for a user's own class, if one is allowed: `system: store.py:Store`.
+    `own` is the key for a user-defined class, if one is allowed: `system: store.py:Store`.
     """
 
     def read(value: Any) -> Any:
@@ -361,7 +361,7 @@ class RaftOfService(Kind):
 
 
 def groups_apart(value: Any) -> Any:
-    """{groups: 32, raft: {replicas: 3}} as {multi-raft: {groups: 32, replicas: 3}}, which is a system of its own."""
+    """Expand {groups: 32, raft: {replicas: 3}} to the separate system {multi-raft: {groups: 32, replicas: 3}}."""
     settings = value.get("raft") or {} if isinstance(value, dict) and "raft" in value else None
     if not isinstance(settings, dict) or value.get("groups") is None:
         return value
@@ -371,23 +371,23 @@ def groups_apart(value: Any) -> Any:
 
 def checks_of(file: ExperimentFile) -> dict[str, dict[str, Any]]:
     """Checker -> its options, in the order of the file."""
-    found: dict[str, dict[str, Any]] = {}
+    checks: dict[str, dict[str, Any]] = {}
     for line in file.check:
         if isinstance(line, str):
-            found.setdefault(line, {})
+            checks.setdefault(line, {})
         else:
             for name, options in line.model_dump(exclude_none=True).items():
                 service = options.pop("of", None)
-                found[f"{name} of {service}" if service else name] = options
-    return found
+                checks[f"{name} of {service}" if service else name] = options
+    return checks
 
 
-def _own_settings_apart(value: Any) -> Any:
-    """{use: bank.py:Transfers, clients: 5} as {use: ..., with: {clients: 5}}: only that class knows its settings."""
+def _nest_user_settings(value: Any) -> Any:
+    """Expand {use: bank.py:Transfers, clients: 5} to {use: ..., with: {clients: 5}}; only that class knows its keys."""
     if not isinstance(value, dict) or "use" not in value:
         return value
-    apart = {key: inner for key, inner in value.items() if key not in ("use", "with", "name", "service")}
+    settings = {key: inner for key, inner in value.items() if key not in ("use", "with", "name", "service")}
     given = value.get("with") or {}
-    if not apart or not isinstance(given, dict):
+    if not settings or not isinstance(given, dict):
         return value
-    return {key: inner for key, inner in value.items() if key not in apart} | {"with": given | apart}
+    return {key: inner for key, inner in value.items() if key not in settings} | {"with": given | settings}

@@ -31,7 +31,7 @@ def functions_of(system: ChosenSystem) -> Collection[str] | None:
 
 
 def _services(system: ChosenSystem, systems: Mapping[str, ChosenSystem]) -> Iterator[Finding]:
-    """The services that it calls."""
+    """Check that the services that a system calls exist."""
     for name in system.kind.needs_services(system.settings):
         if name not in systems:
             message = f"{short_name(system.name)} calls a service {name!r}, and there is none; write services: ..."
@@ -39,31 +39,35 @@ def _services(system: ChosenSystem, systems: Mapping[str, ChosenSystem]) -> Iter
 
 
 def _functions(system: ChosenSystem, systems: Mapping[str, ChosenSystem]) -> Iterator[Finding]:
-    """Check the functions under `important` (its own) and `hedged` (those that it calls)."""
+    """Check the functions under `important` (which the service offers) and `hedged` (which it calls)."""
     if not issubclass(system.kind, Service):
         return
-    from splitbrain.actors.services.overload.service import ProtectedSettings  # here: most files have no services
+    from splitbrain.actors.services.overload.service import ProtectedSettings  # lazy: most files have no services
 
     if isinstance(system.settings, ProtectedSettings):
         yield from _known(system, "important", system.kind.functions)
-        functions = [functions_of(one) for one in systems.values()]
+        functions = [functions_of(other) for other in systems.values()]
         if None not in functions:
-            yield from _known(system, "hedged", [name for some in functions for name in some or ()])
+            yield from _known(system, "hedged", [name for offered in functions for name in offered or ()])
 
 
 def _known(system: ChosenSystem, setting: str, functions: Collection[str]) -> Iterator[Finding]:
-    for place, name in enumerate(getattr(system.settings, setting)):
+    for index, name in enumerate(getattr(system.settings, setting)):
         if name not in functions:
-            yield (*system.path, setting, place), f"there is no function {name!r}; {did_you_mean(name, functions)}"
+            yield (*system.path, setting, index), f"there is no function {name!r}; {did_you_mean(name, functions)}"
 
 
 def _preferred(system: ChosenSystem, service: str, regions: tuple[str, ...], before: int) -> Iterator[Finding]:
-    """The servers or regions that should lead; `before`: how many servers the services above it have."""
+    """Check Raft's preferred leaders (servers or regions). `before`: the number of servers in earlier services."""
     for path, settings in settings_within(system.path, system.settings):
         if not isinstance(settings, RaftSettings) or not settings.preferred:
             continue
-        known = dict.fromkeys((*(f"{service}{number}" for number in range(1, len(regions) + 1)), *regions))
-        numbers = {f"n{number}" for number in range(before + 1, before + len(regions) + 1)}  # among all servers
+        allowed = dict.fromkeys((*(f"{service}{number}" for number in range(1, len(regions) + 1)), *regions))
+        numbers = {
+            f"n{number}" for number in range(before + 1, before + len(regions) + 1)
+        }  # names by position among all servers
         for name in settings.preferred:
-            if regions and name not in known and name not in numbers:  # without regions the placement is wrong
-                yield (*path, "preferred"), f"{name!r} is not a server or region of it; {did_you_mean(name, known)}"
+            if (
+                regions and name not in allowed and name not in numbers
+            ):  # no regions: the placement is invalid, and reported elsewhere
+                yield (*path, "preferred"), f"{name!r} is not a server or region of it; {did_you_mean(name, allowed)}"

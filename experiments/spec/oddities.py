@@ -1,4 +1,4 @@
-"""Settings that are legal but odd: reported as warnings, never as errors."""
+"""Finds settings that are legal but probably unintended. They are reported as warnings, never as errors."""
 
 from collections import defaultdict
 from collections.abc import Iterator
@@ -51,8 +51,8 @@ def oddities(file: ExperimentFile) -> Iterator[Oddity]:
             yield (*path, "for"), "the fault is injected again before it has healed"
     for line in why_left_out((fault for fault in schedule_of(file).left_out if ON in fault), ""):
         yield ("chaos",), line
-    yield from _inner_trips(file)
-    yield from _nowhere(file)
+    yield from _intra_region_trips(file)
+    yield from _unused_regions(file)
     yield from _unknown_labels(file)
     yield from unfitting_units(file)
     yield from _endless(file)
@@ -61,17 +61,17 @@ def oddities(file: ExperimentFile) -> Iterator[Oddity]:
             yield (*system.path, file_key(field)), message
     if (lacks := idle_mutant(file)) is not None:
         yield (*system_of(file).path, "mutant"), lacks
-    yield from _too_strong(file)
+    yield from _beyond_fault_model(file)
     yield from _closed_loops(file)
     yield from _never_quiet(file) if file.final is None else odd_final(file)
-    yield from _silent(file)
+    yield from _inapplicable_checkers(file)
     if not file.check and not file.expect:
         yield (), "neither check nor expect: the run is ok whatever happens"
     if len(file.seed) == 1 and file.repeat < ENOUGH_RUNS:
         yield from _few_runs(file)
 
 
-def _too_strong(file: ExperimentFile) -> Iterator[Oddity]:
+def _beyond_fault_model(file: ExperimentFile) -> Iterator[Oddity]:
     """Find the file's own faults that exceed the system's fault model, unless `beyond_fault_model` is set."""
     if not isinstance(file.chaos, list) and file.chaos.beyond_fault_model:
         return
@@ -86,12 +86,12 @@ def _too_strong(file: ExperimentFile) -> Iterator[Oddity]:
                     yield (*path, bound.fault, key), message
 
 
-def _inner_trips(file: ExperimentFile) -> Iterator[Oddity]:
+def _intra_region_trips(file: ExperimentFile) -> Iterator[Oddity]:
     """Find round trips inside a region that `inside_region` overrides, or that are zero."""
     profile, cluster = profile_in(file), file.cluster
-    known = {} if profile is None else profile.inside_rtt_ms
+    inside_rtt_ms = {} if profile is None else profile.inside_rtt_ms
     for region in dict.fromkeys(regions_of(file)):
-        rtt_ms = known.get(region)
+        rtt_ms = inside_rtt_ms.get(region)
         if rtt_ms is not None and cluster.inside_region not in (None, round(rtt_ms * 1e6)):
             yield ("cluster", "inside_region"), f"this overrides the {rtt_ms:g} ms that latency has for {region}"
         elif rtt_ms == 0 and cluster.inside_region is None:
@@ -99,7 +99,7 @@ def _inner_trips(file: ExperimentFile) -> Iterator[Oddity]:
             yield ("cluster", "latency"), f"{message} {INSIDE_REGION_RTT_MS} ms"
 
 
-def _nowhere(file: ExperimentFile) -> Iterator[Oddity]:
+def _unused_regions(file: ExperimentFile) -> Iterator[Oddity]:
     """Find regions in written round trips that have no server and lack a trip to some used region."""
     profile, used = profile_in(file), set(regions_of(file))
     if profile is None or profile.name != WRITTEN:
@@ -110,19 +110,22 @@ def _nowhere(file: ExperimentFile) -> Iterator[Oddity]:
 
 
 def _unknown_labels(file: ExperimentFile) -> Iterator[Oddity]:
-    """Metrics of a fault that the file does not inject, or of a message that its system does not know."""
+    """Find expectations on a fault that the file does not inject, or on a message type that its system lacks."""
     faults = {name for _, step in every_step(schedule_of(file)) for name in chosen(step, FAULTS)}
     kinds = [system.kind for system in systems_of(file).values()]
     messages = {message.__name__ for kind in kinds for message in (*kind.handlers, *client_of(kind).handlers)}
-    known = {"fault": ("no step injects", faults), "type": ("no server here has a message", messages)}
+    labels = {"fault": ("no step injects", faults), "type": ("no server here has a message", messages)}
     for number, text in enumerate(file.expect):
         line = expect.parse(text)
         for reference in line.references if not line.variants else ():
             for part in reference.labels.strip("[]").split(",") if reference.variant is None else ():
                 label, _, value = part.partition("=")
-                if label in known and value not in known[label][1]:
-                    none, there = known[label]
-                    yield ("expect", number), f"{none} {value!r}, so this has no value; {did_you_mean(value, there)}"
+                if label in labels and value not in labels[label][1]:
+                    problem, values = labels[label]
+                    yield (
+                        ("expect", number),
+                        f"{problem} {value!r}, so this has no value; {did_you_mean(value, values)}",
+                    )
 
 
 def idle_mutant(file: ExperimentFile) -> str | None:
@@ -130,7 +133,7 @@ def idle_mutant(file: ExperimentFile) -> str | None:
     system = system_of(file)
     if not getattr(system.settings, "mutant", None):
         return None
-    from splitbrain.chaos.zoo.needs import Use, lacking  # here: few files name a mutant
+    from splitbrain.chaos.zoo.needs import Use, lacking  # lazy: few files name a mutant
 
     faults: dict[str, set[str]] = defaultdict(set)
     for _, step in every_step(schedule_of(file)):
@@ -141,8 +144,8 @@ def idle_mutant(file: ExperimentFile) -> str | None:
 
 
 def _closed_loops(file: ExperimentFile) -> Iterator[Oddity]:
-    """Clients that wait for an answer before they ask again hardly notice an outage."""
-    if any(one.settings.is_open for one in workloads_of(file)):
+    """Find availability expectations with only closed-loop clients, which hardly notice an outage."""
+    if any(workload.settings.is_open for workload in workloads_of(file)):
         return
     for number, text in enumerate(file.expect):
         if any(reference.name == "availability" for reference in expect.parse(text).references):
@@ -156,14 +159,14 @@ def _never_quiet(file: ExperimentFile) -> Iterator[Oddity]:
     """Find checkers that use the last reads of each key, while writes continue to the end of the run."""
     checkers = (CHECKERS[name] for name in checks_of(file) if name in CHECKERS)
     by_last_reads = [checker.name for checker in checkers if checker.reads_the_end and checker.within_ns is None]
-    for one in workloads_of(file) if by_last_reads else ():
-        settle_ns = getattr(one.settings, "settle_ns", SETTLE_NS)
+    for workload in workloads_of(file) if by_last_reads else ():
+        settle_ns = getattr(workload.settings, "settle_ns", SETTLE_NS)
         if settle_ns < SETTLE_NS:
             why = f"{by_last_reads[0]} looks at the last reads, and what they miss may still be on its way to a replica"
-            yield (*one.path, "settle"), f"{why}: let the run end with some seconds that only read, as settle: 2s"
+            yield (*workload.path, "settle"), f"{why}: let the run end with some seconds that only read, as settle: 2s"
 
 
-def _silent(file: ExperimentFile) -> Iterator[Oddity]:
+def _inapplicable_checkers(file: ExperimentFile) -> Iterator[Oddity]:
     """Find checkers that can't judge these systems. Their verdict would be unknown, which is not ok."""
     systems, lines = systems_of(file), enumerate(map(expect.parse, file.expect))
     named: list[tuple[Path, str]] = [(("check", number), name) for number, name in enumerate(checks_of(file))]
@@ -177,7 +180,7 @@ def _silent(file: ExperimentFile) -> Iterator[Oddity]:
 
 
 def _endless(file: ExperimentFile) -> Iterator[Oddity]:
-    """Steps that follow a fault without an end: nothing waits for the end of the run."""
+    """Find steps that come `after` a fault without an end; they begin with that fault instead."""
     steps = list(every_step(schedule_of(file)))
     lasting = {step.name for _, step in steps if step.name and _lasts(step)}
     for path, step in steps:

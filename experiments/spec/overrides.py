@@ -11,8 +11,8 @@ from splitbrain.experiments.spec.document import MAX_DEPTH, Mark, Tree, composed
 from splitbrain.experiments.spec.problem import InvalidFile, Problem
 
 CHOICES = ("system",)  # keys whose mapping names one thing
-SETTINGS = "with"  # the key for the settings of a user's own class
-BESIDE = {SETTINGS, "mutant"}  # keys that choose no other system
+SETTINGS = "with"  # the key for the settings of a user-defined class
+BESIDE = {SETTINGS, "mutant"}  # overriding only these keys keeps the chosen system
 EITHER = {"nodes": "regions", "regions": "nodes"}  # two ways to place servers; setting one removes the other
 COMMAND_LINE = "--set"
 
@@ -23,10 +23,10 @@ def merged(base: Tree, over: Tree) -> Tree:
 
 
 def _merged(base: Tree, over: Tree, *, choice: bool) -> Tree:
-    if isinstance(base.value, list) and isinstance(over.value, dict) and _places(base.value, over.value):
+    if isinstance(base.value, list) and isinstance(over.value, dict) and _are_indexes(base.value, over.value):
         items = list(base.value)
-        for place, tree in over.value.items():
-            items[int(place)] = _merged(items[int(place)], tree, choice=False)
+        for index, tree in over.value.items():
+            items[int(index)] = _merged(items[int(index)], tree, choice=False)
         return Tree(base.mark, items)
     if not isinstance(base.value, dict) or not isinstance(over.value, dict):
         return over
@@ -42,7 +42,7 @@ def _merged(base: Tree, over: Tree, *, choice: bool) -> Tree:
     return Tree(base.mark, value, keys)
 
 
-def _places(items: list[Tree], over: dict[str, Tree]) -> bool:
+def _are_indexes(items: list[Tree], over: dict[str, Tree]) -> bool:
     """Whether all keys are indexes into the list, as in chaos.0.for."""
     return bool(over) and all(key.isdecimal() and len(key) < 19 and int(key) < len(items) for key in over)
 
@@ -50,18 +50,18 @@ def _places(items: list[Tree], over: dict[str, Tree]) -> bool:
 def without(tree: Tree, names: Iterable[str]) -> Tree:
     """A mapping without some of its keys."""
     assert isinstance(tree.value, dict)
-    gone = set(names)
-    value = {key: inner for key, inner in tree.value.items() if key not in gone}
+    removed = set(names)
+    value = {key: inner for key, inner in tree.value.items() if key not in removed}
     return Tree(tree.mark, value, {key: mark for key, mark in tree.keys.items() if key in value})
 
 
 def unfolded_paths(tree: Tree) -> Tree:
-    """A mapping whose keys may be dotted paths (`system.raft.pre_vote`) as one of nested mappings."""
+    """Expand a mapping whose keys may be dotted paths (`system.raft.pre_vote`) into nested mappings."""
     assert isinstance(tree.value, dict)
-    whole = Tree(tree.mark, {})
+    nested = Tree(tree.mark, {})
     for key, inner in tree.value.items():
-        whole = merged(whole, at_path(key, inner, tree.keys.get(key, inner.mark)))
-    return whole
+        nested = merged(nested, at_path(key, inner, tree.keys.get(key, inner.mark)))
+    return nested
 
 
 def is_path(path: str) -> bool:

@@ -53,13 +53,13 @@ __all__ = [
 
 
 def chosen(choice: FileModel, table: Iterable[str]) -> list[str]:
-    """The names of the table that a file gives a value for."""
-    given = {field.removesuffix("_") for field in choice.model_fields_set}  # few, where the table is long
+    """The names from a table (of systems, workloads or faults) that this part of a file sets."""
+    given = {field.removesuffix("_") for field in choice.model_fields_set}  # few, even if the table is long
     return [name for name in table if name in given and isinstance(getattr(choice, f"{name}_"), FileModel)]
 
 
 def model_of(choice: FileModel, name: str) -> FileModel:
-    """What a file gives for a name of the table."""
+    """The settings that a part of a file gives under one of the names from `chosen`."""
     model: FileModel = getattr(choice, f"{name}_")
     return model
 
@@ -69,7 +69,7 @@ def settings_of(kind: type[S], model: FileModel) -> S:
     return cast(S, _settings_of(kind, model))
 
 
-@lru_cache(maxsize=32)  # each check of a file asks for its systems and workloads again
+@lru_cache(maxsize=32)  # each check of a file looks up its systems and workloads again
 def _settings_of(kind: type[Settings], model: FileModel) -> Settings:
     return kind(**{name: _value(annotation, getattr(model, name)) for name, annotation in _types(kind).items()})
 
@@ -97,13 +97,13 @@ def settings_within(path: Path, settings: Settings) -> Iterator[tuple[Path, Sett
         if isinstance(value, Settings):
             yield from settings_within((*path, file_key(name)), value)
         elif isinstance(value, tuple):
-            for place, item in enumerate(value):
+            for index, item in enumerate(value):
                 if isinstance(item, Settings):
-                    yield from settings_within((*path, file_key(name), place), item)
+                    yield from settings_within((*path, file_key(name), index), item)
 
 
 class WrongSettings(ValueError):
-    """The settings that a file gives to a user's own class are invalid. `problems` has the paths and messages."""
+    """A file gives a user-defined class invalid settings. `problems` has the paths and messages."""
 
     def __init__(self, problems: Iterable[tuple[Path, str]]) -> None:
         self.problems = tuple(problems)
@@ -111,20 +111,20 @@ class WrongSettings(ValueError):
 
 
 def own_settings(kind: type[S], given: Mapping[str, Any] | None) -> S:
-    """The settings of a user's own class, read like those of built-in classes. Raises WrongSettings."""
+    """Parse the settings of a user-defined class, like those of built-in classes. Raises WrongSettings."""
     try:
         model = settings_model(kind)
         return settings_of(kind, model.model_validate(given or {}))
     except Unreadable as error:
         raise WrongSettings(error.mistakes) from error
-    except TypeError as error:  # no settings at all, or a field that no file can fill
+    except TypeError as error:  # no `Settings` class, or a field of a type that files can't express
         raise WrongSettings([((), f"the settings of {kind.__name__} can't be read: {error}")]) from error
 
 
 class NamedWorkload(NamedTuple):
     """A workload of a file."""
 
-    called: str  # in this experiment
+    called: str  # its name in this experiment
     name: str  # in WORKLOADS, or path/to/file.py:ClassName
     kind: type[Workload]
     settings: Workload
@@ -133,26 +133,28 @@ class NamedWorkload(NamedTuple):
 
 
 def workloads_of(file: ExperimentFile) -> list[NamedWorkload]:
-    """The workloads of a file, in their order; those of a list may have names of their own.
+    """The workloads of a file, in order; those in a list may be given names.
 
-    Raises: WrongSettings for a class of the user's own that is not there, or has other settings.
+    Raises: WrongSettings if a user-defined class is missing, or rejects its settings.
     """
     parts: list[tuple[Path, Any, str | None]]
     if isinstance(file.workload, list):
-        parts = [(("workload", place), item, item.name) for place, item in enumerate(file.workload)]
+        parts = [(("workload", index), item, item.name) for index, item in enumerate(file.workload)]
     else:
         parts = [] if file.workload is None else [(("workload",), file.workload, None)]
-    found = []
+    workloads = []
     for path, item, called in parts:
         if item.use is not None:
             kind, settings = _own_workload(item, path)
-            found.append(
+            workloads.append(
                 NamedWorkload(called or kind.__name__, place_of(kind) or item.use, kind, settings, path, item.service)
             )
         for name in chosen(item, WORKLOADS):
             settings = settings_of(WORKLOADS[name], model_of(item, name))
-            found.append(NamedWorkload(called or name, name, WORKLOADS[name], settings, (*path, name), item.service))
-    return found
+            workloads.append(
+                NamedWorkload(called or name, name, WORKLOADS[name], settings, (*path, name), item.service)
+            )
+    return workloads
 
 
 def _own_workload(item: Any, path: Path) -> tuple[type[Workload], Workload]:
@@ -175,35 +177,35 @@ class ChosenSystem(NamedTuple):
 
 
 def system_of(file: ExperimentFile) -> ChosenSystem:
-    """The system of a file, or that of its first service. Raises what `system_in` does."""
+    """The system of a file, or that of its first service. Raises as `system_in`."""
     return next(iter(systems_of(file).values()))
 
 
 def systems_of(file: ExperimentFile) -> dict[str, ChosenSystem]:
-    """Service -> its system; a file with `system:` has one service, called n. Raises what `system_in` does."""
+    """Service -> its system; a file with `system:` has one service, called n. Raises as `system_in`."""
     if file.services is None:
         return {ALONE: system_in(file.system, ("system",))}
     return {name: system_in(service, ("services", name)) for name, service in file.services.items()}
 
 
 def system_in(choice: Any, path: Path) -> ChosenSystem:
-    """The system that a part of a file names: exactly one, or a class of the user's own.
+    """The one system that a part of a file names, built-in or user-defined.
 
-    Raises: NoSuchClass, WrongSettings for a class of the user's own.
+    Raises: NoSuchClass, WrongSettings for a user-defined class.
     """
     if choice.use is not None:
         own_system(choice.use)  # even with a mutant, because a hunt runs both
-        place = choice.mutant or choice.use
-        kind = own_system(place)
+        reference = choice.mutant or choice.use
+        kind = own_system(reference)
         settings = own_settings(kind.settings_type, choice.with_)
-        return ChosenSystem(place_of(kind) or place, kind, settings, (*path, "with"))
+        return ChosenSystem(place_of(kind) or reference, kind, settings, (*path, "with"))
     (name,) = chosen(choice, SYSTEMS)
     settings = settings_of(SYSTEMS[name].settings_type, model_of(choice, name))
     return ChosenSystem(name, SYSTEMS[name], settings, (*path, name))
 
 
 def fault_of_step(step: Any) -> Fault:
-    """The fault of a step, which names exactly one. Raises NoSuchClass, WrongSettings for one of the user's own."""
+    """The fault of a step, which names exactly one. Raises NoSuchClass, WrongSettings for a user-defined one."""
     if step.fault is not None:
         return own_settings(load(step.fault), step.with_)
     (name,) = chosen(step, FAULTS)
@@ -226,7 +228,7 @@ def profile_in(file: ExperimentFile) -> Profile | None:
 
 
 _Counts: TypeAlias = tuple[tuple[str, tuple[tuple[str, int], ...]], ...]
-"""Each service with its (region, servers). The points of a matrix share what is made from equal counts."""
+"""Each service with its (region, servers). Used as a cache key, so the points of a matrix share derived values."""
 
 
 def placed(file: ExperimentFile) -> dict[str, tuple[str, ...]]:
@@ -248,7 +250,7 @@ def topology_of(file: ExperimentFile) -> Topology | None:
 
 
 def server_count(file: ExperimentFile) -> int:
-    """How many servers a file asks for, which may be more than are allowed."""
+    """How many servers a file specifies, which may be more than are allowed."""
     return _total(_counts(file))
 
 

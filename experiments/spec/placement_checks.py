@@ -16,21 +16,21 @@ MAX_SERVICES = 200
 _MOST_COMPARED = 100_000  # pairs of names, in the search for a misspelt region
 SERVICE = re.compile(r"[a-z](?:[a-z0-9_-]{0,38}[a-z_-])?")
 RESERVED = frozenset(word for words in (*TARGET_WORDS, "not each of c") for word in words.split())
-"""Words that targets and conditions are made of, and the name of client nodes."""
+"""Words used in targets and conditions, and the prefix of client nodes; no service may have such a name."""
 
 
 def check_placement(file: ExperimentFile) -> Iterator[Finding]:
     """All errors in the placement of servers."""
     if file.services is None:
-        found = tuple(_counts(("cluster",), file.cluster))
+        errors = tuple(_counts(("cluster",), file.cluster))
     else:
-        found = (*_names(file), *_not_here(file), *_counts_of_services(file))
-    yield from found
+        errors = (*_names(file), *_misplaced_keys(file), *_counts_of_services(file))
+    yield from errors
     profile = profile_in(file)
     if profile is None:
         name = str(latency_of(file))
         yield ("cluster", "latency"), f"there is no latency profile {name!r}; {did_you_mean(name, profile_names())}"
-    elif not found:
+    elif not errors:
         yield from _regions(file, profile)
 
 
@@ -43,7 +43,7 @@ def _counts_of_services(file: ExperimentFile) -> Iterator[Finding]:
 
 
 def _counts(here: Path, part: ClusterFile | ServiceFile) -> Iterator[Finding]:
-    """How many servers there are, in which region."""
+    """Check the number of servers, in all and in each region."""
     regions = part.regions or {}
     if len(regions) > MAX_NODES:
         yield (*here, "regions"), f"{len(regions):,} regions; there are at most {MAX_NODES:,} servers"
@@ -77,7 +77,7 @@ def _names(file: ExperimentFile) -> Iterator[Finding]:
             yield here, f"{name!r} can't name a service: use small letters, digits and dashes, a letter at both ends"
 
 
-def _not_here(file: ExperimentFile) -> Iterator[Finding]:
+def _misplaced_keys(file: ExperimentFile) -> Iterator[Finding]:
     """Find keys under `cluster` that a file with services must set for each service."""
     for key in ("nodes", "regions"):
         if getattr(file.cluster, key) is not None:
@@ -85,39 +85,41 @@ def _not_here(file: ExperimentFile) -> Iterator[Finding]:
 
 
 def _misspelt(profile: Profile, used: Collection[str]) -> dict[str, str]:
-    """Regions of written round trips that have no servers -> the region that was meant.
+    """Map each unused region in user-given round trips that looks like a typo to the region that was meant.
 
-    A matrix may hold more regions than a file uses, with names as alike as us-east-1 and us-east-2. But it has trips
-    between them, and none from a region to its own misspelt name.
+    A matrix may hold more regions than a file uses, with names as similar as us-east-1 and us-east-2. But it has trips
+    between those, and none from a region to a misspelling of its name.
     """
-    found = {}
+    meant = {}
     for region in profile.regions if len(profile.regions) * len(used) <= _MOST_COMPARED else ():
-        apart = [other for other in used if other not in profile.rtt_ms[region]]
-        if region not in used and (near := get_close_matches(region, apart, n=1)):
-            found[region] = near[0]
-    return found
+        unconnected = [other for other in used if other not in profile.rtt_ms[region]]
+        if region not in used and (near := get_close_matches(region, unconnected, n=1)):
+            meant[region] = near[0]
+    return meant
 
 
 def _regions(file: ExperimentFile, profile: Profile) -> Iterator[Finding]:
-    """Regions that the latency profile has, with trips between them."""
+    """Check that the latency profile has the file's regions, and trips between them."""
     parts: dict[Path, ClusterFile | ServiceFile] = {("cluster",): file.cluster}
     if file.services is not None:
         parts = {("services", name): service for name, service in file.services.items()}
-    places = {region: (*path, "regions", region) for path, part in parts.items() for region in part.regions or ()}
+    paths = {region: (*path, "regions", region) for path, part in parts.items() for region in part.regions or ()}
     for path, part in parts.items():
         if part.regions is None and len(profile.regions) > 1:
-            such = f"such as regions: {{{profile.regions[0]}: {part.nodes or 1}}}"
-            message = f"the profile {profile.name} has {len(profile.regions)} regions; say where the nodes are, {such}"
+            example = f"such as regions: {{{profile.regions[0]}: {part.nodes or 1}}}"
+            message = (
+                f"the profile {profile.name} has {len(profile.regions)} regions; say where the nodes are, {example}"
+            )
             yield (*path, "nodes"), message
-    misspelt = _misspelt(profile, places) if profile.name == WRITTEN else {}
+    misspelt = _misspelt(profile, paths) if profile.name == WRITTEN else {}
     for region, meant in misspelt.items():
         yield ("cluster", "latency"), f"the round trips name {region!r}, where no server is; did you mean {meant}?"
-    for region, place in places.items():
+    for region, region_path in paths.items():
         if region not in profile.regions and region not in misspelt.values():
-            known = did_you_mean(region, profile.regions)
-            yield place, f"the profile {profile.name} has no region {region!r}; {known}"
-    there = [region for region in places if region in profile.regions]
-    for source in there:
-        for target in there:
+            hint = did_you_mean(region, profile.regions)
+            yield region_path, f"the profile {profile.name} has no region {region!r}; {hint}"
+    present = [region for region in paths if region in profile.regions]
+    for source in present:
+        for target in present:
             if source != target and target not in profile.rtt_ms.get(source, {}):
-                yield places[target], f"the profile {profile.name} has no trip from {source} to {target}"
+                yield paths[target], f"the profile {profile.name} has no trip from {source} to {target}"

@@ -1,4 +1,4 @@
-"""How one file becomes several experiments: its variants, each in every place of its matrix."""
+"""Expands one file into several experiments: each variant at each point of the matrix."""
 
 import math
 import re
@@ -10,7 +10,7 @@ from splitbrain.experiments.spec import overrides
 from splitbrain.experiments.spec.document import Tree
 from splitbrain.experiments.spec.problem import InvalidFile, Problem
 
-FOLDED = ("variants", "matrix")  # keys that say how one file becomes several
+FOLDED = ("variants", "matrix")  # the keys that expand one file into several
 FIXED = ("name", "variants", "matrix", "extends", "repeat", "seed", "expect", "claim", "size")
 """Keys that apply to the whole file; no variant may change them."""
 MAX_POINTS = 10_000
@@ -34,7 +34,7 @@ def variant_names(tree: Tree) -> tuple[str, ...]:
 
 
 def places(tree: Tree) -> Iterator[Place]:
-    """All places, the variants in their order, the matrix's last key changing fastest.
+    """Yield all combinations: variants in the file's order, with the matrix's last key changing fastest.
 
     Raises: InvalidFile if variants or matrix are malformed, or make too many combinations.
     """
@@ -52,14 +52,14 @@ def places(tree: Tree) -> Iterator[Place]:
     if problems:
         raise InvalidFile(problems)
     for variant, over in variants.items():
-        whole = base if over is None else overrides.merged(base, over)
+        with_variant = base if over is None else overrides.merged(base, over)
         params = dict(_leaves(over)) if over is not None else {}
         for values in product(*(values for _, values in axes)):
-            laid, matrix = whole, {}
+            combined, matrix = with_variant, {}
             for (path, _), value in zip(axes, values, strict=True):
-                laid = overrides.merged(laid, overrides.at_path(path, value, value.mark))
+                combined = overrides.merged(combined, overrides.at_path(path, value, value.mark))
                 matrix[path] = value.plain()
-            yield Place(variant, matrix, params | matrix, laid)
+            yield Place(variant, matrix, params | matrix, combined)
 
 
 def _size(tree: Tree) -> int:
@@ -69,7 +69,7 @@ def _size(tree: Tree) -> int:
 
 
 def _variants(tree: Tree, problems: list[Problem]) -> dict[str | None, Tree | None]:
-    """Name -> what it sets; {None: None} for a file without variants. Adds what is wrong to `problems`."""
+    """Name -> its overrides; {None: None} for a file without variants. Appends errors to `problems`."""
     given = _value(tree, "variants")
     if given is None:
         return {None: None}
@@ -77,13 +77,13 @@ def _variants(tree: Tree, problems: list[Problem]) -> dict[str | None, Tree | No
         message = "variants are a mapping: a name, and the values that it sets, such as naive: {system.raft.batch: 1}"
         problems.append(tree.problem(("variants",), message))
         return {None: None}
-    found: dict[str | None, Tree | None] = {}
+    variants: dict[str | None, Tree | None] = {}
     for name, written in given.value.items():
         over = Tree(written.mark, {}) if written.value is None else written
         problems += _variant_problems(tree, name, over)
         if isinstance(over.value, dict) and all(map(overrides.is_path, over.value)):
-            found[name] = overrides.unfolded_paths(over)
-    return found
+            variants[name] = overrides.unfolded_paths(over)
+    return variants
 
 
 def _variant_problems(tree: Tree, name: str, over: Tree) -> Iterator[Problem]:
@@ -103,7 +103,7 @@ def _variant_problems(tree: Tree, name: str, over: Tree) -> Iterator[Problem]:
 
 
 def _matrix(tree: Tree, problems: list[Problem]) -> list[tuple[str, list[Tree]]]:
-    """Dotted paths with their values. Adds what is wrong to `problems`."""
+    """The matrix's axes: dotted paths with their values. Appends errors to `problems`."""
     given = _value(tree, "matrix")
     if given is None or given.value is None:  # `--set matrix=null` removes it
         return []
@@ -136,7 +136,7 @@ def _value(tree: Tree, key: str) -> Tree | None:
 
 
 def _leaves(over: Tree, prefix: str = "") -> Iterator[tuple[str, Any]]:
-    """The leaves of what is set, by dotted path."""
+    """The leaf values of a tree of overrides, by dotted path."""
     if isinstance(over.value, dict) and over.value:
         for key, inner in over.value.items():
             yield from _leaves(inner, f"{prefix}.{key}" if prefix else key)

@@ -14,7 +14,7 @@ Finding: TypeAlias = tuple[Path, str]
 
 
 class Problem(msgspec.Struct, frozen=True):
-    """One mistake, or one oddity that is legal."""
+    """An error or a warning about a file."""
 
     file: str
     line: int  # counts from 1; 0: the file as a whole
@@ -23,13 +23,15 @@ class Problem(msgspec.Struct, frozen=True):
 
 
 class InvalidFile(Exception):
-    """An experiment file with mistakes: all of them, in the order of their lines.
+    """Raised for an experiment file with errors.
 
-    Attributes: problems: a tuple of `Problem`s.
+    Attributes: problems: all of them, as a tuple of `Problem`s in order of line.
     """
 
     def __init__(self, problems: Iterable[Problem]) -> None:
-        shown = (Problem(_sayable(one.file), one.line, _short(one.path), _short(one.message)) for one in problems)
+        shown = (
+            Problem(_escape_surrogates(one.file), one.line, _short(one.path), _short(one.message)) for one in problems
+        )
         self.problems = tuple(sorted(dict.fromkeys(shown), key=lambda problem: (problem.file, problem.line)))
         super().__init__("; ".join(problem.message for problem in self.problems))
 
@@ -38,19 +40,21 @@ class InvalidFile(Exception):
         return InvalidFile, (self.problems,)
 
 
-def _sayable(text: str) -> str:
+def _escape_surrogates(text: str) -> str:
     """Escape surrogates, which come from file names that are not in UTF-8."""
     return text.encode("utf-8", "backslashreplace").decode()
 
 
 def _short(text: str) -> str:
     """Shorten a text, and escape its unprintable characters."""
-    readable = "".join(sign if sign.isprintable() else ascii(sign)[1:-1] for sign in text[: MAX_SHOWN + 1])
+    readable = "".join(
+        character if character.isprintable() else ascii(character)[1:-1] for character in text[: MAX_SHOWN + 1]
+    )
     return readable if len(readable) <= MAX_SHOWN else f"{readable[: MAX_SHOWN // 2]} ... {text[-MAX_SHOWN // 4 :]}"
 
 
 def path_text(path: Iterable[str | int]) -> str:
-    """A path as people write it: keys with dots, places in lists in brackets."""
+    """Format a path as `chaos[0].crash`: keys joined by dots, list indexes in brackets."""
     text = ""
     for part in path:
         text += f"[{part}]" if isinstance(part, int) else f".{part}" if text else part

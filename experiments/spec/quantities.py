@@ -1,6 +1,6 @@
-"""Texts with units, read exactly: times, ranges of times, rates, shares, sizes.
+"""Parses strings with units, exactly: times, ranges of times, rates, shares, sizes.
 
-Each reader raises ValueError with a sentence that says what was found and what would be right.
+Each parser raises ValueError with a message that names the value and shows the right form.
 """
 
 import re
@@ -36,11 +36,11 @@ BYTES = {
 }
 BITS = {"bit": 1, "kbit": 1_000, "Mbit": 1_000_000, "Gbit": 1_000_000_000}
 LONGEST_NS = 366 * NS["d"]
-MAX_RATE = 10_000_000.0  # a second
-MAX_WHOLE = 10**19 - 1  # it fits into 64 bits without a sign
-MAX_BYTES = 10**33  # also a second; the most that 18 digits and a unit can give
+MAX_RATE = 10_000_000.0  # per second
+MAX_WHOLE = 10**19 - 1  # fits into an unsigned 64-bit integer
+MAX_BYTES = 10**33  # also per second; the most that 18 digits and a unit can express
 _PLAIN = re.compile(r"-?(?:[0-9]{1,18}(?:\.[0-9]{1,18})?|\.[0-9]{1,18})")
-# A number with more digits or an exponent is recognised only to say whether it is beyond a limit.
+# A number with more digits or an exponent is matched only to report whether it exceeds a limit.
 _NUMBER = r"(-?(?:(?:[0-9]+(?:\.[0-9]+)?|\.[0-9]+)(?:[eE][-+]?[0-9]+)?|inf(?![a-z])))"
 _QUANTITY = re.compile(_NUMBER + r"\s?([A-Za-zµμ%]+)")
 _RATE = re.compile(_NUMBER + r"\s?(?:([A-Za-z]+)\s?)?/\s?(ms|s|min|m|h|d)")
@@ -49,7 +49,7 @@ _GREEK_MU, _MICRO = "\u03bc", "\u00b5"  # they look the same; the table of units
 
 def duration_ns(text: Any) -> int:
     """A time such as 150ms or 2s, in ns."""
-    return _known_ns(text) if isinstance(text, str) else _duration_ns(text)
+    return _cached_duration_ns(text) if isinstance(text, str) else _duration_ns(text)
 
 
 def _duration_ns(text: Any) -> int:
@@ -63,11 +63,13 @@ def _duration_ns(text: Any) -> int:
     return round(value)
 
 
-_known_ns = lru_cache(maxsize=1 << 14)(_duration_ns)  # a hunt parses the same few thousand durations repeatedly
+_cached_duration_ns = lru_cache(maxsize=1 << 14)(
+    _duration_ns
+)  # a hunt parses the same few thousand durations repeatedly
 
 
 def duration_range_ns(text: Any) -> tuple[int, int]:
-    """A range such as 1s..2s, or one time, which is a range of no width; in ns."""
+    """A range such as 1s..2s, in ns; a single time is both ends."""
     if isinstance(text, str) and ".." in text:
         least, _, most = text.partition("..")
         return duration_ns(least.strip()), duration_ns(most.strip())
@@ -83,7 +85,7 @@ def rate_s(text: Any) -> float:
     if match is None or match[2] not in (None, "ops"):
         if _is_number(text):
             raise ValueError(f"{cut(text)} has no unit; did you mean {cut(text)}/s?")
-        hint = _of_comma(text)
+        hint = _comma_hint(text)
         raise ValueError(f"{shown(text)} is not a rate; write it as 200/s{hint}")
     value = _exact(match[1]) * NS["s"] / NS[match[3]]
     if value < 0:
@@ -96,13 +98,13 @@ def rate_s(text: Any) -> float:
 
 def share(text: Any) -> float:
     """A share such as 5%, as 0..1."""
-    return _known_share(text) if isinstance(text, str) else _share(text)
+    return _cached_share(text) if isinstance(text, str) else _share(text)
 
 
 def _share(text: Any) -> float:
     match = _QUANTITY.fullmatch(text.strip()) if isinstance(text, str) else None
     if match is None or match[2] != "%":
-        hint = _of_comma(text)
+        hint = _comma_hint(text)
         if _is_number(text) and _PLAIN.fullmatch(cut(text).strip()) and 0 <= Fraction(str(text)) <= 1:
             hint = f"; did you mean {float(Fraction(str(text)) * 100):g}%?"
         raise ValueError(f"{shown(text)} is not a share; write it as 5%{hint}")
@@ -113,7 +115,7 @@ def _share(text: Any) -> float:
     return float(value)
 
 
-_known_share = lru_cache(maxsize=1 << 10)(_share)  # as with durations
+_cached_share = lru_cache(maxsize=1 << 10)(_share)  # as with durations
 
 
 def size_bytes(text: Any) -> int:
@@ -133,7 +135,7 @@ def bandwidth_bytes_s(text: Any) -> float:
     match = _RATE.fullmatch(text.strip()) if isinstance(text, str) else None
     unit = match[2] if match else None
     if match is None or unit not in BYTES | BITS:
-        raise ValueError(f"{shown(text)} is not a bandwidth; write it as 200MB/s or 1Gbit/s{_of_comma(text)}")
+        raise ValueError(f"{shown(text)} is not a bandwidth; write it as 200MB/s or 1Gbit/s{_comma_hint(text)}")
     scale = Fraction(BYTES[unit]) if unit in BYTES else Fraction(BITS[unit], 8)
     value = _exact(match[1]) * scale * NS["s"] / NS[match[3]]
     if value <= 0:
@@ -159,34 +161,34 @@ def _require_plain(text: str, number: str) -> None:
         raise ValueError(f"{cut(text)}: write the number without an exponent, in at most 18 digits{hint}")
 
 
-def _split(text: Any, units: dict[str, int], wanted: str) -> tuple[str, str]:
-    """A number and its unit."""
+def _split(text: Any, units: dict[str, int], expected: str) -> tuple[str, str]:
+    """Split a string into its number and unit. Raises ValueError, which describes the value as `expected`."""
     if not isinstance(text, str):
         unit = f"; it needs a unit: {cut(text)}{'s' if units is NS else next(iter(units))}?"
-        raise ValueError(f"{shown(text)} is not {wanted}{unit if _is_number(text) else ''}")
+        raise ValueError(f"{shown(text)} is not {expected}{unit if _is_number(text) else ''}")
     match = _QUANTITY.fullmatch(text.strip().replace(_GREEK_MU, _MICRO))
     if match is None:
-        hint = f"; it needs a unit, one of {', '.join(units)}" if _is_number(text) else _of_comma(text)
+        hint = f"; it needs a unit, one of {', '.join(units)}" if _is_number(text) else _comma_hint(text)
         clock = re.fullmatch(r"(\d{1,4}):(\d\d)", text.strip())
-        together = re.fullmatch(r"(?:(\d{1,4})h)? ?(?:(\d{1,4})m(?:in)?)? ?(?:(\d{1,4})s)?", text.strip())
+        compound = re.fullmatch(r"(?:(\d{1,4})h)? ?(?:(\d{1,4})m(?:in)?)? ?(?:(\d{1,4})s)?", text.strip())
         if clock and units is NS:
             hint = f"; write {int(clock[1]) * 60 + int(clock[2])}s"
-        elif together and any(together.groups()) and units is NS:
-            hours, minutes, seconds = (int(part or 0) for part in together.groups())
+        elif compound and any(compound.groups()) and units is NS:
+            hours, minutes, seconds = (int(part or 0) for part in compound.groups())
             hint = f"; write {hours * 3600 + minutes * 60 + seconds}s"
-        raise ValueError(f"{shown(text)} is not {wanted}{hint}")
+        raise ValueError(f"{shown(text)} is not {expected}{hint}")
     if match[2] not in units:
         raise ValueError(f"{shown(text)}: there is no unit {match[2]!r} here; {did_you_mean(match[2], units)}")
     return match[1], match[2]
 
 
-def _of_comma(text: Any) -> str:
+def _comma_hint(text: Any) -> str:
     """A hint for a comma in a number: 31,5ms, or 1,000/s."""
-    found = re.search(r"(?<![\d,.])(\d+),(\d+)(?![\d,.])", text) if isinstance(text, str) else None
-    if found is None:
+    match = re.search(r"(?<![\d,.])(\d+),(\d+)(?![\d,.])", text) if isinstance(text, str) else None
+    if match is None:
         return ""
-    point = "; write decimals with a point: " + text.replace(found[0], f"{found[1]}.{found[2]}")
-    return f"{point}, or {text.replace(found[0], found[1] + found[2])}" if len(found[2]) == 3 else point
+    point = "; write decimals with a point: " + text.replace(match[0], f"{match[1]}.{match[2]}")
+    return f"{point}, or {text.replace(match[0], match[1] + match[2])}" if len(match[2]) == 3 else point
 
 
 def _is_number(value: Any) -> bool:

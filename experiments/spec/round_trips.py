@@ -1,8 +1,8 @@
-"""Round trips between regions as a spreadsheet saves them: a matrix, or a table with a row for each pair.
+"""Reads round-trip times between regions from CSV: either a matrix, or a table with a row for each pair.
 
-A matrix has the regions over its columns and before its rows, and the trip from row to column in each cell; one half of
-it is enough. A table has columns named from, to and rtt_ms, whatever else it has. Numbers are in ms, unless a cell, the
-corner or the column's head gives another unit. Ambiguous input is refused.
+A matrix has the regions as its column and row headers, and the trip from row to column in each cell; one half of it
+is enough. A table has columns named from, to and rtt_ms, and may have others. Numbers are in ms, unless a cell, the
+top-left corner or the column's header gives another unit. Ambiguous input is refused.
 """
 
 import csv
@@ -40,7 +40,7 @@ class Row(NamedTuple):
 
 
 class Trip(NamedTuple):
-    """A cell with its place."""
+    """One cell, with its line and its pair of regions."""
 
     line: int
     source: str
@@ -61,7 +61,7 @@ def read_round_trips(path: Path, where: Mapping[str, str] | None = None) -> Matr
     Args:
         where: column -> the value that rows of a table must have there; None: all rows count.
 
-    Raises: ValueError with the file's name, the line and what would be right.
+    Raises: ValueError with the file's name, the line and the remedy.
     """
     try:
         rows = _rows(text_of(path))
@@ -71,9 +71,9 @@ def read_round_trips(path: Path, where: Mapping[str, str] | None = None) -> Matr
 
 
 def _rows(text: str) -> list[Row]:
-    """The rows that hold anything."""
+    """The rows that are not empty."""
     lines = unicodedata.normalize("NFC", text).splitlines(keepends=True)
-    declared = re.fullmatch(r"sep=(.)\s*", lines[0]) if lines else None  # a line for spreadsheets alone
+    declared = re.fullmatch(r"sep=(.)\s*", lines[0]) if lines else None  # Excel's line that declares the separator
     separator = next((sign for sign in SEPARATORS if sum(sign in line for line in lines) > 1), ",")
     reader = csv.reader(["", *lines[1:]] if declared else lines, delimiter=declared[1] if declared else separator)
     rows = [Row(reader.line_num, [" ".join(cell.split()) for cell in cells]) for cells in reader]
@@ -82,10 +82,10 @@ def _rows(text: str) -> list[Row]:
 
 def _table(rows: Sequence[Row], where: Mapping[str, str]) -> Trips | None:
     """The trips of a table with a row for each pair; None if the file is not such a table."""
-    for place, (line, head) in enumerate(rows):
+    for index, (line, head) in enumerate(rows):
         names = [_plain(cell) for cell in head]
         source, target, trip = (
-            next((names.index(name) for name in known if name in names), -1) for known in (FROM, TO, TRIP)
+            next((names.index(name) for name in synonyms if name in names), -1) for synonyms in (FROM, TO, TRIP)
         )
         if min(source, target) < 0:
             continue
@@ -94,7 +94,7 @@ def _table(rows: Sequence[Row], where: Mapping[str, str]) -> Trips | None:
         for column in where:
             if column not in head:
                 raise ValueError(f"there is no column {column!r}; {did_you_mean(column, head)}")
-        below = [Row(at, [*cells, *[""] * (len(head) - len(cells))]) for at, cells in rows[place + 1 :]]
+        below = [Row(at, [*cells, *[""] * (len(head) - len(cells))]) for at, cells in rows[index + 1 :]]
         kept = [row for row in below if all(row.cells[head.index(name)] == value for name, value in where.items())]
         if where and not kept:
             raise ValueError(f"no row has {' and '.join(f'{name}: {value}' for name, value in where.items())}")
@@ -103,7 +103,7 @@ def _table(rows: Sequence[Row], where: Mapping[str, str]) -> Trips | None:
 
 
 def _plain(head: str) -> str:
-    """A column's name in small letters, without its unit."""
+    """A column's name in lower case, without its unit."""
     return re.sub(r"[\s_-]+", " ", (_UNIT.sub("", head) or head).strip().lower())
 
 
@@ -116,12 +116,12 @@ def _matrix(rows: Sequence[Row], where: Mapping[str, str]) -> Trips:
     if not heads or any(map(_is_number, heads[0].cells[1:])):
         raise ValueError("no regions are named; write them over the columns and before the rows")
     line, (corner, *targets) = heads[0]
-    found = []
+    trips = []
     for at, (source, *cells) in rows[rows.index(heads[0]) + 1 :]:
         if any(cells[len(targets) :]):
             raise ValueError(f"line {at}: there are more cells than regions in line {line}")
-        found += [Trip(at, source, target, text) for target, text in zip(targets, cells, strict=False)]
-    return Trips(corner, found)
+        trips += [Trip(at, source, target, text) for target, text in zip(targets, cells, strict=False)]
+    return Trips(corner, trips)
 
 
 def _measured(trips: Trips) -> Matrix:
@@ -161,7 +161,7 @@ def _is_number(text: str) -> bool:
 def _has_decimal_commas(texts: Iterable[str]) -> bool:
     """Whether commas are decimal marks: true if some number has a comma that can't be a thousands separator."""
     numbers = filter(None, map(_NUMBER.fullmatch, texts))
-    return any(one[2] == "," and (len(one[3]) != 3 or one[1] in ("", "0")) for one in numbers)
+    return any(number[2] == "," and (len(number[3]) != 3 or number[1] in ("", "0")) for number in numbers)
 
 
 def _trip_ns(text: str, unit_ns: int, *, comma: bool) -> int:

@@ -18,7 +18,7 @@ from splitbrain.experiments.spec.messages import shown
 MAX_STEPS = 10_000
 NAME = r"^[A-Za-z0-9][A-Za-z0-9._-]{0,79}$"
 BLOCKS = ("sequence", "together", "one_of", "wait")
-JITTER = "jitter"  # with a time it is the jitter of `every`, else the fault
+JITTER = "jitter"  # with a time as its value this key is the jitter of `every`; otherwise it is the fault
 
 
 class RandomTimes(FileModel):
@@ -29,7 +29,7 @@ class RandomTimes(FileModel):
 
 
 def _until(value: Any) -> int | str | None:
-    """A time, or else a condition (whose words are checked with its place)."""
+    """Parse `until`: a time, or else a condition, which `schedule_checks` validates later."""
     if isinstance(value, str) and not value[:1].isdigit():
         return " ".join(value.split())
     return None if value is None else quantities.duration_ns(value)
@@ -102,19 +102,19 @@ def step_model() -> type[FileModel]:
         fields[f"{name}_"] = (Annotated[Any, settings], key(default=None, alias=name))
     steps = Annotated[Any, Maybe(Several(Part(step_model)))]
     blocks = {"sequence": "steps one after another", "together": "steps at once", "one_of": "steps, one of them drawn"}
-    for block, what in blocks.items():
-        fields[block] = (steps, key(default=None, min_length=1, max_length=MAX_STEPS, description=what))
+    for block, description in blocks.items():
+        fields[block] = (steps, key(default=None, min_length=1, max_length=MAX_STEPS, description=description))
     model: type[FileModel] = create_model("Step", STEP_KEYS | fields)
     return model
 
 
 def _fault_model(name: str) -> type[FileModel]:
-    """The settings of a fault; few files name more than a few."""
+    """The model of a fault's settings. Built on demand, since most files use few faults."""
     return settings_model(FAULTS[name])
 
 
 def choice(model: Callable[[], type[FileModel]]) -> Kind:
-    """The settings under a name from a table; if there are none, all have their defaults."""
+    """The `Kind` for the settings under a name from a table; without a value, all have their defaults."""
     return Prepared(lambda value: {} if value is None else value, Maybe(Part(model)))
 
 
@@ -125,7 +125,7 @@ def jitter_of(step: Any) -> int | None:
 
 
 def servers_of(limit: int | str | None, servers: int) -> int | None:
-    """How many servers a `max_affected` means."""
+    """The number of servers that a value of `max_affected` allows; None if it is not set."""
     return servers if limit == "all" else limit if isinstance(limit, int) else None
 
 
@@ -170,5 +170,5 @@ def mix_model() -> type[FileModel]:
 
 
 def by_mix(value: Any) -> Any:
-    """The mapping, or just the name of a mix: `chaos: partitions`."""
+    """Expand the short form `chaos: partitions` to a mapping with that mix."""
     return {"mixes": [value]} if isinstance(value, str) else value

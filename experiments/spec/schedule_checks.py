@@ -45,12 +45,12 @@ def check_schedule(file: ExperimentFile, topology: Topology | None) -> Iterator[
     if systems:
         yield from never_true(schedule, systems)
     injections = 0
-    beginning: set[str] = set()
+    acyclic: set[str] = set()
     for path, step in schedule.steps:
         injections += _injections(step, file.duration)
         yield from check_step(path, step, file.duration, topology, systems)
         if step.after is not None:
-            yield from _after((*path, "after"), step, names, beginning)
+            yield from _after((*path, "after"), step, names, acyclic)
     given = Counter(step.name for _, step in named)
     for path, step in named:
         if given[step.name] > 1:
@@ -59,14 +59,14 @@ def check_schedule(file: ExperimentFile, topology: Topology | None) -> Iterator[
         yield ("chaos",), f"that makes {injections:,} injections in all; {MAX_INJECTIONS:,} are allowed"
     if schedule.steady is not None:
         yield from _condition(("chaos", "steady_state"), schedule.steady.condition)
-    for place, text in enumerate(schedule.stop_when):
-        yield from _condition(("chaos", "stop_when", place), text)
+    for index, text in enumerate(schedule.stop_when):
+        yield from _condition(("chaos", "stop_when", index), text)
 
 
 def check_step(
     path: Path, step: Any, duration_ns: int, topology: Topology | None, systems: tuple[ChosenSystem, ...]
 ) -> Iterator[Finding]:
-    """The errors in a top-level step that show without the other steps."""
+    """The errors in a top-level step that can be found without the other steps."""
     yield from _start(path, step, duration_ns)
     yield from _step(path, step, duration_ns, topology)
     if systems:
@@ -78,9 +78,9 @@ def check_step(
 
 
 def check_outside(file: ExperimentFile, topology: Topology | None) -> Iterator[Finding]:
-    """All errors in `hunt.outside`: steps without a time, which a hunt may let last through the calm."""
-    for place, written in enumerate(file.hunt.outside):
-        path: Path = ("hunt", "outside", place)
+    """All errors in `hunt.outside`: steps without a time, which a hunt may keep active in the recovery phase."""
+    for index, written in enumerate(file.hunt.outside):
+        path: Path = ("hunt", "outside", index)
         try:
             step = step_model().model_validate(written)
         except Unreadable as error:
@@ -92,24 +92,24 @@ def check_outside(file: ExperimentFile, topology: Topology | None) -> Iterator[F
         yield from _step(path, step, file.duration, topology)
 
 
-def _after(path: Path, step: Any, names: Mapping[str, Any], beginning: set[str]) -> Iterator[Finding]:
+def _after(path: Path, step: Any, names: Mapping[str, Any], acyclic: set[str]) -> Iterator[Finding]:
     """Check that the step named by `after` exists, and that steps don't wait for each other in a cycle.
 
     Args:
-        beginning: the names that are known to lead to no cycle; more are added.
+        acyclic: the names that are known to lead to no cycle; more are added.
     """
     if step.after not in names:
-        there = did_you_mean(step.after, names) if names else "none of them has a name: ..."
-        yield path, f"no step is called {step.after!r}; {there}"
-    way: dict[str, None] = {}
+        hint = did_you_mean(step.after, names) if names else "none of them has a name: ..."
+        yield path, f"no step is called {step.after!r}; {hint}"
+    chain: dict[str, None] = {}
     name = step.after
-    while name in names and name not in way and name not in beginning:
-        way[name] = None
+    while name in names and name not in chain and name not in acyclic:
+        chain[name] = None
         name = names[name].after
-    if name in way:
-        yield path, f"this never begins: steps wait for one another, {' after '.join([*way, name])}"
+    if name in chain:
+        yield path, f"this never begins: steps wait for one another, {' after '.join([*chain, name])}"
     else:
-        beginning.update(way)
+        acyclic.update(chain)
 
 
 def _injections(step: Any, duration_ns: int) -> int:
@@ -192,8 +192,8 @@ def _block(path: Path, step: Any, kind: str, duration_ns: int, topology: Topolog
     for key in ("for_", "until"):
         if getattr(step, key) is not None:
             yield (*path, key.rstrip("_")), f"a {kind} ends with what is in it; say {key.rstrip('_')} there"
-    for place, child in enumerate(getattr(step, kind) if kind != "wait" else ()):
-        here = (*path, kind, place)
+    for index, child in enumerate(getattr(step, kind) if kind != "wait" else ()):
+        here = (*path, kind, index)
         for name in (*STARTS, *NEEDS):
             if _given(child, name):
                 yield (*here, name), f"a step in a {kind} begins when its turn comes; leave {name} out"
@@ -209,42 +209,42 @@ def _unsupported(path: Path, step: Any, systems: tuple[ChosenSystem, ...]) -> It
             able = ", ".join(other for other, kind in SYSTEMS.items() if fault.lacks(kind) is None)
             yield (*path, name), f"{short_name(systems[0].name)} {reasons[0]}" + (f"; {able} can" if able else "")
         if not step.allow_empty:
-            yield from _never((*path, name), fault, systems)
+            yield from _leader_targets((*path, name), fault, systems)
     for kind in BLOCKS:
         children = getattr(step, kind)
-        for place, child in enumerate(children if isinstance(children, list) else ()):
-            yield from _unsupported((*path, kind, place), child, systems)
+        for index, child in enumerate(children if isinstance(children, list) else ()):
+            yield from _unsupported((*path, kind, index), child, systems)
 
 
 def _misdirected(path: Path, step: Any, systems: Mapping[str, ChosenSystem], topology: Topology) -> Iterator[Finding]:
     """Find faults aimed at a service that does not support them, while another service does."""
     for name in chosen(step, FAULTS):
         fault = settings_of(FAULTS[name], model_of(step, name))
-        is_known_to_one = any(fault.lacks(system.kind) is None for system in systems.values())
-        for field, word in targets_in(fault) if fault.asks and is_known_to_one else ():
+        is_supported = any(fault.lacks(system.kind) is None for system in systems.values())
+        for field, word in targets_in(fault) if fault.asks and is_supported else ():
             service = service_named(word, topology)
             reason = fault.lacks(systems[service].kind) if service is not None else None
             if reason is not None:
                 yield (*path, name, file_key(field)), f"{word!r} belongs to {service}, which {reason}"
     for kind in BLOCKS:
         children = getattr(step, kind)
-        for place, child in enumerate(children if isinstance(children, list) else ()):
-            yield from _misdirected((*path, kind, place), child, systems, topology)
+        for index, child in enumerate(children if isinstance(children, list) else ()):
+            yield from _misdirected((*path, kind, index), child, systems, topology)
 
 
 def _sender_without_event(path: Path, step: Any) -> Iterator[Finding]:
-    """Steps whose target is the sender of the awaited event, but which await none."""
+    """Find steps that target the emitter of the awaited event (`teller`), but await no event."""
     for name in chosen(step, FAULTS):
         fault = settings_of(FAULTS[name], model_of(step, name))
         for field in dict.fromkeys(field for field, word in targets_in(fault) if word.removeprefix("not ") == TELLER):
             yield (*path, name, file_key(field)), "no event is awaited here: teller goes with when"
     for kind in BLOCKS:
         children = getattr(step, kind)
-        for place, child in enumerate(children if isinstance(children, list) else ()):
-            yield from _sender_without_event((*path, kind, place), child)
+        for index, child in enumerate(children if isinstance(children, list) else ()):
+            yield from _sender_without_event((*path, kind, index), child)
 
 
-def _never(path: Path, fault: Fault, systems: tuple[ChosenSystem, ...]) -> Iterator[Finding]:
+def _leader_targets(path: Path, fault: Fault, systems: tuple[ChosenSystem, ...]) -> Iterator[Finding]:
     """Find leader targets in a file whose systems elect no leader."""
     if any(RoleChanged in system.kind.events for system in systems):
         return
@@ -263,19 +263,19 @@ def _fault(path: Path, fault: Fault, topology: Topology | None) -> Iterator[Find
 
 
 def targets(path: Path, settings: Settings, topology: Topology) -> Iterator[Finding]:
-    """Words that can't mean a server of this cluster."""
+    """Find targets that can't match any server of this cluster."""
     for field, word in targets_in(settings):
         if not is_known(word, topology):
-            yield (*path, file_key(field)), f"{word!r} can mean no server here{_instead(word, topology)}"
+            yield (*path, file_key(field)), f"{word!r} can mean no server here{_target_hint(word, topology)}"
 
 
-def _instead(word: str, topology: Topology) -> str:
-    """Why a word means no server, or what may have been meant."""
+def _target_hint(word: str, topology: Topology) -> str:
+    """A hint: why a target matches no server, or what may have been meant."""
     if word in TARGET_WORDS:
-        whole = f"a cluster of {topology.server_count}" if len(topology.services) == 1 else "a service of 1 or 2"
-        return f": {whole} has no minority; use 3 servers or more, or the target random"
+        group = f"a cluster of {topology.server_count}" if len(topology.services) == 1 else "a service of 1 or 2"
+        return f": {group} has no minority; use 3 servers or more, or the target random"
     several = word.replace(",", " ").split()
-    if len(several) > 1 and all(is_known(one, topology) for one in several):
+    if len(several) > 1 and all(is_known(part, topology) for part in several):
         return f"; write several as a list: [{', '.join(several)}]"
     if word[:1] == "n" and word[1:].isdecimal() and len(topology.services) == 1:
         return f"; the servers are n1 to n{topology.server_count}"
@@ -283,8 +283,8 @@ def _instead(word: str, topology: Topology) -> str:
         return f"; there are servers in {', '.join(dict.fromkeys(topology.regions))}"
     if topology.server_count > _SUGGESTED:
         return "; `splitbrain list targets` shows the words beside the names of servers and regions"
-    known = (*TARGET_WORDS, *dict.fromkeys(topology.regions), *map(topology.name, topology.servers))
-    return f"; {did_you_mean(word, known)}"
+    candidates = (*TARGET_WORDS, *dict.fromkeys(topology.regions), *map(topology.name, topology.servers))
+    return f"; {did_you_mean(word, candidates)}"
 
 
 def _condition(path: Path, text: str) -> Iterator[Finding]:

@@ -1,21 +1,21 @@
-"""What each setting needs beside it to have any effect. A setting that is not listed counts as always having one.
+"""The precondition under which each setting has any effect. A setting that is not listed always counts as effective.
 
-Settings are named as in a file, nested ones with a dot. A test changes each listed setting where its need is not met,
-and expects the same run.
+Settings are named as in a file, nested ones with a dot. A test changes each listed setting while its precondition is
+not met, and expects the same run.
 """
 
 from collections.abc import Callable, Collection, Mapping
 from typing import Any, NamedTuple, TypeAlias
 
 SERVERS, REGIONS, FAULTS = "its servers", "its regions", "the faults"
-"""Keys of `Possible` that are no settings: two numbers, and the names of faults."""
+"""Keys of `Possible` that are not settings: the numbers of servers and regions, and the names of the faults."""
 
 Possible: TypeAlias = Mapping[str, Collection[Any]]
 """Setting -> the values that it may have in a run: the file's, and those that a hunt or a fault may give it."""
 
 
 class Need(NamedTuple):
-    """A condition in the words of a file, with a test whether some run may meet it."""
+    """A precondition: its description in a file's terms, and a test of whether some run may meet it."""
 
     text: str
     is_met: Callable[[Possible], bool]
@@ -41,12 +41,12 @@ def _fault(*names: str) -> Need:
     return _where(FAULTS, f"a fault {_listed(names)} in chaos", lambda name: name in names)
 
 
-def _both(one: Need, other: Need) -> Need:
-    return Need(f"{one.text}, and {other.text}", lambda possible: one.is_met(possible) and other.is_met(possible))
+def _both(first: Need, second: Need) -> Need:
+    return Need(f"{first.text}, and {second.text}", lambda possible: first.is_met(possible) and second.is_met(possible))
 
 
 def _either(*needs: Need, text: str = "") -> Need:
-    """Any of these; `text` names the usual ways, where all of them would be too many."""
+    """Any of these. `text` replaces the full list by the usual ways, where that would be too long."""
     listed = ", or ".join(need.text for need in needs)
     return Need(text or listed, lambda possible: any(need.is_met(possible) for need in needs))
 
@@ -81,18 +81,18 @@ ONE_BY_ONE = _is("commit", "before", "after")
 
 
 def _of_calls(need: Need, *more: str) -> dict[str, Need]:
-    """The settings of a service's calls, for a service that makes them only with this need met."""
+    """The settings of a service's outgoing calls, for a service that makes calls only if `need` is met."""
     return dict.fromkeys(("retry", "connections", *more), need)
 
 
 RETRY = {
     "retry.after": _above("retry.attempts", 1),
-    # With 2 attempts it changes nothing either, but files that try several numbers often write it.
+    # It has no effect with 2 attempts either, but files that try several numbers of attempts often set it.
     "retry.backoff": _either(_above("retry.attempts", 1), text="retry.attempts: 3 or more"),
     "retry.jitter": _above("retry.attempts", 1),
     "retry.budget": _above("retry.attempts", 1),
 }
-"""The needs of every workload, and of every service."""
+"""The preconditions that all workloads and services share."""
 
 NO_CALLS = _of_calls(CALLS, "timeout", "retry_pause", "breaker", "hedged")
 
@@ -190,4 +190,4 @@ NEEDS: dict[str, dict[str, Need]] = {
         "at_once": ONE_BY_ONE,
     },
 }
-"""System -> setting -> its need, beside `RETRY`."""
+"""System -> setting -> its precondition, in addition to `RETRY`."""

@@ -15,12 +15,12 @@ SHARED = {
     "settle": "the last part of the run, in which clients only read; so that lost writes show up",
     "w": "how many copies must confirm a write; without it, as many as the system says",
 }
-"""Key -> what it is for, wherever it stands."""
+"""Key -> its description, in any class."""
 
 OWN = {
     "ApiSettings.algorithm": "how requests are counted",
     "LimitSettings.algorithm": "how requests are counted",
-    "WebSettings.cure": "what keeps the servers from asking the database all at once when a value is gone",
+    "WebSettings.cure": "what keeps the servers from all querying the database at once when a value is missing",
     "Bandwidth.rate": "how much each link carries",
     "Bandwidth.buffer": "how much may wait for a link; any more is dropped",
     "BoundedInbox.messages": "how many messages may wait for each server; more are dropped",
@@ -72,25 +72,25 @@ OWN = {
     "BullySettings.heartbeat": "how often the leader shows that it is alive",
     "DynamoSettings.w": "how many copies must confirm a write",
     "DynamoSettings.conflicts": "how the store finds out which of two writes is newer; lww keeps the later clock time",
-    "DynamoSettings.read_repair": "whether a read renews old copies that it finds, and whether the client waits",
+    "DynamoSettings.read_repair": "whether a read repairs stale copies that it finds, and whether the client waits",
     "DynamoSettings.hinted_handoff": "whether others keep the writes for a server that is down, until it is back",
     "DynamoSettings.handoff_every": "how often a server tries to hand over the writes that it keeps for others",
     "DynamoSettings.hint_lifetime": "how long a server keeps a write for another that is down",
-    "DynamoSettings.anti_entropy": "how servers compare their copies in the background: by trees of hashes, or in full",
+    "DynamoSettings.anti_entropy": "how servers compare their copies in the background: by Merkle trees, or in full",
     "DynamoSettings.anti_entropy_every": "how often servers compare their copies",
     "DynamoSettings.siblings_warn": "the number of values of one key from which the store warns",
     "DynamoSettings.detector": "how servers find out that one is down",
     "DynamoSettings.phi_threshold": "how sure the phi detector must be; higher is slower and errs less often",
     "DynamoSettings.partitions": "into how many parts the keys are divided",
-    "DynamoSettings.tokens": "how many places each server has on the ring",
+    "DynamoSettings.tokens": "how many tokens (virtual nodes) each server has on the ring",
     "DynamoSettings.spread": "whether the copies of a key must lie on different servers, racks or regions",
     "DynamoSettings.partitioner": "how keys are divided among the servers",
     "DynamoSettings.leave_after": "when the `leavers` leave the ring; 0: never",
-    "GossipSettings.style": "whether a server sends its news, asks for others', or both",
+    "GossipSettings.style": "whether a server pushes its updates, pulls those of others, or both",
 }
-"""Class and key -> what it is for there."""
+""""Class.key" -> its description in that class."""
 
 
 def purpose_of(kinds: list[str], key: str) -> str:
-    """A key's purpose. `kinds` names its class and that class's bases, the nearest first."""
+    """A key's description. `kinds` names its class and that class's bases, the nearest first."""
     return next((OWN[f"{kind}.{key}"] for kind in kinds if f"{kind}.{key}" in OWN), SHARED.get(key, ""))

@@ -1,4 +1,4 @@
-"""Numbers that were meant as percentages: `availability >= 95` can't hold, and `utilisation_max <= 50` can't fail."""
+"""Finds numbers that lack a percent sign: `availability >= 95` can't hold, and `utilisation_max <= 50` can't fail."""
 
 from collections.abc import Iterator
 
@@ -7,16 +7,16 @@ from splitbrain.experiments.expect.grammar import Arithmetic, Expression, Number
 from splitbrain.experiments.metrics import METRICS
 
 ABOVE_ONE = ("fullest_server", "keys_moved_share")
-"""Shares of a mean, or of what can be counted twice."""
+"""Metrics with the unit share that can exceed 1: they are relative to a mean, or can count a thing twice."""
 
 
 def percent_left_out(line: expect.Expectation) -> Iterator[str]:
     """Error messages for a comparison of a share with a plain number that no share reaches."""
     if not isinstance(line.claim, expect.Comparison):
         return
-    for one, other in ((line.claim.left, line.claim.right), (line.claim.right, line.claim.left)):
-        if is_share(one) and isinstance(other, Number):
-            yield from beyond_shares(other)
+    for side, opposite in ((line.claim.left, line.claim.right), (line.claim.right, line.claim.left)):
+        if is_share(side) and isinstance(opposite, Number):
+            yield from beyond_shares(opposite)
 
 
 def beyond_shares(number: Number) -> Iterator[str]:
@@ -26,7 +26,7 @@ def beyond_shares(number: Number) -> Iterator[str]:
 
 
 def is_share(expression: Expression) -> bool:
-    """Whether it is never above 1: a share, or a difference or part of shares."""
+    """Whether an expression is never above 1: a share, or a difference or fraction of shares."""
     match expression:
         case expect.Reference():
             return METRICS[expression.name].unit == "share" and expression.name not in ABOVE_ONE
@@ -34,7 +34,7 @@ def is_share(expression: Expression) -> bool:
             return is_share(expression.left) and is_share(expression.right)
         case Arithmetic(operator="*"):
             sides = (expression.left, expression.right)
-            return any(map(is_share, sides)) and all(is_share(one) or _is_part(one) for one in sides)
+            return any(map(is_share, sides)) and all(is_share(side) or _is_part(side) for side in sides)
         case _:
             return False
 

@@ -1,4 +1,4 @@
-"""The section `size:` of a file: the resources a system needs, as sums with units. `experiments/size` computes them."""
+"""The section `size:` of a file: a system's resource needs as formulas with units. `experiments/size` computes them."""
 
 from decimal import Decimal
 from typing import Annotated, Any, TypeAlias
@@ -8,13 +8,13 @@ from splitbrain.experiments.spec.file_model import FileModel, Part, key
 from splitbrain.experiments.spec.kinds import OneOf
 
 MAX_SUMS = 200
-MAX_POWER = 9  # of a unit in a sum
+MAX_POWER = 9  # the highest power of a unit in a formula
 
 
 def _text(value: Any) -> str:
     if isinstance(value, bool) or not isinstance(value, int | float | str):
         raise ValueError(f"{value!r} is not a figure; write one such as 20000/s or 200 B")
-    return value if isinstance(value, str) else f"{Decimal(str(value)):f}"  # and not 1e-05
+    return value if isinstance(value, str) else f"{Decimal(str(value)):f}"  # plain digits, not 1e-05
 
 
 Written: TypeAlias = Annotated[

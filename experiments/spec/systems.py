@@ -1,4 +1,4 @@
-"""The system that a file or a plan names: a row of SYSTEMS, or a class of the user's own."""
+"""Resolves the system that a file or a plan names: a row of SYSTEMS, or a user-defined class."""
 
 from splitbrain.actors.client import Request
 from splitbrain.actors.message import Event
@@ -12,7 +12,7 @@ from splitbrain.experiments.spec.problem import InvalidFile, Problem
 
 
 def system_named(name: str) -> type[Actor]:
-    """The servers' actor class. Raises KeyError, or NoSuchClass for a place that holds none."""
+    """The servers' actor class. Raises KeyError, or NoSuchClass for a path/to/file.py:ClassName that is not one."""
     return own_system(name) if ":" in name else SYSTEMS[name]
 
 
@@ -20,7 +20,7 @@ def own_system(place: str) -> type[Actor]:
     """The class at `path/to/file.py:ClassName`. Raises NoSuchClass."""
     kind = load_subclass(place, Actor)
     if Request not in kind.handlers:
-        raise NoSuchClass(f"{place}: {kind.__name__} has no handler for splitbrain.nodes.Request, by which clients ask")
+        raise NoSuchClass(f"{place}: {kind.__name__} has no handler for splitbrain.nodes.Request, which clients send")
     return kind
 
 

@@ -1,6 +1,6 @@
-"""Counts that are compared with shares: `failed <= 5%` means at most 0.05 operations, not 5% of them.
+"""Warns of counts that are compared with shares: `failed <= 5%` means at most 0.05 operations, not 5% of them.
 
-Times, rates and sizes that don't fit are errors of the grammar. Counts and shares both have no dimension there.
+The parser of expectations rejects mismatched times, rates and sizes, but treats counts and shares as dimensionless.
 """
 
 from collections.abc import Iterator
@@ -16,7 +16,7 @@ Kind: TypeAlias = Literal["count", "share", "either"]
 
 KINDS: dict[str, Kind] = {"count": "count", "share": "share"}
 RATIOS = ("write_amplification",)
-"""Metrics with the unit count that divide like by like, so that a percentage fits them too."""
+"""Metrics with the unit count that are really ratios, so that a percentage fits them too."""
 
 
 def unfitting_units(file: ExperimentFile) -> Iterator[tuple[Path, str]]:
@@ -25,10 +25,10 @@ def unfitting_units(file: ExperimentFile) -> Iterator[tuple[Path, str]]:
         claim = expect.parse(text).claim
         if isinstance(claim, expect.Comparison):
             yield from ((("expect", number), message) for message in _misfits(claim.left, claim.right))
-    for number, one in enumerate(file.claim):
-        for key, value in {"figure": one.figure, "at_least": one.at_least, "at_most": one.at_most}.items():
-            if one.metric and value is not None:
-                misfits = _misfits(expect.reference(one.metric), expect.quantity(value))
+    for number, stated in enumerate(file.claim):
+        for key, value in {"figure": stated.figure, "at_least": stated.at_least, "at_most": stated.at_most}.items():
+            if stated.metric and value is not None:
+                misfits = _misfits(expect.reference(stated.metric), expect.quantity(value))
                 yield from ((("claim", number, key), message) for message in misfits)
     for name, sum_ in file.size.sums.items() if file.size is not None else ():
         if sum_.measured is not None:
@@ -43,10 +43,14 @@ def _of_sum(measured: str, says: str) -> list[str]:
 
 
 def _misfits(left: Expression, right: Expression) -> Iterator[str]:
-    """Messages on two expressions that are compared or added, and on the sums inside them."""
+    """Warnings about two expressions that are compared or added, and about the sums inside them."""
     for count, share in ((left, right), (right, left)):
         if (_kind(count), _kind(share)) == ("count", "share"):
-            name = next(one.name + one.labels for one in expect.references(count) if _kind(one) == "count")
+            name = next(
+                reference.name + reference.labels
+                for reference in expect.references(count)
+                if _kind(reference) == "count"
+            )
             if isinstance(share, Number):
                 percent = f"{share.value * 100:g}%"
                 remedy = f"write a number, or say of what: {percent} * operations"
@@ -66,7 +70,7 @@ def _inside(expression: Expression) -> Iterator[str]:
 
 
 def _kind(expression: Expression) -> Kind:
-    """A quotient is `either`: `failed / operations` and `failed / 2000` are shares, `failed / 2` is a count."""
+    """Classify an expression. A quotient is `either`: `failed / 2000` is a share, but `failed / 2` is a count."""
     match expression:
         case Number(unit="%"):
             return "share"
@@ -83,10 +87,10 @@ def _kind(expression: Expression) -> Kind:
 
 def _of_product(left: Expression, right: Expression) -> Kind:
     """A share or a multiple of a count is a count, and a part of a share is a share."""
-    for one, factor in ((left, right), (right, left)):
+    for operand, factor in ((left, right), (right, left)):
         number = factor.value if isinstance(factor, Number) and not factor.unit else None
-        if _kind(one) == "count" and (_kind(factor) == "share" or (number is not None and number >= 1)):
+        if _kind(operand) == "count" and (_kind(factor) == "share" or (number is not None and number >= 1)):
             return "count"
-        if _kind(one) == "share" and (_kind(factor) == "share" or (number is not None and number <= 1)):
+        if _kind(operand) == "share" and (_kind(factor) == "share" or (number is not None and number <= 1)):
             return "share"
     return "either"

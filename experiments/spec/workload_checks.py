@@ -21,12 +21,12 @@ THERE_ARE = f"there are {', '.join(WORKLOADS)}, and use: path/to/file.py:ClassNa
 
 
 def check_workloads(file: ExperimentFile) -> Iterator[Finding]:
-    """At least one workload, each with a name of its own and functions that it has."""
+    """Check that there is a workload, that names are unique, and that each mix uses only its workload's functions."""
     workloads = workloads_of(file)
     given = Counter(workload.path[:2] for workload in workloads)
-    for place in range(len(file.workload) if isinstance(file.workload, list) else 0):
-        if given["workload", place] != 1:
-            yield ("workload", place), f"name exactly one workload; {THERE_ARE}"
+    for index in range(len(file.workload) if isinstance(file.workload, list) else 0):
+        if given["workload", index] != 1:
+            yield ("workload", index), f"name exactly one workload; {THERE_ARE}"
     if not workloads and not file.services:  # a service may call others without any client
         yield ("workload",), f"name a workload; {THERE_ARE}"
     names = Counter(workload.called for workload in workloads)
@@ -63,14 +63,14 @@ def _understood(service: str, system: ChosenSystem, workload: NamedWorkload) -> 
         yield workload.path, f"{workload.name} is for stores that give contexts: {able}"
         return
     is_service = issubclass(system.kind, Service)
-    known = functions_of(system) or ()
-    asked = [function for function, share in mix_of(workload).items() if share] or workload.kind.functions
-    if not known and "txn" in asked:
-        alike = (None, workload.kind.model)  # others run transactions that mean something else
+    offered = functions_of(system) or ()
+    called = [function for function, share in mix_of(workload).items() if share] or workload.kind.functions
+    if not offered and "txn" in called:
+        compatible = (None, workload.kind.model)  # under other models a transaction means something else
         running = {name: kind for name, kind in SYSTEMS.items() if "txn" in getattr(kind, "functions", ())}
-        able = ", ".join(name for name, kind in running.items() if kind.calls_model in alike)
+        able = ", ".join(name for name, kind in running.items() if kind.calls_model in compatible)
         yield workload.path, f"{workload.name} is for stores that run transactions: {able}"
-    for function in asked if known else ():
-        if function not in known:
-            whose = service if is_service else short_name(system.name)
-            yield workload.path, f"{whose} has no function {function!r}; it has {', '.join(known)}"
+    for function in called if offered else ():
+        if function not in offered:
+            owner = service if is_service else short_name(system.name)
+            yield workload.path, f"{owner} has no function {function!r}; it has {', '.join(offered)}"

@@ -1,6 +1,6 @@
 """Settings as a file would write them: the inverse of `quantities`, and the purpose of each setting.
 
-A setting's purpose is the comment behind its field, or else its entry in `setting_purposes`. The generated documents
+A setting's purpose is the comment after its field, or else its entry in `setting_purposes`. The generated documents
 and `explain` show it.
 """
 
@@ -73,7 +73,7 @@ def value_text(value: Any, annotation: Any) -> str:
 
 
 def _decimal(value: float, times: int = 1) -> str:
-    """A number in decimal digits, as few as distinguish it from its neighbours."""
+    """A number in decimal notation, with the fewest digits that identify the float."""
     digits = format(Decimal(repr(value)) * times, "f")
     return digits.rstrip("0").rstrip(".") if "." in digits else digits
 
@@ -109,42 +109,44 @@ def default_text(field: msgspec.structs.FieldInfo) -> str:
 
 @cache
 def purposes(kind: type[msgspec.Struct]) -> dict[str, str]:
-    """Each field's purpose: the comment behind it in its class or a base class, else from `setting_purposes`."""
-    bases = [one for one in kind.__mro__ if one is not msgspec.Struct and issubclass(one, msgspec.Struct)]
-    names = [one.__name__ for one in bases]
-    known = {field: purpose_of(names, file_key(field)) for field in kind.__struct_fields__}
-    found = {field: purpose for field, purpose in known.items() if purpose}
+    """Each field's purpose: the comment after it in its class or a base class, else from `setting_purposes`."""
+    bases = [
+        ancestor for ancestor in kind.__mro__ if ancestor is not msgspec.Struct and issubclass(ancestor, msgspec.Struct)
+    ]
+    names = [ancestor.__name__ for ancestor in bases]
+    listed = {field: purpose_of(names, file_key(field)) for field in kind.__struct_fields__}
+    by_field = {field: purpose for field, purpose in listed.items() if purpose}
     for base in reversed(bases):
         for line in _classes_in(inspect.getfile(base)).get(base.__name__, ()):
             match = _FIELD.match(line)
             if match:
-                found[match[1]] = match[2]
-    return found
+                by_field[match[1]] = match[2]
+    return by_field
 
 
 @cache
 def _classes_in(path: str) -> dict[str, list[str]]:
     """Class -> the lines of its body, for all classes in a file. `inspect.getsource` would parse it once per class."""
-    found: dict[str, list[str]] = {}
+    bodies: dict[str, list[str]] = {}
     body: list[str] = []
     for line in linecache.getlines(path):
         if line.startswith("class "):
-            body = found.setdefault(re.split(r"\W", line[6:], maxsplit=1)[0], [])
+            body = bodies.setdefault(re.split(r"\W", line[6:], maxsplit=1)[0], [])
         elif line[:1].isspace() or line[:1] == ")":
             body.append(line)
         elif line.strip():
             body = []
-    return found
+    return bodies
 
 
 @cache
 def units(kind: type[Settings]) -> dict[str, Unit | None]:
-    """Key in a file -> what its value looks like; None for plain numbers and words."""
+    """Key in a file -> its unit; None for plain numbers and words."""
     return {file_key(field.name): unit_of(field.type) for field in msgspec.structs.fields(kind)}
 
 
 def unit_of(annotation: Any) -> Unit | None:
-    """The unit marker of an annotation, or of the one part of an optional one."""
+    """The unit marker of an annotation, which may be optional; None if it has none."""
     for mark in getattr(annotation, "__metadata__", ()):
         if isinstance(mark, Unit):
             return mark
