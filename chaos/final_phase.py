@@ -38,9 +38,11 @@ class FinalPhase:
     watches = (FinalPhaseEntered, FinalReadsLeft)
 
     def __init__(self, settings: FinalSettings, *, drain_ns: int, readers: Mapping[NodeId, Sequence[NodeId]]) -> None:
-        """Args:
-        drain_ns: the longest time-out of an operation.
-        readers: each client node -> the servers that it reads from.
+        """Prepare the phase of one run.
+
+        Args:
+            drain_ns: the longest time-out of an operation.
+            readers: each client node -> the servers that it reads from.
         """
         self._settings = settings
         self._drain_ns = drain_ns

@@ -28,7 +28,7 @@ if TYPE_CHECKING:
     from splitbrain.cluster.sim.pending import Emitted, Pending, StepResult
     from splitbrain.experiments.bad_request import BadRequest
     from splitbrain.experiments.checkers.verdict import Verdict
-    from splitbrain.experiments.hunt.found import Found
+    from splitbrain.experiments.hunt.findings import Found
     from splitbrain.experiments.hunt.hunting import Outcome as HuntResult
     from splitbrain.experiments.judge.claims import JudgedClaim
     from splitbrain.experiments.judge.judge import Judged

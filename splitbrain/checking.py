@@ -133,7 +133,7 @@ def _check_history(subject: Subject, model: Any) -> Checked:
 
 def _in_memory(operations: object, reading: Reading, options: Options) -> Subject:
     """Operations in memory. Mappings are read as the lines of a JSON file, so that they mean the same as there."""
-    items = list(operations) if isinstance(operations, Iterable) else [operations]
+    items: list[Any] = list(operations) if isinstance(operations, Iterable) else [operations]
     if all(isinstance(item, Operation) for item in items):
         history = _as_history(items)
         return Subject(IN_MEMORY, Read(columns_of(history), options, Skipped([], 0)), history)

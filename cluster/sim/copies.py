@@ -46,8 +46,9 @@ def detached(value: Any, copies: dict[int, Any] | None = None) -> Any:
 
 def attributes_of(value: Any) -> dict[str, Any]:
     """What an object holds in its slots and its dict. No property is evaluated."""
+    kind: type = type(value)
     held = {}
-    for name, slot in _slots(type(value)):
+    for name, slot in _slots(kind):
         with suppress(AttributeError):
             held[name] = slot.__get__(value)
     with suppress(AttributeError):
@@ -105,7 +106,8 @@ def _fill(copied: Any, value: Any, copies: dict[int, Any]) -> None:
         for name in value.__struct_fields__:
             msgspec.structs.force_setattr(copied, name, detached(getattr(value, name), copies))
         return
-    slots = dict(_slots(type(value)))
+    kind: type = type(value)
+    slots = dict(_slots(kind))
     for name, item in attributes_of(value).items():
         if name in slots:
             with suppress(AttributeError, TypeError):  # a built-in class has it, and it is read-only

@@ -44,7 +44,7 @@ def _plans(point: Point, fabric: str) -> Iterator[Plan]:
         seed=0,
         duration_ns=file.duration,
         warm_up_ns=file.warm_up,
-        final=file.final and FinalSettings(wait_ns=file.final.wait, timeout_ns=file.final.timeout),
+        final=None if file.final is None else FinalSettings(wait_ns=file.final.wait, timeout_ns=file.final.timeout),
         cluster=cluster_plan(file),
         system=system_plan(system_of(file)),
         services=service_plans(file),

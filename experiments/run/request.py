@@ -95,10 +95,10 @@ def only_plan(found: list[Plan], changes: Changes) -> Plan:
         found = matching
     if len(found) == 1:
         return found[0]
-    choices = {"variant=": [plan.variant for plan in found], "seed=": [plan.seed for plan in found]}
+    choices = {"variant=": [str(plan.variant) for plan in found], "seed=": [str(plan.seed) for plan in found]}
     for path in dict.fromkeys(path for plan in found for path in plan.matrix):
         choices[f"sets={{{path!r}: ...}}"] = [plain_text(plan.matrix.get(path)) for plan in found]
-    distinct = {how: list(map(str, dict.fromkeys(values))) for how, values in choices.items()}
+    distinct = {how: list(dict.fromkeys(values)) for how, values in choices.items()}
     remedies = [f"{how} ({_some(values)})" for how, values in distinct.items() if len(values) > 1]
     runs = f"{found[0].experiment} is {len(found):,} runs, and a simulation is one"
     raise BadRequest(f"{runs}; choose by {' and '.join(remedies) or 'listing each seed and value once'}")

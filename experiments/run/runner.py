@@ -52,6 +52,9 @@ def run_plan(
 
 def controller_of(plan: Plan, kind: type[Controller] = Controller) -> Controller:
     """The controller that carries out the plan's chaos."""
+    final = None
+    if plan.final is not None:
+        final = FinalPhase(plan.final, drain_ns=_drain_ns(plan), readers=final_readers(to_run(plan)))
     return kind(
         plan.chaos,
         seed=plan.seed,
@@ -59,7 +62,7 @@ def controller_of(plan: Plan, kind: type[Controller] = Controller) -> Controller
         steady=plan.steady_state,
         stop_when=plan.stop_when,
         events=event_types(to_run(plan)),
-        final=plan.final and FinalPhase(plan.final, drain_ns=_drain_ns(plan), readers=final_readers(to_run(plan))),
+        final=final,
     )
 
 
