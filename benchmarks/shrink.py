@@ -20,7 +20,7 @@ from splitbrain.experiments.hunt.swarm import Swarm, draw_document, swarm_of
 from splitbrain.experiments.run.trial import try_document
 from splitbrain.experiments.spec.catalogue import CATALOG
 from splitbrain.experiments.spec.quantities import duration_ns
-from splitbrain.experiments.spec.written import duration_text
+from splitbrain.experiments.spec.setting_text import duration_text
 
 FAULTS = 60  # the fewest faults that a run must inject
 DRAWN = 100  # steps to draw; more than FAULTS, since some hit no server or would take too many down

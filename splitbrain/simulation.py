@@ -25,7 +25,7 @@ from splitbrain.experiments.run.pinned_code import PinnedCode
 from splitbrain.experiments.run.request import Changes, only_plan, plans_of, plans_of_mapping
 from splitbrain.experiments.run.stepped_run import SteppedRun
 from splitbrain.experiments.spec.quantities import duration_ns
-from splitbrain.experiments.spec.written import duration_text
+from splitbrain.experiments.spec.setting_text import duration_text
 from splitbrain.experiments.store import open_run
 from splitbrain.experiments.store.folder import trusted
 from splitbrain.experiments.store.user_code import kept_code

@@ -25,8 +25,8 @@ from splitbrain.experiments.report.run_page import Commands, run_page
 from splitbrain.experiments.report.source import opened
 from splitbrain.experiments.short_path import near
 from splitbrain.experiments.spec import InvalidFile
-from splitbrain.experiments.spec.beside import file_in, files_named
 from splitbrain.experiments.spec.document import read_tree
+from splitbrain.experiments.spec.relative_paths import file_in, files_named
 from splitbrain.experiments.store import StoredRun, StoreError, find_runs
 from splitbrain.experiments.store.description import PLAN
 from splitbrain.experiments.store.errors import DamagedRun

@@ -15,8 +15,8 @@ from splitbrain.experiments.plan.unfold import unfold
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.spec import load_spec
 from splitbrain.experiments.spec.load import read_extended
+from splitbrain.experiments.spec.setting_text import duration_text
 from splitbrain.experiments.spec.systems import short_name
-from splitbrain.experiments.spec.written import duration_text
 
 PLANS_SHOWN = 4
 

@@ -21,8 +21,8 @@ from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.trial import SeveralRuns, plan_of, try_document
 from splitbrain.experiments.spec import InvalidFile
 from splitbrain.experiments.spec.quantities import duration_ns
+from splitbrain.experiments.spec.setting_text import duration_text
 from splitbrain.experiments.spec.systems import short_name
-from splitbrain.experiments.spec.written import duration_text
 
 MS = 1_000_000
 NUDGES_MS = (1, 2, 5, 10, 20, 50, 100, 200, 500)

@@ -24,7 +24,7 @@ from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.recording import FaultRecord
 from splitbrain.experiments.run.trial import plan_of, run_in_memory, try_document
 from splitbrain.experiments.spec.document import scalar
-from splitbrain.experiments.spec.written import duration_text, units, value_text
+from splitbrain.experiments.spec.setting_text import duration_text, units, value_text
 
 Meant: TypeAlias = list[tuple[tuple[str, ...], tuple[int, ...]]]
 """Target words, and the servers that they resolved to, in the order in which a fault asked for them."""

@@ -13,8 +13,8 @@ from splitbrain.actors.systems import SYSTEMS
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.experiments.spec.parts import own_settings
 from splitbrain.experiments.spec.quantities import duration_ns
+from splitbrain.experiments.spec.setting_text import duration_text, units
 from splitbrain.experiments.spec.systems import own_system
-from splitbrain.experiments.spec.written import duration_text, units
 
 BLOCKS = ("sequence", "together", "one_of")
 

@@ -20,9 +20,9 @@ from splitbrain.experiments.hunt.search import Attempt, Effort, HuntTarget, Prog
 from splitbrain.experiments.hunt.swarm import Swarm, draw_document, judged_by, swarm_of, with_mutant
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.spec.models import file_model
-from splitbrain.experiments.spec.oddities import idle_mutant
 from splitbrain.experiments.spec.parts import WrongSettings, systems_of
 from splitbrain.experiments.spec.systems import short_name
+from splitbrain.experiments.spec.warning_checks import idle_mutant
 
 REMEMBER_EVERY_S = 2.0
 NO_FAULT = "no fault was injected in any run"

@@ -20,7 +20,7 @@ from splitbrain.experiments.run.collecting import collect_last_run, own_process,
 from splitbrain.experiments.run.pool import in_pools
 from splitbrain.experiments.run.trial import plan_of_drawn, try_plan
 from splitbrain.experiments.spec.models import file_model
-from splitbrain.experiments.spec.oddities import idle_mutant
+from splitbrain.experiments.spec.warning_checks import idle_mutant
 
 LEVELS = ("read-committed", "repeatable-read", "snapshot-isolation", "serializable", "strict-serializable")
 AT_ONCE = frozenset(("raft-safety", "linearizable", "invariants", "cursor-stability", *LEVELS))

@@ -15,7 +15,7 @@ from splitbrain.actors.settings import MS, Settings, Unit
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.link_fault import LinkFault
 from splitbrain.experiments.spec.quantities import duration_ns
-from splitbrain.experiments.spec.written import duration_text, units
+from splitbrain.experiments.spec.setting_text import duration_text, units
 
 WEAKEST, STRONGEST = 0.1, 8.0  # factors on the value in the file
 MOST_SHARE = 0.9

@@ -33,17 +33,17 @@ from splitbrain.experiments.hunt.themes import names_in, problem_of
 from splitbrain.experiments.spec import mixes
 from splitbrain.experiments.spec.document import Tree, tree_of
 from splitbrain.experiments.spec.fault_support import fault_support, restricts_faults
-from splitbrain.experiments.spec.fitted import bearing, fit, missing_target, schedule_of, why_left_out
+from splitbrain.experiments.spec.fitted import fit, missing_target, schedule_of, valid_systems, why_left_out
 from splitbrain.experiments.spec.limits import check_limits
 from splitbrain.experiments.spec.load import read_extended, set_again, spec_of, validate
 from splitbrain.experiments.spec.models import checks_of, file_model
 from splitbrain.experiments.spec.overrides import assigned, merged, without
 from splitbrain.experiments.spec.parts import system_of, systems_of, topology_of
-from splitbrain.experiments.spec.points import places, variant_names
+from splitbrain.experiments.spec.points import combinations, variant_names
 from splitbrain.experiments.spec.problem import InvalidFile, Problem
 from splitbrain.experiments.spec.quantities import duration_ns
+from splitbrain.experiments.spec.setting_text import duration_text
 from splitbrain.experiments.spec.systems import short_name
-from splitbrain.experiments.spec.written import duration_text
 
 OF_THE_HUNT = ("hunt", "variants", "matrix", "repeat", "extends", "claim")
 """Keys that a document for one run does not have."""
@@ -140,7 +140,7 @@ def _swarm(tree: Tree, sets: Mapping[str, str], mutant: str | None) -> Swarm:
     for where, text in sets.items():
         tree = merged(tree, assigned(where, text))
     spaces, notes = [], []
-    for written in places(tree):
+    for written in combinations(tree):
         cell = set_again(written, sets)
         if "chaos" not in cell.tree.plain():
             cell = cell._replace(tree=merged(cell.tree, assigned("chaos", DEFAULT_MIX)))
@@ -179,7 +179,7 @@ def _with_calm(space: SearchSpace, calm_ns: int) -> SearchSpace:
 
 def _not_drawn(tree: Tree, file: Any) -> Iterator[str]:
     """Notes on the faults of a file and of its mixes that a hunt never injects."""
-    names = " and ".join(dict.fromkeys(short_name(system.name) for system in bearing(file)))
+    names = " and ".join(dict.fromkeys(short_name(system.name) for system in valid_systems(file)))
     yield from why_left_out(schedule_of(file).left_out, names)
     steps = enumerate(_chaos(tree).get("steps", []), 1)
     if numbers := [str(number) for number, step in steps if not any(_kind(step)) and not _is_user_defined(step)]:
@@ -277,7 +277,7 @@ def _kinds(tree: Tree, file: Any) -> Iterator[Kind]:
     chaos = _chaos(tree)
     for step in chaos.get("steps", []):
         yield from _kind(step)
-    systems, beyond, topology = bearing(file), bool(chaos.get("beyond_fault_model")), topology_of(file)
+    systems, beyond, topology = valid_systems(file), bool(chaos.get("beyond_fault_model")), topology_of(file)
     for name in chaos.get("mixes", []):
         for step, model in zip(mixes.plain_steps(name), mixes.load(name), strict=True):
             if fit(model, systems, beyond=beyond).step is not None and missing_target(model, topology) is None:

@@ -15,8 +15,8 @@ from splitbrain.cluster.settings import ClusterSettings
 from splitbrain.experiments.plan.actors import workload_type
 from splitbrain.experiments.plan.plan import PartPlan, Plan, ServicePlan, WorkloadPlan
 from splitbrain.experiments.plan.stored import stand_in
+from splitbrain.experiments.spec.setting_text import duration_text, size_text, unit_of, value_text
 from splitbrain.experiments.spec.systems import short_name, system_named
-from splitbrain.experiments.spec.written import duration_text, size_text, unit_of, value_text
 
 TOLD_OTHERWISE = (
     "format",

@@ -10,7 +10,7 @@ from splitbrain.cluster.fabric_table import SIMULATOR
 from splitbrain.cluster.own_class import place_of
 from splitbrain.cluster.streams import stream
 from splitbrain.experiments.plan import Steady, Step
-from splitbrain.experiments.spec.fields import said_alike
+from splitbrain.experiments.spec.fields import values_of_keys
 from splitbrain.experiments.spec.fitted import Schedule, every_step, schedule_of
 from splitbrain.experiments.spec.models import ExperimentFile
 from splitbrain.experiments.spec.parts import chosen, fault_of_step
@@ -67,7 +67,7 @@ def plan_of(step: Any, *, key: str, servers: int, seed: int) -> Step:
         max_affected=servers_of(step.max_affected, servers),
         sequence=sequence,
         together=_children(step.together, key, servers, seed),
-        **said_alike(step, Step, STEP_OTHERWISE),
+        **values_of_keys(step, Step, STEP_OTHERWISE),
     )
 
 

@@ -16,8 +16,8 @@ from splitbrain.experiments.plan import Plan, Step
 from splitbrain.experiments.plan.parameters import system_names
 from splitbrain.experiments.plan.stored import stand_in
 from splitbrain.experiments.spec.fitted import why_left_out
+from splitbrain.experiments.spec.setting_text import duration_text, value_text
 from splitbrain.experiments.spec.systems import short_name
-from splitbrain.experiments.spec.written import duration_text, value_text
 
 WIDTH = 24  # of the bars: most steps fit beside them in 80 columns
 AT_RUN_TIME = (*LEADER_WORDS, TELLER, "follower", "hottest", "random")

@@ -10,7 +10,7 @@ from splitbrain.chaos.final_phase import FinalSettings
 from splitbrain.experiments import expect
 from splitbrain.experiments.plan import ClaimPlan, ClusterSettings, PartPlan, Plan, ServicePlan, WorkloadPlan, schedule
 from splitbrain.experiments.spec import Point, Spec
-from splitbrain.experiments.spec.fields import said_alike
+from splitbrain.experiments.spec.fields import values_of_keys
 from splitbrain.experiments.spec.models import CLUSTER_OTHERWISE, ExperimentFile, checks_of
 from splitbrain.experiments.spec.parts import (
     ChosenSystem,
@@ -82,7 +82,7 @@ def cluster_plan(file: ExperimentFile) -> ClusterSettings:
         capacity=cluster.capacity,
         bandwidth_bits_s=None if cluster.bandwidth is None else max(1, round(cluster.bandwidth * 8)),
         density=cluster.density or math.ceil(len(regions) / ALONE_UP_TO),
-        **said_alike(cluster, ClusterSettings, CLUSTER_OTHERWISE),
+        **values_of_keys(cluster, ClusterSettings, CLUSTER_OTHERWISE),
     )
 
 

@@ -18,7 +18,7 @@ from splitbrain.cluster.models.latency import load_profile, profile_names
 from splitbrain.experiments.reference.terms import TERMS
 from splitbrain.experiments.spec.catalogue import CATALOG, names_of_experiments, path_of
 from splitbrain.experiments.spec.document import read_tree
-from splitbrain.experiments.spec.written import default_text, purposes, wanted
+from splitbrain.experiments.spec.setting_text import allowed_values, default_text, purposes
 
 Names: TypeAlias = Collection[str] | None
 """The requested names of a list; None means all."""
@@ -296,7 +296,9 @@ def settings_rows(kind: type[Settings]) -> Iterator[SettingRow]:
     """One row for each setting."""
     purpose_of = purposes(kind)
     for field in msgspec.structs.fields(kind):
-        yield SettingRow(file_key(field.name), wanted(field.type), default_text(field), purpose_of.get(field.name, ""))
+        yield SettingRow(
+            file_key(field.name), allowed_values(field.type), default_text(field), purpose_of.get(field.name, "")
+        )
 
 
 def brief(row: SettingRow) -> SettingRow:

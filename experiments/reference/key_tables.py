@@ -7,7 +7,7 @@ from typing import Annotated, Any, Literal, Union, get_args, get_origin
 from splitbrain.experiments.reference.glossary import SettingRow
 from splitbrain.experiments.spec.file_model import Field, FileModel, Key, fields_of
 from splitbrain.experiments.spec.kinds import Text
-from splitbrain.experiments.spec.messages import WANTED
+from splitbrain.experiments.spec.messages import TYPE_NAMES
 from splitbrain.experiments.spec.schedule import MORE_STEP_KEYS, STEP_KEYS, step_model
 
 
@@ -38,10 +38,10 @@ def allowed_values(annotation: Any) -> str:
     if get_origin(annotation) is Literal:
         return " or ".join(map(str, get_args(annotation)))
     if get_origin(annotation) in (list, dict):
-        return WANTED[get_origin(annotation)]
+        return TYPE_NAMES[get_origin(annotation)]
     if isinstance(annotation, type) and issubclass(annotation, FileModel):
         return "a mapping"
-    return "a name or a mapping" if annotation is Any else WANTED[annotation]
+    return "a name or a mapping" if annotation is Any else TYPE_NAMES[annotation]
 
 
 def default_of(key: Key) -> str:

@@ -21,7 +21,7 @@ from splitbrain.experiments.run.collecting import seldom_collected
 from splitbrain.experiments.run.crash_points import why_no_crash_points, with_crash_points
 from splitbrain.experiments.run.effects import effects_of
 from splitbrain.experiments.run.recorder import RunRecorder
-from splitbrain.experiments.spec.systems import mistake_of_the_user
+from splitbrain.experiments.spec.systems import user_code_error
 from splitbrain.experiments.store import Origin, StoreError, Summary, create, drop_journals
 from splitbrain.experiments.store.errors import is_out_of_memory
 from splitbrain.experiments.store.folder import OpenRun
@@ -116,7 +116,7 @@ def failure_of(error: Exception, plan: Plan) -> str | None:
 
 def _raise_mistake(error: BaseException | None, plan: Plan) -> None:
     """Raises InvalidFile if an error comes from a file of the user's own."""
-    if isinstance(error, Exception) and (mistake := mistake_of_the_user(error, plan.system.name)) is not None:
+    if isinstance(error, Exception) and (mistake := user_code_error(error, plan.system.name)) is not None:
         raise mistake from error
 
 

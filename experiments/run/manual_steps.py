@@ -19,7 +19,6 @@ from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plan import PartPlan, Plan
 from splitbrain.experiments.plan import actors as plan_actors
 from splitbrain.experiments.plan.schedule import plan_of
-from splitbrain.experiments.spec.beside import beside
 from splitbrain.experiments.spec.condition_checks import never_true
 from splitbrain.experiments.spec.document import tree_of
 from splitbrain.experiments.spec.fault_support import FaultSupport
@@ -28,6 +27,7 @@ from splitbrain.experiments.spec.fitted import Schedule
 from splitbrain.experiments.spec.limits import check_step_limits
 from splitbrain.experiments.spec.parts import ChosenSystem
 from splitbrain.experiments.spec.problem import Finding, InvalidFile
+from splitbrain.experiments.spec.relative_paths import resolve_paths
 from splitbrain.experiments.spec.schedule import step_model
 from splitbrain.experiments.spec.schedule_checks import check_step
 
@@ -76,7 +76,7 @@ def planned_step(written: Mapping[str, Any], plan: Plan, *, now_ns: int, folder:
     Args:
         folder: where a user-defined fault's file is looked for first.
     """
-    tree = beside(tree_of({**written, "at": f"{now_ns}ns"}, "<simulation>"), folder)
+    tree = resolve_paths(tree_of({**written, "at": f"{now_ns}ns"}, "<simulation>"), folder)
     try:
         step = step_model().model_validate(tree.plain())
     except Unreadable as error:

@@ -16,7 +16,7 @@ from splitbrain.experiments.plan.unfold import unfold
 from splitbrain.experiments.size.measured import groups_of
 from splitbrain.experiments.spec.document import Tree
 from splitbrain.experiments.spec.load import spec_of
-from splitbrain.experiments.spec.points import places
+from splitbrain.experiments.spec.points import combinations
 from splitbrain.experiments.store import checksums
 from splitbrain.experiments.store.folder import StoredRun
 from splitbrain.experiments.store.user_code import CODE, OwnCode
@@ -43,7 +43,7 @@ def current_runs(tree: Tree, path: Path, store: Path, experiment: str, variants:
             plan.title: plan for plan in unfold(spec_of(tree, path, {"seed": str(seed), "repeat": "1"}), fabric="sim")
         }
 
-    points = [point for point in places(tree) if point.variant in variants]
+    points = [point for point in combinations(tree) if point.variant in variants]
     runs: list[StoredRun] = []
     outdated: dict[str | None, str] = {}
     for group in groups_of(store, experiment, [point.params for point in points]):

@@ -38,7 +38,7 @@ from splitbrain.experiments.spec.problem import Finding, Path
 from splitbrain.experiments.spec.schedule_checks import check_outside, check_schedule
 from splitbrain.experiments.spec.shares import beyond_shares, is_share, percent_left_out
 from splitbrain.experiments.spec.systems import recorded_events, short_name
-from splitbrain.experiments.spec.workload_checks import check_asked, check_workloads, mix_of
+from splitbrain.experiments.spec.workload_checks import check_called, check_workloads, mix_of
 
 
 def check_file(file: ExperimentFile, variants: tuple[str, ...]) -> Iterator[Finding]:
@@ -61,7 +61,7 @@ def check_file(file: ExperimentFile, variants: tuple[str, ...]) -> Iterator[Find
         yield from check_names(file)
         yield from _missing_metrics(file)
         yield from _unrecorded(file)
-        yield from check_asked(file)
+        yield from check_called(file)
         yield from check_final(file)
     yield from check_schedule(file, topology_of(file))
     yield from check_outside(file, topology_of(file))

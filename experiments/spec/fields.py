@@ -22,7 +22,7 @@ from splitbrain.experiments.spec.file_model import FileModel, Key, create_model
 from splitbrain.experiments.spec.kinds import Kind, Text
 from splitbrain.experiments.spec.latency import latency
 from splitbrain.experiments.spec.messages import shown
-from splitbrain.experiments.spec.written import default_text, purposes
+from splitbrain.experiments.spec.setting_text import default_text, purposes
 
 MAX_SEED = (1 << 63) - 1  # the largest that a run's tables can hold
 
@@ -258,7 +258,7 @@ def keys_of(kind: type[msgspec.Struct], otherwise: Container[str]) -> dict[str, 
     return {attribute_of(name): _key_of(kind, field) for name, field in fields.items()}
 
 
-def said_alike(said: FileModel, kind: type[msgspec.Struct], otherwise: Container[str]) -> dict[str, Any]:
+def values_of_keys(said: FileModel, kind: type[msgspec.Struct], otherwise: Container[str]) -> dict[str, Any]:
     """The values of the keys from `keys_of`, by the struct's field names."""
     return {name: getattr(said, attribute_of(name)) for name in kind.__struct_fields__ if name not in otherwise}
 

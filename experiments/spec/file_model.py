@@ -20,14 +20,14 @@ from splitbrain.experiments.spec.kinds import (
     Kind,
     Limited,
     Limits,
+    ListOf,
+    MappingOf,
     Maybe,
     Mistake,
-    Named,
     OneOf,
     Parts,
     Plain,
     Schema,
-    Several,
     Words,
 )
 from splitbrain.experiments.spec.messages import not_of, unknown_key
@@ -268,9 +268,9 @@ def kind_of(annotation: Any) -> Kind:
     if origin is Literal:
         return Words(inner)
     if origin is list:
-        return Several(kind_of(inner[0]))
+        return ListOf(kind_of(inner[0]))
     if origin is dict:
-        return Named(kind_of(inner[1]))
+        return MappingOf(kind_of(inner[1]))
     if annotation in Plain.SCHEMAS:
         return Plain(annotation)
     if isinstance(annotation, type) and issubclass(annotation, FileModel):

@@ -12,8 +12,8 @@ from splitbrain.experiments.spec.models import ExperimentFile, checks_of
 from splitbrain.experiments.spec.name_checks import functions_of
 from splitbrain.experiments.spec.parts import NamedWorkload, placed, systems_of, workloads_of
 from splitbrain.experiments.spec.problem import Finding
+from splitbrain.experiments.spec.setting_text import duration_text
 from splitbrain.experiments.spec.systems import short_name
-from splitbrain.experiments.spec.written import duration_text
 
 
 def check_final(file: ExperimentFile) -> Iterator[Finding]:

@@ -101,7 +101,7 @@ def schedule_of(file: ExperimentFile, fabric: str = SIMULATOR) -> Schedule:
     if isinstance(file.chaos, list):
         return Schedule([(("chaos", index), step) for index, step in enumerate(file.chaos)], None, [], [], [])
     steps: list[tuple[Path, Any]] = [(("chaos", "steps", index), step) for index, step in enumerate(file.chaos.steps)]
-    systems, beyond = bearing(file), file.chaos.beyond_fault_model
+    systems, beyond = valid_systems(file), file.chaos.beyond_fault_model
     schedule = Schedule(steps, file.chaos.steady_state, file.chaos.stop_when, [], [])
     topology = topology_of(file) if file.chaos.mixes else None
     for name in file.chaos.mixes:
@@ -141,7 +141,7 @@ def every_step(schedule: Schedule) -> Iterator[tuple[Path, Any]]:
             stack += reversed([((*path, block, index), child) for index, child in children])
 
 
-def bearing(file: ExperimentFile) -> tuple[ChosenSystem, ...]:
+def valid_systems(file: ExperimentFile) -> tuple[ChosenSystem, ...]:
     """The systems that a file's chaos is fitted to; () if a system is invalid, which other checks report."""
     try:
         return tuple(systems_of(file).values())

@@ -15,7 +15,7 @@ RELIED_ON = ("system", "services")
 """Keys that many checks depend on. If one is unreadable, the rest is not checked."""
 
 
-def found_without(plain: dict[str, Any], wrong: Sequence[Path], variants: tuple[str, ...]) -> Iterator[Finding]:
+def check_remainder(plain: dict[str, Any], wrong: Sequence[Path], variants: tuple[str, ...]) -> Iterator[Finding]:
     """Check the rest of a file after removing its unreadable values.
 
     Args:

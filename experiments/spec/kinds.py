@@ -112,7 +112,7 @@ class Maybe(Kind):
         return {"anyOf": [self.inner.schema(parts), {"type": "null"}]}
 
 
-class Several(Kind):
+class ListOf(Kind):
     """A list whose items are of one kind."""
 
     def __init__(self, item: Kind) -> None:
@@ -128,7 +128,7 @@ class Several(Kind):
         return {"type": "array", "items": self.item.schema(parts)}
 
 
-class Named(Kind):
+class MappingOf(Kind):
     """A mapping from any names to values of one kind."""
 
     def __init__(self, value: Kind) -> None:

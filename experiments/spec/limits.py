@@ -36,7 +36,7 @@ from splitbrain.experiments.spec.parts import (
     workloads_of,
 )
 from splitbrain.experiments.spec.problem import Finding, Path
-from splitbrain.experiments.spec.written import duration_text
+from splitbrain.experiments.spec.setting_text import duration_text
 
 MAX_ALL_CLIENTS = 50_000_000  # of all workloads; 500 B
 MAX_OPERATIONS = 10_000_000_000  # implied by a workload's rate; 5 us or more

@@ -9,19 +9,19 @@ import msgspec
 
 from splitbrain.cluster.fabric_table import SIMULATOR
 from splitbrain.experiments.spec import overrides
-from splitbrain.experiments.spec.beside import beside, file_in
 from splitbrain.experiments.spec.checks import check_file
 from splitbrain.experiments.spec.document import Tree, read_tree
 from splitbrain.experiments.spec.fault_support import check_support
 from splitbrain.experiments.spec.file_model import MAX_MISTAKES, Unreadable
 from splitbrain.experiments.spec.fitted import every_step, schedule_of
-from splitbrain.experiments.spec.further_errors import found_without
+from splitbrain.experiments.spec.further_errors import check_remainder
 from splitbrain.experiments.spec.idle_settings import idle_settings
 from splitbrain.experiments.spec.limits import check_limits
 from splitbrain.experiments.spec.models import ExperimentFile, file_model
-from splitbrain.experiments.spec.oddities import oddities
-from splitbrain.experiments.spec.points import MAX_UNFOLDED, Place, places, variant_names
+from splitbrain.experiments.spec.points import MAX_UNFOLDED, Combination, combinations, variant_names
 from splitbrain.experiments.spec.problem import InvalidFile, Problem, path_text
+from splitbrain.experiments.spec.relative_paths import file_in, resolve_paths
+from splitbrain.experiments.spec.warning_checks import warnings_for
 
 MAX_EXTENDED = 8  # the longest chain of `extends`
 MAX_RUNS = 100_000
@@ -72,7 +72,7 @@ def spec_of(
     trees: list[Tree] = []
     problems: list[Problem] = []
     warnings: list[Problem] = []
-    for unfolded in places(tree):
+    for unfolded in combinations(tree):
         point = set_again(unfolded, sets) if chosen is not None and unfolded.variant == chosen else unfolded
         file, errors = validate(point.tree, variants, fabric)
         problems += errors
@@ -80,7 +80,7 @@ def spec_of(
             params = dict(sets) | point.params
             points.append(Point(variant=point.variant, matrix=point.matrix, params=params, file=file))
             trees.append(point.tree)
-            warnings += [point.tree.problem(key_path, message) for key_path, message in oddities(file)]
+            warnings += [point.tree.problem(key_path, message) for key_path, message in warnings_for(file)]
         elif len(problems) > MAX_PROBLEMS:
             break  # the same few errors would repeat at every point of a matrix
     warnings += _without_effect(sets, points)
@@ -128,7 +128,7 @@ def validate(
     except Unreadable as error:
         unreadable = {mistake.path: mistake.message for mistake in error.mistakes}
         findings = list(islice(unreadable.items(), MAX_PROBLEMS))
-        rest = islice(found_without(tree.plain(), list(unreadable), variants), MAX_PROBLEMS - len(findings))
+        rest = islice(check_remainder(tree.plain(), list(unreadable), variants), MAX_PROBLEMS - len(findings))
         combined = [tree.problem(_as_written(tree, path), message) for path, message in (*findings, *rest)]
         return None, sorted(combined, key=lambda problem: problem.line)
     errors = list(islice(check_file(file, variants), MAX_PROBLEMS))
@@ -140,7 +140,7 @@ def validate(
 
 def read_extended(path: Path, above: tuple[Path, ...] = ()) -> Tree:
     """A file's tree, merged over the tree of the file that it extends, if any. Raises InvalidFile."""
-    tree = beside(read_tree(path), path.parent)
+    tree = resolve_paths(read_tree(path), path.parent)
     assert isinstance(tree.value, dict)
     extends = tree.value.get("extends")
     if extends is None:
@@ -158,7 +158,7 @@ def read_extended(path: Path, above: tuple[Path, ...] = ()) -> Tree:
     return overrides.merged(read_extended(base, chain), overrides.without(tree, ("extends",)))
 
 
-def set_again(place: Place, sets: Mapping[str, str]) -> Place:
+def set_again(place: Combination, sets: Mapping[str, str]) -> Combination:
     """Reapply the command-line overrides that the variant has overridden."""
     variant_paths = [f"{path}." for path in place.params if path not in place.matrix]
     for path, text in sets.items():

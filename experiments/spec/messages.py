@@ -7,7 +7,7 @@ from splitbrain.actors.settings import file_key
 from splitbrain.experiments.near_words import comes_near, did_you_mean
 from splitbrain.experiments.spec.problem import Path
 
-WANTED: dict[type, str] = {
+TYPE_NAMES: dict[type, str] = {
     int: "a whole number",
     float: "a number",
     bool: "true or false",
@@ -15,7 +15,7 @@ WANTED: dict[type, str] = {
     list: "a list",
     dict: "a mapping",
 }
-ELSEWHERE = {
+SYNONYMS = {
     "assert": "expect",
     "assertions": "expect",
     "concurrency": "clients",
@@ -37,7 +37,7 @@ LISTS = {"system": "systems", "workload": "workloads", "chaos": "faults", "check
 
 def not_of(kind: type, given: Any) -> str:
     """The message for a value of the wrong type."""
-    return f"{shown(given)} is not {WANTED[kind]}{_hint(kind, given)}"
+    return f"{shown(given)} is not {TYPE_NAMES[kind]}{_hint(kind, given)}"
 
 
 def unknown_key(key: str, known: Iterable[str], parent: Path = ()) -> str:
@@ -45,7 +45,7 @@ def unknown_key(key: str, known: Iterable[str], parent: Path = ()) -> str:
     above, known = [*map(str, parent)], [*known]
     if key.isdecimal():  # from a path such as chaos.3.at, if the list is shorter
         return f"there is no entry {key}; entries count from 0"
-    meant = "for" if key == "duration" else ELSEWHERE.get(key.lower())
+    meant = "for" if key == "duration" else SYNONYMS.get(key.lower())
     if meant in known:
         return f"unknown key {key!r}; did you mean {meant}?"
     if not comes_near(key, known):

@@ -32,13 +32,13 @@ from splitbrain.experiments.spec.kinds import (
     Kind,
     Limited,
     Limits,
+    ListOf,
+    MappingOf,
     Mistake,
-    Named,
     OneOf,
     Parts,
     Prepared,
     Schema,
-    Several,
 )
 from splitbrain.experiments.spec.problem import Path
 from splitbrain.experiments.spec.quantities import MAX_WHOLE
@@ -292,18 +292,18 @@ def file_model() -> type[ExperimentFile]:
     workloads = OneOf(
         lambda value: not isinstance(value, list),
         Prepared(_nest_user_settings, _by_name(workload, own="use")),
-        Several(Prepared(_nest_user_settings, kind_of(named))),
+        ListOf(Prepared(_nest_user_settings, kind_of(named))),
     )
-    steps = Limited(Several(Part(step_model)), Limits(max_length=MAX_STEPS))
+    steps = Limited(ListOf(Part(step_model)), Limits(max_length=MAX_STEPS))
     chaos = Prepared(by_mix, kind_of(chaos_model(step_model())))
     check = OneOf(lambda value: isinstance(value, str), kind_of(str), Part(check_model))
     kinds_of_keys: dict[str, Kind] = {
         "cluster": Part(cluster_model),
         "system": _by_name(system, own="use"),
-        "services": Named(Prepared(groups_apart, _by_name(service, own="use"))),
+        "services": MappingOf(Prepared(groups_apart, _by_name(service, own="use"))),
         "workload": workloads,
         "chaos": OneOf(lambda value: not isinstance(value, list), chaos, steps),
-        "check": Several(check),
+        "check": ListOf(check),
     }
     base = fields_of(ExperimentFile)
     keys = {name: (Annotated[Any, kind], base[name].key) for name, kind in kinds_of_keys.items()}

@@ -18,7 +18,7 @@ MAX_UNFOLDED = 50_000_000  # values in all combinations, or drawn steps in all r
 VARIANT = re.compile(r"(?=.{1,80}\Z)[A-Za-z](?:[A-Za-z0-9_.]|-(?=[A-Za-z0-9]))*")  # what an expectation can name
 
 
-class Place(NamedTuple):
+class Combination(NamedTuple):
     """A tree with one variant and one point of the matrix applied."""
 
     variant: str | None
@@ -33,7 +33,7 @@ def variant_names(tree: Tree) -> tuple[str, ...]:
     return tuple(given.value) if given is not None and isinstance(given.value, dict) else ()
 
 
-def places(tree: Tree) -> Iterator[Place]:
+def combinations(tree: Tree) -> Iterator[Combination]:
     """Yield all combinations: variants in the file's order, with the matrix's last key changing fastest.
 
     Raises: InvalidFile if variants or matrix are malformed, or make too many combinations.
@@ -59,7 +59,7 @@ def places(tree: Tree) -> Iterator[Place]:
             for (path, _), value in zip(axes, values, strict=True):
                 combined = overrides.merged(combined, overrides.at_path(path, value, value.mark))
                 matrix[path] = value.plain()
-            yield Place(variant, matrix, params | matrix, combined)
+            yield Combination(variant, matrix, params | matrix, combined)
 
 
 def _size(tree: Tree) -> int:

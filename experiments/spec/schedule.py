@@ -12,7 +12,7 @@ from splitbrain.chaos.schedule import Step
 from splitbrain.experiments.spec import quantities
 from splitbrain.experiments.spec.fields import Duration, keys_of, read_as, settings_model
 from splitbrain.experiments.spec.file_model import FileModel, Part, create_model, fields_of, key, kind_of
-from splitbrain.experiments.spec.kinds import Kind, Limits, Maybe, OneOf, Prepared, Several
+from splitbrain.experiments.spec.kinds import Kind, Limits, ListOf, Maybe, OneOf, Prepared
 from splitbrain.experiments.spec.messages import shown
 
 MAX_STEPS = 10_000
@@ -100,7 +100,7 @@ def step_model() -> type[FileModel]:
         if name == JITTER:
             settings = OneOf(lambda value: isinstance(value, str), kind_of(Duration), settings)
         fields[f"{name}_"] = (Annotated[Any, settings], key(default=None, alias=name))
-    steps = Annotated[Any, Maybe(Several(Part(step_model)))]
+    steps = Annotated[Any, Maybe(ListOf(Part(step_model)))]
     blocks = {"sequence": "steps one after another", "together": "steps at once", "one_of": "steps, one of them drawn"}
     for block, description in blocks.items():
         fields[block] = (steps, key(default=None, min_length=1, max_length=MAX_STEPS, description=description))

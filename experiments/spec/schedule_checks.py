@@ -17,7 +17,7 @@ from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.spec.condition_checks import never_true
 from splitbrain.experiments.spec.file_model import Unreadable
-from splitbrain.experiments.spec.fitted import bearing, every_step, schedule_of
+from splitbrain.experiments.spec.fitted import every_step, schedule_of, valid_systems
 from splitbrain.experiments.spec.models import ExperimentFile
 from splitbrain.experiments.spec.parts import ChosenSystem, WrongSettings, chosen, fault_of_step, model_of, settings_of
 from splitbrain.experiments.spec.problem import Finding, Path
@@ -41,7 +41,7 @@ def check_schedule(file: ExperimentFile, topology: Topology | None) -> Iterator[
         return
     named = [(path, step) for path, step in every_step(schedule) if step.name]
     names = {step.name: step for _, step in named}
-    systems = bearing(file)
+    systems = valid_systems(file)
     if systems:
         yield from never_true(schedule, systems)
     injections = 0

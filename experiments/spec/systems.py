@@ -30,7 +30,7 @@ def recorded_events(system: type[Actor], record: str) -> tuple[type[Event], ...]
     return tuple(kind for kind in system.events if kept is None or kind in kept)
 
 
-def mistake_of_the_user(error: Exception, system: str) -> InvalidFile | None:
+def user_code_error(error: Exception, system: str) -> InvalidFile | None:
     """An error raised in a user's file as an InvalidFile with its line; None if it comes from splitbrain itself.
 
     Args:

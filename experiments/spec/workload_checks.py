@@ -40,7 +40,7 @@ def check_workloads(file: ExperimentFile) -> Iterator[Finding]:
                 yield (*workload.path, "mix", function), f"{workload.name} has no function {function!r}; {there_are}"
 
 
-def check_asked(file: ExperimentFile) -> Iterator[Finding]:
+def check_called(file: ExperimentFile) -> Iterator[Finding]:
     """Check that each workload's service exists and has the functions that the workload calls."""
     systems = systems_of(file)
     for workload in workloads_of(file):

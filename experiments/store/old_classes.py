@@ -106,7 +106,7 @@ def _settings_at(reference: str, plan: Plan) -> list[dict[str, Any]]:
 
 
 def _fits(kind: Any, base: type, uses: list[dict[str, Any]]) -> bool:
-    """Whether a stub class derives from `base`. Raises msgspec.ValidationError if it rejects the settings."""
+    """Whether a stand-in class derives from `base`. Raises msgspec.ValidationError if it rejects the settings."""
     if not issubclass(kind, base):
         return False
     msgspec.convert(uses, list.__class_getitem__(kind.settings_type if base is Actor else kind))
@@ -114,7 +114,7 @@ def _fits(kind: Any, base: type, uses: list[dict[str, Any]]) -> bool:
 
 
 def _from_settings(reference: str, base: Any, plan: Plan) -> type:
-    """Build a stub class with the settings that the plan gives it."""
+    """Build a stand-in class with the settings that the plan gives it."""
     name, uses = reference.rpartition(":")[2], _settings_at(reference, plan)
     values = {key: value for use in uses for key, value in use.items()}
     if base is not Actor:

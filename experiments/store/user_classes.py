@@ -31,14 +31,14 @@ def classes_of(plan: Plan) -> bytes | None:
 
 
 def _check(stored: Plan) -> None:
-    """Raise ValueError, LookupError or TypeError unless each class of a plan has a stub that accepts its settings."""
+    """Raise ValueError, LookupError or TypeError unless each class of a plan has a stand-in that takes its settings."""
     for reference, base in own_places(stored).items():
         stand_in(stored, reference, base)
     known_of_services(stored)
 
 
 def to_read(plan: Plan, folder: Path) -> Plan:
-    """A stored run's plan, with stubs in place of its user-defined classes.
+    """A stored run's plan, with stand-ins in place of its user-defined classes.
 
     Raises: StoreError, OSError; ValueError, LookupError or TypeError if their description can't be read.
     """

@@ -11,7 +11,7 @@ from splitbrain.experiments.plan.unfold import unfold
 from splitbrain.experiments.spec import overrides
 from splitbrain.experiments.spec.document import Tree
 from splitbrain.experiments.spec.load import spec_of
-from splitbrain.experiments.spec.points import Place, places
+from splitbrain.experiments.spec.points import Combination, combinations
 
 JUDGED = ("check", "expect", "claim", "hunt", "repeat")  # keys that don't affect a run's behaviour
 AS_IT_IS = "as the file has it"
@@ -43,7 +43,7 @@ def cases_of(tree: Tree, path: Path, sets: Mapping[str, str], *, combined: bool 
     cases: list[Case] = []
     seen_plans = set[bytes]()
     first = None
-    for point in places(tree) if combined else _one_by_one(tree):
+    for point in combinations(tree) if combined else _one_by_one(tree):
         first = first or point
         case = Case(_name(point), point.variant, point.params, not combined or _changes(first, point) == 1, point.tree)
         plan = encode(msgspec.structs.replace(plan_of(case, path, sets), params={}))
@@ -58,8 +58,8 @@ def plan_of(case: Case, path: Path, sets: Mapping[str, str]) -> Plan:
     return unfold(spec_of(case.tree, path, sets), fabric="sim")[0]
 
 
-def _one_by_one(tree: Tree) -> Iterator[Place]:
-    variants = list(places(overrides.without(tree, ("matrix",))))
+def _one_by_one(tree: Tree) -> Iterator[Combination]:
+    variants = list(combinations(overrides.without(tree, ("matrix",))))
     yield from variants
     base = variants[0].tree
     assert isinstance(tree.value, dict)
@@ -70,14 +70,16 @@ def _one_by_one(tree: Tree) -> Iterator[Place]:
     axes = [{key: values} for key, values in matrix.value.items()] if isinstance(matrix.value, dict) else [matrix.value]
     for axis in axes:
         single_axis = Tree(matrix.mark, axis, matrix.keys)
-        yield from places(Tree(base.mark, base.value | {"matrix": single_axis}, base.keys | {"matrix": matrix.mark}))
+        yield from combinations(
+            Tree(base.mark, base.value | {"matrix": single_axis}, base.keys | {"matrix": matrix.mark})
+        )
 
 
-def _changes(first: Place, other: Place) -> int:
+def _changes(first: Combination, other: Combination) -> int:
     """The number of changes between two points. A different variant counts as one change, whatever it sets."""
     changed = [path for path, value in first.matrix.items() if other.matrix[path] != value]
     return len(changed) + (first.variant != other.variant)
 
 
-def _name(point: Place) -> str:
+def _name(point: Combination) -> str:
     return " ".join(filter(None, (point.variant, words_of_place(point.matrix)))) or AS_IT_IS

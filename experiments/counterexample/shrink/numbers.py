@@ -8,7 +8,7 @@ from fractions import Fraction
 from typing import NamedTuple
 
 from splitbrain.experiments.spec.quantities import NS
-from splitbrain.experiments.spec.written import duration_text
+from splitbrain.experiments.spec.setting_text import duration_text
 
 _QUANTITY = re.compile(r"(-?\d+(?:\.\d+)?)\s?([A-Za-zµ/%]*)")
 _TIMES = frozenset(NS)

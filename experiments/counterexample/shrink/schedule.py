@@ -8,7 +8,7 @@ from splitbrain.experiments.counterexample.document_services import Party, serve
 from splitbrain.experiments.counterexample.shrink.paths import Document, at, leaves, replaced, without
 from splitbrain.experiments.spec.quantities import duration_ns
 from splitbrain.experiments.spec.schedule import STEP_KEYS
-from splitbrain.experiments.spec.written import duration_text
+from splitbrain.experiments.spec.setting_text import duration_text
 
 _SERVER = re.compile(r"n([1-9]\d*)")
 WHEN = frozenset(("at", "for", "name", *(key.removesuffix("_") for key in STEP_KEYS)))

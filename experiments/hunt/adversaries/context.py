@@ -10,7 +10,7 @@ from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.faults.surge import Surge
 from splitbrain.experiments.hunt import strength
 from splitbrain.experiments.hunt.search_space import Kind, SearchSpace, log_uniform
-from splitbrain.experiments.spec.written import duration_text
+from splitbrain.experiments.spec.setting_text import duration_text
 
 Step: TypeAlias = dict[str, Any]
 Adversary: TypeAlias = "Callable[[AdversaryContext], Iterator[Step]]"

@@ -6,7 +6,7 @@ from typing import NamedTuple
 from splitbrain.actors.settings import MS
 from splitbrain.chaos.faults.members import Members
 from splitbrain.experiments.hunt.adversaries.context import TERM_NS, AdversaryContext, Step
-from splitbrain.experiments.spec.written import duration_text
+from splitbrain.experiments.spec.setting_text import duration_text
 
 NOTICES_NS = (MS, 400 * MS)  # until the operator sees that a majority is gone
 RESTARTS_NS = (50 * MS, 600 * MS)

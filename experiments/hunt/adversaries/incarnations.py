@@ -11,7 +11,7 @@ from splitbrain.chaos.faults.reorder import Reorder
 from splitbrain.chaos.faults.restart import Restart
 from splitbrain.experiments.hunt.adversaries.context import OFTEN, AdversaryContext, Step, crowd
 from splitbrain.experiments.hunt.search_space import Kind
-from splitbrain.experiments.spec.written import duration_text
+from splitbrain.experiments.spec.setting_text import duration_text
 
 RETURNS_NS = (30 * MS, 500 * MS)
 """Between two restarts of a server."""

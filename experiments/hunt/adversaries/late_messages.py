@@ -16,7 +16,7 @@ from splitbrain.experiments.hunt.adversaries.context import (
     lasting,
 )
 from splitbrain.experiments.hunt.adversaries.operators import handed_to
-from splitbrain.experiments.spec.written import duration_text
+from splitbrain.experiments.spec.setting_text import duration_text
 
 LEADS_NS = (60 * MS, 200 * MS)  # until leadership is transferred
 

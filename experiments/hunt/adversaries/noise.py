@@ -13,7 +13,7 @@ from splitbrain.cluster.streams import stream
 from splitbrain.experiments.hunt import strength
 from splitbrain.experiments.hunt.search_space import Kind, SearchSpace, drawn, log_uniform
 from splitbrain.experiments.spec.quantities import duration_ns
-from splitbrain.experiments.spec.written import duration_text
+from splitbrain.experiments.spec.setting_text import duration_text
 
 FEWEST_KINDS, MOST_KINDS = 0.04, 0.9  # share of the file's kinds of faults that a run enables
 FEWEST, MOST = 2, 50  # faults in a run

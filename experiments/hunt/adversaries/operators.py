@@ -26,7 +26,7 @@ from splitbrain.experiments.hunt.adversaries.context import (
     lasting,
 )
 from splitbrain.experiments.hunt.search_space import Kind
-from splitbrain.experiments.spec.written import duration_text
+from splitbrain.experiments.spec.setting_text import duration_text
 
 STEPS_NS = (100 * MS, 1500 * MS)  # between two steps
 APART_NS = (MS, 100 * MS)  # between two steps that overlap

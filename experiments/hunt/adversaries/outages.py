@@ -6,7 +6,7 @@ from splitbrain.actors.settings import MS
 from splitbrain.experiments.hunt import strength
 from splitbrain.experiments.hunt.adversaries.context import AdversaryContext, Step, aimed, lasting, target_of
 from splitbrain.experiments.hunt.adversaries.operators import OUTAGES
-from splitbrain.experiments.spec.written import duration_text
+from splitbrain.experiments.spec.setting_text import duration_text
 
 GAPS_NS = (20 * MS, 600 * MS)
 OVERLAPS_NS = (100 * MS, 800 * MS)

@@ -103,7 +103,7 @@ from splitbrain.experiments.hunt.adversaries.unfinished_changes import (
     take_back_unheard,
 )
 from splitbrain.experiments.hunt.search_space import SearchSpace, drawn, log_uniform
-from splitbrain.experiments.spec.written import duration_text
+from splitbrain.experiments.spec.setting_text import duration_text
 
 
 def unseat(scene: AdversaryContext) -> Iterator[Step]:

@@ -10,7 +10,7 @@ from splitbrain.chaos.faults.crash import Crash
 from splitbrain.chaos.faults.partition import Partition
 from splitbrain.experiments.hunt.adversaries.context import AdversaryContext, Step, aimed, lasting, removal, timed
 from splitbrain.experiments.hunt.adversaries.operators import FEWEST, STEPS_NS
-from splitbrain.experiments.spec.written import duration_text
+from splitbrain.experiments.spec.setting_text import duration_text
 
 UNDER_WAY_NS = (20 * MS, 250 * MS)  # from a command to its interruption
 AT_ONCE_NS = (MS, 20 * MS)  # too soon for most servers to learn of what happened

@@ -5,7 +5,7 @@ import pytest
 from splitbrain.actors.settings import DurationNs
 from splitbrain.chaos.schedule import Step
 from splitbrain.cluster.settings import ClusterSettings
-from splitbrain.experiments.spec.fields import keys_of, said_alike
+from splitbrain.experiments.spec.fields import keys_of, values_of_keys
 from splitbrain.experiments.spec.models import CLUSTER_OTHERWISE
 from splitbrain.experiments.spec.schedule import STEP_OTHERWISE
 
@@ -22,7 +22,7 @@ class NewCluster(ClusterSettings, frozen=True, kw_only=True):
 def test_a_new_field_is_a_key_of_the_file_and_reaches_the_plan(kind, otherwise):
     _, key = keys_of(kind, otherwise)["pause"]
     assert (key.alias, key.default, key.description) == ("pause", None, "the one line")
-    assert "pause_ns" in said_alike(Anything(), kind, otherwise)
+    assert "pause_ns" in values_of_keys(Anything(), kind, otherwise)
 
 
 class Anything:

@@ -15,7 +15,7 @@ from splitbrain.experiments.spec import quantities
 from splitbrain.experiments.spec.document import scalar
 from splitbrain.experiments.spec.fields import settings_model
 from splitbrain.experiments.spec.parts import settings_of
-from splitbrain.experiments.spec.written import duration_text, value_text
+from splitbrain.experiments.spec.setting_text import duration_text, value_text
 from splitbrain.experiments.workloads import WORKLOADS
 
 ANY = st.one_of(

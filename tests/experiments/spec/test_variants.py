@@ -12,7 +12,7 @@ from splitbrain.experiments.spec import InvalidFile, Spec, load_spec
 from splitbrain.experiments.spec.document import parse, tree_of
 from splitbrain.experiments.spec.overrides import assigned, at_path, merged, unfolded_paths
 from splitbrain.experiments.spec.parts import regions_of
-from splitbrain.experiments.spec.points import MAX_POINTS, places
+from splitbrain.experiments.spec.points import MAX_POINTS, combinations
 
 BASE = """\
 name: base
@@ -212,7 +212,7 @@ def test_a_key_of_thousands_of_dots_is_refused(tmp_path: Path) -> None:
 )
 def test_places_are_the_product(variants: dict[str, Any], values: list[int]) -> None:
     tree = tree_of({"variants": variants, "matrix": {"x.y": values}}, "f")
-    found = [(place.variant, place.tree.plain()) for place in places(tree)]
+    found = [(place.variant, place.tree.plain()) for place in combinations(tree)]
     assert found == [(name, {"x": {"y": value}}) for name, value in product(variants, values)]
 
 
@@ -264,7 +264,7 @@ class TestExtends:
 
 def test_parse_is_what_the_matrix_reads_too() -> None:
     tree = parse("matrix: {a: [on, 5s, 2]}\n", "f")
-    assert [place.matrix["a"] for place in places(tree)] == ["on", "5s", 2]
+    assert [place.matrix["a"] for place in combinations(tree)] == ["on", "5s", 2]
 
 
 def test_a_region_is_set_with_either_spelling_of_its_letters() -> None:

@@ -34,7 +34,7 @@ from splitbrain.experiments.spec import mixes
 from splitbrain.experiments.spec.document import tree_of
 from splitbrain.experiments.spec.load import spec_of
 from splitbrain.experiments.spec.problem import InvalidFile
-from splitbrain.experiments.spec.written import duration_text
+from splitbrain.experiments.spec.setting_text import duration_text
 from splitbrain.experiments.workloads import WORKLOADS
 
 Document = dict[str, Any]

@@ -28,16 +28,16 @@ from splitbrain.experiments.spec.parts import (
     workloads_of,
 )
 from splitbrain.experiments.spec.problem import Path
+from splitbrain.experiments.spec.setting_text import duration_text
 from splitbrain.experiments.spec.systems import short_name
 from splitbrain.experiments.spec.units import unfitting_units
-from splitbrain.experiments.spec.written import duration_text
 
 Oddity: TypeAlias = tuple[Path, str]
 
 ENOUGH_RUNS = 5  # runs needed for a percentile that a claim or an expectation uses
 
 
-def oddities(file: ExperimentFile) -> Iterator[Oddity]:
+def warnings_for(file: ExperimentFile) -> Iterator[Oddity]:
     """All warnings for a valid file."""
     for path, step in schedule_of(file).steps:
         start_ns = step.at if step.at is not None else step.every

@@ -14,13 +14,13 @@ WHOLE = ("capacity", "latency", "model", "prices")
 """Keys that name a whole file. Under the other keys a plain word such as raft is never taken for a file."""
 
 
-def beside(tree: Tree, folder: Path, key: str = "") -> Tree:
+def resolve_paths(tree: Tree, folder: Path, key: str = "") -> Tree:
     """The tree with absolute paths for the named files that exist in this folder."""
     if isinstance(tree.value, dict):
-        children = {name: beside(inner, folder, _naming(key, name)) for name, inner in tree.value.items()}
+        children = {name: resolve_paths(inner, folder, _naming(key, name)) for name, inner in tree.value.items()}
         return Tree(tree.mark, children, tree.keys)
     if isinstance(tree.value, list):
-        return Tree(tree.mark, [beside(inner, folder, key) for inner in tree.value])
+        return Tree(tree.mark, [resolve_paths(inner, folder, key) for inner in tree.value])
     if key not in NAMING or not isinstance(tree.value, str) or (key == "latency" and not names_a_file(tree.value)):
         return tree
     path, colon, name = tree.value.rpartition(":") if ".py:" in tree.value else (tree.value, "", "")

@@ -82,7 +82,7 @@ def _words(target: tuple[str, ...]) -> str:
     return target[0] if len(target) == 1 else f"[{', '.join(target)}]"
 
 
-def wanted(annotation: Any) -> str:
+def allowed_values(annotation: Any) -> str:
     """The allowed values of a type, in words."""
     unit = unit_of(annotation)
     if unit is not None:
@@ -94,7 +94,7 @@ def wanted(annotation: Any) -> str:
         return " or ".join(parts)
     if isinstance(annotation, type) and issubclass(annotation, Settings):
         return "{" + ", ".join(file_key(name) for name in annotation.__struct_fields__) + "}"
-    inner = " or ".join(map(wanted, parts))
+    inner = " or ".join(map(allowed_values, parts))
     return f"a list of {inner}" if getattr(annotation, "__origin__", None) is tuple else inner
 
 
