@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 SECOND = 1_000_000_000
 REDRAW_S = 0.1
-PAUSE_PER_DRAW = 30  # drawing takes at most about 1/SPARED of the time
+PAUSE_PER_DRAW = 30  # after a redraw, wait this many times as long as it took
 LINE_EVERY_S = 5.0  # when the output is not a terminal
 
 

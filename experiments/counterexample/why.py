@@ -130,7 +130,8 @@ def _removed(step: Step, name: str, whole: Summary, rest: Summary) -> Removed:
     }
     caused = [f"{what} fails with this fault and holds without it" for what in violations]
     caused += [
-        f"{metric}: {format_metric(metric, both['with'])} with this fault, {format_metric(metric, both['without'])} without it"
+        f"{metric}: {format_metric(metric, both['with'])} with this fault, "
+        f"{format_metric(metric, both['without'])} without it"
         for metric, both in metrics.items()
     ]
     return Removed(step=name, fault=step.name, caused=caused, violations=violations, metrics=metrics)

@@ -35,7 +35,7 @@ KEYS_OF: Mapping[str, Callable[[], type[FileModel]]] = {
 BESIDE_THE_MODEL = {
     "variants": "named versions of the experiment; each changes some settings",
     "matrix": "paths with lists of values; every combination is run",
-    "extends": "another file, over which this one is laid",
+    "extends": "a base file, whose values this one overrides",
 }
 """Keys that no model has, because they are resolved when a file is expanded into runs."""
 

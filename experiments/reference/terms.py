@@ -67,7 +67,7 @@ TERMS: dict[str, str] = {
     "holds": "The expectation is true of this run, or the measurement agrees with the claim.",
     "violated": "The expectation is false for this run, or a checker found the run invalid.",
     "disagrees": "The measurement contradicts a text's claim. The experiment's file gives the reason.",
-    "metric": "A figure measured in a run, such as latency_p99_ms. `splitbrain list metrics` shows them all.",
+    "metric": "A value measured in a run, such as latency_p99_ms. `splitbrain list metrics` shows them all.",
     "cas": "Compare and set: a write that takes effect only if the key still has the expected value.",
     "stale": "Out of date: a stale read misses a write that was acknowledged before the read began.",
     "zones": (
