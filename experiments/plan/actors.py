@@ -1,7 +1,7 @@
 """The actors of a plan: their classes and settings, the clients, and the facts that checkers need about them.
 
-`class_of`, `system_class`, `workload_of`, `servers_of` and `client_pools` are for running, and load the classes of the
-user's own. The others use the stand-ins of a stored run's plan (`stored.py`).
+`class_of`, `system_class`, `workload_of`, `servers_of` and `client_pools` are for running a plan, and load user-defined
+classes. The other functions use stand-ins for those classes if the plan is a stored run's (`stored.py`).
 """
 
 from collections import Counter
@@ -38,7 +38,7 @@ TIMEOUT_WORDS = ("timeout", "session", "lease", "idle", "patience", "visibility"
 
 
 def system_class(plan: Plan) -> type[Actor]:
-    """The actor class of the plan's servers; of several services, that of the first."""
+    """The actor class of the plan's servers; with several services, that of the first."""
     return class_of(plan.system)
 
 
@@ -47,13 +47,13 @@ def class_of(system: PartPlan) -> type[Actor]:
     mutant = system.settings.get("mutant")
     if not mutant:
         return system_named(system.name)
-    from splitbrain.chaos.zoo import mutant_class  # here: few plans name one
+    from splitbrain.chaos.zoo import mutant_class  # imported late: few plans name a mutant
 
     return mutant_class(system.name, mutant)
 
 
 def place_of_system(system: PartPlan) -> str:
-    """The place of a system's class, if that or its mutant is the user's own; else its name."""
+    """The `file.py:ClassName` of a user-defined mutant or system; else the built-in system's name."""
     mutant = str(system.settings.get("mutant"))
     return mutant if ":" in mutant else system.name
 
@@ -62,13 +62,15 @@ def system_in_plan(plan: Plan, system: PartPlan) -> type[Actor]:
     """The class of one of a plan's systems, or its stand-in if the plan is a stored one."""
     if (kind := stand_in(plan, place_of_system(system), Actor)) is None:
         return class_of(system)
-    from splitbrain.experiments.plan.imported_events import with_imported_events  # here: few runs have stand-ins
+    from splitbrain.experiments.plan.imported_events import (
+        with_imported_events,
+    )  # imported late: few runs have stand-ins
 
     return with_imported_events(kind)
 
 
 PARTS_TELL = (Evicted, Lagged, Missed, Replayed, EventsShown, ModelReplaced)
-"""Events of `Consumer`, `States` and `Projection`; a service of the user's own need not list them."""
+"""Events of `Consumer`, `States` and `Projection`; a user-defined service need not list them."""
 
 
 def event_types(plan: Plan) -> tuple[type[Event], ...]:
@@ -97,7 +99,7 @@ def servers_of(plan: Plan) -> tuple[ActorSpec, ...]:
 
 
 def _on_fabric(kind: type[Actor], plan: Plan) -> type[Actor]:
-    """The class as the plan's fabric runs it: where nodes share memory, values that could change are checked."""
+    """The class to run on the plan's fabric. Where nodes share memory, it checks for mutable values."""
     return with_checked_values(kind) if FABRIC_TABLE[plan.fabric].is_one_process else kind
 
 
@@ -117,9 +119,9 @@ def workloads_of(plan: Plan) -> list[Workload]:
 
 
 def models_of(plan: Plan) -> dict[str, str]:
-    """Workload -> its model for linearizability: the file's, or the workload's own."""
-    asked = plan.check_options.get("linearizable", {}).get("model")
-    return {part.called: asked or workload_type(plan, part).model for part in plan.workloads}
+    """The linearizability model of each workload: the one that the file names, or else the workload's default."""
+    model = plan.check_options.get("linearizable", {}).get("model")
+    return {part.called: model or workload_type(plan, part).model for part in plan.workloads}
 
 
 def with_plan(recording: Recording, plan: Plan) -> Recording:
@@ -127,7 +129,7 @@ def with_plan(recording: Recording, plan: Plan) -> Recording:
     within_ns = {name: options["within"] for name, options in plan.check_options.items() if "within" in options}
     looked = FABRIC_TABLE[plan.fabric].is_one_process and looks_at_invariants(plan)
     known_of = known_of_services(plan)
-    events = tuple(dict.fromkeys(event for known in known_of.values() for event in known.system_events))
+    events = tuple(dict.fromkeys(event for service in known_of.values() for event in service.system_events))
     return msgspec.structs.replace(
         recording,
         faults=with_traits(recording.faults, plan),
@@ -135,7 +137,7 @@ def with_plan(recording: Recording, plan: Plan) -> Recording:
         within_ns=within_ns,
         unrecorded=unrecorded_events(plan),
         looked=looked,
-        deciders=tuple(node for known in known_of.values() for node in known.deciders),
+        deciders=tuple(node for service in known_of.values() for node in service.deciders),
         system_events=events,
         known_of=known_of,
     )
@@ -143,14 +145,14 @@ def with_plan(recording: Recording, plan: Plan) -> Recording:
 
 def known_of_services(plan: Plan) -> dict[str, KnownOf]:
     """The facts about each service that only the plan has."""
-    found, first, workloads = {}, 0, workloads_of(plan)
+    by_name, first, workloads = {}, 0, workloads_of(plan)
     stored = plan.classes.services if isinstance(plan, StoredPlan) else {}
     for part in plan.parts:
         kind = system_in_plan(plan, part.system)
         settings = settings_from(part.system.settings, kind.settings_type)
         events = recorded_events(kind, plan.record)
         facts = stored.get(part.name) or facts_of(plan, part, kind, workloads)
-        found[part.name] = KnownOf(
+        by_name[part.name] = KnownOf(
             **msgspec.structs.asdict(facts) | {"deciders": tuple(first + node for node in facts.deciders)},
             system_events=events,
             model=plan.check_options.get(f"linearizable of {part.name}", {}).get("model", kind.calls_model),
@@ -160,22 +162,26 @@ def known_of_services(plan: Plan) -> dict[str, KnownOf]:
             has_cpu=part.cpu is not None or plan.cluster.cpu_message_ns is not None,
         )
         first += part.servers
-    return found
+    return by_name
 
 
 def facts_of(plan: Plan, part: ServicePlan, kind: type[Actor], workloads: Sequence[Workload]) -> ServiceFacts:
-    """What the methods of a service's class say about it, given the settings of all the plan's workloads."""
+    """Collect what a service's class declares through its methods, given the settings of all the plan's workloads."""
     first = sum(other.servers for other in takewhile(lambda other: other is not part, plan.services))
     regions = plan.cluster.regions[first : first + part.servers]
     settings = settings_from(part.system.settings, kind.settings_type)
-    every = zip(plan.workloads, workloads, _asked_services(plan), strict=True)
-    clients: dict[str, Workload | None] = {one.called: workload for one, workload, to in every if to == part.name}
-    quorums = {name: kind.quorums_for(settings, one, regions) for name, one in (clients or {"": None}).items()}
+    targeted = zip(plan.workloads, workloads, _target_services(plan), strict=True)
+    clients: dict[str, Workload | None] = {
+        one.called: workload for one, workload, target in targeted if target == part.name
+    }
+    quorums = {
+        name: kind.quorums_for(settings, workload, regions) for name, workload in (clients or {"": None}).items()
+    }
     is_replicated = part.servers > 1 and _overrides(kind, "made_for")
     return ServiceFacts(
         deciders=tuple(kind.deciders(settings, part.servers)),
         settle_times=kind.settle_times(settings, plan.duration_ns),
-        quorums={name: one for name, one in quorums.items() if one is not None},
+        quorums={name: sizes for name, sizes in quorums.items() if sizes is not None},
         has_voters=_overrides(kind, "deciders"),
         has_invariants=is_replicated or bool(invariant_hooks(kind)),
         unchecked=_unchecked(kind, is_replicated=is_replicated),
@@ -195,20 +201,22 @@ def _unchecked(kind: type[Actor], *, is_replicated: bool) -> str:
 
 
 def _timeouts_ns(settings: dict[str, Any]) -> Iterator[int]:
-    """The durations among some settings, nested ones too, whose names say that they are time-outs."""
+    """The durations in `settings`, nested ones too, whose names mark them as time-outs."""
     for name, value in settings.items():
         if isinstance(value, dict):
             yield from _timeouts_ns(value)
         elif str(name).endswith("_ns") and any(word in name.split("_") for word in TIMEOUT_WORDS):
-            yield from (one for one in (value if isinstance(value, list | tuple) else [value]) if isinstance(one, int))
+            yield from (
+                item for item in (value if isinstance(value, list | tuple) else [value]) if isinstance(item, int)
+            )
 
 
 def _overrides(kind: type[Actor], method: str) -> bool:
     return getattr_static(kind, method) is not getattr_static(Actor, method)
 
 
-def _asked_services(plan: Plan) -> list[str]:
-    """The service that each workload asks."""
+def _target_services(plan: Plan) -> list[str]:
+    """The service that each workload calls."""
     return [part.service or plan.parts[0].name for part in plan.workloads]
 
 
@@ -223,30 +231,30 @@ def looks_at_invariants(plan: Plan) -> bool:
 
 
 def topology_of(plan: Plan) -> Topology:
-    """Servers as planned; then for each workload one client node in each region, as far as it has clients for it."""
+    """The planned servers, then for each workload one client node per region, as far as it has enough clients."""
     regions, services = iter(plan.cluster.regions), {}
     for part in plan.parts:
         services[part.name] = tuple(islice(regions, part.servers))
-    asked = _asked_services(plan)
-    return Topology.of(services, [(region, asked[place]) for place, region in _pools(plan)])
+    targets = _target_services(plan)
+    return Topology.of(services, [(region, targets[workload]) for workload, region in _pools(plan)])
 
 
 def _pools(plan: Plan) -> list[tuple[int, str]]:
-    """The client nodes in order: the place of the workload, and the region."""
+    """The client nodes in order, each as (index of the workload, region)."""
     regions = list(dict.fromkeys(plan.cluster.regions))
     counts = [workload.clients for workload in workloads_of(plan)]
-    return [(place, region) for place, clients in enumerate(counts) for region in regions[:clients]]
+    return [(index, region) for index, clients in enumerate(counts) for region in regions[:clients]]
 
 
 def final_readers(plan: Plan) -> dict[NodeId, tuple[NodeId, ...]]:
-    """Each client node -> the servers of its final reads. A server is read once for each workload that uses it.
+    """The servers that each client node reads in the final phase. Each workload reads each of its servers once.
 
     That is done from the server's region, or from the workload's first region if it has no clients there.
     """
-    topology, asked = topology_of(plan), _asked_services(plan)
+    topology, targets = topology_of(plan), _target_services(plan)
     clients = dict(zip(_pools(plan), topology.clients, strict=True))
     readers: dict[NodeId, list[NodeId]] = {client: [] for client in topology.clients}
-    for workload, service in enumerate(asked):
+    for workload, service in enumerate(targets):
         first = clients[workload, plan.cluster.regions[0]]
         for server in topology.only(service).servers:
             readers[clients.get((workload, topology.regions[server]), first)].append(server)
@@ -254,28 +262,28 @@ def final_readers(plan: Plan) -> dict[NodeId, tuple[NodeId, ...]]:
 
 
 def client_pools(plan: Plan) -> tuple[ActorSpec, ...]:
-    """Deal each workload's client processes to its client nodes in turn. Processes count up over all workloads."""
+    """Distribute each workload's client processes round-robin over its client nodes, numbered across workloads."""
     workloads = workloads_of(to_run(plan))
     pools = _pools(plan)
-    first = [sum(workload.clients for workload in workloads[:place]) for place in range(len(workloads))]
-    everybody = sum(workload.clients for workload in workloads)
+    first = [sum(workload.clients for workload in workloads[:index]) for index in range(len(workloads))]
+    process_count = sum(workload.clients for workload in workloads)
     kinds = {part.name: class_of(part.system) for part in plan.parts}
-    asked = _asked_services(plan)
-    sharing = Counter(asked)
+    targets = _target_services(plan)
+    sharing = Counter(targets)
     specs = []
-    for number, (place, _) in enumerate(pools):
-        mine = [pool for pool, (whose, _) in enumerate(pools) if whose == place]
-        processes = range(mine.index(number), workloads[place].clients, len(mine))
+    for number, (index, _) in enumerate(pools):
+        workload_pools = [pool for pool, (owner, _) in enumerate(pools) if owner == index]
+        processes = range(workload_pools.index(number), workloads[index].clients, len(workload_pools))
         client = ClientSettings(
-            name=plan.workloads[place].called,
-            workload=workloads[place],
-            processes=tuple(first[place] + process for process in processes),
-            first_fresh=everybody,
+            name=plan.workloads[index].called,
+            workload=workloads[index],
+            processes=tuple(first[index] + process for process in processes),
+            first_fresh=process_count,
             pool=number,
             pools=len(pools),
             stop_after_ns=plan.duration_ns,
-            prefix=f"{plan.workloads[place].called}/" if sharing[asked[place]] > 1 else "",
-            any_server=kinds[asked[place]].any_server,
+            prefix=f"{plan.workloads[index].called}/" if sharing[targets[index]] > 1 else "",
+            any_server=kinds[targets[index]].any_server,
         )
-        specs.append(ActorSpec(_on_fabric(client_of(kinds[asked[place]]), plan), client))
+        specs.append(ActorSpec(_on_fabric(client_of(kinds[targets[index]]), plan), client))
     return tuple(specs)

@@ -1,4 +1,4 @@
-"""Writes what readers of a run need of some classes as declarations, from which `stand_ins` makes such classes."""
+"""Writes the parts of classes that readers of a run need as Python declarations; `stand_ins` reads them back."""
 
 import dataclasses
 import enum
@@ -23,21 +23,21 @@ _OPTIONS = ("frozen", "tag", "tag_field", "array_like", "omit_defaults", "forbid
 
 
 class Declarations:
-    """A Python text without functions. Each class gets a second name, `_NUMBER`, since two may have the same."""
+    """Python source without functions. Each class gets an alias `_NUMBER`, since two classes may share a name."""
 
     def __init__(self) -> None:
         self.lines = ["import collections, dataclasses, datetime, decimal, enum, msgspec, splitbrain, typing, uuid"]
         self._names: dict[type, str] = {}
 
     def name_of(self, kind: type) -> str:
-        """A name for a class in the text, which from now on declares it."""
+        """The name of a class in the source; the class is declared there if necessary."""
         if kind not in self._names:
             self._names[kind] = ANY  # for a field whose type is the class itself
             self._names[kind] = self._expression(kind)
         return self._names[kind]
 
     def defined(self, kind: type) -> str:
-        """Like `name_of`, but a name that the text defines, also for a class of splitbrain."""
+        """Like `name_of`, but always an alias that the source defines, even for a class of splitbrain."""
         name = self.name_of(kind)
         return name if name.startswith("_") else self._bound(name)
 
@@ -64,9 +64,11 @@ class Declarations:
             yield from self._struct(kind)
         elif issubclass(kind, enum.Enum):
             base = next(base for base in ENUMS if issubclass(kind, base))
-            mixed = "".join(f"{one.__name__}, " for one in (int, str) if base is enum.Enum and issubclass(kind, one))
+            mixed = "".join(
+                f"{member.__name__}, " for member in (int, str) if base is enum.Enum and issubclass(kind, member)
+            )
             yield f"class {_identifier(kind)}({mixed}enum.{base.__name__}):"
-            yield from (f"    {name} = {self._value(one.value)}" for name, one in kind.__members__.items())
+            yield from (f"    {name} = {self._value(member.value)}" for name, member in kind.__members__.items())
         elif dataclasses.is_dataclass(kind):
             yield from ("@dataclasses.dataclass", f"class {_identifier(kind)}:")
             yield from self._fields(kind, [field.name for field in dataclasses.fields(kind)])
@@ -87,15 +89,15 @@ class Declarations:
             yield f"    supported_faults = {self._value(tuple(kind.supported_faults))}"
 
     def _struct(self, kind: type[msgspec.Struct]) -> Iterator[str]:
-        own = [field for field in msgspec.structs.fields(kind) if field.name in inspect.get_annotations(kind)]
+        fields = [field for field in msgspec.structs.fields(kind) if field.name in inspect.get_annotations(kind)]
         head = [self.name_of(base) for base in kind.__bases__ if issubclass(base, msgspec.Struct)]
         head += [f"{name}={value!r}" for name in _OPTIONS if (value := getattr(kind.__struct_config__, name))]
-        head += ["kw_only=True"] if any(field.name not in kind.__match_args__ for field in own) else []
+        head += ["kw_only=True"] if any(field.name not in kind.__match_args__ for field in fields) else []
         head += [] if kind.__struct_config__.array_like else ["array_like=False"]
         yield f"class {_identifier(kind)}({', '.join(head)}):"
         if issubclass(kind, Workload) and isinstance(kind.model, str):
             yield f"    model = {kind.model!r}"
-        for field in own:
+        for field in fields:
             default = "{}" if field.default is msgspec.NODEFAULT else self._value(field.default)
             given = [] if field.required else [f"default={default}"]
             if field.encode_name != field.name:
@@ -127,18 +129,18 @@ class Declarations:
         return self.name_of(origin or kind) if isinstance(origin or kind, type) else ANY
 
     def _value(self, value: Any) -> str:
-        """A constant; None in place of one that can't be written."""
+        """The source of a constant; `None` for a value that can't be written."""
         if isinstance(value, type):
             return self.name_of(value)
         if isinstance(value, enum.Enum):
             return f"{self.name_of(type(value))}.{value.name}" if value.name in type(value).__members__ else "None"
         if isinstance(value, msgspec.Struct):
-            fields = (f"{name}={self._value(one)}" for name, one in msgspec.structs.asdict(value).items())
+            fields = (f"{name}={self._value(item)}" for name, item in msgspec.structs.asdict(value).items())
             return f"{self.name_of(type(value))}({', '.join(fields)})"
         if isinstance(value, frozenset):
             return f"frozenset([{', '.join(sorted(map(self._value, value)))}])"
         if isinstance(value, tuple):
-            return f"({''.join(f'{self._value(one)}, ' for one in value)})"
+            return f"({''.join(f'{self._value(item)}, ' for item in value)})"
         if type(value) is float and not math.isfinite(value):
             return f"float('{value}')"
         return repr(value) if type(value) in (bool, int, float, str, bytes) else "None"

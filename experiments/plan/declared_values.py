@@ -1,7 +1,7 @@
-"""The values and types of expressions in Python text, found without running it.
+"""Evaluates expressions and annotations in Python source without running it.
 
-The text comes from a run's folder and is not trusted. So it can name only the classes and constants of `PACKAGES` and
-`STANDARD`, call only the constructors of value classes, and make no large value. No string reaches `typing` or
+The source comes from a run's folder and is not trusted. So it can name only the classes and constants of `PACKAGES` and
+`STANDARD`, call only the constructors of value classes, and build no large value. No string reaches `typing` or
 `msgspec` as a type, since both would evaluate it.
 """
 
@@ -31,7 +31,7 @@ PACKAGES = re.compile(
     r"splitbrain\.(nodes|faults|"
     r"(actors|chaos|cluster\.(journal|control|models)|experiments\.workloads)(\.[a-z][a-z0-9_]*)*)"
 )
-"""The modules that a text may make this process import."""
+"""The modules that the source may make this process import."""
 MAX_PARTS = 10_000  # of one value or type
 MAX_NUMBER = 1 << 128
 
@@ -66,39 +66,39 @@ _ARITHMETIC: dict[type, Callable[[Any, Any], Any]] = {
 
 
 class NeedsRunning(Exception):
-    """Only running the text would give this value."""
+    """The value can only be found by running the source."""
 
 
 UNREADABLE = (NeedsRunning, ArithmeticError, AttributeError, LookupError, RecursionError, TypeError, ValueError)
-"""What a text can cause that is wrong, or too dynamic."""
+"""The exceptions that wrong or too dynamic source can cause."""
 
 
 class Dotted(NamedTuple):
-    """A dotted name that is no value yet: a module, or something in a module that is not imported."""
+    """A dotted name that is not resolved: a module, or something in a module that is not imported."""
 
     name: str
 
 
 def imported(module: str, name: str) -> Any:
-    """What `from module import name` gives, of splitbrain or `STANDARD`; else its `Dotted` name."""
-    if module.partition(".")[0] in ("actors", "chaos", "cluster", "experiments"):  # as the first releases had them
+    """The result of `from module import name` for an allowed module or `STANDARD`; else the `Dotted` name."""
+    if module.partition(".")[0] in ("actors", "chaos", "cluster", "experiments"):  # the import paths of old releases
         module = f"splitbrain.{module}"
     dotted = f"{module}.{name}"
     if PACKAGES.fullmatch(module) and not name.startswith("__"):
         with suppress(ImportError, AttributeError):
-            found = getattr(import_module(module), name)
-            return Dotted(dotted) if isinstance(found, ModuleType) else found
+            value = getattr(import_module(module), name)
+            return Dotted(dotted) if isinstance(value, ModuleType) else value
     return STANDARD.get(dotted, Dotted(dotted))
 
 
 class Expressions(NamedTuple):
-    """Reads the expressions of one scope."""
+    """Evaluates the expressions of one scope."""
 
     named: Callable[[str], Any]  # the value of a name; raises NeedsRunning
     imported: Callable[[str, str], Any]  # the value of a name in a module
 
     def value(self, node: ast.expr) -> Any:
-        """Raises one of UNREADABLE."""
+        """The value of an expression. Raises one of UNREADABLE."""
         return _small(self._value(node))
 
     def annotation(self, node: ast.expr) -> Any:
@@ -106,10 +106,10 @@ class Expressions(NamedTuple):
         try:
             if isinstance(node, ast.Constant) and isinstance(node.value, str):
                 return self.annotation(ast.parse(node.value, mode="eval").body)
-            found = self.value(node)
+            value = self.value(node)
         except (*UNREADABLE, SyntaxError):
             return Any
-        return found if _is_type(found) else Any
+        return value if _is_type(value) else Any
 
     def _value(self, node: ast.expr) -> Any:
         match node:
@@ -158,7 +158,7 @@ class Expressions(NamedTuple):
             return origin[self.value(inside)]
         if origin is Literal:
             values = tuple(map(self.value, nodes))
-            return origin[values] if all(isinstance(one, int | str | None) for one in values) else Any
+            return origin[values] if all(isinstance(value, int | str | None) for value in values) else Any
         if origin is Annotated:
             kind, units = self.annotation(nodes[0]), list(self._units(nodes[1:]))
             return origin[kind, units[0]] if units else kind
@@ -174,8 +174,8 @@ class Expressions(NamedTuple):
     def _units(self, marks: list[ast.expr]) -> Iterator[Unit]:
         for mark in marks:
             with suppress(*UNREADABLE):
-                if isinstance(found := self.value(mark), Unit):
-                    yield found
+                if isinstance(unit := self.value(mark), Unit):
+                    yield unit
 
     def _called(self, node: ast.Call) -> Any:
         kind = self.value(node.func)
@@ -207,17 +207,19 @@ def _computed(how: ast.operator, left: Any, right: Any) -> Any:
 
 
 def _small(value: Any) -> Any:
-    """The value, unless it is too large: a few lines that each double the one before can describe any size."""
-    left, count = [value], 0
-    while left:
-        one = left.pop()
-        count += 1 + (len(one) if isinstance(one, range) else len(one) // 100 if isinstance(one, str | bytes) else 0)
-        if count > MAX_PARTS or (isinstance(one, int) and abs(one) > MAX_NUMBER):
+    """Return the value, or raise NeedsRunning if it is too large: repeated doubling reaches any size in a few lines."""
+    pending, count = [value], 0
+    while pending:
+        part = pending.pop()
+        count += 1 + (
+            len(part) if isinstance(part, range) else len(part) // 100 if isinstance(part, str | bytes) else 0
+        )
+        if count > MAX_PARTS or (isinstance(part, int) and abs(part) > MAX_NUMBER):
             raise NeedsRunning
-        if isinstance(one, msgspec.Struct):
-            left += msgspec.structs.astuple(one)
-        elif isinstance(one, CONTAINERS):
-            left += one.items() if isinstance(one, dict) else one
+        if isinstance(part, msgspec.Struct):
+            pending += msgspec.structs.astuple(part)
+        elif isinstance(part, CONTAINERS):
+            pending += part.items() if isinstance(part, dict) else part
         else:
-            left += get_args(one)
+            pending += get_args(part)
     return value

@@ -16,14 +16,14 @@ from splitbrain.experiments.recording import FaultRecord
 from splitbrain.experiments.recording.fault_traits import UNKNOWN, FaultTraits
 
 USER_TRAITS = ("delays_work", "loses_requests", "repeats_messages", "loses_saved_data")
-"""Those that a user's class can declare. Checkers assume the worst about all others."""
+"""The traits that a user-defined fault can declare. Checkers assume the worst about all others."""
 INHERITED = ("stops", "takes_down", "is_momentary", "stays", "cuts", "is_on_links", "is_intermittent")
-"""Those that a row of FAULTS inherits from another built-in fault."""
+"""The traits that a built-in fault inherits from another built-in fault."""
 
 
 @cache
 def traits_of(kind: type[Fault]) -> FaultTraits:
-    """The traits of a row of FAULTS."""
+    """The traits of a built-in fault."""
     inherited = {name: bool(getattr(kind, name)) for name in INHERITED}
     declared = _declared(kind, FaultTraits.__struct_fields__)
     return FaultTraits(**declared | inherited | {"is_command": bool(kind.asks)})
@@ -35,10 +35,12 @@ def user_traits_of(kind: type[Fault]) -> FaultTraits:
 
 
 def _declared(kind: type[Fault], names: Sequence[str]) -> dict[str, Any]:
-    """The values of these attributes, except those of a built-in fault that it extends: a subclass may do more harm."""
+    """The values of these attributes, ignoring those of built-in base classes: a subclass may do more harm."""
     bases = [base for base in kind.__mro__[1:] if not base.__module__.startswith("splitbrain.chaos.faults.")]
     attributes = (vars(owner) for owner in reversed((kind, *bases)))
-    return {name: own[name] for own in attributes for name in names if isinstance(own.get(name), bool)}
+    return {
+        name: namespace[name] for namespace in attributes for name in names if isinstance(namespace.get(name), bool)
+    }
 
 
 def with_traits(faults: Sequence[FaultRecord], plan: Plan) -> list[FaultRecord]:

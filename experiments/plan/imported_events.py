@@ -1,4 +1,4 @@
-"""Gives a program that reads a run the event classes which it has imported itself, so that `isinstance` works.
+"""Replaces stand-ins of events with the classes that the reading program has imported, so that `isinstance` works.
 
 Nothing is imported for this. A class replaces a stand-in only if both have the same name, bases and fields.
 """
@@ -16,7 +16,7 @@ from splitbrain.experiments.plan.stand_ins import Module, Program
 
 
 def with_imported_events(system: type[Actor]) -> type[Actor]:
-    """The stand-in of a system, with this process's classes for those of its events that it has."""
+    """The stand-in of a system, with each event replaced by this process's matching class, if there is one."""
     imported = [kind for kind in _subclasses(Event) if not kind.__module__.startswith("splitbrain.")]
     events = tuple(
         next((kind for kind in reversed(imported) if _is_same(kind, event) and _is_imported(kind)), event)
@@ -26,12 +26,12 @@ def with_imported_events(system: type[Actor]) -> type[Actor]:
 
 
 def _subclasses(kind: type[Event]) -> Iterator[type[Event]]:
-    for one in kind.__subclasses__():
-        yield from (one, *_subclasses(one))
+    for subclass in kind.__subclasses__():
+        yield from (subclass, *_subclasses(subclass))
 
 
 def _is_imported(kind: type) -> bool:
-    """Whether a class is still the one of its name in its module."""
+    """Whether its module still binds the class's name to this class."""
     with suppress(AttributeError, KeyError):
         return attrgetter(kind.__qualname__)(sys.modules[kind.__module__]) is kind
     return False

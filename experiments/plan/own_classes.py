@@ -1,4 +1,4 @@
-"""Finds the classes of the user's own in a plan, and describes them for those who read its run."""
+"""Finds the user-defined classes that a plan names, and describes them for the readers of its run."""
 
 from collections.abc import Callable
 from typing import Any
@@ -15,7 +15,7 @@ from splitbrain.experiments.plan.stored import OwnClasses
 
 
 def own_places(plan: Plan) -> dict[str, type]:
-    """Each `path/to/file.py:ClassName` of a system, mutant, workload or fault -> the base class that it must have."""
+    """Maps the `path/to/file.py:ClassName` of each system, mutant, workload or fault to its required base class."""
     named: list[tuple[str, type]] = [(part.name, Workload) for part in plan.workloads]
     for system in (plan.system, *(part.system for part in plan.parts)):
         named += [(system.name, Actor), (place_of_system(system), Actor)]
@@ -24,23 +24,23 @@ def own_places(plan: Plan) -> dict[str, type]:
 
 
 def described(plan: Plan, class_at: Callable[[str, Any], Any]) -> OwnClasses:
-    """What readers need of a plan's classes.
+    """Describe a plan's user-defined classes, so that its run can be read without loading them.
 
     Args:
-        class_at: gives the class, or a stand-in, for a place and its base class.
+        class_at: returns the class, or a stand-in, for a `file.py:ClassName` and its base class.
 
     Raises: what `class_at` and the classes' methods raise; msgspec.ValidationError if settings don't fit their class.
     """
-    from splitbrain.experiments.plan.declarations import Declarations  # here: few plans have such classes
+    from splitbrain.experiments.plan.declarations import Declarations  # imported late: few plans need it
     from splitbrain.experiments.workloads import WORKLOADS
 
-    classes = {place: class_at(place, base) for place, base in own_places(plan).items()}
+    classes = {path: class_at(path, base) for path, base in own_places(plan).items()}
     workloads = [
         settings_from(part.settings, classes.get(part.name) or WORKLOADS[part.name]) for part in plan.workloads
     ]
     declarations = Declarations()
-    names = {place: declarations.defined(kind) for place, kind in classes.items()}
+    names = {path: declarations.defined(kind) for path, kind in classes.items()}
     kinds = ((part, classes.get(place_of_system(part.system))) for part in plan.parts)
     services = {part.name: facts_of(plan, part, kind, workloads) for part, kind in kinds if kind is not None}
-    faults = {place: user_traits_of(kind) for place, kind in classes.items() if issubclass(kind, Fault)}
+    faults = {path: user_traits_of(kind) for path, kind in classes.items() if issubclass(kind, Fault)}
     return OwnClasses(declarations=tuple(declarations.lines), names=names, services=services, faults=faults)

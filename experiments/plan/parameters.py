@@ -85,7 +85,7 @@ def _system(plan: Plan, path: str, system: PartPlan) -> Iterator[tuple[str, Any]
 
 
 def _service(plan: Plan, service: ServicePlan, regions: Sequence[str]) -> Iterator[tuple[str, Any]]:
-    """One of several services: its system, how many servers it has, and what else is its own."""
+    """The parameters of one of several services: its system, its number of servers, and its other settings."""
     path = f"services.{service.name}"
     yield from _system(plan, path, service.system)
     yield f"{path}.nodes", service.servers
@@ -98,7 +98,7 @@ def _service(plan: Plan, service: ServicePlan, regions: Sequence[str]) -> Iterat
 
 
 def _settings_type(plan: Plan, system: str) -> type[Settings] | None:
-    """The settings of a system; None if another version of splitbrain had it, or its file is gone."""
+    """The settings class of a system; None if only another version of splitbrain has it, or its file is gone."""
     try:
         return (stand_in(plan, system, Actor) or system_named(system)).settings_type
     except (KeyError, NoSuchClass):
@@ -106,7 +106,7 @@ def _settings_type(plan: Plan, system: str) -> type[Settings] | None:
 
 
 def _workload_type(plan: Plan, workload: WorkloadPlan) -> type[Settings] | None:
-    """`_settings_type` for a workload."""
+    """Like `_settings_type`, for a workload."""
     try:
         return workload_type(plan, workload)
     except (KeyError, NoSuchClass):
@@ -114,7 +114,7 @@ def _workload_type(plan: Plan, workload: WorkloadPlan) -> type[Settings] | None:
 
 
 def _cluster(cluster: ClusterSettings) -> Iterator[tuple[str, Any]]:
-    """Nodes as their number, and by region if there are several."""
+    """The cluster's parameters. Nodes are given as a count, and by region if there are several."""
     yield "cluster.nodes", len(cluster.regions)
     regions = list(dict.fromkeys(cluster.regions))
     for region in regions if len(regions) > 1 else ():
@@ -145,7 +145,7 @@ def _part(path: str, part: PartPlan | Step, kind: type[Settings] | None) -> Iter
 
 
 def _step(path: str, step: Step) -> Iterator[tuple[str, Any]]:
-    """A step of the schedule with its fault's settings; those inside a block by their numbers."""
+    """The parameters of a step and its fault. Steps inside a block are named by their index."""
     for name, value in msgspec.structs.asdict(step).items():
         if name in ("sequence", "together"):
             for number, inner in enumerate(value):
@@ -157,7 +157,7 @@ def _step(path: str, step: Step) -> Iterator[tuple[str, Any]]:
 
 
 def _plain(path: str, name: str, value: Any) -> Iterator[tuple[str, Any]]:
-    """A value and what it holds; times as a file would write them."""
+    """Flatten a value into (path, value) pairs, with times as a file would write them."""
     if isinstance(value, dict) and value:
         for key, inner in value.items():
             yield from _plain(f"{path}.{file_key(key)}", key, inner)

@@ -41,51 +41,51 @@ class ServicePlan(msgspec.Struct, frozen=True, kw_only=True):
 
     name: str
     system: PartPlan
-    servers: int  # their regions are consecutive in the cluster's plan, service after service
-    cpu: CpuModel | None = None  # of each of them; None: the cluster's
+    servers: int  # how many; their regions are consecutive in the cluster's plan
+    cpu: CpuModel | None = None  # of each server; None: the cluster's
 
 
 class ClaimPlan(msgspec.Struct, frozen=True, kw_only=True):
-    """A statement: a figure for the median of the group's runs, bounds for each run, or an expectation."""
+    """A claim to verify: a value for the median of the group's runs, bounds for each run, or an expectation."""
 
     id: str
     says: str
     metric: str = ""  # as an expectation would name it
     figure: str = ""  # with its unit
-    shown_by: str = ""  # the expectation, in place of both
+    shown_by: str = ""  # an expectation, instead of `metric` and `figure`
     within: float = 0.1
     verdict: Literal["holds", "disagrees", "unjudged"] = "holds"  # the verdict that the file expects
     because: str = ""
-    at_least: str = ""  # with its unit; one bound or both, in place of the figure
+    at_least: str = ""  # with its unit; one bound or both, instead of `figure`
     at_most: str = ""
     kind: Literal["text", "beyond", "other-inputs"] = "text"
     headline: bool = False  # whether it decides the headline of its claim
-    measures: str = ""  # what the value is a value of
+    measures: str = ""  # the quantity that the value measures
     input: str = ""  # the settings that determine the value, or that differ from the text's
 
     @property
     def figures(self) -> tuple[str, ...]:
-        """The figure, or the bounds from the lower to the upper; empty with `shown_by`."""
+        """`figure`, or the lower and upper bounds; empty with `shown_by`."""
         return tuple(filter(None, (self.figure, self.at_least, self.at_most)))
 
 
 class Plan(msgspec.Struct, frozen=True, kw_only=True):
-    """One run."""
+    """Everything that defines one run."""
 
     format: int = FORMAT
     experiment: str
     description: str = ""
     variant: str | None = None
-    matrix: dict[str, Any] = {}  # its place in the file's matrix: dotted path -> value as written
-    params: dict[str, Any] = {}  # what this run sets apart from the file's base: dotted path -> value as written
+    matrix: dict[str, Any] = {}  # its point in the file's matrix: dotted path -> value as written
+    params: dict[str, Any] = {}  # how this run differs from the file's base: dotted path -> value as written
     fabric: str = SIMULATOR  # its name in FABRIC_TABLE
     seed: int
-    place: int = 0  # among all runs of its file: variants in the file's order, each with all its seeds
+    place: int = 0  # index among the runs of its file: variants in the file's order, each with all its seeds
     duration_ns: int
     warm_up_ns: int = 0
     final: FinalSettings | None = None  # the phase after `duration_ns`
     cluster: ClusterSettings
-    system: PartPlan  # of several services, that of the first
+    system: PartPlan  # with several services, that of the first
     services: tuple[ServicePlan, ...] = ()  # where there are several; see `parts`
     workloads: tuple[WorkloadPlan, ...]
     chaos: tuple[Step, ...] = ()
@@ -97,7 +97,7 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     check_options: dict[str, dict[str, Any]] = {}  # by checker, as the file gives them
     expect: tuple[str, ...] = ()  # lines that this run is judged by
     record: RecordLevel = "events"
-    crash_points: Literal["all"] | None = None  # on the simulator: a run more for each disk write, with a crash there
+    crash_points: Literal["all"] | None = None  # on the simulator: one more run per disk write, crashing there
     claims: tuple[ClaimPlan, ...] = ()
     group_expect: tuple[str, ...] = ()  # lines that compare variants or count runs: the whole group is judged by them
 
@@ -132,12 +132,12 @@ def title_of(experiment: str, variant: str | None, matrix: Mapping[str, Any]) ->
 
 
 def words_of_place(matrix: Mapping[str, Any]) -> str:
-    """A place in a file's matrix in few words, such as pre_vote=true clients=8."""
+    """A short label for a point of a file's matrix, such as pre_vote=true clients=8."""
     return " ".join(f"{last_word(path)}={plain_text(value)}" for path, value in matrix.items())
 
 
 def point_name(plan: Plan) -> str:
-    """A variant and its place in the matrix, in few words."""
+    """A short label for a plan's variant and its point in the matrix."""
     return " ".join(filter(None, (plan.variant, words_of_place(plan.matrix)))) or plan.experiment
 
 

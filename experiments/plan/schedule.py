@@ -1,4 +1,4 @@
-"""The chaos of a file as the plan and the controller have it."""
+"""Converts the `chaos` section of a file into the steps that a plan holds and the controller runs."""
 
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Any
@@ -41,15 +41,15 @@ def _fields(schedule: Schedule, servers: int, seed: int) -> dict[str, Any]:
 
 
 def plan_of(step: Any, *, key: str, servers: int, seed: int) -> Step:
-    """One step of a file. Its key is its place there, so that leaving another out moves none of its draws.
+    """Plan one step of a file. Its key is its position there, so omitting another step changes none of its draws.
 
     The seed draws one of the steps in `one_of`, and the plan holds only that one.
     """
     names, settings = chosen(step, FAULTS), {}
     sequence = _children(step.sequence, key, servers, seed)
     if step.one_of:
-        place = one_of(stream(seed, "chaos", key, "one_of"), range(len(step.one_of)))
-        sequence = (plan_of(step.one_of[place], key=f"{key}.{place}", servers=servers, seed=seed),)
+        index = one_of(stream(seed, "chaos", key, "one_of"), range(len(step.one_of)))
+        sequence = (plan_of(step.one_of[index], key=f"{key}.{index}", servers=servers, seed=seed),)
     fault = names[0] if names else None
     if names or step.fault:
         meant = fault_of_step(step)
@@ -73,5 +73,5 @@ def plan_of(step: Any, *, key: str, servers: int, seed: int) -> Step:
 
 def _children(steps: Iterable[Any] | None, key: str, servers: int, seed: int) -> tuple[Step, ...]:
     return tuple(
-        plan_of(step, key=f"{key}.{place}", servers=servers, seed=seed) for place, step in enumerate(steps or ())
+        plan_of(step, key=f"{key}.{index}", servers=servers, seed=seed) for index, step in enumerate(steps or ())
     )

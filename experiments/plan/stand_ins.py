@@ -1,7 +1,7 @@
-"""Stand-ins: classes with the names, bases, fields and constants that a Python text declares, and none of its code.
+"""Stand-ins: stub classes with the names, bases, fields and constants that Python source declares, but no code.
 
-The text is parsed and never run; `declared_values` says what it may refer to. A definition is read when it is first
-needed. Where only running the text would give a part of a class, the stand-in inherits that part and is inexact.
+The source is parsed and never run; `declared_values` limits what it may refer to. A definition is read when it is first
+needed. Where only running the source would give a part of a class, the stand-in inherits that part and is inexact.
 """
 
 import ast
@@ -29,7 +29,7 @@ from splitbrain.experiments.plan.declared_values import (
 )
 
 OPTIONS = ("frozen", "kw_only", "tag", "tag_field", "array_like", "omit_defaults", "forbid_unknown_fields", "rename")
-"""Those of a `msgspec.Struct` that decide how it is stored."""
+"""The options of a `msgspec.Struct` that decide how it is stored."""
 
 
 def _is_a(value: Any, base: Any) -> bool:
@@ -41,7 +41,7 @@ def _are_names(value: Any) -> bool:
 
 
 CONSTANTS: dict[str, Callable[[Any], bool]] = {
-    "events": lambda value: isinstance(value, tuple | list) and all(_is_a(one, Event) for one in value),
+    "events": lambda value: isinstance(value, tuple | list) and all(_is_a(kind, Event) for kind in value),
     "settings_type": lambda value: _is_a(value, Settings),
     "client_type": lambda value: value is None or _is_a(value, Client),
     "calls_model": lambda value: isinstance(value, str | None),
@@ -51,16 +51,16 @@ CONSTANTS: dict[str, Callable[[Any], bool]] = {
     "retried_calls": _are_names,
     "model": lambda value: isinstance(value, str),
 }
-"""The class attributes that readers of a run use -> whether a value fits."""
+"""The class attributes that readers of a run use, each with a check of its value."""
 RESULTS: dict[str, Any] = {
     "deciders": tuple[int, ...],
     "needs_services": tuple[str, ...],
     "settle_times": SettleTimes,
     "quorums_for": Quorums | None,
 }
-"""The class methods whose results readers use -> the type of the result."""
+"""The class methods whose results readers use, each with the type of its result."""
 HOOKS = ("check", "grows", "check_with_peers", "made_for")
-"""The methods of which readers ask only whether a class has them."""
+"""The methods for which readers only check whether a class has them."""
 
 
 class Program:
@@ -72,22 +72,22 @@ class Program:
         """
         self._text_of = text_of
         self._modules: dict[str, Module | None] = {}
-        self.is_exact = True  # whether all that was asked of its classes so far is as if they had been loaded
+        self.is_exact = True  # whether all stand-ins read so far behave like the loaded classes
 
     def module(self, name: str) -> "Module | None":
-        """One of the files, by the name that imports it."""
+        """The module of this name; None if it is not one of the program's files."""
         if name not in self._modules:
             text = self._text_of(name)
             self._modules[name] = None if text is None else Module(text, name, self)
         return self._modules[name]
 
     def imported(self, module: str, name: str) -> Any:
-        """What `from module import name` gives."""
-        own = self.module(module)
-        if own is None:
+        """The result of `from module import name`."""
+        source = self.module(module)
+        if source is None:
             return imported(module, name)
         with suppress(NeedsRunning):
-            return own.named(name)
+            return source.named(name)
         return Dotted(f"{module}.{name}")
 
 
@@ -125,8 +125,8 @@ class Module:
         if name in BUILTINS:
             return BUILTINS[name]
         for index in self._bindings.get("*", ()):
-            if not isinstance(found := self._from(self._statements[index], name), Dotted):
-                return found
+            if not isinstance(value := self._from(self._statements[index], name), Dotted):
+                return value
         raise NeedsRunning
 
     def _defined(self, index: int, name: str) -> Any:
@@ -134,9 +134,9 @@ class Module:
         scope = Expressions(lambda other: self.named(other, index), self._program.imported)
         match statement:
             case ast.Import():
-                return Dotted(next((one.name for one in statement.names if one.asname == name), name))
+                return Dotted(next((alias.name for alias in statement.names if alias.asname == name), name))
             case ast.ImportFrom():
-                return self._from(statement, next(one.name for one in statement.names if _local(one) == name))
+                return self._from(statement, next(alias.name for alias in statement.names if _local(alias) == name))
             case ast.Assign(targets=[ast.Name()], value=value) | ast.AnnAssign(value=ast.expr() as value):
                 return scope.value(value)
             case ast.ClassDef():
@@ -157,7 +157,7 @@ def _top_level(body: list[ast.stmt]) -> Iterator[ast.stmt]:
     """The statements of a file. Of an `if` or a `try` that only imports, these are its imports."""
     for statement in body:
         inner = statement.body if isinstance(statement, ast.If | ast.Try) else []
-        only_imports = inner and all(isinstance(one, ast.Import | ast.ImportFrom) for one in inner)
+        only_imports = inner and all(isinstance(child, ast.Import | ast.ImportFrom) for child in inner)
         yield from inner if only_imports else [statement]
 
 
@@ -195,9 +195,11 @@ class _ClassReader:
                     self._assigned[name] = value
 
     def stand_in(self) -> Any:
-        """Raises one of UNREADABLE."""
+        """Build the stand-in. Raises one of UNREADABLE."""
         name, bases = self._node.name, tuple(self._bases())
-        decorators = [self._or(getattr(one, "func", one), None) for one in self._node.decorator_list]
+        decorators = [
+            self._value_or(getattr(decorator, "func", decorator), None) for decorator in self._node.decorator_list
+        ]
         is_data = Dotted("dataclasses.dataclass") in decorators
         self._program.is_exact &= len(decorators) == is_data
         if any(_is_a(base, enum.Enum) for base in bases):
@@ -208,14 +210,14 @@ class _ClassReader:
             return self._struct(bases, is_data=is_data)
         return type(name, bases, {"__module__": __name__, "__slots__": (), **self._members(bases)})
 
-    def _or(self, node: ast.expr, otherwise: Any) -> Any:
+    def _value_or(self, node: ast.expr, otherwise: Any) -> Any:
         with suppress(*UNREADABLE):
             return self._outer.value(node)
         return otherwise
 
     def _bases(self) -> Iterator[Any]:
         for node in self._node.bases:
-            base = self._or(node, None)
+            base = self._value_or(node, None)
             is_stand_in = isinstance(base, type) and base.__module__ == __name__
             if is_stand_in or _is_a(base, Actor | msgspec.Struct) or base in (NamedTuple, str, int, *ENUMS):
                 yield base
@@ -226,7 +228,7 @@ class _ClassReader:
         for statement in self._node.body:
             if isinstance(statement, ast.AnnAssign) and isinstance(statement.target, ast.Name):
                 kind = self._outer.annotation(statement.annotation)
-                is_constant = ClassVar in (self._or(statement.annotation, None), get_origin(kind))
+                is_constant = ClassVar in (self._value_or(statement.annotation, None), get_origin(kind))
                 if not is_constant and not statement.target.id.startswith("__"):
                     yield statement.target.id, kind
 
@@ -239,7 +241,7 @@ class _ClassReader:
 
     def _named_tuple(self) -> Any:
         fields = dict(self._fields())
-        defaults = [self._or(self._assigned[name], None) for name in fields if name in self._assigned]
+        defaults = [self._value_or(self._assigned[name], None) for name in fields if name in self._assigned]
         make: Any = namedtuple
         kind = make(self._node.name, fields, defaults=defaults, module=__name__)
         kind.__annotations__ = fields
@@ -258,14 +260,14 @@ class _ClassReader:
         return msgspec.defstruct(self._node.name, fields, bases=bases, module=__name__, namespace=members, **given)
 
     def _default(self, name: str) -> Any:
-        """A field's default. One that is unknown is None: a stored value has all its fields."""
+        """A field's default; None if it is unknown, which is safe since a stored value has all its fields."""
         node = self._assigned.get(name)
         if node is None:
             return msgspec.NODEFAULT
         makers = (Dotted("msgspec.field"), Dotted("dataclasses.field"))
-        if not isinstance(node, ast.Call) or self._or(node.func, None) not in makers:
-            return self._or(node, None)
-        given = {word.arg: self._or(word.value, None) for word in node.keywords}
+        if not isinstance(node, ast.Call) or self._value_or(node.func, None) not in makers:
+            return self._value_or(node, None)
+        given = {word.arg: self._value_or(word.value, None) for word in node.keywords}
         default = {} if "default_factory" in given else given.get("default", msgspec.NODEFAULT)
         return msgspec.field(default=default, name=given.get("name"))
 
@@ -284,14 +286,16 @@ class _ClassReader:
 
     def _constant(self, statement: ast.stmt) -> Any:
         value = statement.value if isinstance(statement, ast.Assign | ast.AnnAssign) else None
-        return NeedsRunning if value is None else self._or(value, NeedsRunning)
+        return NeedsRunning if value is None else self._value_or(value, NeedsRunning)
 
     def _result(self, method: ast.FunctionDef | ast.AsyncFunctionDef, bases: tuple[type, ...]) -> Any:
         """A class method that is one `return` of an expression that can be read; else the inherited one."""
         body = method.body[1:] if ast.get_docstring(method) is not None else method.body
 
         def result(*given: Any) -> Any:
-            local = dict(zip([one.arg for one in reversed(method.args.args)], reversed(given), strict=False))
+            local = dict(
+                zip([parameter.arg for parameter in reversed(method.args.args)], reversed(given), strict=False)
+            )
             scope = self._outer._replace(named=lambda name: local[name] if name in local else self._outer.named(name))
             with suppress(*UNREADABLE):
                 if body and isinstance(body[0], ast.Return) and body[0].value is not None:
@@ -303,7 +307,7 @@ class _ClassReader:
 
 
 def _hook(method: ast.FunctionDef | ast.AsyncFunctionDef) -> Any:
-    """An empty method that `invariant_hooks` takes for this one."""
+    """An empty method that `invariant_hooks` classifies like the original."""
 
     async def never_runs(self: Any) -> None: ...
 
@@ -313,5 +317,5 @@ def _hook(method: ast.FunctionDef | ast.AsyncFunctionDef) -> Any:
 
 
 def _yields(node: ast.AST) -> bool:
-    inner = (one for one in ast.iter_child_nodes(node) if not isinstance(one, ast.FunctionDef | ast.Lambda))
-    return any(isinstance(one, ast.Yield | ast.YieldFrom) or _yields(one) for one in inner)
+    inner = (child for child in ast.iter_child_nodes(node) if not isinstance(child, ast.FunctionDef | ast.Lambda))
+    return any(isinstance(child, ast.Yield | ast.YieldFrom) or _yields(child) for child in inner)

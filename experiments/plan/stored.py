@@ -1,4 +1,4 @@
-"""The plan of a stored run. It has stand-ins for the classes of the user's own, so that reading it loads none."""
+"""The plan of a stored run. It has stand-ins for user-defined classes, so that reading it loads none of them."""
 
 from collections.abc import Callable
 from functools import cached_property, lru_cache
@@ -15,7 +15,7 @@ Kind = TypeVar("Kind")
 
 
 class ServiceFacts(msgspec.Struct, frozen=True, kw_only=True):
-    """What the methods of a service's class say about it in one run; see `KnownOf`."""
+    """What a service's class declares through its methods in one run; `KnownOf` documents the fields."""
 
     deciders: tuple[int, ...]  # counted from its first server
     settle_times: SettleTimes
@@ -28,35 +28,35 @@ class ServiceFacts(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class OwnClasses(msgspec.Struct, frozen=True, kw_only=True, dict=True):
-    """What readers need of the classes of the user's own that a plan names. `classes.json` of a run is one."""
+    """What readers of a run need of the user-defined classes in its plan: the contents of `classes.json`."""
 
     declarations: tuple[str, ...]  # lines: see `declarations.py`
     names: dict[str, str]  # path/to/file.py:ClassName -> its name in the declarations
-    services: dict[str, ServiceFacts]  # those whose class is one of these
+    services: dict[str, ServiceFacts]  # the services whose class is user-defined
     faults: dict[str, FaultTraits] = {}  # by path; earlier releases stored none
-    is_exact: bool = True  # False: derived for a run of an earlier release, and some parts needed running
+    is_exact: bool = True  # False if derived for an old run, and some parts could not be read statically
 
     @cached_property
     def _module(self) -> Any:
-        from splitbrain.experiments.plan.stand_ins import Module, Program  # here: few runs have such classes
+        from splitbrain.experiments.plan.stand_ins import Module, Program  # imported late: few runs need it
 
         return Module("\n".join(self.declarations), "", Program(lambda _: None))
 
     def stand_in(self, place: str, base: type[Kind]) -> type[Kind]:
-        """The stand-in of the class at a place. Raises NoSuchClass."""
-        from splitbrain.experiments.plan.declared_values import NeedsRunning  # here, as above
+        """The stand-in of the class at `file.py:ClassName`. Raises NoSuchClass."""
+        from splitbrain.experiments.plan.declared_values import NeedsRunning  # imported late, as above
 
         try:
-            found = self._module.named(self.names.get(place, ""))
+            kind = self._module.named(self.names.get(place, ""))
         except NeedsRunning:
-            found = None
-        if not isinstance(found, type) or not issubclass(found, base):
+            kind = None
+        if not isinstance(kind, type) or not issubclass(kind, base):
             raise NoSuchClass(f"the run does not describe {place} as a subclass of {base.__name__}")
-        return found
+        return kind
 
 
 class StoredPlan(Plan, frozen=True):
-    """Equals the plan, and is encoded as it. The rest belongs to the type, so a changed copy has it too."""
+    """A plan that compares and encodes like the plain one. Its extras are class attributes, so copies keep them."""
 
     classes: ClassVar[OwnClasses]
     use_copies: ClassVar[Callable[[], None]]  # makes the run's copies loadable, for files that are gone
@@ -72,7 +72,7 @@ class StoredPlan(Plan, frozen=True):
 
 
 def with_classes(plan: Plan, classes: OwnClasses, use_copies: Callable[[], None] = lambda: None) -> Plan:
-    """The plan as readers get it."""
+    """The plan as a `StoredPlan` with these classes."""
     members = {"classes": _shared(msgspec.json.encode(classes)), "use_copies": use_copies}
     kind: type[Plan] = type("Plan", (StoredPlan,), members)
     return kind(**msgspec.structs.asdict(plan))
@@ -84,7 +84,7 @@ def _shared(classes: bytes) -> OwnClasses:
 
 
 def to_run(plan: Plan) -> Plan:
-    """The plan without stand-ins: whoever uses it loads the classes that it names, or the run's copies of them."""
+    """The plan without stand-ins. Running it loads the classes that it names, or the run's copies of them."""
     if not isinstance(plan, StoredPlan):
         return plan
     type(plan).use_copies()
@@ -92,5 +92,5 @@ def to_run(plan: Plan) -> Plan:
 
 
 def stand_in(plan: Plan | None, name: str, base: type[Kind]) -> type[Kind] | None:
-    """What a stored plan has for the class at a place; None for a built-in name or another plan. Raises NoSuchClass."""
+    """A stored plan's stand-in for `file.py:ClassName`; None for a built-in name or other plan. Raises NoSuchClass."""
     return plan.classes.stand_in(name, base) if isinstance(plan, StoredPlan) and ":" in name else None

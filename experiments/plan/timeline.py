@@ -35,20 +35,20 @@ class Bar(NamedTuple):
 
 
 def bars(plan: Plan, most: int = 200) -> list[Bar]:
-    """The injections of a plan in order of time, at most so many; steps without a planned time are left out."""
-    found = []
+    """The first `most` injections of a plan in order of time; steps without a planned time are left out."""
+    injections = []
     steps = keyed(plan.chaos)
     for number, (planned, step) in enumerate(zip(plan.chaos, steps, strict=True)):
         times = occurrences(step, seed=plan.seed, duration_ns=plan.duration_ns)
-        for occurrence in islice((one for one in times if one.at_ns < plan.duration_ns), most):
+        for occurrence in islice((candidate for candidate in times if candidate.at_ns < plan.duration_ns), most):
             end_ns = _end_ns(plan, planned, occurrence)
-            what = f"{describe(planned, plan)}{_what_if(planned)}"
-            found.append(Bar(number, what, occurrence.at_ns, end_ns, _later(planned, plan)))
-    return sorted(found, key=lambda bar: (bar.start_ns, bar.step))[:most]
+            label = f"{describe(planned, plan)}{_conditions_text(planned)}"
+            injections.append(Bar(number, label, occurrence.at_ns, end_ns, _later(planned, plan)))
+    return sorted(injections, key=lambda bar: (bar.start_ns, bar.step))[:most]
 
 
 def waiting(plan: Plan) -> Iterator[str]:
-    """The steps without a planned time, in words: they wait for an event of the run."""
+    """Describe the steps without a planned time, which wait for an event of the run."""
     if plan.steady_state is not None:
         yield f"nothing before: {plan.steady_state.condition}"
     for step in plan.chaos:
@@ -58,11 +58,11 @@ def waiting(plan: Plan) -> Iterator[str]:
 
 
 def conditional(step: Step, plan: Plan | None = None) -> str:
-    """A step that waits for something, with what it waits for."""
+    """Describe a step that waits for a condition or another step."""
     begins = f"after {step.after}" if step.when is None else f"when {step.when}"
     begins += f", by {duration_text(step.timeout_ns)} at the latest" if step.timeout_ns is not None else ""
     begins += f", {step.count} times" if step.count is not None else ""
-    return f"{begins}: {describe(step, plan)}{_how_long(step)}"
+    return f"{begins}: {describe(step, plan)}{_duration_text(step)}"
 
 
 def limits(plan: Plan) -> Iterator[str]:
@@ -102,7 +102,7 @@ def _ends_by_itself(step: Step, plan: Plan) -> bool:
 
 
 def _moves_ns(plan: Plan, step: Step) -> int:
-    """How long a fault lasts that ends by itself."""
+    """The duration of a fault that ends by itself."""
     fault = _fault_of(step, plan)
     if fault is None or not fault.ends_with_its_moves:
         return 0
@@ -111,7 +111,7 @@ def _moves_ns(plan: Plan, step: Step) -> int:
 
 
 def _fault_of(step: Step, plan: Plan | None) -> Fault | None:
-    """A step's fault; None if it is of another version or a lost file, or the user's own and there is no plan."""
+    """A step's fault; None if it is from another version or a lost file, or user-defined and there is no plan."""
     if plan is None and ":" in (step.fault or ""):
         return None
     try:
@@ -124,29 +124,31 @@ def _fault_of(step: Step, plan: Plan | None) -> Fault | None:
 def describe(step: Step, plan: Plan | None = None) -> str:
     """A step in the words of the file, without its own times, but with those of the steps inside it."""
     if step.fault is None:
-        inside = ", ".join(f"{describe(child, plan)}{_how_long(child)}" for child in step.sequence or step.together)
+        inside = ", ".join(
+            f"{describe(child, plan)}{_duration_text(child)}" for child in step.sequence or step.together
+        )
         return f"{step.name} [{inside}]" if inside else f"wait {duration_text(step.wait_ns or 0)}"
     settings = _fault_of(step, plan)
     if settings is None:
         return f"{short_name(step.fault)} {step.settings or ''}".strip()
-    said = []
+    parts = []
     for field in msgspec.structs.fields(type(settings)):
         value = getattr(settings, field.name)
         if field.required or value != field.default:
             key = field.name.removesuffix("_ns")
-            said.append(f"{key}: {_words(value) if isinstance(value, tuple) else value_text(value, field.type)}")
-    return f"{short_name(step.fault)} {{{', '.join(said)}}}"
+            parts.append(f"{key}: {_words(value) if isinstance(value, tuple) else value_text(value, field.type)}")
+    return f"{short_name(step.fault)} {{{', '.join(parts)}}}"
 
 
-def _how_long(step: Step) -> str:
+def _duration_text(step: Step) -> str:
     """The duration and conditions of a step, which a bar can't show."""
     parts = [f" until {duration_text(step.until_ns)}"] if step.until_ns is not None else []
     parts += [f" for {duration_text(step.for_ns)}{' at most' if step.until else ''}"] if step.for_ns is not None else []
-    return "".join(parts) + _what_if(step)
+    return "".join(parts) + _conditions_text(step)
 
 
-def _what_if(step: Step) -> str:
-    """What is decided only during the run: how often, and whether at all."""
+def _conditions_text(step: Step) -> str:
+    """The parts of a step that are decided during the run: its end condition, repeats and probability."""
     parts = [f" until {step.until}"] if step.until is not None else []
     parts += [f" {step.repeat} times"] if step.repeat > 1 else []
     parts += [f" with a chance of {step.probability:.3g}"] if step.probability < 1 else []
@@ -154,7 +156,7 @@ def _what_if(step: Step) -> str:
 
 
 def lines(plan: Plan) -> Iterator[str]:
-    """The timeline as text, one line an injection, to scale."""
+    """The timeline as text, one line per injection, to scale."""
     scale = plan.duration_ns / WIDTH
     yield f"{'':>10}  |0s{duration_text(plan.duration_ns):>{WIDTH - 2}}|"
     planned = bars(plan)
@@ -171,7 +173,7 @@ def lines(plan: Plan) -> Iterator[str]:
 
 
 def _later(step: Step, plan: Plan) -> bool:
-    """Whether its targets are known only at run time."""
+    """Whether a step's targets are known only at run time."""
     if step.fault is None:
         return any(_later(inner, plan) for inner in (*step.sequence, *step.together))
     fault = _fault_of(step, plan)

@@ -1,4 +1,4 @@
-"""Spec -> plans: one for each variant and seed, every default filled in."""
+"""Expands a validated experiment file into plans: one for each variant and seed, with every default filled in."""
 
 import math
 from collections.abc import Iterator
@@ -23,13 +23,13 @@ from splitbrain.experiments.spec.parts import (
     workloads_of,
 )
 
-ALONE_UP_TO = 16  # nodes that get an actor each, on the Ray fabric
+ALONE_UP_TO = 16  # on Ray, up to this many nodes get an actor each
 
 
 def unfold(spec: Spec, *, fabric: str) -> list[Plan]:
     """All plans of a file: the variants in their order, each with all seeds."""
     plans = (plan for point in spec.points for plan in _plans(point, fabric))
-    return [msgspec.structs.replace(plan, place=place) for place, plan in enumerate(plans)]
+    return [msgspec.structs.replace(plan, place=index) for index, plan in enumerate(plans)]
 
 
 def _plans(point: Point, fabric: str) -> Iterator[Plan]:
@@ -87,12 +87,12 @@ def cluster_plan(file: ExperimentFile) -> ClusterSettings:
 
 
 def system_plan(system: ChosenSystem) -> PartPlan:
-    """One system."""
+    """The plan of a system, with all its settings."""
     return PartPlan(name=system.name, settings=planned_values(system.settings))
 
 
 def service_plans(file: ExperimentFile) -> tuple[ServicePlan, ...]:
-    """The services of a file that has several; () for one with a system alone."""
+    """The services of a file that has several; () for one with a single system."""
     if file.services is None:
         return ()
     regions, cpus = placed(file), {name: service.cpu for name, service in file.services.items()}
@@ -103,7 +103,7 @@ def service_plans(file: ExperimentFile) -> tuple[ServicePlan, ...]:
 
 
 def workload_plan(workload: NamedWorkload) -> WorkloadPlan:
-    """One workload."""
+    """The plan of a workload, with all its settings."""
     return WorkloadPlan(
         called=workload.called,
         name=workload.name,

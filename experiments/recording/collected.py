@@ -65,18 +65,18 @@ class Collected:
         self._held += operations
         self._count += len(operations)
         if len(self._held) > (PART if self._parts else long_history.HELD):
-            self._parts += self._written(self._held)
+            self._parts += self._write_parts(self._held)
             self._held = []
 
     def _joined(self, others: Sequence[Operation]) -> LongHistory:
         """Merge the collected operations and `others` into one file. On equal invoke times `others` come first."""
         folder = Path(self._open_folder().name)
-        collected_files = [*self._parts, *self._written(self._held)]
+        collected_files = [*self._parts, *self._write_parts(self._held)]
         if isinstance(others, LongHistory):
             other_files = [folder / "others.parquet"]
             others.write(other_files[0])
         else:
-            other_files = self._written(list(enumerate(others)))
+            other_files = self._write_parts(list(enumerate(others)))
         sources = " UNION ALL BY NAME ".join(
             f"SELECT *, {number} AS source FROM {parquet.files(files)}"
             for number, files in enumerate((other_files, collected_files))
@@ -94,7 +94,7 @@ class Collected:
         self._folder = self._folder or tempfile.TemporaryDirectory(prefix="splitbrain-calls-")
         return self._folder
 
-    def _written(self, indexed: Sequence[tuple[int, Operation]]) -> list[Path]:
+    def _write_parts(self, indexed: Sequence[tuple[int, Operation]]) -> list[Path]:
         """Write these operations to files of up to PART rows, and return the paths."""
         folder, files = Path(self._open_folder().name), []
         with short_connection() as connection:

@@ -92,13 +92,13 @@ class LongHistory(Sequence[Operation]):
 
     def ask(self, query: str, *values: Any) -> Iterator[tuple[Any, ...]]:
         """Run an SQL query and yield its rows. The table `history` has the file's columns and `place`, the index."""
-        with self._asked(query, values) as result:
+        with self._execute(query, values) as result:
             while rows := result.fetchmany(ROWS):
                 yield from rows
 
     def arrays(self, query: str, *values: Any) -> "dict[str, NDArray[Any]]":
         """Like `ask`, but returns the whole result in memory, one array per column."""
-        with self._asked(query, values) as result:
+        with self._execute(query, values) as result:
             return result.fetchnumpy()
 
     def time_ranges(self) -> list[tuple[int, int]]:
@@ -117,7 +117,7 @@ class LongHistory(Sequence[Operation]):
             connection.execute(f"COPY ({rows}) TO {parquet.quoted(str(path))} (FORMAT parquet)", values)
 
     @contextmanager
-    def _asked(self, query: str, values: Sequence[Any]) -> "Iterator[duckdb.DuckDBPyConnection]":
+    def _execute(self, query: str, values: Sequence[Any]) -> "Iterator[duckdb.DuckDBPyConnection]":
         rows, view_values = self._rows()
         with self._file.database.cursor() as connection:
             yield connection.execute(f"WITH history AS ({rows}) {query}", [*view_values, *values])

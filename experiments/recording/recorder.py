@@ -104,7 +104,7 @@ class Recorder:
         self._final: FinalRecord | None = None
         self._bound_ns, self._end_ns = 0, told_until_ns
         self._reach = None if common is None else common.reach
-        self._places: dict[type[Event], Callable[[int, NodeId, Any], None]] = {
+        self._handlers: dict[type[Event], Callable[[int, NodeId, Any], None]] = {
             **dict.fromkeys(ELSEWHERE, self._take_rare),
             **dict.fromkeys(TRACED, lambda *_: None),
             Invoke: self._history.take,
@@ -115,7 +115,7 @@ class Recorder:
 
     def take(self, entries: Iterable[Written]) -> None:
         """Add the next entries, of all hosts in order of time."""
-        handlers, others, dropped_kinds, end_ns = self._places, self._events.take, self._events.let_go, self._end_ns
+        handlers, others, dropped_kinds, end_ns = self._handlers, self._events.take, self._events.let_go, self._end_ns
         reach, dropped = -1, 0
         for time_ns, node, item in entries:
             if time_ns > end_ns:
@@ -168,7 +168,7 @@ class Recorder:
 
     def told(self, topology: Topology, duration_ns: int, warm_up_ns: int) -> Recording:
         """Build the recording. `take` must not be called afterwards."""
-        self._places.clear()  # break a reference cycle, which would leave all events to the garbage collector
+        self._handlers.clear()  # break a reference cycle, which would leave all events to the garbage collector
         return Recording(
             topology=topology,
             duration_ns=duration_ns if self._final is None else min(duration_ns, self._final.healed_ns),
