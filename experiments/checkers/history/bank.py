@@ -29,53 +29,65 @@ def bank(history: Sequence[Operation], *, total: Any = None, negative: bool = Fa
     if total is not None and not is_number(total) and not _are_balances(total):
         raise UnusableModel(f"a bank can't begin with {total!r}, which is neither a total nor a list of balances")
     refuse_unknown(history, (READS, MOVES), "bank")
-    reads = [(place, one, dict(balances(one))) for place, one in enumerate(history) if _is_read(one)]
+    reads = [
+        (index, operation, dict(balances(operation))) for index, operation in enumerate(history) if _is_read(operation)
+    ]
     accounts = {name for _, _, held in reads for name in held}
     # A transaction names the accounts that it reads, and may want only some; another read is of all.
     whole = [
-        (place, one, held)
-        for place, one, held in reads
-        if (held.keys() == accounts if _names_accounts(one) else bool(held) or not one.result)
-        and (accounts or (total is not None and one.function == "read"))
+        (index, operation, held)
+        for index, operation, held in reads
+        if (held.keys() == accounts if _names_accounts(operation) else bool(held) or not operation.result)
+        and (accounts or (total is not None and operation.function == "read"))
     ]
-    complete = [(place, held) for place, _, held in whole if held.keys() == accounts and None not in held.values()]
-    due = _sum(total) if total is not None else sum(complete[0][1].values()) if complete else 0
-    found: dict[str, list[Any]] = {"wrong-total": [], "negative": [], "missing": []}
-    for place, one, held in whole:
+    complete = [(index, held) for index, _, held in whole if held.keys() == accounts and None not in held.values()]
+    expected = _sum(total) if total is not None else sum(complete[0][1].values()) if complete else 0
+    anomalies: dict[str, list[Any]] = {"wrong-total": [], "negative": [], "missing": []}
+    for index, operation, held in whole:
         if held.keys() != accounts or None in held.values():
-            found["missing"].append(_case(one, place, held, "lacks an account"))
-        elif not _is_equal(shown := sum(held.values()), due):
-            found["wrong-total"].append(_case(one, place, held, f"shows a total of {shown} instead of {due}"))
-    for place, one, held in () if negative else reads:
+            anomalies["missing"].append(_case(operation, index, held, "lacks an account"))
+        elif not _is_equal(shown := sum(held.values()), expected):
+            anomalies["wrong-total"].append(
+                _case(operation, index, held, f"shows a total of {shown} instead of {expected}")
+            )
+    for index, operation, held in () if negative else reads:
         below = [name for name, amount in held.items() if amount is not None and amount < 0]
         if below:
-            found["negative"].append(_case(one, place, held, f"shows a negative balance for {below[0]!r}"))
+            anomalies["negative"].append(_case(operation, index, held, f"shows a negative balance for {below[0]!r}"))
     unknown = "" if whole else "nobody read the accounts"
     verdict = verdict_of(
-        found, history=history, checked=len(whole), method="the sum of every read", unknown=unknown, total=due, keys=1
+        anomalies,
+        history=history,
+        checked=len(whole),
+        method="the sum of every read",
+        unknown=unknown,
+        total=expected,
+        keys=1,
     )
     if total is None and complete:
-        verdict.evidence["assumed"] = [f"the total is taken from the first read, {due}; --initial TOTAL gives it"]
+        verdict.evidence["assumed"] = [f"the total is taken from the first read, {expected}; --initial TOTAL gives it"]
     return verdict
 
 
-def _case(one: Operation, place: int, held: Mapping[Any, Any], what: str) -> dict[str, Any]:
+def _case(operation: Operation, index: int, held: Mapping[Any, Any], problem: str) -> dict[str, Any]:
     return {
-        "operation": place,
+        "operation": index,
         "balances": [list(pair) for pair in held.items()],
-        "what": f"{named(one, place)} {what}",
+        "what": f"{named(operation, index)} {problem}",
     }
 
 
-def _is_equal(total: float, due: float) -> bool:
+def _is_equal(total: float, expected: float) -> bool:
     """Whole numbers are compared exactly; sums of fractions differ by rounding."""
-    return total == due or (float in (type(total), type(due)) and math.isclose(total, due, rel_tol=1e-12, abs_tol=1e-9))
+    return total == expected or (
+        float in (type(total), type(expected)) and math.isclose(total, expected, rel_tol=1e-12, abs_tol=1e-9)
+    )
 
 
-def _names_accounts(one: Operation) -> bool:
+def _names_accounts(operation: Operation) -> bool:
     """Whether it is a transaction of micro-operations."""
-    steps: Any = one.result
-    return one.function == "txn" and all(isinstance(step, tuple) and len(step) == 3 for step in steps)
+    steps: Any = operation.result
+    return operation.function == "txn" and all(isinstance(step, tuple) and len(step) == 3 for step in steps)
 
 
 def _are_balances(value: Any) -> bool:
@@ -84,9 +96,13 @@ def _are_balances(value: Any) -> bool:
     return all(is_number(pair[1] if isinstance(pair, tuple) and len(pair) == 2 else pair) for pair in value)
 
 
-def _is_read(one: Operation) -> bool:
-    found_nothing = one.function == "read" and one.result is None
-    return one.outcome == "ok" and one.function in READS and (isinstance(one.result, tuple) or found_nothing)
+def _is_read(operation: Operation) -> bool:
+    found_nothing = operation.function == "read" and operation.result is None
+    return (
+        operation.outcome == "ok"
+        and operation.function in READS
+        and (isinstance(operation.result, tuple) or found_nothing)
+    )
 
 
 def balances(one: Operation) -> tuple[tuple[Any, Any], ...]:

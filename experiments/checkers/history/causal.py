@@ -30,11 +30,13 @@ def causal(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
     accessed = accesses(history, initial=initial)
     order = Order(accessed)
     patterns = {} if order.has_one_view() else _patterns(order, history)
-    found = {"never-written": unwritten(accessed, history), **patterns}
+    anomalies = {"never-written": unwritten(accessed, history), **patterns}
     keys = len({step.version[0] for step in accessed.steps})
     unknown = why_unknown(accessed, any(not step.writes for step in accessed.steps), "nobody read anything")
     method = "bad patterns of causal memory (Bouajjani et al. 2017)"
-    return verdict_of(found, history=history, checked=len(accessed.steps), method=method, unknown=unknown, keys=keys)
+    return verdict_of(
+        anomalies, history=history, checked=len(accessed.steps), method=method, unknown=unknown, keys=keys
+    )
 
 
 def _patterns(order: Order, history: Sequence[Operation]) -> dict[str, list[Any]]:

@@ -24,7 +24,7 @@ class Node(NamedTuple):
 
     step: Step
     session: int
-    place: int  # within the session, from 1
+    place: int  # position within the session, from 1
 
 
 class Order:
@@ -37,8 +37,10 @@ class Order:
         node_of: dict[int, int] = {}
         sessions = by_session(accessed.steps)
         for number, session in enumerate(sessions):
-            for place, step in enumerate(session, 1):
-                node_of[id(step)] = self._add(Node(step, number, place), [len(self.nodes) - 1] if place > 1 else [])
+            for position, step in enumerate(session, 1):
+                node_of[id(step)] = self._add(
+                    Node(step, number, position), [len(self.nodes) - 1] if position > 1 else []
+                )
         for step, former in forked(accessed.steps):
             self._add(Node(step, len(sessions), 1), [] if former is None else [node_of[id(former)]])
             sessions.append([step])
@@ -50,15 +52,15 @@ class Order:
         self.items = self._items()
 
     def _items(self) -> dict[int, list[int]]:
-        """For each read of a list, the appends of the items that are new to its session, and of the one before."""
-        found, last = {}, dict[tuple[int, str], Step]()
+        """For each list read, the appends of the items that are new to its session, and of the item before them."""
+        appends, last = {}, dict[tuple[int, str], Step]()
         for number, (step, session, _) in enumerate(self.nodes):
             if step.items:
                 key = step.version[0]
                 count = len(new_items(step, last.get((session, key))))
-                found[number] = [self.writer[key, item] for item in step.items[-count - 1 :]]
+                appends[number] = [self.writer[key, item] for item in step.items[-count - 1 :]]
                 last[session, key] = step
-        return found
+        return appends
 
     def _add(self, node: Node, before: list[int]) -> int:
         self.nodes.append(node)
@@ -107,7 +109,7 @@ class Order:
         """The vector clock of each node: how many steps of each session precede it or are it. Or the nodes of a cycle.
 
         Args:
-            more: node -> nodes before it, beside the sessions.
+            more: node -> its predecessors, in addition to session order.
         """
         waiting = [0] * len(self.nodes)
         after: dict[int, list[int]] = defaultdict(list)
@@ -132,12 +134,12 @@ class Order:
         return clocks if len(ready) == len(self.nodes) else [number for number, count in enumerate(waiting) if count]
 
     def is_before(self, one: int, clock: dict[int, int]) -> bool:
-        """Whether a node comes before (or is) the one whose clock this is."""
+        """Whether node `one` precedes or equals the node that has this clock."""
         node = self.nodes[one]
         return clock.get(node.session, 0) >= node.place
 
     def missing_item(self, read: int, clock: dict[int, int]) -> int | None:
-        """An append that precedes a read of a list, but whose item the list lacks. Those of its items precede it."""
+        """An append that precedes a list read but is missing from it. Assumes the appends of its items precede it."""
         step = self.nodes[read].step
         if not step.items:
             return None
@@ -151,7 +153,7 @@ class Order:
         return next(write for write in before if self.nodes[write].step.version[1] not in items)
 
     def last_writes(self, key: str, clock: dict[int, int], *, but: int) -> Iterable[int]:
-        """The last write to a key of each session that comes before (or is) the node whose clock this is."""
+        """Each session's last write to a key, other than `but`, that precedes or equals the node with this clock."""
         for session, writes in self.of_key[key].items():
             upto = bisect_right(writes, clock.get(session, 0), key=lambda number: self.nodes[number].place)
             while upto and writes[upto - 1] == but:
@@ -173,7 +175,7 @@ def contradiction(order: Order, session: int, base: Mapping[int, list[int]]) -> 
     adds no edge. A list shows the order of its items, and must have every item whose append precedes the read.
 
     Args:
-        base: node -> nodes before it, beside the sessions and what this process read.
+        base: node -> its predecessors, in addition to session order and this process's reads.
     """
     mine = [(read, write) for read, write in order.reads() if order.nodes[read].session == session]
     more = {number: list(others) for number, others in base.items()}
@@ -205,7 +207,7 @@ def is_cycle(clocks: list[dict[int, int]] | list[int]) -> bool:
 
 
 def case_of(order: Order, numbers: Sequence[int], history: Sequence[Operation], words: str = "") -> dict[str, Any]:
-    places = [order.nodes[number].step.place for number in numbers]
+    indices = [order.nodes[number].step.place for number in numbers]
     parts = []
     for number in numbers:
         step = order.nodes[number].step
@@ -215,7 +217,7 @@ def case_of(order: Order, numbers: Sequence[int], history: Sequence[Operation], 
         where = f" in {step.version[0]}" if step.version[0] else ""
         parts.append(f"{named(history[step.place], step.place)} {did} {value}{where}")
     words = words or "a read misses a write that causally precedes it: "
-    return {"operations": sorted(set(places)), "what": words + ", ".join(parts)}
+    return {"operations": sorted(set(indices)), "what": words + ", ".join(parts)}
 
 
 def unwritten(accessed: Accesses, history: Sequence[Operation] = ()) -> list[dict[str, Any]]:

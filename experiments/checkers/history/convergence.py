@@ -1,4 +1,4 @@
-"""Once writes have ended, all processes soon read the same."""
+"""Convergence: soon after writes have ended, all processes read the same value."""
 
 from collections.abc import Sequence
 from typing import Any, TypeAlias
@@ -16,7 +16,7 @@ READS = (*functions.READS, "r")
 WITHIN_NS = 10_000_000_000  # after the last write and the last fault: until then replicas may differ
 
 Read: TypeAlias = tuple[int, Operation]
-"""(place in the history, operation)"""
+"""(index in the history, operation)"""
 
 
 def convergence(
@@ -35,7 +35,7 @@ def convergence(
     In a run with a final phase the final reads of each key must agree, also after writes that were never answered.
     """
     healed_ns = max((fault.healed_ns or fault.injected_ns for fault in faults), default=-1)
-    apart, soon, judged, keys = [], [], 0, 0
+    diverged, too_early, judged, keys = [], [], 0, 0
     named_reads: dict[int, Operation] = {}  # a long history is not held in memory
     for key, operations in by_key(history):
         keys += 1
@@ -45,19 +45,19 @@ def convergence(
             continue
         judged += 1
         from_ns = max(quiet_ns, healed_ns) + within_ns
-        late = [(place, one) for place, one in reads if one.invoke_ns > from_ns]
+        late = [(position, operation) for position, operation in reads if operation.invoke_ns > from_ns]
         if differing := _differing(late):
-            apart.append(_case(key, *differing))
+            diverged.append(_case(key, *differing))
         elif len(late) < 2 and (differing := _differing(last)):
-            soon.append(_case(key, *differing))
+            too_early.append(_case(key, *differing))
         named_reads.update(differing or ())
     unknown = "" if judged else "no key was read by two processes after its last write had ended"
-    if soon:
+    if too_early:
         bound = f"replicas have {within_ns / 1e9:g} s to agree after the last write and fault (`within`)"
-        unknown = f"{soon[0]['what']}, too soon to tell: {bound}. Read all keys again after that (`settle`)"
-    suspected = violation_of("diverged", soon[0], named_reads) if soon else None
+        unknown = f"{too_early[0]['what']}, too soon to tell: {bound}. Read all keys again after that (`settle`)"
+    suspected = violation_of("diverged", too_early[0], named_reads) if too_early else None
     return verdict_of(
-        {"diverged": apart},
+        {"diverged": diverged},
         history=named_reads,
         suspected=suspected,
         checked=judged,
@@ -77,25 +77,31 @@ def _of_run(run: Recording) -> Verdict:
         if read.outcome == "ok":
             by_call.setdefault((read.key, read.function), []).append((index, read))
     compared = {call: reads for call, reads in by_call.items() if len(reads) > 1}
-    apart = [_case(key, *pair) for (key, _), reads in compared.items() if (pair := _differing(reads))]
+    diverged = [_case(key, *pair) for (key, _), reads in compared.items() if (pair := _differing(reads))]
     if not compared:  # there is one server
         return verdict
-    return verdict_of({"diverged": apart}, checked=len(compared), method="final reads", keys=len(by_call))
+    return verdict_of({"diverged": diverged}, checked=len(compared), method="final reads", keys=len(by_call))
 
 
 def _after_all_writes(operations: Sequence[Read]) -> tuple[int, list[Read]]:
     """When a key's last write ended, and all reads that began later; none if a write may still take effect."""
-    writes = [one for _, one in operations if one.function not in READS and one.outcome != "fail"]
-    if any(one.return_ns is None or one.outcome == "info" for one in writes):
+    writes = [
+        operation for _, operation in operations if operation.function not in READS and operation.outcome != "fail"
+    ]
+    if any(operation.return_ns is None or operation.outcome == "info" for operation in writes):
         return -1, []
-    quiet_ns = max((one.return_ns or 0 for one in writes), default=-1)
-    reads = [(place, one) for place, one in operations if one.function in READS and one.outcome == "ok"]
-    return quiet_ns, [(place, one) for place, one in reads if one.invoke_ns > quiet_ns]
+    quiet_ns = max((operation.return_ns or 0 for operation in writes), default=-1)
+    reads = [
+        (index, operation)
+        for index, operation in operations
+        if operation.function in READS and operation.outcome == "ok"
+    ]
+    return quiet_ns, [(index, operation) for index, operation in reads if operation.invoke_ns > quiet_ns]
 
 
 def _last_of_each(reads: Sequence[Read]) -> list[Read]:
     """The last read of each process."""
-    return list({one.process: (place, one) for place, one in reads}.values())
+    return list({read.process: (index, read) for index, read in reads}.values())
 
 
 def _differing(reads: Sequence[Read]) -> tuple[Read, Read] | None:
@@ -103,10 +109,10 @@ def _differing(reads: Sequence[Read]) -> tuple[Read, Read] | None:
     return next(((reads[0], other) for other in reads[1:] if other[1].result != reads[0][1].result), None)
 
 
-def _case(key: str, one: Read, other: Read) -> dict[str, Any]:
-    what = f"the last reads differ: {named(one[1], one[0])} returned {one[1].result!r}, "
-    what += f"but {named(other[1], other[0])} returned {other[1].result!r}"
-    return {"key": key, "operations": [one[0], other[0]], "what": f"{key}: {what}" if key else what}
+def _case(key: str, first: Read, second: Read) -> dict[str, Any]:
+    what = f"the last reads differ: {named(first[1], first[0])} returned {first[1].result!r}, "
+    what += f"but {named(second[1], second[0])} returned {second[1].result!r}"
+    return {"key": key, "operations": [first[0], second[0]], "what": f"{key}: {what}" if key else what}
 
 
 CONVERGENCE = Checker(

@@ -29,17 +29,22 @@ def counter(history: Sequence[Operation], *, initial: Any = 0) -> Verdict:
     """
     refuse_unknown(history, (INCREMENTS, DECREMENTS, READS), "counter")
     by_key: dict[str, list[tuple[int, Operation]]] = defaultdict(list)
-    for place, one in enumerate(history):
-        by_key[one.key].append((place, one))
+    for index, operation in enumerate(history):
+        by_key[operation.key].append((index, operation))
     start = 0 if initial is None else initial
     if not is_number(start):
         raise UnusableModel(f"a counter can't begin with {start!r}, which is not a number")
-    for place, one in enumerate(history):
-        if one.function in SIGNS and one.outcome != "fail" and one.value is not None and not is_number(one.value):
-            why = f"{named(one, place)} has the amount {one.value!r}, which is not a number"
+    for index, operation in enumerate(history):
+        if (
+            operation.function in SIGNS
+            and operation.outcome != "fail"
+            and operation.value is not None
+            and not is_number(operation.value)
+        ):
+            why = f"{named(operation, index)} has the amount {operation.value!r}, which is not a number"
             return verdict_of({}, checked=0, method=METHOD, unknown=why, keys=len(by_key))
     wrong = [case for key in by_key for case in _of_key(by_key[key], start)]
-    reads = sum(1 for one in history if one.function in READS and one.outcome == "ok")
+    reads = sum(1 for operation in history if operation.function in READS and operation.outcome == "ok")
     unknown = "" if reads else "nobody read the counter"
     return verdict_of(
         {"out-of-bounds": wrong}, history=history, checked=reads, method=METHOD, unknown=unknown, keys=len(by_key)
@@ -47,24 +52,33 @@ def counter(history: Sequence[Operation], *, initial: Any = 0) -> Verdict:
 
 
 def _of_key(operations: Sequence[tuple[int, Operation]], initial: Any) -> list[dict[str, Any]]:
-    added = [(one, amount(one)) for _, one in operations if one.function in SIGNS and one.outcome != "fail"]
-    certain = [(one.return_ns, by) for one, by in added if one.outcome == "ok" and one.return_ns is not None]
+    added = [
+        (operation, amount(operation))
+        for _, operation in operations
+        if operation.function in SIGNS and operation.outcome != "fail"
+    ]
+    certain = [
+        (operation.return_ns, by)
+        for operation, by in added
+        if operation.outcome == "ok" and operation.return_ns is not None
+    ]
     sums = {
         "certain up": _Sum([(time, by) for time, by in certain if by > 0]),
         "certain down": _Sum([(time, by) for time, by in certain if by < 0]),
-        "begun up": _Sum([(one.invoke_ns, by) for one, by in added if by > 0]),
-        "begun down": _Sum([(one.invoke_ns, by) for one, by in added if by < 0]),
+        "begun up": _Sum([(operation.invoke_ns, by) for operation, by in added if by > 0]),
+        "begun down": _Sum([(operation.invoke_ns, by) for operation, by in added if by < 0]),
     }
     wrong = []
-    for place, one in operations:
-        if one.function not in READS or one.outcome != "ok" or one.return_ns is None:
+    for index, operation in operations:
+        if operation.function not in READS or operation.outcome != "ok" or operation.return_ns is None:
             continue
-        least = initial + sums["certain up"].before(one.invoke_ns) + sums["begun down"].until(one.return_ns)
-        most = initial + sums["begun up"].until(one.return_ns) + sums["certain down"].before(one.invoke_ns)
-        value = one.result
+        least = initial + sums["certain up"].before(operation.invoke_ns) + sums["begun down"].until(operation.return_ns)
+        most = initial + sums["begun up"].until(operation.return_ns) + sums["certain down"].before(operation.invoke_ns)
+        value = operation.result
         if not isinstance(value, int | float) or not least <= value <= most:
-            what = f"{named(one, place)} returned {value!r}, but the counter must have been between {least} and {most}"
-            wrong.append({"operation": place, "value": value, "least": least, "most": most, "what": what})
+            bounds = f"between {least} and {most}"
+            what = f"{named(operation, index)} returned {value!r}, but the counter must have been {bounds}"
+            wrong.append({"operation": index, "value": value, "least": least, "most": most, "what": what})
     return wrong
 
 

@@ -20,7 +20,7 @@ from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.recording.final_phase import final_reads
 
 MOST_BITS = 1 << 27  # of a bit set of sums: 16 MB
-MOST_SUMS = 1 << 20  # that are listed one by one, where a bit set would be too large
+MOST_SUMS = 1 << 20  # sums kept in a plain set, where a bit set would be too large
 METHOD = "possible sums of the additions, for each final read"
 NOT_MARKED = "no read is marked as final (`:final? true`, or `final` in JSON and CSV), and earlier reads may be stale"
 
@@ -35,7 +35,7 @@ def pn_counter(history: Sequence[Operation], *, initial: Any = 0, final: Collect
         final: the indexes of the final reads; None: those that the history's file marks.
 
     Returns: unknown if a counter has no final read that was answered.
-    Raises: BadOperation if an amount is no integer; UnusableModel if the initial value is none.
+    Raises: BadOperation if an amount is no integer; UnusableModel if the initial value is no integer.
     """
     refuse_unknown(history, (INCREMENTS, DECREMENTS, READS), "this counter")
     if initial is not None and type(initial) is not int:
@@ -44,18 +44,18 @@ def pn_counter(history: Sequence[Operation], *, initial: Any = 0, final: Collect
     if not final:
         return verdict_of({}, checked=0, method=METHOD, unknown=NOT_MARKED)
     by_key: dict[str, list[tuple[int, Operation]]] = defaultdict(list)
-    for index, one in enumerate(history):
-        if one.function in SIGNS or (index in final and one.outcome == "ok"):
-            by_key[one.key].append((index, one))
+    for index, operation in enumerate(history):
+        if operation.function in SIGNS or (index in final and operation.outcome == "ok"):
+            by_key[operation.key].append((index, operation))
     wrong, unknown, checked = [], [], 0
     for key, operations in by_key.items():
-        reads = [(index, one) for index, one in operations if one.function in READS]
+        reads = [(index, operation) for index, operation in operations if operation.function in READS]
         sums = Sums(operations, initial or 0)
         checked += len(reads)
-        wrong += [sums.case(index, one) for index, one in reads if sums.has(one.result) is False]
+        wrong += [sums.case(index, operation) for index, operation in reads if sums.has(operation.result) is False]
         if not reads:
             unknown.append(f"no final read{f' of {key}' if key else ''} was answered")
-        elif any(sums.has(one.result) is None for _, one in reads):
+        elif any(sums.has(operation.result) is None for _, operation in reads):
             unknown.append(f"the additions of unknown outcome have more than {MOST_SUMS:,} possible sums")
     why = unknown[0] if unknown else "" if checked else "no final read was answered"
     return verdict_of(
@@ -80,7 +80,11 @@ class Sums:
     """The values that one counter can have after all its additions."""
 
     def __init__(self, operations: Sequence[tuple[int, Operation]], initial: int) -> None:
-        added = [(one.outcome, _amount(index, one)) for index, one in operations if one.function in SIGNS]
+        added = [
+            (operation.outcome, _amount(index, operation))
+            for index, operation in operations
+            if operation.function in SIGNS
+        ]
         uncertain = [amount for outcome, amount in added if outcome == "info"]
         certain = initial + sum(amount for outcome, amount in added if outcome == "ok")
         # Leaving a subtraction out adds its size to the least sum, so only sizes matter from here on.
@@ -104,11 +108,11 @@ class Sums:
         return {"operation": index, "value": read.result, "least": self.least, "most": self.most, "what": what}
 
 
-def _amount(index: int, one: Operation) -> int:
-    amount = 1 if one.value is None else one.value
+def _amount(index: int, operation: Operation) -> int:
+    amount = 1 if operation.value is None else operation.value
     if type(amount) is not int:
-        raise BadOperation(f"{one.function}: its amount is {amount!r}, which is not an integer", place=index)
-    return SIGNS[one.function] * amount
+        raise BadOperation(f"{operation.function}: its amount is {amount!r}, which is not an integer", place=index)
+    return SIGNS[operation.function] * amount
 
 
 def _subset_sums(sizes: Sequence[int]) -> Callable[[int], bool] | None:

@@ -18,9 +18,9 @@ FUNCTIONS = ((MOVES,), ("balance",), (PAST,), ("look",))
 
 
 class Told(NamedTuple):
-    """The state of an account that one answer reports."""
+    """The state of an account as one operation's result reports it."""
 
-    place: int  # in the history
+    place: int  # index in the history
     operation: Operation
     version: int
     cents: int
@@ -47,20 +47,20 @@ def ledger(history: Sequence[Operation]) -> Verdict:
     refuse_unknown(history, FUNCTIONS, "ledger")
     answers: dict[str, list[Told]] = defaultdict(list)
     open_moves: dict[str, list[Any]] = defaultdict(list)  # the amounts of movements of unknown outcome
-    for place, one in enumerate(history):
-        if one.outcome == "ok":
-            result: Any = one.result
-            answers[one.key].append(Told(place, one, *result[:3]))
-        elif one.outcome == "info" and one.function == MOVES:
-            open_moves[one.key].append(one.value)
-    found: dict[str, list[Any]] = defaultdict(list)
+    for index, operation in enumerate(history):
+        if operation.outcome == "ok":
+            result: Any = operation.result
+            answers[operation.key].append(Told(index, operation, *result[:3]))
+        elif operation.outcome == "info" and operation.function == MOVES:
+            open_moves[operation.key].append(operation.value)
+    anomalies: dict[str, list[Any]] = defaultdict(list)
     for account, of_account in answers.items():
         amounts = open_moves[account]
         for kind, case in chain(judged(of_account, len(amounts)), _unacknowledged(of_account, amounts)):
-            found[kind].append(case)
+            anomalies[kind].append(case)
     checked = sum(map(len, answers.values()))
     return verdict_of(
-        found,
+        anomalies,
         history=history,
         checked=checked,
         method="the balance at each version",
@@ -70,38 +70,38 @@ def ledger(history: Sequence[Operation]) -> Verdict:
 
 def judged(told: Sequence[Told], open_moves: int) -> Iterator[tuple[str, dict[str, Any]]]:
     """The anomalies of one account, as (kind, case)."""
-    known: dict[int, tuple[int, int]] = {0: (0, 0)}  # version -> (cents, time)
-    for one in told:
-        if known.setdefault(one.version, one[3:]) != one[3:]:
-            cents, at_ns = known[one.version]
-            other = cents if cents != one.cents else f"the timestamp {at_ns} instead of {one.at_ns}"
-            yield "two-balances", one.case(f", but another answer reports {other}")
-        if one.cents < 0:
-            yield "below-zero", one.case("")
-    moves = {one.version: one for one in told if one.operation.function == MOVES}
-    for one in told:
-        if one.operation.function == MOVES:
-            value: Any = one.operation.value
-            before, _ = known.get(one.version - 1, (None, 0))
-            if moves[one.version] is not one:
-                twin = moves[one.version]
-                yield "doubled", one.case(f", as {named(twin.operation, twin.place)} does", twin.place)
-            if before is not None and one.cents != before + value * CENTS:
-                yield "wrong-sum", one.case(f", but the previous balance was {before} and it moved {value * CENTS}")
+    by_version: dict[int, tuple[int, int]] = {0: (0, 0)}  # version -> (cents, time)
+    for answer in told:
+        if by_version.setdefault(answer.version, answer[3:]) != answer[3:]:
+            cents, at_ns = by_version[answer.version]
+            other = cents if cents != answer.cents else f"the timestamp {at_ns} instead of {answer.at_ns}"
+            yield "two-balances", answer.case(f", but another answer reports {other}")
+        if answer.cents < 0:
+            yield "below-zero", answer.case("")
+    moves = {answer.version: answer for answer in told if answer.operation.function == MOVES}
+    for answer in told:
+        if answer.operation.function == MOVES:
+            value: Any = answer.operation.value
+            before, _ = by_version.get(answer.version - 1, (None, 0))
+            if moves[answer.version] is not answer:
+                twin = moves[answer.version]
+                yield "doubled", answer.case(f", as {named(twin.operation, twin.place)} does", twin.place)
+            if before is not None and answer.cents != before + value * CENTS:
+                yield "wrong-sum", answer.case(f", but the previous balance was {before} and it moved {value * CENTS}")
     yield from too_early(told, moves)
     yield from missed(told, moves)
-    unexplained = max(known) - len(moves)
+    unexplained = max(by_version) - len(moves)
     if unexplained > open_moves:
         account = told[0].operation.key
         what = f"{account} has {unexplained} unacknowledged movements, but only {open_moves} have an unknown outcome"
-        yield "phantom", {"what": what, "about": {"operations": (max(told, key=lambda one: one.version).place,)}}
+        yield "phantom", {"what": what, "about": {"operations": (max(told, key=lambda answer: answer.version).place,)}}
 
 
 def _unacknowledged(answers: Sequence[Told], amounts: Sequence[int]) -> Iterator[tuple[str, dict[str, Any]]]:
-    """Versions that no acknowledged movement created, and whose change is that of no movement of unknown outcome."""
-    first = {one.version: one for one in reversed(answers)}
-    cents = {0: 0} | {version: one.cents for version, one in first.items()}
-    acknowledged = {one.version for one in answers if one.operation.function == MOVES}
+    """Versions that neither an acknowledged movement nor one of unknown outcome can have created."""
+    first = {answer.version: answer for answer in reversed(answers)}
+    cents = {0: 0} | {version: answer.cents for version, answer in first.items()}
+    acknowledged = {answer.version for answer in answers if answer.operation.function == MOVES}
     unused = Counter(amount * CENTS for amount in amounts)
     for version in sorted(first.keys() - acknowledged):
         if version - 1 in cents:
@@ -113,13 +113,13 @@ def _unacknowledged(answers: Sequence[Told], amounts: Sequence[int]) -> Iterator
 
 def too_early(told: Sequence[Told], moves: dict[int, Told]) -> Iterator[tuple[str, dict[str, Any]]]:
     """Answers that report a movement's version before that movement began, so another movement had that version."""
-    earliest: Told | None = None  # of the answers with this version or a later one
-    rest = sorted(told, key=lambda one: one.version)
+    earliest: Told | None = None  # the earliest answer with this version or a later one
+    rest = sorted(told, key=lambda answer: answer.version)
     for version in sorted(moves, reverse=True):
         while rest and rest[-1].version >= version:
-            one = rest.pop()
-            if earliest is None or (one.operation.return_ns or 0) < (earliest.operation.return_ns or 0):
-                earliest = one
+            answer = rest.pop()
+            if earliest is None or (answer.operation.return_ns or 0) < (earliest.operation.return_ns or 0):
+                earliest = answer
         move = moves[version]
         if earliest is not None and (earliest.operation.return_ns or 0) < move.operation.invoke_ns:
             yield (
@@ -131,19 +131,22 @@ def too_early(told: Sequence[Told], moves: dict[int, Told]) -> Iterator[tuple[st
 def missed(told: Sequence[Told], moves: dict[int, Told]) -> Iterator[tuple[str, dict[str, Any]]]:
     """Answers about a past moment that include a later movement, or miss an earlier, acknowledged one."""
     versions = sorted(moves)
-    for one in told:
-        if one.operation.function != PAST:
+    for answer in told:
+        if answer.operation.function != PAST:
             continue
-        result: Any = one.operation.result
+        result: Any = answer.operation.result
         until_ns = result[3]
-        if one.version and one.at_ns > until_ns:
-            yield "past-exceeded", one.case(", which did not exist yet at the time that it asked about")
-        for index in range(bisect_right(versions, one.version), len(versions)):
+        if answer.version and answer.at_ns > until_ns:
+            yield "past-exceeded", answer.case(", which did not exist yet at the time that it asked about")
+        for index in range(bisect_right(versions, answer.version), len(versions)):
             later = moves[versions[index]]
             if later.at_ns > until_ns:
                 break
-            if (later.operation.return_ns or 0) < one.operation.invoke_ns:
-                yield "past-missed", one.case(f", but version {later.version} existed at the time that it asked about")
+            if (later.operation.return_ns or 0) < answer.operation.invoke_ns:
+                yield (
+                    "past-missed",
+                    answer.case(f", but version {later.version} existed at the time that it asked about"),
+                )
                 break
 
 

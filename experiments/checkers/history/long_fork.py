@@ -38,22 +38,24 @@ def long_fork(history: Sequence[Operation], *, initial: Any = None, clock_bound_
     """
     refuse_unknown(history, [(name,) for name in FUNCTIONS], "long-fork")
     writes: dict[Any, list[tuple[int, Any]]] = defaultdict(list)  # key -> when each write began, and its value
-    for one in sorted(history, key=attrgetter("invoke_ns")):
-        for kind, key, value in steps_of(one) if one.outcome != "fail" else ():
+    for operation in sorted(history, key=attrgetter("invoke_ns")):
+        for kind, key, value in steps_of(operation) if operation.outcome != "fail" else ():
             if kind in WRITES:
-                writes[key].append((one.invoke_ns - 2 * clock_bound_ns, value))
+                writes[key].append((operation.invoke_ns - 2 * clock_bound_ns, value))
     groups: dict[frozenset[Any], list[_Read]] = defaultdict(list)
     twice: dict[Any, None] = {}
-    for place, one in enumerate(history):
-        reads = _of_others(one)
-        unclear = [key for key in reads if len(writes.get(key, ())) > 1 and writes[key][1][0] <= (one.return_ns or 0)]
+    for index, operation in enumerate(history):
+        reads = _of_others(operation)
+        unclear = [
+            key for key in reads if len(writes.get(key, ())) > 1 and writes[key][1][0] <= (operation.return_ns or 0)
+        ]
         twice |= dict.fromkeys(unclear if len(reads) > 1 else ())
         keys = frozenset(reads).difference(unclear)
         if len(keys) > 1:
             seen = (
                 key for key in keys if (reads[key] == writes[key][0][1] if key in writes else reads[key] != initial)
             )
-            groups[keys].append(_Read(place, one, frozenset(seen)))
+            groups[keys].append(_Read(index, operation, frozenset(seen)))
     forks = [case for group in groups.values() for case in _forks(group)] or list(_forks_across(groups))
     checked = sum(map(len, groups.values()))
     unknown = "" if checked > 1 else "fewer than two reads were of several keys at once"
@@ -64,11 +66,11 @@ def long_fork(history: Sequence[Operation], *, initial: Any = None, clock_bound_
     )
 
 
-def _of_others(one: Operation) -> dict[Any, Any]:
-    """What a successful operation first read in each key, unless it had written the key itself."""
+def _of_others(operation: Operation) -> dict[Any, Any]:
+    """The external reads of a successful operation: its first read of each key that it had not yet written."""
     reads: dict[Any, Any] = {}
     own = set()
-    for kind, key, value in steps_of(one) if one.outcome == "ok" and one.result is not None else ():
+    for kind, key, value in steps_of(operation) if operation.outcome == "ok" and operation.result is not None else ():
         if kind in WRITES:
             own.add(key)
         elif kind in READS and key not in own:
@@ -89,14 +91,16 @@ def steps_of(one: Operation) -> Sequence[tuple[str, Any, Any]]:
 
 
 def _forks(reads: Sequence[_Read]) -> Iterator[dict[str, Any]]:
-    """Among reads of the same keys. Sets form a chain iff, sorted by size, each contains the previous one."""
-    for one, other in pairwise(sorted(reads, key=lambda read: (len(read.seen), read.place))):
-        if not one.seen <= other.seen:
-            yield _case(one, other, min(one.seen - other.seen, key=repr), min(other.seen - one.seen, key=repr))
+    """Forks among reads of the same keys. Sets form a chain iff, sorted by size, each contains the previous one."""
+    for smaller, larger in pairwise(sorted(reads, key=lambda read: (len(read.seen), read.place))):
+        if not smaller.seen <= larger.seen:
+            yield _case(
+                smaller, larger, min(smaller.seen - larger.seen, key=repr), min(larger.seen - smaller.seen, key=repr)
+            )
 
 
 def _forks_across(groups: Mapping[frozenset[Any], Sequence[_Read]]) -> Iterator[dict[str, Any]]:
-    """Among reads of different sets of keys, by each pair of the keys that several sets have."""
+    """Forks among reads of different key sets, found through pairs of keys that several sets share."""
     sets = Counter(key for keys in groups for key in keys)
     first: dict[tuple[Any, Any], _Read] = {}  # a key that was seen and one that was not -> the first such read
     for keys, reads in groups.items():
@@ -108,10 +112,10 @@ def _forks_across(groups: Mapping[frozenset[Any], Sequence[_Read]]) -> Iterator[
                     yield _case(read, first[theirs, mine], mine, theirs)
 
 
-def _case(one: _Read, other: _Read, mine: Any, theirs: Any) -> dict[str, Any]:
-    what = f"{named(one.operation, one.place)} saw {mine!r} but not {theirs!r}"
+def _case(read: _Read, other: _Read, mine: Any, theirs: Any) -> dict[str, Any]:
+    what = f"{named(read.operation, read.place)} saw {mine!r} but not {theirs!r}"
     what += f", while {named(other.operation, other.place)} saw {theirs!r} but not {mine!r}"
-    return {"operations": sorted((one.place, other.place)), "what": what, "about": {"keys": (str(mine), str(theirs))}}
+    return {"operations": sorted((read.place, other.place)), "what": what, "about": {"keys": (str(mine), str(theirs))}}
 
 
 LONG_FORK = Checker(

@@ -21,62 +21,68 @@ def monotonic(history: Sequence[Operation], *, initial: Any = None, clock_bound_
     counts as smaller than any value. An increment that returns a value counts as a read of it.
 
     Args:
-        initial: the value at first; no read may be below it.
+        initial: the initial value; no read may be below it.
         clock_bound_ns: how far each clock may be off.
     """
     functions.refuse_unknown(history, (READS, OTHERS), "monotonic")
-    fallen: list[dict[str, Any]] = []
+    decreases: list[dict[str, Any]] = []
     checked = keys = 0
     named_reads: dict[int, Operation] = {}  # a long history is not held in memory
     for _, operations in by_key(history):
         reads = [pair for pair in operations if _is_read(pair[1])]
-        if cases := _fallen(reads, 2 * clock_bound_ns) or _below(reads, initial):
-            fallen += cases
+        if cases := _decreases(reads, 2 * clock_bound_ns) or _below(reads, initial):
+            decreases += cases
             by_index = dict(reads)
             named_reads |= {index: by_index[index] for case in cases[:LISTED] for index in case["operations"]}
         checked, keys = checked + len(reads), keys + bool(reads)
     method = "the largest value read before each read"
     unknown = "" if checked else "nobody read anything"
-    return verdict_of({"fell": fallen}, history=named_reads, checked=checked, method=method, unknown=unknown, keys=keys)
+    return verdict_of(
+        {"fell": decreases}, history=named_reads, checked=checked, method=method, unknown=unknown, keys=keys
+    )
 
 
-def _is_read(one: Operation) -> bool:
-    is_silent = one.result is None and one.function not in functions.READS  # an increment that returned nothing
-    return one.outcome == "ok" and one.function in READS and one.return_ns is not None and not is_silent
+def _is_read(operation: Operation) -> bool:
+    is_silent = (
+        operation.result is None and operation.function not in functions.READS
+    )  # an increment that returned nothing
+    return (
+        operation.outcome == "ok" and operation.function in READS and operation.return_ns is not None and not is_silent
+    )
 
 
 def _below(reads: Sequence[tuple[int, Operation]], initial: Any) -> list[dict[str, Any]]:
     return [
-        {"operations": [place], "what": f"{named(one, place)} returned {one.result!r}, below the initial {initial!r}"}
-        for place, one in (() if initial is None else reads)
-        if rank(one.result) < rank(initial)
+        {"operations": [index], "what": f"{named(read, index)} returned {read.result!r}, below the initial {initial!r}"}
+        for index, read in (() if initial is None else reads)
+        if rank(read.result) < rank(initial)
     ]
 
 
-def _fallen(reads: Sequence[tuple[int, Operation]], slack_ns: int) -> list[dict[str, Any]]:
+def _decreases(reads: Sequence[tuple[int, Operation]], slack_ns: int) -> list[dict[str, Any]]:
     ended = sorted(reads, key=lambda pair: (pair[1].return_ns or 0, pair[0]))
     highest: tuple[int, Operation] | None = None
     own: dict[int, tuple[int, Operation]] = {}
     cases, done = [], 0
-    for place, one in sorted(reads, key=lambda pair: (pair[1].invoke_ns, pair[0])):
-        while done < len(ended) and (ended[done][1].return_ns or 0) + slack_ns < one.invoke_ns:
+    for index, read in sorted(reads, key=lambda pair: (pair[1].invoke_ns, pair[0])):
+        while done < len(ended) and (ended[done][1].return_ns or 0) + slack_ns < read.invoke_ns:
             highest = _larger(highest, ended[done])
             done += 1
-        before = _larger(highest, own[one.process]) if one.process in own else highest
-        if before is not None and rank(one.result) < rank(before[1].result):
+        before = _larger(highest, own[read.process]) if read.process in own else highest
+        if before is not None and rank(read.result) < rank(before[1].result):
             earlier = f"{named(before[1], before[0])} had returned {before[1].result!r}"
-            what = f"{named(one, place)} returned {one.result!r} after {earlier}"
-            cases.append({"operations": [before[0], place], "what": what})
-        own[one.process] = _larger(own.get(one.process), (place, one))
+            what = f"{named(read, index)} returned {read.result!r} after {earlier}"
+            cases.append({"operations": [before[0], index], "what": what})
+        own[read.process] = _larger(own.get(read.process), (index, read))
     return cases
 
 
-def _larger(one: tuple[int, Operation] | None, other: tuple[int, Operation]) -> tuple[int, Operation]:
-    return other if one is None or rank(other[1].result) > rank(one[1].result) else one
+def _larger(largest: tuple[int, Operation] | None, read: tuple[int, Operation]) -> tuple[int, Operation]:
+    return read if largest is None or rank(read[1].result) > rank(largest[1].result) else largest
 
 
 def rank(value: Any) -> tuple[int, Any]:
-    """Values in order: nothing, then numbers, then texts, then lists by their length."""
+    """A sort key for values: None, then numbers, then strings, then lists by their length."""
     if value is None:
         return (0, 0)
     if isinstance(value, int | float):

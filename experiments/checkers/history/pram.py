@@ -26,16 +26,18 @@ def pram(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
     """
     accessed = accesses(history, initial=initial)
     order = Order(accessed)
-    found: dict[str, list[Any]] = {"never-written": unwritten(accessed, history), "out-of-order": []}
+    anomalies: dict[str, list[Any]] = {"never-written": unwritten(accessed, history), "out-of-order": []}
     readers = dict.fromkeys(order.nodes[number].session for number, _ in order.reads())
     for session in () if order.has_one_view() else readers:
         cycle = contradiction(order, session, {})
         if cycle is not None:
-            found["out-of-order"].append(case_of(order, cycle[:8], history))
+            anomalies["out-of-order"].append(case_of(order, cycle[:8], history))
     keys = len({step.version[0] for step in accessed.steps})
     unknown = why_unknown(accessed, bool(readers), "nobody read anything")
     method = "closure of each process's view (Wei et al. 2013)"
-    return verdict_of(found, history=history, checked=len(accessed.steps), method=method, unknown=unknown, keys=keys)
+    return verdict_of(
+        anomalies, history=history, checked=len(accessed.steps), method=method, unknown=unknown, keys=keys
+    )
 
 
 PRAM = Checker("pram", pram, models=VALUES, bytes_an_operation=3_000, finds=("writes-reordered",))

@@ -17,7 +17,7 @@ ENQUEUES = ("enqueue", "push", "send", "put", "publish", "produce", "offer", "in
 DEQUEUES = ("dequeue", "pop", "poll", "take", "consume", "receive", "recv", "get")
 DRAINS = ("drain",)
 KINDS = ("lost", "duplicated", "phantom", "premature", "out-of-order", "left")
-INITIAL = -1  # in place of an index in the history
+INITIAL = -1  # used as the history index of an initial element
 NO_DEQUEUE = "no dequeue has a known outcome"
 
 
@@ -35,17 +35,27 @@ def queue(history: Sequence[Operation], *, ordered: bool = True, initial: Any = 
     """
     refuse_unknown(history, (ENQUEUES, DEQUEUES, DRAINS), "queue")
     by_key: dict[str, list[tuple[int, Operation]]] = defaultdict(list)
-    for place, one in enumerate(history):
-        by_key[one.key].append((place, one))
-    found: dict[str, list[Any]] = {kind: [] for kind in KINDS}
+    for index, operation in enumerate(history):
+        by_key[operation.key].append((index, operation))
+    anomalies: dict[str, list[Any]] = {kind: [] for kind in KINDS}
     elements = tuple(elements_of(initial, "queue"))
     for operations in by_key.values():
-        _judge(_initial_enqueues(elements, operations) + operations, found, ordered)
-    checked = sum(1 for one in history if one.function in ENQUEUES)
-    unknown = "" if any(one.outcome == "ok" and one.function not in ENQUEUES for one in history) else NO_DEQUEUE
+        _judge(_initial_enqueues(elements, operations) + operations, anomalies, ordered)
+    checked = sum(1 for operation in history if operation.function in ENQUEUES)
+    unknown = (
+        ""
+        if any(operation.outcome == "ok" and operation.function not in ENQUEUES for operation in history)
+        else NO_DEQUEUE
+    )
     method = "counts of elements, and their order" if ordered else "counts of elements"
     return verdict_of(
-        found, history=history, checked=checked, method=method, unknown=unknown, harmless=("left",), keys=len(by_key)
+        anomalies,
+        history=history,
+        checked=checked,
+        method=method,
+        unknown=unknown,
+        harmless=("left",),
+        keys=len(by_key),
     )
 
 
@@ -58,58 +68,74 @@ def _initial_enqueues(elements: Sequence[Any], operations: list[tuple[int, Opera
     ]
 
 
-def _judge(operations: list[tuple[int, Operation]], found: dict[str, list[Any]], ordered: bool) -> None:
-    attempts = [one for _, one in operations if one.function in ENQUEUES and one.outcome != "fail"]
-    tried = Counter(one.value for one in attempts)
-    begun_ns = {one.value: one.invoke_ns for one in reversed(attempts)}  # of the first attempt
-    out = [(place, one, item) for place, one in operations for item in taken(one)]
-    came = Counter(item for _, _, item in out)
+def _judge(operations: list[tuple[int, Operation]], anomalies: dict[str, list[Any]], ordered: bool) -> None:
+    attempts = [
+        operation for _, operation in operations if operation.function in ENQUEUES and operation.outcome != "fail"
+    ]
+    tried = Counter(operation.value for operation in attempts)
+    begun_ns = {operation.value: operation.invoke_ns for operation in reversed(attempts)}  # of the first attempt
+    out = [(index, operation, item) for index, operation in operations for item in taken(operation)]
+    dequeued = Counter(item for _, _, item in out)
     taken_at: dict[Any, list[int]] = defaultdict(list)
-    for place, _, item in out:
-        taken_at[item].append(place)
-    for item, count in came.items():
+    for index, _, item in out:
+        taken_at[item].append(index)
+    for item, count in dequeued.items():
         if not tried[item]:
-            found["phantom"].append(_case(item, f"{item!r} was dequeued, but never enqueued", *taken_at[item]))
+            anomalies["phantom"].append(_case(item, f"{item!r} was dequeued, but never enqueued", *taken_at[item]))
         elif count > tried[item]:
-            found["duplicated"].append(
+            anomalies["duplicated"].append(
                 _case(item, f"{item!r} was dequeued {count} times, but enqueued {tried[item]}", *taken_at[item])
             )
-    for place, one, item in out:
-        if (one.return_ns or 0) < begun_ns.get(item, -inf):
-            found["premature"].append(
-                _case(item, f"{named(one, place)} returned {item!r} before its enqueue began", place)
+    for index, operation, item in out:
+        if (operation.return_ns or 0) < begun_ns.get(item, -inf):
+            anomalies["premature"].append(
+                _case(item, f"{named(operation, index)} returned {item!r} before its enqueue began", index)
             )
     # All that was enqueued before one of these times must have left the queue.
-    cleared = [(one.invoke_ns, place) for place, one in operations if _saw_empty(one)]
-    cleared += [(begun_ns[item], taken_at[item][0]) for item in came if ordered and item in begun_ns]
-    for kind, case in _missing(operations, came, *max(cleared, default=(-inf, INITIAL))):
-        found[kind].append(case)
+    cleared = [(operation.invoke_ns, index) for index, operation in operations if _saw_empty(operation)]
+    cleared += [(begun_ns[item], taken_at[item][0]) for item in dequeued if ordered and item in begun_ns]
+    for kind, case in _missing(operations, dequeued, *max(cleared, default=(-inf, INITIAL))):
+        anomalies[kind].append(case)
     if ordered:
-        found["out-of-order"] += _out_of_order(operations, out, tried, came)
+        anomalies["out-of-order"] += _out_of_order(operations, out, tried, dequeued)
 
 
 def _missing(
-    operations: list[tuple[int, Operation]], came: Counter[Any], cleared_ns: float, dequeue: int
+    operations: list[tuple[int, Operation]], dequeued: Counter[Any], cleared_ns: float, dequeue: int
 ) -> Iterator[tuple[str, dict[str, Any]]]:
     """Acknowledged elements that never came out, as `lost` or `left`. Of equal elements the earliest came out.
 
     Args:
-        dequeue: the index of the operation that shows that all enqueued before `cleared_ns` must have left.
+        dequeue: the index of the operation that proves that everything enqueued before `cleared_ns` must have left.
     """
-    unmatched = dict(came)
-    doubts = [one for _, one in operations if one.function not in ENQUEUES and one.outcome == "info"]
-    perhaps_taken = inf if any(one.function in DRAINS for one in doubts) else len(doubts)
-    note = f"; more are missing than {len(doubts)} dequeues of unknown outcome can have taken" if doubts else ""
-    put = [(place, one) for place, one in operations if one.function in ENQUEUES and one.outcome == "ok"]
-    for place, one in sorted(put, key=lambda pair: pair[1].return_ns or 0):
-        unmatched[one.value] = left = unmatched.get(one.value, 0) - 1
+    unmatched = dict(dequeued)
+    unknown_dequeues = [
+        operation for _, operation in operations if operation.function not in ENQUEUES and operation.outcome == "info"
+    ]
+    perhaps_taken = (
+        inf if any(operation.function in DRAINS for operation in unknown_dequeues) else len(unknown_dequeues)
+    )
+    note = (
+        f"; more are missing than {len(unknown_dequeues)} dequeues of unknown outcome can have taken"
+        if unknown_dequeues
+        else ""
+    )
+    put = [
+        (index, operation)
+        for index, operation in operations
+        if operation.function in ENQUEUES and operation.outcome == "ok"
+    ]
+    for index, operation in sorted(put, key=lambda pair: pair[1].return_ns or 0):
+        unmatched[operation.value] = left = unmatched.get(operation.value, 0) - 1
         if left < 0:
-            origin = "an initial element" if place == INITIAL else f"enqueued in {named(one, place)}"
-            what = f"{one.value!r}, {origin}, never left the queue"
+            origin = "an initial element" if index == INITIAL else f"enqueued in {named(operation, index)}"
+            what = f"{operation.value!r}, {origin}, never left the queue"
             perhaps_taken -= 1
-            is_lost = (one.return_ns or 0) < cleared_ns and perhaps_taken < 0
+            is_lost = (operation.return_ns or 0) < cleared_ns and perhaps_taken < 0
             yield (
-                ("lost", _case(one.value, what + note, place, dequeue)) if is_lost else ("left", _case(one.value, what))
+                ("lost", _case(operation.value, what + note, index, dequeue))
+                if is_lost
+                else ("left", _case(operation.value, what))
             )
 
 
@@ -122,25 +148,35 @@ def taken(one: Operation) -> tuple[Any, ...]:
     return (one.result,) if one.function in DEQUEUES and one.result is not None else ()
 
 
-def _saw_empty(one: Operation) -> bool:
-    return one.outcome == "ok" and (one.function in DRAINS or (one.function in DEQUEUES and one.result is None))
+def _saw_empty(operation: Operation) -> bool:
+    return operation.outcome == "ok" and (
+        operation.function in DRAINS or (operation.function in DEQUEUES and operation.result is None)
+    )
 
 
 def _out_of_order(
     operations: list[tuple[int, Operation]],
     out: list[tuple[int, Operation, Any]],
     tried: Counter[Any],
-    came: Counter[Any],
+    dequeued: Counter[Any],
 ) -> list[dict[str, Any]]:
-    """Elements that came out wholly after one that was put in wholly after them; for those put in and out once."""
-    put = {one.value: one for _, one in operations if one.function in ENQUEUES and one.outcome == "ok"}
-    pairs = [(put[item], one, place) for place, one, item in out if item in put and tried[item] == came[item] == 1]
+    """FIFO violations among the elements that were enqueued and dequeued exactly once."""
+    put = {
+        operation.value: operation
+        for _, operation in operations
+        if operation.function in ENQUEUES and operation.outcome == "ok"
+    }
+    pairs = [
+        (put[item], operation, index)
+        for index, operation, item in out
+        if item in put and tried[item] == dequeued[item] == 1
+    ]
     # From the last enqueue to the first: the earliest return of a dequeue among the elements put in later.
     pairs.sort(key=lambda pair: pair[0].invoke_ns)
     ends = sorted(pairs, key=lambda pair: pair[0].return_ns or 0)
     cases, best = [], None
     later = len(pairs)
-    for enqueue, dequeue, place in reversed(ends):
+    for enqueue, dequeue, index in reversed(ends):
         while later and pairs[later - 1][0].invoke_ns > (enqueue.return_ns or 0):
             later -= 1
             if best is None or (pairs[later][1].return_ns or 0) < (best[1].return_ns or 0):
@@ -148,9 +184,9 @@ def _out_of_order(
         if best is not None and (best[1].return_ns or 0) < dequeue.invoke_ns:
             what = (
                 f"{enqueue.value!r} was enqueued before {best[0].value!r}, but dequeued after it: "
-                f"see {named(dequeue, place)} and {named(best[1], best[2])}"
+                f"see {named(dequeue, index)} and {named(best[1], best[2])}"
             )
-            cases.append(_case(enqueue.value, what, best[2], place))
+            cases.append(_case(enqueue.value, what, best[2], index))
     return cases[::-1]
 
 

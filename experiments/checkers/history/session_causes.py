@@ -1,4 +1,4 @@
-"""What a reader must find because it saw a write: what the writer had written, or read, before that write."""
+"""The versions that a reader must see once it has seen a write: those that its writer wrote or read before."""
 
 from bisect import bisect_left
 from collections import defaultdict
@@ -9,7 +9,7 @@ from splitbrain.experiments.checkers.history.versions import Accesses, Step, new
 
 
 class Owed(NamedTuple):
-    """A read that must find the version of `cause`, or a newer one."""
+    """A read that must return the version of `cause`, or a newer one."""
 
     cause: Step
     effect: Step  # a later write of the same process, which the reader has seen
@@ -27,43 +27,43 @@ class Causes:
                 self._steps[step.process, step.version[0]].append(step)
 
     def last(self, write: Step) -> Step | None:
-        """The last one on its own key that precedes a write in its process."""
+        """The last of these steps on the write's key that precedes the write in its process."""
         steps, count = self._before(write, write.version[0])
         return steps[count - 1] if count else None
 
     def _before(self, write: Step, key: str) -> tuple[Sequence[Step], int]:
-        """Those of a write's process on a key, and how many of them precede the write."""
+        """The steps of the write's process on a key, and how many of them precede the write."""
         steps = self._steps.get((write.process, key), ())
-        # A compare-and-set reads before it writes, at the same place.
+        # A compare-and-set reads before it writes, at the same history index.
         return steps, bisect_left(steps, (write.place, True), key=lambda step: (step.place, step.writes))
 
     def owed(self, session: Sequence[Step]) -> Iterator[Owed]:
-        """For each cause of what a process saw, its first read of the cause's key from then on."""
+        """For each cause of a write that the session saw, yield the session's next read of the cause's key."""
         seen: dict[int, tuple[int, Step]] = {}  # writer -> (when, its latest write that was seen), the newest last
-        looked: dict[str, tuple[int, Step]] = {}  # key -> (when, its last read)
-        paid: dict[tuple[int, str], int] = {}  # (writer, key) -> how many of those steps were covered
+        last_read: dict[str, tuple[int, Step]] = {}  # key -> (when, its last read)
+        covered: dict[tuple[int, str], int] = {}  # (writer, key) -> how many of those steps were covered
         for number, read in enumerate(step for step in session if not step.writes):
             key = read.version[0]
-            since, earlier = looked.get(key, (-1, None))
-            # A list must show the causes of its own items. A single value obliges only later reads.
+            since, earlier = last_read.get(key, (-1, None))
+            # A list read must already reflect the causes of its own items. A single value constrains only later reads.
             self._see(seen, 2 * number, [self._writers[key, item] for item in new_items(read, earlier)])
             for when, effect in reversed(seen.values()):
                 if when <= since:
                     break
                 steps, count = self._before(effect, key)
-                first = paid.get((effect.process, key), 0)
+                first = covered.get((effect.process, key), 0)
                 if count > first:
                     causes = steps[first if read.items is not None else count - 1 : count]
                     yield from (Owed(cause, effect, read) for cause in causes)
-                    paid[effect.process, key] = count
-            looked[key] = 2 * number, read
+                    covered[effect.process, key] = count
+            last_read[key] = 2 * number, read
             if read.items is None and read.version[1] is not None:
                 self._see(seen, 2 * number + 1, [self._writers[read.version]])
 
     @staticmethod
     def _see(seen: dict[int, tuple[int, Step]], when: int, writes: Sequence[Step]) -> None:
         for write in writes:
-            known = seen.get(write.process)
-            if known is None or known[1].place < write.place:
+            latest = seen.get(write.process)
+            if latest is None or latest[1].place < write.place:
                 seen.pop(write.process, None)
                 seen[write.process] = when, write

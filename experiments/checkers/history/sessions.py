@@ -29,15 +29,15 @@ METHOD = "cycles in what each process met of a key"
 
 
 class Edge(NamedTuple):
-    """One version is not newer than another, because a session saw them in this order."""
+    """A constraint that `older` is not newer than `newer`, because a session saw them in this order."""
 
     older: Version
     newer: Version
-    first: int  # place of the operation that saw `older`
+    first: int  # history index of the operation that saw `older`
     second: int
     guarantee: str
-    lacks: bool = False  # whether the second operation read a list without `older`, which violates it in any view
-    through: int = -1  # place of a write that followed the first operation, and that the reader had seen
+    lacks: bool = False  # whether the second operation read a list without `older`: a violation in any view
+    through: int = -1  # history index of a write that followed the first operation and that the reader saw
 
 
 def read_your_writes(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
@@ -80,7 +80,7 @@ Edges = Callable[[list[Step]], Iterator[Edge]]
 
 
 def own_writes(session: list[Step]) -> Iterator[Edge]:
-    """From a process's last write of a key to what it reads there next."""
+    """Edges from a process's last write of a key to its next reads of that key."""
     own: dict[str, list[Step]] = defaultdict(list)
     for step in session:
         writes = own[step.version[0]]
@@ -93,17 +93,17 @@ def own_writes(session: list[Step]) -> Iterator[Edge]:
 
 
 def successive_reads(session: list[Step]) -> Iterator[Edge]:
-    """From what a process read to what it reads next."""
+    """Edges from each read of a process to its next read of the same key."""
     yield from _successive([step for step in session if not step.writes], "monotonic-reads")
 
 
 def successive_writes(session: list[Step]) -> Iterator[Edge]:
-    """From what a process wrote to what it writes next."""
+    """Edges from each write of a process to its next write of the same key."""
     yield from _successive([step for step in session if step.writes], "monotonic-writes")
 
 
 def reads_before_writes(session: list[Step]) -> Iterator[Edge]:
-    """From what a process read last to what it writes next."""
+    """Edges from a process's last read of a key to its next writes of that key."""
     last: dict[str, Step] = {}
     for step in session:
         key = step.version[0]
@@ -130,8 +130,8 @@ def _edge(first: Step, second: Step, guarantee: str) -> Edge:
     kept = edge._replace(newer=edge.older)  # the list itself shows that, whatever order other readers' lists have
     if second.items[: len(had)] == had:
         return kept
-    there = second.items if len(had) == 1 else frozenset(second.items)
-    missing = [item for item in had if item not in there]
+    items = second.items if len(had) == 1 else frozenset(second.items)
+    missing = [item for item in had if item not in items]
     if missing:
         return edge._replace(older=(first.version[0], missing[0]), lacks=True)
     return kept if first.writes else edge
@@ -146,7 +146,7 @@ GUARANTEES = {
 
 
 class Wanted(NamedTuple):
-    """A guarantee: which steps of the reading process it orders, and which of the writers."""
+    """A session guarantee: `met` yields the edges of the reading session, and `done` those of the writers."""
 
     name: str
     met: Edges
@@ -206,27 +206,27 @@ def violations_of(wanted: Wanted, accessed: Accesses, sessions: Sequence[list[St
     base = _base(wanted, accessed, sessions)
     if wanted.done:
         yield from (cycle for graph in base.values() for cycle in _cycles_through(wanted.name, graph))
-    place = {version: number for number, version in enumerate(_topological(base, accessed))}
+    position = {version: number for number, version in enumerate(_topological(base, accessed))}
     causes = _causes(wanted, accessed) if wanted.done else None
     for session in sessions:
         by_key: dict[str, list[Edge]] = defaultdict(list)
-        owed = (
-            _edge(one.cause, one.read, wanted.name)._replace(through=one.effect.place)
-            for one in (causes.owed(session) if causes else ())
+        required_edges = (
+            _edge(required.cause, required.read, wanted.name)._replace(through=required.effect.place)
+            for required in (causes.owed(session) if causes else ())
         )
-        for edge in chain(wanted.met(session), owed):
+        for edge in chain(wanted.met(session), required_edges):
             if edge.older != edge.newer and edge.older[1] is not None:
                 by_key[edge.older[0]].append(edge)
         for key, edges in by_key.items():
-            if _may_conflict(edges, base[key], place) and (cycle := _cycle(edges, base[key], wanted)) is not None:
+            if _may_conflict(edges, base[key], position) and (cycle := _cycle(edges, base[key], wanted)) is not None:
                 yield cycle
 
 
-def _may_conflict(edges: Sequence[Edge], base: Graph, place: dict[Version, int]) -> bool:
+def _may_conflict(edges: Sequence[Edge], base: Graph, position: dict[Version, int]) -> bool:
     """False if a session's edges fit the order of a key's versions; `_cycle` would take a pass over all versions."""
-    if any(edge.lacks or edge.older not in place or edge.newer not in place for edge in edges):
+    if any(edge.lacks or edge.older not in position or edge.newer not in position for edge in edges):
         return True
-    return has_cycle_with(base, [(edge.older, edge.newer) for edge in edges], place)
+    return has_cycle_with(base, [(edge.older, edge.newer) for edge in edges], position)
 
 
 def _base(wanted: Wanted, accessed: Accesses, sessions: Sequence[list[Step]]) -> dict[str, Graph]:
@@ -235,12 +235,12 @@ def _base(wanted: Wanted, accessed: Accesses, sessions: Sequence[list[Step]]) ->
     unanswered = [step for step in accessed.writers.values() if step.return_ns is None]
     # Of parallel edges the first is kept, so those of the wanted guarantee come first.
     for edges in dict.fromkeys((*wanted.done, successive_writes)):
-        found = [edge for session in sessions for edge in edges(session)]
+        ordered = [edge for session in sessions for edge in edges(session)]
         if unanswered:  # they are in no session, but follow the earlier steps of their process
             writes = edges is successive_writes
             causes, name = Causes(accessed, writes=writes), "monotonic-writes" if writes else wanted.name
-            found += [_edge(cause, step, name) for step in unanswered if (cause := causes.last(step))]
-        for edge in found:
+            ordered += [_edge(cause, step, name) for step in unanswered if (cause := causes.last(step))]
+        for edge in ordered:
             if edge.older != edge.newer and edge.older[1] is not None:
                 base[edge.older[0]][edge.older].setdefault(edge.newer, edge)
     for older, newer in accessed.orders:
@@ -291,8 +291,8 @@ def _cycle(edges: Sequence[Edge], base: Graph, wanted: Wanted) -> list[Edge] | N
     graph: Graph = {version: dict(following) for version, following in base.items()}
     for edge in edges:
         following = graph.setdefault(edge.older, {})
-        known = following.get(edge.newer)
-        if edge.newer[1] is not None and (known is None or known.guarantee != wanted.name == edge.guarantee):
+        existing = following.get(edge.newer)
+        if edge.newer[1] is not None and (existing is None or existing.guarantee != wanted.name == edge.guarantee):
             following[edge.newer] = edge
     mine = set(edges)
     return next((cycle for cycle in _cycles_through(wanted.name, graph) if not mine.isdisjoint(cycle)), None)
@@ -300,20 +300,20 @@ def _cycle(edges: Sequence[Edge], base: Graph, wanted: Wanted) -> list[Edge] | N
 
 def _path(graph: Graph, begin: Version, end: Version) -> list[Edge]:
     """A shortest path between two versions of one component."""
-    came: dict[Version, Edge] = {}
+    parents: dict[Version, Edge] = {}
     queue = [begin]
     for version in queue:
-        if end in came:
+        if end in parents:
             break
         for following, edge in graph.get(version, {}).items():
-            if following not in came and following != begin:
-                came[following] = edge
+            if following not in parents and following != begin:
+                parents[following] = edge
                 queue.append(following)
-    way, at = [], end
+    path, at = [], end
     while at != begin:
-        way.append(came[at])
-        at = came[at].older
-    return way[::-1]
+        path.append(parents[at])
+        at = parents[at].older
+    return path[::-1]
 
 
 def describe(cycle: Sequence[Edge], history: Sequence[Operation]) -> dict[str, Any]:
@@ -330,11 +330,11 @@ def describe(cycle: Sequence[Edge], history: Sequence[Operation]) -> dict[str, A
         did = f"{named(first, edge.first)} {_verb(first)} {_shown(older)}{where}"
         if edge.through >= 0:
             did += f" before {named(history[edge.through], edge.through)}, which process {second.process} saw,"
-        found = "a list without it" if edge.lacks else _shown(newer)
-        parts.append(f"{did} and then {named(second, edge.second)} {_verb(second)} {found}")
+        observed = "a list without it" if edge.lacks else _shown(newer)
+        parts.append(f"{did} and then {named(second, edge.second)} {_verb(second)} {observed}")
     return {
         "key": cycle[0].older[0],
-        "operations": sorted({place for edge in cycle for place in (edge.first, edge.second, edge.through)} - {-1}),
+        "operations": sorted({index for edge in cycle for index in (edge.first, edge.second, edge.through)} - {-1}),
         "what": ", but ".join(parts),
     }
 

@@ -24,7 +24,7 @@ class OneSet(NamedTuple):
 
     key: str
     adds: list[Operation]
-    reads: list[tuple[int, Operation]]  # the answered ones with their places, in order of invocation
+    reads: list[tuple[int, Operation]]  # (history index, read) of successful reads, in order of invocation
     initial: Sequence[Any]
     added_at: Mapping[Any, int] = {}  # element -> the index of its last add
 
@@ -43,29 +43,35 @@ def final_set(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
     failed.)
     """
     sets, unknown = _sets(history, initial, "set")
-    found: Found = {kind: [] for kind in ("lost", "unexpected", "duplicated", "recovered")}
+    anomalies: Found = {kind: [] for kind in ("lost", "unexpected", "duplicated", "recovered")}
     tested = False
-    for one in sets:
-        if not one.reads:
-            unknown = unknown or f"nobody read the set {one.key}".strip()
+    for key_set in sets:
+        if not key_set.reads:
+            unknown = unknown or f"nobody read the set {key_set.key}".strip()
             continue
-        place, last = one.reads[-1]
-        there = set(_items(last))
-        certain = dict.fromkeys((*one.initial, *(add.value for add in one.adds if _precedes(add, last))))
-        tested = tested or bool(certain or there)
-        lost = [item for item in certain if item not in there]
-        found["lost"] += [
-            one.case(item, f"{item!r} was added, but the last read (operation {place}) lacks it", place)
+        index, last = key_set.reads[-1]
+        present = set(_items(last))
+        certain = dict.fromkeys((*key_set.initial, *(add.value for add in key_set.adds if _precedes(add, last))))
+        tested = tested or bool(certain or present)
+        lost = [item for item in certain if item not in present]
+        anomalies["lost"] += [
+            key_set.case(item, f"{item!r} was added, but the last read (operation {index}) lacks it", index)
             for item in lost
         ]
-        _judge_items(one, one.reads[-1:], found)
+        _judge_items(key_set, key_set.reads[-1:], anomalies)
     unknown = unknown or (
         "" if tested else "no read began after an element was added" if sets else "nobody read the set"
     )
     method = f"the last read ({sets[0].reads[-1][0]})" if len(sets) == 1 and sets[0].reads else "the last read"
-    checked = sum(len(one.adds) for one in sets)
+    checked = sum(len(key_set.adds) for key_set in sets)
     return verdict_of(
-        found, history=history, checked=checked, method=method, unknown=unknown, harmless=("recovered",), keys=len(sets)
+        anomalies,
+        history=history,
+        checked=checked,
+        method=method,
+        unknown=unknown,
+        harmless=("recovered",),
+        keys=len(sets),
     )
 
 
@@ -78,19 +84,19 @@ def set_full(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
     with the time for which they were missed. Sound and complete in that sense. (Jepsen's set-full checker.)
     """
     sets, unknown = _sets(history, initial, "set-full")
-    found: Found = {kind: [] for kind in KINDS}
+    anomalies: Found = {kind: [] for kind in KINDS}
     latencies: list[float] = []
     known = 0
-    for one in sets:
-        _judge_items(one, one.reads, found)
-        known_ns = _known(one)
+    for key_set in sets:
+        _judge_items(key_set, key_set.reads, anomalies)
+        known_ns = _known(key_set)
         known += len(known_ns)
-        latencies += _follow(one, known_ns, found)
-    tested = known > len(found["never-read"]) or any(_items(read) for one in sets for _, read in one.reads)
+        latencies += _follow(key_set, known_ns, anomalies)
+    tested = known > len(anomalies["never-read"]) or any(_items(read) for key_set in sets for _, read in key_set.reads)
     return verdict_of(
-        found,
+        anomalies,
         history=history,
-        checked=sum(len(one.adds) for one in sets),
+        checked=sum(len(key_set.adds) for key_set in sets),
         method="each element from when it was known",
         unknown=unknown or ("" if tested else "no read began after an element was added"),
         harmless=("stale", "never-read", "recovered"),
@@ -100,23 +106,23 @@ def set_full(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
 
 
 def _sets(history: Sequence[Operation], initial: Any, checker: str) -> tuple[list[OneSet], str]:
-    """The history by key, and why it can't all be judged, if a read returned no list. Raises UnusableModel."""
+    """Split the history by key. Also returns a reason for unknown if a read returned no list. Raises UnusableModel."""
     refuse_unknown(history, (ADDS, READS), checker, instead="linearizable-set")
     first, unknown = list(elements_of(initial, checker)), ""
     sets: dict[str, OneSet] = {}
     added_at: dict[str, dict[Any, int]] = defaultdict(dict)
-    for place, one in enumerate(history):
-        if one.key not in sets:
-            sets[one.key] = OneSet(one.key, [], [], first, added_at[one.key])
-        if one.function in ADDS:
-            sets[one.key].adds.append(one)
-            added_at[one.key][one.value] = place
-        elif one.outcome == "ok" and isinstance(one.result, tuple | None):
-            sets[one.key].reads.append((place, one))
-        elif one.outcome == "ok":
-            unknown = unknown or f"operation {place} read {one.result!r}, which is not a list of elements"
-    for found in sets.values():
-        found.reads.sort(key=lambda pair: pair[1].invoke_ns)
+    for index, operation in enumerate(history):
+        if operation.key not in sets:
+            sets[operation.key] = OneSet(operation.key, [], [], first, added_at[operation.key])
+        if operation.function in ADDS:
+            sets[operation.key].adds.append(operation)
+            added_at[operation.key][operation.value] = index
+        elif operation.outcome == "ok" and isinstance(operation.result, tuple | None):
+            sets[operation.key].reads.append((index, operation))
+        elif operation.outcome == "ok":
+            unknown = unknown or f"operation {index} read {operation.result!r}, which is not a list of elements"
+    for key_set in sets.values():
+        key_set.reads.sort(key=lambda pair: pair[1].invoke_ns)
     return list(sets.values()), unknown
 
 
@@ -129,66 +135,70 @@ def _precedes(add: Operation, read: Operation) -> bool:
     return add.outcome == "ok" and add.return_ns is not None and add.return_ns < read.invoke_ns
 
 
-def _judge_items(one: OneSet, reads: Iterable[tuple[int, Operation]], found: Found) -> None:
+def _judge_items(key_set: OneSet, reads: Iterable[tuple[int, Operation]], anomalies: Found) -> None:
     """Note the unexpected, duplicated and recovered elements of some reads."""
-    begun_ns = {add.value: add.invoke_ns for add in reversed(one.adds) if add.outcome != "fail"}
-    begun_ns |= dict.fromkeys(one.initial, BEFORE_ALL_NS)
-    failed = {add.value for add in one.adds if add.outcome == "fail"}
+    begun_ns = {add.value: add.invoke_ns for add in reversed(key_set.adds) if add.outcome != "fail"}
+    begun_ns |= dict.fromkeys(key_set.initial, BEFORE_ALL_NS)
+    failed = {add.value for add in key_set.adds if add.outcome == "fail"}
     seen = set[Any]()
-    for place, read in reads:
+    for index, read in reads:
         seen.update(_items(read))
         for item, count in Counter(_items(read)).items():
             if count > 1:
-                found["duplicated"].append(one.case(item, f"operation {place} read {item!r} {count} times", place))
+                anomalies["duplicated"].append(
+                    key_set.case(item, f"operation {index} read {item!r} {count} times", index)
+                )
             if item not in begun_ns:
                 why = "whose add failed" if item in failed else "which nobody added"
-                found["unexpected"].append(one.case(item, f"operation {place} read {item!r}, {why}", place))
+                anomalies["unexpected"].append(key_set.case(item, f"operation {index} read {item!r}, {why}", index))
             elif begun_ns[item] > (read.return_ns or 0):
-                found["unexpected"].append(
-                    one.case(item, f"operation {place} read {item!r} before its add began", place)
+                anomalies["unexpected"].append(
+                    key_set.case(item, f"operation {index} read {item!r} before its add began", index)
                 )
-    recovered = dict.fromkeys(add.value for add in one.adds if add.outcome == "info" and add.value in seen)
-    found["recovered"] += [
-        one.case(item, f"{item!r} was read, though its add was never answered") for item in recovered
+    recovered = dict.fromkeys(add.value for add in key_set.adds if add.outcome == "info" and add.value in seen)
+    anomalies["recovered"] += [
+        key_set.case(item, f"{item!r} was read, though its add was never answered") for item in recovered
     ]
 
 
-def _known(one: OneSet) -> dict[Any, int]:
-    """When each element was known to be there: the first answer that shows it."""
+def _known(key_set: OneSet) -> dict[Any, int]:
+    """When each element was first known to be in the set: by an acknowledged add, or by a read."""
     seen_ns: dict[Any, int] = {}
-    for _, read in sorted(one.reads, key=lambda pair: pair[1].return_ns or 0, reverse=True):
+    for _, read in sorted(key_set.reads, key=lambda pair: pair[1].return_ns or 0, reverse=True):
         seen_ns |= dict.fromkeys(_items(read), read.return_ns or 0)
     times_ns: dict[Any, list[int]] = defaultdict(list)
-    for add in one.adds:
+    for add in key_set.adds:
         if add.value in seen_ns and add.outcome != "fail":
             times_ns[add.value].append(seen_ns[add.value])
         if add.outcome == "ok" and add.return_ns is not None:
             times_ns[add.value].append(add.return_ns)
-    start_ns = one.reads[0][1].invoke_ns - 1 if one.reads else 0
-    return {item: min(times) for item, times in times_ns.items()} | dict.fromkeys(one.initial, start_ns)
+    start_ns = key_set.reads[0][1].invoke_ns - 1 if key_set.reads else 0
+    return {item: min(times) for item, times in times_ns.items()} | dict.fromkeys(key_set.initial, start_ns)
 
 
-def _follow(one: OneSet, known_ns: dict[Any, int], found: Found) -> list[float]:
+def _follow(key_set: OneSet, known_ns: dict[Any, int], anomalies: Found) -> list[float]:
     """Sort elements into lost, stale and never read. Returns: for how many ms each stale one was missed."""
     waiting = sorted(known_ns, key=lambda item: known_ns[item], reverse=True)
-    missed: dict[Any, int] = {}  # element -> the place of the last read, if that lacks it
+    missed: dict[Any, int] = {}  # element -> the index of the last read, if that lacks it
     missing: dict[Any, int] = {}  # element -> until when it was missed
     judged: set[Any] = set()
-    for place, read in one.reads:
+    for index, read in key_set.reads:
         while waiting and known_ns[waiting[-1]] < read.invoke_ns:
             judged.add(waiting.pop())
-        missed = dict.fromkeys(judged.difference(_items(read)), place)
+        missed = dict.fromkeys(judged.difference(_items(read)), index)
         missing |= dict.fromkeys(missed, read.invoke_ns)
-    for item, place in sorted(missed.items(), key=lambda pair: repr(pair[0])):
-        found["lost"].append(
-            one.case(item, f"{item!r} was in the set, but the last read (operation {place}) lacks it", place)
+    for item, index in sorted(missed.items(), key=lambda pair: repr(pair[0])):
+        anomalies["lost"].append(
+            key_set.case(item, f"{item!r} was in the set, but the last read (operation {index}) lacks it", index)
         )
     stale = {item: until_ns - known_ns[item] for item, until_ns in missing.items() if item not in missed}
     for item, age_ns in sorted(stale.items(), key=lambda pair: (-pair[1], repr(pair[0]))):
-        found["stale"].append(
-            one.case(item, f"{item!r} was missing from reads for {age_ns / 1e6:.3f} ms after its add")
+        anomalies["stale"].append(
+            key_set.case(item, f"{item!r} was missing from reads for {age_ns / 1e6:.3f} ms after its add")
         )
-    found["never-read"] += [one.case(item, f"no read began after {item!r} was added") for item in reversed(waiting)]
+    anomalies["never-read"] += [
+        key_set.case(item, f"no read began after {item!r} was added") for item in reversed(waiting)
+    ]
     return [age_ns / 1e6 for age_ns in stale.values()]
 
 

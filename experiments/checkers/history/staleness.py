@@ -35,7 +35,7 @@ def staleness(history: Sequence[Operation], *, initial: Any = None, within_ns: i
     With a bound, that version counts only if it is older than the bound: bounded staleness.
 
     A version is newer than another if its write began after the other's had ended; writes that overlap have no order.
-    So both figures are lower bounds: a read `k` versions and `t` ns behind may have been staler, not fresher. Sound in
+    So both measures are lower bounds: a read `k` versions and `t` ns behind may have been staler, not fresher. Sound in
     that sense; complete except for overlapping writes. Keys whose values are not unique give unknown, and so does a
     read of a value that nobody wrote to its key.
 
@@ -43,16 +43,18 @@ def staleness(history: Sequence[Operation], *, initial: Any = None, within_ns: i
     """
     accessed = accesses(history, initial=initial)
     measured = measure(accessed.steps)
-    stale = sorted((one for one in measured if one.versions and one.age_ns > within_ns), key=lambda one: -one.age_ns)
+    stale = sorted(
+        (entry for entry in measured if entry.versions and entry.age_ns > within_ns), key=lambda entry: -entry.age_ns
+    )
     cases = [
         {
-            "operation": one.read.place,
-            "age_ms": one.age_ns / 1e6,
-            "versions": one.versions,
-            "what": f"{named(history[one.read.place], one.read.place)} returned {one.read.version[1]!r}, "
-            f"{counted(one.versions, 'version')} and {one.age_ns / 1e6:.3f} ms behind",
+            "operation": entry.read.place,
+            "age_ms": entry.age_ns / 1e6,
+            "versions": entry.versions,
+            "what": f"{named(history[entry.read.place], entry.read.place)} returned {entry.read.version[1]!r}, "
+            f"{counted(entry.versions, 'version')} and {entry.age_ns / 1e6:.3f} ms behind",
         }
-        for one in stale
+        for entry in stale
     ]
     nothing = "no read began after a write to its key had ended" if measured else "nobody read anything"
     return verdict_of(
@@ -63,8 +65,8 @@ def staleness(history: Sequence[Operation], *, initial: Any = None, within_ns: i
         unknown=_without_age(accessed.unwritten, history) or why_unknown(accessed, _is_tested(accessed.steps), nothing),
         keys=len({step.version[0] for step in accessed.steps}),
         stale_share=len(stale) / len(measured) if measured else 0.0,
-        age_ms=quantiles([one.age_ns / 1e6 for one in measured]),
-        versions=quantiles([one.versions for one in measured]),
+        age_ms=quantiles([entry.age_ns / 1e6 for entry in measured]),
+        versions=quantiles([entry.versions for entry in measured]),
     )
 
 
@@ -82,33 +84,33 @@ def _without_age(unwritten: Sequence[Step], history: Sequence[Operation]) -> str
     """The first read of a value that was never written to its key, as a reason; empty if there is none."""
     if not unwritten:
         return ""
-    place, (_, value) = unwritten[0].place, unwritten[0].version
-    return f"{named(history[place], place)} returned {value!r}, which nobody wrote to its key, so it has no age"
+    index, (_, value) = unwritten[0].place, unwritten[0].version
+    return f"{named(history[index], index)} returned {value!r}, which nobody wrote to its key, so it has no age"
 
 
 def measure(steps: Sequence[Step]) -> list[Stale]:
-    """The staleness of every read, in order of invocation within each key. O(n log n) but for moving list items."""
+    """The staleness of every read, in order of invocation within each key. O(n log n) apart from list insertions."""
     by_key: dict[str, list[Step]] = defaultdict(list)
     for step in steps:
         by_key[step.version[0]].append(step)
-    return [one for key in by_key for one in _of_key(by_key[key])]
+    return [entry for key in by_key for entry in _of_key(by_key[key])]
 
 
 def _of_key(steps: list[Step]) -> list[Stale]:
     writes = [step for step in steps if step.writes]
     ended = sorted((step.return_ns, step.invoke_ns) for step in writes if step.return_ns is not None)
     writer = {step.version: step for step in writes}
-    known: list[int] = []  # invocations of the writes that have returned, in order
-    found, done = [], 0
+    invocations: list[int] = []  # invocations of the writes that have returned, in order
+    measured, done = [], 0
     for read in sorted((step for step in steps if not step.writes), key=lambda step: step.invoke_ns):
         while done < len(ended) and ended[done][0] < read.invoke_ns:
-            insort(known, ended[done][1])
+            insort(invocations, ended[done][1])
             done += 1
         since_ns = _settled_ns(writer.get(read.version), read)
-        behind = len(known) - bisect_right(known, since_ns)
+        behind = len(invocations) - bisect_right(invocations, since_ns)
         age_ns = read.invoke_ns - _first_return(ended, since_ns) if behind else 0
-        found.append(Stale(read, age_ns, behind))
-    return found
+        measured.append(Stale(read, age_ns, behind))
+    return measured
 
 
 def _settled_ns(write: Step | None, read: Step) -> int:
@@ -133,8 +135,8 @@ def quantiles(values: Sequence[float]) -> dict[str, float]:
     if not values:
         return {}
     ordered = sorted(values)
-    found = {f"p{share * 100:g}": ordered[min(len(ordered) - 1, int(share * len(ordered)))] for share in QUANTILES}
-    return found | {"max": ordered[-1]}
+    by_name = {f"p{share * 100:g}": ordered[min(len(ordered) - 1, int(share * len(ordered)))] for share in QUANTILES}
+    return by_name | {"max": ordered[-1]}
 
 
 STALENESS = Checker(

@@ -16,7 +16,7 @@ from splitbrain.experiments.checkers.verdict import Verdict
 
 APPENDS, READS = ("append",), (("read",), ("load",), ("follow",))
 Case: TypeAlias = tuple[str, dict[str, Any]]
-"""(kind of anomaly, what was found)"""
+"""(kind of anomaly, case)"""
 Indexed: TypeAlias = Sequence[tuple[int, Operation]]
 """Operations with their index in the history."""
 
@@ -32,51 +32,59 @@ def streams(history: Sequence[Operation]) -> Verdict:
     that were read, and for appends that were acknowledged with the same version.
     """
     refuse_unknown(history, (APPENDS, *READS), "streams")
-    appends = [(place, one) for place, one in enumerate(history) if one.function in APPENDS]
-    reads = [(place, one) for place, one in enumerate(history) if one.function not in APPENDS and one.outcome == "ok"]
-    requests = {place: request_of(place, one) for place, one in appends}
-    wanted = _wanted(appends, requests)
+    appends = [(index, operation) for index, operation in enumerate(history) if operation.function in APPENDS]
+    reads = [
+        (index, operation)
+        for index, operation in enumerate(history)
+        if operation.function not in APPENDS and operation.outcome == "ok"
+    ]
+    requests = {index: request_of(index, operation) for index, operation in appends}
+    allowed = _allowed_events(appends, requests)
     seen: dict[Any, Any] = {}  # (stream, version) or a position -> (time, the event there)
-    cases = [(place, one, case) for place, one in reads for case in page(seen, wanted, one)]
+    cases = [(index, operation, case) for index, operation in reads for case in page(seen, allowed, operation)]
     read = len(seen)
     led_to: dict[Any, set[Any]] = defaultdict(set)  # request -> the versions that it expected to lead to
-    for place, one in appends:
-        led_to[requests[place]].add(hoped_for(one))
-    for place, one in appends:
-        if one.outcome == "ok":
-            cases += [(place, one, case) for case in acknowledged(seen, led_to[requests[place]], one)]
+    for index, operation in appends:
+        led_to[requests[index]].add(hoped_for(operation))
+    for index, operation in appends:
+        if operation.outcome == "ok":
+            cases += [(index, operation, case) for case in acknowledged(seen, led_to[requests[index]], operation)]
     cases += [
-        (place, one, ("two-events", "its version belongs to another append"))
-        for place, one in taken_for_copies(history)
+        (index, operation, ("two-events", "its version belongs to another append"))
+        for index, operation in taken_for_copies(history)
     ]
-    found: dict[str, list[Any]] = defaultdict(list)
-    for place, one, (kind, what) in chain(cases, _lost(appends, reads)):
-        found[kind].append({"operation": place, "what": f"{named(one, place)}: {what}"})
-    for kind, stream, what in chain(_doubled(seen, wanted), _gaps_of_all(seen)):
-        found[kind].append({"what": what, "about": {"keys": (str(stream),)}})
+    anomalies: dict[str, list[Any]] = defaultdict(list)
+    for index, operation, (kind, description) in chain(cases, _lost(appends, reads)):
+        anomalies[kind].append({"operation": index, "what": f"{named(operation, index)}: {description}"})
+    for kind, stream, description in chain(_doubled(seen, allowed), _gaps_of_all(seen)):
+        anomalies[kind].append({"what": description, "about": {"keys": (str(stream),)}})
     unknown = "" if read else "nobody read an event"
-    return verdict_of(found, history=history, checked=read, method="the event at each version", unknown=unknown)
+    return verdict_of(anomalies, history=history, checked=read, method="the event at each version", unknown=unknown)
 
 
-def _wanted(appends: Indexed, requests: dict[int, Any]) -> Counter[tuple[Any, ...]]:
+def _allowed_events(appends: Indexed, requests: dict[int, Any]) -> Counter[tuple[Any, ...]]:
     """How often each (stream, kind, data) may be stored. Of the copies of a request, one is carried out."""
     by_request = dict[Any, list[tuple[Any, ...]]]()
-    for place, one in appends:
-        asked = append_in(one.value)
-        result: Any = one.result
-        if asked is None or one.outcome == "fail" or (one.outcome == "ok" and result[2] != asked.refused):
-            continue  # the last: it got the refusal of an earlier copy
-        events = [(one.key, *event) for event in zip(asked.kinds, asked.data, strict=True)]
-        if (known := by_request.setdefault(requests[place], events)) != events:
-            known += (Counter(events) - Counter(known)).elements()
+    for index, operation in appends:
+        request = append_in(operation.value)
+        result: Any = operation.result
+        if (
+            request is None
+            or operation.outcome == "fail"
+            or (operation.outcome == "ok" and result[2] != request.refused)
+        ):
+            continue  # in the last case it got the refusal of an earlier copy
+        events = [(operation.key, *event) for event in zip(request.kinds, request.data, strict=True)]
+        if (allowed := by_request.setdefault(requests[index], events)) != events:
+            allowed += (Counter(events) - Counter(allowed)).elements()
     return Counter(chain.from_iterable(by_request.values()))
 
 
-def _doubled(seen: dict[Any, Any], wanted: Counter[tuple[Any, ...]]) -> Iterator[tuple[str, str, str]]:
+def _doubled(seen: dict[Any, Any], allowed: Counter[tuple[Any, ...]]) -> Iterator[tuple[str, str, str]]:
     """Events that are stored at more versions than they were appended."""
     stored = Counter((key[0], *event) for key, (_, event) in seen.items() if isinstance(key, tuple) and event)
     for (stream, *event), count in stored.items():
-        if count > (appended := wanted[stream, *event]) > 0:
+        if count > (appended := allowed[stream, *event]) > 0:
             yield "doubled", stream, f"{event} is in {stream} {count} times, but only {appended} were appended"
 
 
@@ -87,12 +95,12 @@ def _gaps_of_all(seen: dict[Any, Any]) -> Iterator[tuple[str, str, str]]:
     for position in sorted(key for key in seen if isinstance(key, int)):
         unread, before = unread if position == before + 1 else position - 1, position
         stream, version = seen[position][1]
-        since, known = last.get(stream, (0, 0))
-        if version <= known or (version > known + 1 and unread <= since):
+        since, last_version = last.get(stream, (0, 0))
+        if version <= last_version or (version > last_version + 1 and unread <= since):
             yield (
                 "gap",
                 stream,
-                f"position {position} holds version {version} of {stream}, which follows version {known}",
+                f"position {position} holds version {version} of {stream}, which follows version {last_version}",
             )
         last[stream] = position, version
 
@@ -100,43 +108,47 @@ def _gaps_of_all(seen: dict[Any, Any]) -> Iterator[tuple[str, str, str]]:
 def _lost(appends: Indexed, reads: Indexed) -> Iterator[tuple[int, Operation, tuple[str, str]]]:
     """Reads up to a time that end before an event of that time, which was acknowledged before they began."""
     outcomes = defaultdict[str, list[tuple[int, int, int]]](list)  # stream -> (version, time, when acknowledged)
-    for _, one in appends:
-        if one.outcome == "ok":
-            result: Any = one.result
-            outcomes[one.key].append((result[0], result[1], one.return_ns or 0))
-    for known in outcomes.values():
-        known.sort()
-    for place, one in reads:
-        value: Any = one.value
-        result = one.result
-        if one.function == "follow" or value[1] is None or (one.function == "read" and result[0]):
+    for _, operation in appends:
+        if operation.outcome == "ok":
+            result: Any = operation.result
+            outcomes[operation.key].append((result[0], result[1], operation.return_ns or 0))
+    for acknowledgements in outcomes.values():
+        acknowledgements.sort()
+    for history_index, operation in reads:
+        value: Any = operation.value
+        result = operation.result
+        if operation.function == "follow" or value[1] is None or (operation.function == "read" and result[0]):
             continue  # it may be stale, or go on in another page
-        end, known = result[0] if one.function == "load" else value[0], outcomes[one.key]
-        for index in range(bisect_right(known, end, key=itemgetter(0)), len(known)):
-            version, at_ns, acknowledged_ns = known[index]
+        end, acknowledgements = result[0] if operation.function == "load" else value[0], outcomes[operation.key]
+        for index in range(bisect_right(acknowledgements, end, key=itemgetter(0)), len(acknowledgements)):
+            version, at_ns, acknowledged_ns = acknowledgements[index]
             if at_ns > value[1]:
                 break
-            if acknowledged_ns < one.invoke_ns:
-                yield place, one, ("lost", f"{one.key} ends at version {end}, but {version} had been acknowledged")
+            if acknowledged_ns < operation.invoke_ns:
+                yield (
+                    history_index,
+                    operation,
+                    ("lost", f"{operation.key} ends at version {end}, but {version} had been acknowledged"),
+                )
                 break
 
 
 def told(append: Operation) -> list[tuple[Any, Any]]:
     """(kind, data) of the events in an append request."""
-    asked = append_in(append.value)
-    return list(zip(asked.kinds, asked.data, strict=True)) if asked else []
+    request = append_in(append.value)
+    return list(zip(request.kinds, request.data, strict=True)) if request else []
 
 
 def request_of(place: int, append: Operation) -> Any:
     """The request that an append belongs to. Retries of one request may expect different versions."""
-    asked = append_in(append.value)
-    return (append.key, asked.name) if asked and asked.name else place
+    request = append_in(append.value)
+    return (append.key, request.name) if request and request.name else place
 
 
 def hoped_for(append: Operation) -> int | None:
     """The version after this append, if it succeeds; None if it expects no version."""
-    asked = append_in(append.value)
-    return asked.expected + len(asked.kinds) if asked and asked.expected is not None else None
+    request = append_in(append.value)
+    return request.expected + len(request.kinds) if request and request.expected is not None else None
 
 
 def acknowledged(seen: dict[Any, Any], led_to: set[Any], append: Operation) -> Iterator[tuple[str, str]]:
@@ -161,43 +173,47 @@ def taken_for_copies(history: Sequence[Operation]) -> Iterator[tuple[int, Operat
     Requests of which one copy had no events are left out: they may have appended nothing, and then rightly return
     another request's version.
     """
-    appends = [(place, one, request_of(place, one)) for place, one in enumerate(history) if one.function in APPENDS]
-    without_events = {request for _, one, request in appends if not told(one)}
+    appends = [
+        (index, operation, request_of(index, operation))
+        for index, operation in enumerate(history)
+        if operation.function in APPENDS
+    ]
+    without_events = {request for _, operation, request in appends if not told(operation)}
     writers: dict[Any, Any] = {}  # (stream, version) -> a request
-    for place, one, request in appends:
-        if one.outcome == "ok" and request not in without_events:
-            result: Any = one.result
+    for index, operation, request in appends:
+        if operation.outcome == "ok" and request not in without_events:
+            result: Any = operation.result
             version, _, refused = result[:3]
-            if not refused and writers.setdefault((one.key, version), request) != request:
-                yield place, one
+            if not refused and writers.setdefault((operation.key, version), request) != request:
+                yield index, operation
 
 
 def page(seen: dict[Any, Any], wanted: Container[tuple[Any, ...]], read: Operation) -> Iterator[tuple[str, str]]:
-    """What is wrong with the events that one answer shows, as (anomaly, words)."""
+    """What is wrong with the events that one read returned, as (anomaly, description)."""
     columns: Any = read.result
     value: Any = read.value
     since = value if read.function == "follow" else value[0]
     if read.function == "load":
         _, snapshot, columns = columns
         since = snapshot[0] if snapshot else 0
-    for place, (stream, version, at_ns, _, *event) in enumerate(zip(*columns, strict=True), since + 1):
+    for position, (stream, version, at_ns, _, *event) in enumerate(zip(*columns, strict=True), since + 1):
         if read.function == "follow":
-            yield from at(seen, place, at_ns, (stream, version))
-        elif (stream, version) != (read.key, place):
-            yield "gap", f"it shows version {version} of {stream} in place of version {place} of {read.key}"
+            yield from at(seen, position, at_ns, (stream, version))
+        elif (stream, version) != (read.key, position):
+            yield "gap", f"it shows version {version} of {stream} in place of version {position} of {read.key}"
         yield from at(seen, (stream, version), at_ns, event)
         if (stream, *event) not in wanted:
             yield "phantom", f"{event} is in {stream}, but no client appended it"
 
 
 def at(seen: dict[Any, Any], place: Any, at_ns: int, event: Any) -> Iterator[tuple[str, str]]:
-    """Record the event at a place; a different one there is an anomaly. None: only its time is known."""
-    before_ns, known = seen.get(place, (at_ns, None))
-    if before_ns != at_ns or (event is not None and known not in (None, event)):
+    """Record the event at a position or (stream, version), and yield any conflict. None: only its time is known."""
+    before_ns, recorded = seen.get(place, (at_ns, None))
+    if before_ns != at_ns or (event is not None and recorded not in (None, event)):
         where = f"position {place}" if isinstance(place, int) else f"version {place[1]} of {place[0]}"
         yield "two-events", f"{where} holds {event or 'its event'}, but another operation saw a different event there"
     else:
-        seen[place] = at_ns, event or known
+        seen[place] = at_ns, event or recorded
 
 
 STREAMS = Checker(

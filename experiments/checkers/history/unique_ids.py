@@ -13,13 +13,22 @@ def unique_ids(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
     """No two operations are answered with the same identifier, whatever their function. Sound and complete."""
     first: dict[Any, int] = {}
     twice = []
-    answered = [(place, one) for place, one in enumerate(history) if one.outcome == "ok" and one.result is not None]
-    for place, one in answered:
-        other = first.setdefault(one.result, place)
-        if other != place:
-            what = f"operations {other} and {place} both returned {one.result!r}"
+    answered = [
+        (index, operation)
+        for index, operation in enumerate(history)
+        if operation.outcome == "ok" and operation.result is not None
+    ]
+    for index, operation in answered:
+        other = first.setdefault(operation.result, index)
+        if other != index:
+            what = f"operations {other} and {index} both returned {operation.result!r}"
             twice.append(
-                {"operations": [other, place], "id": one.result, "what": what, "about": {"values": (one.result,)}}
+                {
+                    "operations": [other, index],
+                    "id": operation.result,
+                    "what": what,
+                    "about": {"values": (operation.result,)},
+                }
             )
     unknown = "" if len(answered) > 1 else f"{'only one' if answered else 'no'} identifier was given out"
     return verdict_of(

@@ -27,7 +27,7 @@ class Step(NamedTuple):
 
     writes: bool
     version: Version
-    place: int  # of the operation, in the history
+    place: int  # the operation's index in the history
     process: int
     invoke_ns: int
     return_ns: int | None  # None: it may take effect at any later time
@@ -45,7 +45,7 @@ class Accesses(NamedTuple):
 
 
 class Nil(enum.Enum):
-    """The value None in a version, where the initial value is another one."""
+    """Represents a written or read None where the initial value is not None."""
 
     NIL = "nil"
 
@@ -62,10 +62,12 @@ def accesses(history: Sequence[Operation], *, initial: Hashable = None) -> Acces
     Raises: UnknownFunction.
     """
     functions.refuse_unknown(history, (READS, WRITES, APPENDS, COMPARES), "this checker")
-    used = {(one.key, one.function) for one in history}
+    used = {(operation.key, operation.function) for operation in history}
     registers = {key for key, function in used if function in WRITES or function in COMPARES}
     steps = [
-        step for place, one in enumerate(history) for step in _steps(one, place, initial, one.key not in registers)
+        step
+        for index, operation in enumerate(history)
+        for step in _steps(operation, index, initial, operation.key not in registers)
     ]
     unclear = _unclear(steps, {key for key, function in used if function in APPENDS}, registers)
     kept = [step for step in steps if step.version[0] not in unclear]
@@ -73,7 +75,7 @@ def accesses(history: Sequence[Operation], *, initial: Hashable = None) -> Acces
     written: dict[str, set[Hashable]] = defaultdict(set)
     for key, value in writers:
         written[key].add(value)
-    unwritten = [found for step in kept if not step.writes and (found := _unwritten(step, written[step.version[0]]))]
+    unwritten = [read for step in kept if not step.writes and (read := _unwritten(step, written[step.version[0]]))]
     lost = {step.place for step in unwritten}
     kept = [step for step in kept if step.writes or step.place not in lost]
     pairs = {(step.version[0], pair): None for step in kept if step.items for pair in pairwise(step.items)}
@@ -103,35 +105,42 @@ def _unwritten(read: Step, written: set[Hashable]) -> Step | None:
     return None if value is None or value in written else read
 
 
-def _steps(one: Operation, place: int, initial: Hashable, may_be_list: bool) -> list[Step]:
+def _steps(operation: Operation, index: int, initial: Hashable, may_be_list: bool) -> list[Step]:
     """The reads of an operation, then its writes."""
-    known = one.outcome == "ok" and one.return_ns is not None
-    shown = known or is_answer(one)
+    known = operation.outcome == "ok" and operation.return_ns is not None
+    shown = known or is_answer(operation)
 
     def step(value: Hashable, *, writes: bool) -> Step:
-        if one.function not in APPENDS:
+        if operation.function not in APPENDS:
             value = None if value == initial else Nil.NIL if value is None else value
-        return Step(writes, (one.key, value), place, one.process, one.invoke_ns, one.return_ns if shown else None)
+        return Step(
+            writes,
+            (operation.key, value),
+            index,
+            operation.process,
+            operation.invoke_ns,
+            operation.return_ns if shown else None,
+        )
 
-    if one.function in READS and known:
-        read = step(one.result, writes=False)
-        return [_of_list(read, one.result, initial) if may_be_list else read]
-    if one.outcome == "fail":
-        found = shown and one.function in COMPARES and one.error == "compare-failed"
-        return [step(one.result, writes=False)] if found else []
-    if one.function in WRITES or one.function in APPENDS:
-        return [step(one.value, writes=True)]
-    if one.function in COMPARES and isinstance(one.value, tuple) and len(one.value) == 2:
-        looked = [step(one.value[0], writes=False)] if known else []
-        return [*looked, step(one.value[1], writes=True)]
+    if operation.function in READS and known:
+        read = step(operation.result, writes=False)
+        return [_of_list(read, operation.result, initial) if may_be_list else read]
+    if operation.outcome == "fail":
+        saw_value = shown and operation.function in COMPARES and operation.error == "compare-failed"
+        return [step(operation.result, writes=False)] if saw_value else []
+    if operation.function in WRITES or operation.function in APPENDS:
+        return [step(operation.value, writes=True)]
+    if operation.function in COMPARES and isinstance(operation.value, tuple) and len(operation.value) == 2:
+        reads = [step(operation.value[0], writes=False)] if known else []
+        return [*reads, step(operation.value[1], writes=True)]
     return []
 
 
-def _of_list(read: Step, found: Any, initial: Any) -> Step:
-    """A read with its items, if it found a list. One that no appends can build is a version that nobody wrote."""
-    if not isinstance(found, tuple | None) or not isinstance(initial, tuple | None):
+def _of_list(read: Step, result: Any, initial: Any) -> Step:
+    """Attach the items to a read that returned a list. A list that no appends can build is an unwritten version."""
+    if not isinstance(result, tuple | None) or not isinstance(initial, tuple | None):
         return read
-    whole, first = found or (), initial or ()
+    whole, first = result or (), initial or ()
     items = whole[len(first) :]
     if whole[: len(first)] != first or len(set(items)) < len(items):
         return read._replace(version=(read.version[0], whole), items=())
@@ -149,12 +158,14 @@ def never_written(reads: Sequence[tuple[int, Hashable]], history: Sequence[Opera
     if not reads:
         return []
     wanted, keys, failed = {index for index, _ in reads}, {}, {}
-    for index, one in enumerate(history):
+    for index, operation in enumerate(history):
         if index in wanted:
-            keys[index] = one.key
-        if one.outcome == "fail" and one.function not in READS:
-            is_pair = one.function in COMPARES and isinstance(one.value, tuple) and len(one.value) == 2
-            failed[one.key, one.value[1] if is_pair else one.value] = index, one  # type: ignore[index]
+            keys[index] = operation.key
+        if operation.outcome == "fail" and operation.function not in READS:
+            is_pair = (
+                operation.function in COMPARES and isinstance(operation.value, tuple) and len(operation.value) == 2
+            )
+            failed[operation.key, operation.value[1] if is_pair else operation.value] = index, operation  # type: ignore[index]
     cases = []
     for index, value in reads:
         what = f"operation {index} read {value!r}, which nobody wrote"
@@ -165,7 +176,7 @@ def never_written(reads: Sequence[tuple[int, Hashable]], history: Sequence[Opera
 
 
 def by_session(steps: Sequence[Step]) -> list[list[Step]]:
-    """The steps of each session in its order. A write of unknown outcome ends a session of its own: see `forked`."""
+    """The steps of each session, in order. Writes of unknown outcome are left out; `forked` returns them."""
     sessions: dict[int, list[Step]] = defaultdict(list)
     for step in steps:
         if not (step.writes and step.return_ns is None):
@@ -176,10 +187,10 @@ def by_session(steps: Sequence[Step]) -> list[list[Step]]:
 def forked(steps: Sequence[Step]) -> list[tuple[Step, Step | None]]:
     """Each write of unknown outcome with the last step of its process before it; no step is ordered after the write."""
     last: dict[int, Step] = {}
-    found = []
+    pairs = []
     for step in steps:
         if step.writes and step.return_ns is None:
-            found.append((step, last.get(step.process)))
+            pairs.append((step, last.get(step.process)))
         else:
             last[step.process] = step
-    return found
+    return pairs

@@ -45,10 +45,10 @@ NOTHING_TESTED = "no operation has an answer that depends on the state, as a rea
 
 
 class Anomaly(NamedTuple):
-    """A key that is not linearizable, with machine-readable facts that include `explanation`."""
+    """A key that is not linearizable. `facts` is its machine-readable evidence, including an `explanation`."""
 
     key: str
-    found_ns: int  # when the operation that shows it returned
+    found_ns: int  # when the violating operation returned
     facts: dict[str, Any]
     violation: Violation = Violation()
 
@@ -69,7 +69,7 @@ def linearizable(
     Linearizability (Herlihy and Wing, TOPLAS 12(3), 1990) is local: the history is linearizable iff that of each key
     is. Operations of one process are ordered; others only if one's interval ended before the other's began, each
     widened by the clock bound on both sides. An info may take effect at any later time or never; a fail is left out,
-    unless it is an answer of the state (`answered` in `splitbrain.actors.errors`), which is checked against the model.
+    unless it reveals the state (`answered` in `splitbrain.actors.errors`), which is checked against the model.
 
     Keys that are only read and written, each value once, are decided by their zones in O(n log n); others by search.
 
@@ -102,36 +102,36 @@ class Part(NamedTuple):
     """The result for some keys of a history."""
 
     checked: int  # operations
-    tested: bool  # whether any has an answer that depends on the state
+    tested: bool  # whether any result depends on the state
     zoned: int  # keys that zones decided
     searched: int
     configurations: int
-    undecided: dict[str, str]  # key -> why
+    undecided: dict[str, str]  # key -> reason
     anomalies: list[Anomaly]
     windows: int = 0  # of keys that were judged a window at a time
 
 
 def judge_part(columns: Columns, rules: Model, bound_ns: int, limits: Limits, naming: Naming) -> Part:
-    """Judge whole keys."""
+    """Check keys whose operations are all in `columns`."""
     explaining_s = min(EXPLAINING_S, max(SOON_S, limits.deadline_s - time.monotonic()))
     by_zones = zones_of(columns, rules, bound_ns)
     objects = searched(columns, rules, by_zones, bound_ns)
-    if not (columns.outcome == OK).any() and not any(one.definite for one in objects):
+    if not (columns.outcome == OK).any() and not any(item.definite for item in objects):
         return Part(len(columns), False, len(by_zones.decided), len(objects), 0, {}, [])
     judged = judge_objects(objects, rules, limits)
     explaining = Limits(time.monotonic() + explaining_s, limits.configurations)
-    broken = [one for one in judged if one.finding.linearizable is False]
-    failing = [shortest_failing_prefix(one.history, rules, explaining, one.finding.furthest_ns) for one in broken]
+    broken = [item for item in judged if item.finding.linearizable is False]
+    failing = [shortest_failing_prefix(item.history, rules, explaining, item.finding.furthest_ns) for item in broken]
     rows = dict(rows_by_key(columns, together=rules.together)) if broken or by_zones.clashes else {}
     clashing = (key_alone(columns, rows[columns.keys[clash.key]]) for clash in by_zones.clashes)
-    failing += [shortest_prefix_that_clashes(one, 0, rules, bound_ns, explaining) for one in clashing]
+    failing += [shortest_prefix_that_clashes(item, 0, rules, bound_ns, explaining) for item in clashing]
     return Part(
         checked=len(columns),
         tested=bool(failing) or _is_observed(columns, rules, objects),
         zoned=len(by_zones.decided),
         searched=len(judged),
-        configurations=sum(one.finding.configurations for one in judged),
-        undecided={one.history.key: one.finding.reason for one in judged if one.finding.linearizable is None},
+        configurations=sum(item.finding.configurations for item in judged),
+        undecided={item.history.key: item.finding.reason for item in judged if item.finding.linearizable is None},
         anomalies=[
             anomaly_of(prefix, stuck, rules, naming, _failed(columns, rows[prefix.key], rules))
             for prefix, stuck in failing
@@ -140,20 +140,20 @@ def judge_part(columns: Columns, rules: Model, bound_ns: int, limits: Limits, na
 
 
 def _is_observed(history: Columns, model: Model, objects: Sequence[ObjectHistory]) -> bool:
-    """Whether the model could have refused any operation."""
+    """Whether the model could have rejected any operation."""
     if isinstance(model, KeyValue):  # keys that zones decide are not among the objects
         reads = [code for code, function in enumerate(history.functions) if function in READS]
         if ((history.outcome == OK) & np.isin(history.function, reads)).any():
             return True
-    return not all(model.is_blind(operation) for one in objects for operation in one.definite)
+    return not all(model.is_blind(operation) for object_ in objects for operation in object_.definite)
 
 
 def _failed(history: Columns, of_key: Ints, model: Model) -> Iterator[Placed]:
     """The failed operations among the rows of a key, as far as the model understands their values."""
     rows = of_key[history.outcome[of_key] == FAIL]
-    for place, operation in zip(history.places(rows), history.take(rows), strict=True):
+    for index, operation in zip(history.places(rows), history.take(rows), strict=True):
         with suppress(BadOperation):
-            yield placed(operation, place, model)
+            yield placed(operation, index, model)
 
 
 def check_functions(model: Model, history: Columns, named: str) -> None:
@@ -164,14 +164,14 @@ def check_functions(model: Model, history: Columns, named: str) -> None:
 
 
 def check_function(model: Model, function: str, place: int, named: str) -> None:
-    """Raises UnknownFunction if the model does not know the function of the operation at this place."""
+    """Raises UnknownFunction if the model does not know `function`. `place` is the operation's history index."""
     if not model.known(function):
         known = ", ".join(model.functions)
         raise UnknownFunction(f"model {named} knows {known}, but no {function!r}", place=place)
 
 
 def zones_of(history: Columns, model: Model, bound_ns: int) -> Zones:
-    """Decide by zones what they can decide: keys of a store or register."""
+    """Decide as many keys as possible by zones. Only key-value and register models qualify."""
     if not isinstance(model, KeyValue):
         return Zones(frozenset(), [], frozenset())
     return zones(history, initial=model.reads_at_first, bound_ns=bound_ns)
@@ -180,22 +180,22 @@ def zones_of(history: Columns, model: Model, bound_ns: int) -> Zones:
 def searched(history: Columns, model: Model, by_zones: Zones, bound_ns: int) -> list[ObjectHistory]:
     """The objects that zones did not decide."""
     names = {history.keys[code] for code in by_zones.decided}
-    found = []
+    objects = []
     for key, rows in rows_by_key(history, together=model.together):
         if model.together or key not in names:
             operations = zip(history.places(rows), history.take(rows), strict=True)
-            found.append(object_history(key, operations, model, bound_ns))
-    return found
+            objects.append(object_history(key, operations, model, bound_ns))
+    return objects
 
 
 def anomaly_of(
     prefix: ObjectHistory, stuck: Placed, model: Model, naming: Naming, failed: Iterable[Placed] = ()
 ) -> Anomaly:
-    """Why `stuck` can't be ordered. `failed` are the key's failed operations, one of which may be the cause."""
+    """Explain why `stuck` can't be ordered. `failed` holds the key's failed operations, which may be the cause."""
     writer = failed_writer(prefix, stuck, failed, model) if isinstance(model, KeyValue) else None
     operations = window(prefix, stuck)
-    if writer is not None and all(one.place != writer.place for one in operations):
-        operations = sorted([*operations, writer], key=lambda one: one.invoke_ns)
+    if writer is not None and all(other.place != writer.place for other in operations):
+        operations = sorted([*operations, writer], key=lambda other: other.invoke_ns)
     shown = [facts_of(operation, naming) for operation in operations]
     in_sentence: list[Placed] = []
     explanation = explain(prefix, stuck, naming._replace(in_sentence=in_sentence), model, writer)
@@ -206,15 +206,15 @@ def anomaly_of(
         "window": shown,
         "picture": text_picture(shown, naming.number(stuck)),
     }
-    named = {naming.number(one): one for one in (*in_sentence, stuck)}
-    others = {naming.number(one): one for one in operations if naming.number(one) not in named}
+    named = {naming.number(other): other for other in (*in_sentence, stuck)}
+    others = {naming.number(other): other for other in operations if naming.number(other) not in named}
     violation = Violation.of(
         named,
         *sorted(named),
         naming.number(stuck),
         property="linearizability",
         text=explanation,
-        window=[OperationRef.of(index, one) for index, one in others.items()],
+        window=[OperationRef.of(index, other) for index, other in others.items()],
     )
     return Anomaly(prefix.key, return_ns(stuck), facts, violation)
 
@@ -224,7 +224,7 @@ def verdict_of_parts(parts: Sequence[Part], bound_ns: int) -> Verdict:
     if not any(part.tested for part in parts):
         return Verdict(valid="unknown", checked=0, reason=NOTHING_TESTED)
     undecided = {key: why for part in parts for key, why in part.undecided.items()}
-    anomalies = sorted((one for part in parts for one in part.anomalies), key=lambda anomaly: anomaly.found_ns)
+    anomalies = sorted((anomaly for part in parts for anomaly in part.anomalies), key=lambda anomaly: anomaly.found_ns)
     zoned, keys = sum(part.zoned for part in parts), sum(part.zoned + part.searched for part in parts)
     evidence: dict[str, Any] = {
         "keys": keys,

@@ -1,4 +1,4 @@
-"""Why an operation can't be ordered, in words: the operation, and the few that conflict with it."""
+"""Explains why an operation can't be linearized, naming the few operations that conflict with it."""
 
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any, NamedTuple
@@ -17,11 +17,11 @@ ASKING = ("read", "dequeue", "pop", "txn")  # functions whose result matters mor
 
 
 class Naming(NamedTuple):
-    """How explanations name operations: by client node, function, place in the history, process and time."""
+    """How explanations name operations: by client node, function, history index, process and time."""
 
     name: Callable[[NodeId], str] | None = None
     timed: bool = True  # whether times are ns; else they count events
-    numbers: Sequence[int] | None = None  # by place, the number of the transaction that a step is part of
+    numbers: Sequence[int] | None = None  # history index -> the number of the step's transaction
     in_sentence: list[Placed] | None = None  # collects the operations that `long` names
 
     def number(self, operation: Placed) -> int:
@@ -68,12 +68,12 @@ def facts_of(operation: Placed, naming: Naming) -> dict[str, Any]:
 
 
 def plain(value: Any) -> Any:
-    """A value for programs; None for an unseen one."""
+    """A value for machine-readable evidence: UNSEEN becomes None."""
     return None if value is UNSEEN else value
 
 
 def precedes(first: Placed, second: Placed, history: ObjectHistory) -> bool:
-    """Whether one certainly ended before the other began (Herlihy and Wing's order, clocks within the bound).
+    """Whether `first` certainly ended before `second` began (Herlihy and Wing's order, given the clock bound).
 
     Within a process the history's own order counts where times are the same.
     """
@@ -92,25 +92,25 @@ def window(history: ObjectHistory, stuck: Placed) -> list[Placed]:
     Those that returned before it can be ordered without it. Order of invocation; `stuck` is always among them.
     """
     everything = (*history.definite, *history.unknown)
-    others = [one for one in everything if one is not stuck and not precedes(stuck, one, history)]
-    before = [one for one in others if precedes(one, stuck, history)]
-    latest_ns = max((one.invoke_ns for one in before), default=0)
-    last = [one for one in before if one.return_ns is not None and one.return_ns >= latest_ns]
-    beside = [one for one in others if not precedes(one, stuck, history)]
-    beside.sort(key=lambda one: (one.return_ns is None, abs(one.invoke_ns - stuck.invoke_ns)))
-    last.sort(key=lambda one: -(one.return_ns or 0))
+    others = [other for other in everything if other is not stuck and not precedes(stuck, other, history)]
+    before = [other for other in others if precedes(other, stuck, history)]
+    latest_ns = max((other.invoke_ns for other in before), default=0)
+    last = [other for other in before if other.return_ns is not None and other.return_ns >= latest_ns]
+    concurrent = [other for other in others if not precedes(other, stuck, history)]
+    concurrent.sort(key=lambda other: (other.return_ns is None, abs(other.invoke_ns - stuck.invoke_ns)))
+    last.sort(key=lambda other: -(other.return_ns or 0))
     kept = [stuck, *last[: WINDOW // 2]]
-    kept += beside[: WINDOW - len(kept)]
-    return sorted(kept, key=lambda one: one.invoke_ns)
+    kept += concurrent[: WINDOW - len(kept)]
+    return sorted(kept, key=lambda other: other.invoke_ns)
 
 
 def failed_writer(history: ObjectHistory, stuck: Placed, failed: Iterable[Placed], model: KeyValue) -> Placed | None:
-    """The last of the failed operations that would have written what `stuck` found, if nothing else wrote that."""
-    found = found_by(stuck)
-    wanted = {found, *found} if isinstance(found, tuple) else {found}
-    done = (one for one in (*history.definite, *history.unknown) if one.outcome != "fail" and one is not stuck)
+    """The last failed operation that would have written the value that `stuck` saw, if no other wrote it."""
+    observed = found_by(stuck)
+    wanted = {observed, *observed} if isinstance(observed, tuple) else {observed}
+    done = (other for other in (*history.definite, *history.unknown) if other.outcome != "fail" and other is not stuck)
     wanted -= {*map(_written_by, done), model.reads_at_first, Absent.ABSENT}
-    begun = [one for one in failed if _written_by(one) in wanted and not precedes(stuck, one, history)]
+    begun = [other for other in failed if _written_by(other) in wanted and not precedes(stuck, other, history)]
     return begun[-1] if begun else None
 
 
@@ -126,25 +126,25 @@ def explain(history: ObjectHistory, stuck: Placed, naming: Naming, model: Model,
 
     Args:
         history: the shortest failing prefix.
-        failed: see `failed_writer`.
+        failed: the failed write of the value that `stuck` saw, if `failed_writer` found one.
     """
     opening = f"{one_line(history.key)}: " if history.key else ""
     opening += f"{naming.long(stuck)} {answered(stuck)}"
-    found, why = found_by(stuck), None
+    observed, why = found_by(stuck), None
     if failed is not None:
         value = "" if failed.function == "cas" else f" of {show(failed.value)}"
         why = f"but {naming.long(failed, value)}, which would have written it, failed"
-    elif isinstance(model, KeyValue) and found is not Absent.ABSENT and found is not UNSEEN:
-        why = _lost_append(history, stuck, found, naming)
+    elif isinstance(model, KeyValue) and observed is not Absent.ABSENT and observed is not UNSEEN:
+        why = _lost_append(history, stuck, observed, naming)
         why = why or _never_or_stale(history, stuck, naming, model.reads_at_first)
     if why is None:
-        beside = [one for one in window(history, stuck) if one is not stuck]
-        why = "which no sequential order allows" + (f", given {_list(beside, naming)}" if beside else "")
+        others = [other for other in window(history, stuck) if other is not stuck]
+        why = "which no sequential order allows" + (f", given {_list(others, naming)}" if others else "")
     return f"{opening}, {why}"
 
 
 def answered(operation: Placed) -> str:
-    """The answer to the operation, in words."""
+    """Describe the operation's result."""
     if operation.outcome == "fail":
         return f"failed and found {show(operation.result)}"
     if operation.function == "cas":
@@ -160,7 +160,7 @@ def answered(operation: Placed) -> str:
 
 
 def found_by(operation: Placed) -> Any:
-    """The value that an operation found, Absent.ABSENT if it shows none."""
+    """The value that an operation observed, or Absent.ABSENT if it observed none."""
     if operation.outcome == "fail" or (operation.function == "read" and operation.outcome == "ok"):
         return operation.result
     if operation.function == "cas" and operation.outcome == "ok":
@@ -183,46 +183,56 @@ def left_by(operation: Placed) -> Any:
 
 def _never_or_stale(history: ObjectHistory, stuck: Placed, naming: Naming, start: Any) -> str | None:
     """Explain a value that was never written by then, or that was replaced and not written again."""
-    everything, found = (*history.definite, *history.unknown), found_by(stuck)
-    appended = any(one.function == "append" for one in everything)
-    if isinstance(found, tuple) or (appended and (found is None or isinstance(found, str))):
+    everything, observed = (*history.definite, *history.unknown), found_by(stuck)
+    appended = any(operation.function == "append" for operation in everything)
+    if isinstance(observed, tuple) or (appended and (observed is None or isinstance(observed, str))):
         return None
-    changes = [one for one in everything if one.function in ("write", "cas", "delete") and one.outcome != "fail"]
-    writers = [one for one in changes if left_by(one) == found and one is not stuck]
-    if not writers and found != start:
-        return f"but no operation that had begun by then wrote {show(found)}"
-    finders = [one for one in history.definite if found_by(one) == found] if len(writers) == 1 else []
-    for other in sorted(history.definite, key=lambda one: -(one.return_ns or 0)):
+    changes = [
+        operation
+        for operation in everything
+        if operation.function in ("write", "cas", "delete") and operation.outcome != "fail"
+    ]
+    writers = [operation for operation in changes if left_by(operation) == observed and operation is not stuck]
+    if not writers and observed != start:
+        return f"but no operation that had begun by then wrote {show(observed)}"
+    readers = (
+        [operation for operation in history.definite if found_by(operation) == observed] if len(writers) == 1 else []
+    )
+    for other in sorted(history.definite, key=lambda operation: -(operation.return_ns or 0)):
         left = left_by(other)
-        if left == found or left is UNSEEN or (left is Absent.ABSENT and other.function != "append"):
+        if left == observed or left is UNSEEN or (left is Absent.ABSENT and other.function != "append"):
             continue
         apart = precedes(other, stuck, history)
-        if apart and all(_settled(writer, other, history, finders) for writer in reversed(writers)):
-            undone = "nothing removed that value" if found is None else f"nothing wrote {show(found)}"
+        if apart and all(_settled(writer, other, history, readers) for writer in reversed(writers)):
+            undone = "nothing removed that value" if observed is None else f"nothing wrote {show(observed)}"
             return f"but {_noun(other, naming)} had completed before it began, and {undone} afterwards"
     return None
 
 
-def _settled(writer: Placed, other: Placed, history: ObjectHistory, finders: list[Placed]) -> bool:
-    """Whether a writer certainly took effect before `other`: it had ended, or one of the finders of its value had."""
-    return precedes(writer, other, history) or any(precedes(one, other, history) for one in finders)
+def _settled(writer: Placed, other: Placed, history: ObjectHistory, readers: list[Placed]) -> bool:
+    """Whether a write certainly took effect before `other`: it had ended, or a reader of its value had."""
+    return precedes(writer, other, history) or any(precedes(reader, other, history) for reader in readers)
 
 
-def _lost_append(history: ObjectHistory, stuck: Placed, found: Any, naming: Naming) -> str | None:
-    """A list without an item that had been appended, or with one that nothing appended; lists that only grow."""
+def _lost_append(history: ObjectHistory, stuck: Placed, observed: Any, naming: Naming) -> str | None:
+    """For append-only lists, explain a read that lacks an appended item or has one that was never appended."""
     everything = (*history.definite, *history.unknown)
-    if any(one.function in ("write", "cas", "delete") for one in everything) or not isinstance(found, tuple | None):
+    if any(operation.function in ("write", "cas", "delete") for operation in everything) or not isinstance(
+        observed, tuple | None
+    ):
         return None
-    items = found or ()
-    for one in reversed(history.definite):
-        if not precedes(one, stuck, history):
+    items = observed or ()
+    for operation in reversed(history.definite):
+        if not precedes(operation, stuck, history):
             continue
-        if one.function == "append" and one.outcome == "ok" and one.value not in items:
-            return f"but {_noun(one, naming)} had completed before it began, so {show(one.value)} is missing"
-        former = found_by(one)
+        if operation.function == "append" and operation.outcome == "ok" and operation.value not in items:
+            return (
+                f"but {_noun(operation, naming)} had completed before it began, so {show(operation.value)} is missing"
+            )
+        former = found_by(operation)
         if isinstance(former, tuple) and former != items[: len(former)]:
-            return f"but {naming.long(one)} had already returned {show(former)}, which is not a prefix of that"
-    appended = {one.value for one in everything if one.function == "append"}
+            return f"but {naming.long(operation)} had already returned {show(former)}, which is not a prefix of that"
+    appended = {operation.value for operation in everything if operation.function == "append"}
     for item in items:
         if item not in appended:
             return f"but nothing ever appended {show(item)}"
@@ -245,7 +255,10 @@ def _noun(operation: Placed, naming: Naming) -> str:
 
 
 def _list(operations: Iterable[Placed], naming: Naming) -> str:
-    return ", ".join(_noun(one, naming) if one.outcome != "info" else _unknown(one, naming) for one in operations)
+    return ", ".join(
+        _noun(operation, naming) if operation.outcome != "info" else _unknown(operation, naming)
+        for operation in operations
+    )
 
 
 def _unknown(operation: Placed, naming: Naming) -> str:

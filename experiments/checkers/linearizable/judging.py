@@ -28,26 +28,28 @@ def judge_objects(objects: Sequence[ObjectHistory], model: Model, limits: Limits
     """Decide each object, short ones first, within one deadline.
 
     In each round every undecided object gets an equal share of the remaining time; one that uses it up is tried again
-    with the time that quicker ones left.
+    with the time that faster ones left.
     """
     waiting = sorted(range(len(objects)), key=lambda number: len(objects[number].definite))
-    found: dict[int, Finding] = {}
-    with _searcher(objects, model) as (ask, workers):
+    findings: dict[int, Finding] = {}
+    with _searcher(objects, model) as (search_all, workers):
         share_s = 0.0
         while waiting:
             left_s = max(0.0, limits.deadline_s - time.monotonic())
-            if found and (left_s <= 0 or left_s * workers / len(waiting) < 2 * share_s):
+            if findings and (left_s <= 0 or left_s * workers / len(waiting) < 2 * share_s):
                 break
             share_s = left_s * workers / len(waiting)
-            found.update(ask(waiting, share_s, limits))
-            waiting = [number for number in waiting if found[number].linearizable is None and found[number].timed_out]
-    return [Judged(one, found[number]) for number, one in enumerate(objects)]
+            findings.update(search_all(waiting, share_s, limits))
+            waiting = [
+                number for number in waiting if findings[number].linearizable is None and findings[number].timed_out
+            ]
+    return [Judged(history, findings[number]) for number, history in enumerate(objects)]
 
 
 class SearchTask(NamedTuple):
     """A task for a worker process."""
 
-    number: int  # of the object
+    number: int  # index of the object
     share_s: float
     limits: Limits
 
@@ -76,7 +78,7 @@ class _Parallel:
         self.workers = workers
 
     def __call__(self, waiting: Sequence[int], share_s: float, limits: Limits) -> Iterator[tuple[int, Finding]]:
-        """Search those, the long ones first, so that the last to end is a short one."""
+        """Search these objects, longest first, so that the last one to finish is short."""
         tasks = (SearchTask(number, share_s, limits) for number in reversed(waiting))
         for task, finding in self.workers.results(tasks):
             yield task.number, finding or Finding(None, 0, "the process that searched it died; is memory short?")
@@ -86,10 +88,10 @@ class _Parallel:
 def _searcher(objects: Sequence[ObjectHistory], model: Model) -> Iterator[tuple[_Serial | _Parallel, int]]:
     """The search function, and the number of processors that it uses.
 
-    Forks only where that is safe: not beside Ray's threads.
+    Forks only where that is safe: not in a process that has Ray's threads.
     """
-    much = sum(len(one.definite) for one in objects) >= WORTHWHILE
-    count = min(cores(), len(objects)) if much else 1  # `cores` reads files
+    is_large = sum(len(history.definite) for history in objects) >= WORTHWHILE
+    count = min(cores(), len(objects)) if is_large else 1  # `cores` reads files
     workers = _started(objects, model, count) if count > 1 and "ray" not in sys.modules else None
     if workers is None:
         yield _Serial(objects, model), 1
@@ -102,7 +104,7 @@ def _searcher(objects: Sequence[ObjectHistory], model: Model) -> Iterator[tuple[
 
 def _started(objects: Sequence[ObjectHistory], model: Model, count: int) -> "Workers[SearchTask] | None":
     """The workers; None if no process can be started."""
-    import multiprocessing  # here: short histories need no other process
+    import multiprocessing  # imported late: short histories need no other process
 
     from splitbrain.experiments.checkers.linearizable.workers import Workers
 

@@ -37,7 +37,7 @@ OPEN = "(outcome = 'info' OR return_ns IS NULL)"
 def linearizable_long(
     history: LongHistory, *, model: str, clock_bound_ns: int = 0, name: Callable[[NodeId], str] | None = None
 ) -> Verdict:
-    """See `linearizable`, whose verdict this is; operations are numbered by their places in the whole history.
+    """Like `linearizable`, for a history on disk. Operations are numbered by their index in the whole history.
 
     Keys are loaded in batches of up to HELD operations. A larger key of a store without appends is judged in windows.
     Any other large key needs all its operations at once, and is undecided if they don't fit into memory.
@@ -46,8 +46,8 @@ def linearizable_long(
     """
     rules, naming = model_named(model), Naming(name)
     functions = "SELECT function, min(place) AS first FROM history GROUP BY function ORDER BY first"
-    for function, place in history.ask(functions):
-        check_function(rules, function, place, model)
+    for function, index in history.ask(functions):
+        check_function(rules, function, index, model)
     deadline_s = time.monotonic() + TIMEOUT_S + len(history) * US_AN_OPERATION / 1e6
     parts: list[Part] = []
     left = len(history)
@@ -81,7 +81,7 @@ def _judge_large(piece: Piece, rules: Model, bound_ns: int, *, limits: Limits, n
 
 
 def may_hold() -> int:
-    """How many operations may be searched at once if there is no other way; at least HELD."""
+    """The most operations that may be searched at once when windows don't suffice; at least HELD."""
     return max(HELD, may_take_mb() * 1_000_000 // BYTES_AN_OPERATION)
 
 
@@ -99,67 +99,67 @@ class LargeKey:
         return any(self.piece.where("function = 'append'"))
 
     def is_observed(self) -> bool:
-        """Whether any operation has an answer that depends on the state."""
+        """Whether any operation has a result that depends on the state."""
         return not all(map(self.rules.is_blind, self.definite()))
 
     def definite(self, from_place: int = 0) -> Iterator[Placed]:
-        """The operations of known outcome that show the state, from a place on, in order of invocation."""
-        for place, operation in self.piece.where(f"place >= ? AND NOT {OPEN}", from_place):
+        """The operations that succeeded or failed revealing the state, from an index on, in order of invocation."""
+        for index, operation in self.piece.where(f"place >= ? AND NOT {OPEN}", from_place):
             if operation.outcome == "ok" or is_answer(operation):
-                yield placed(operation, place, self.rules)
+                yield placed(operation, index, self.rules)
 
     def unknown(self) -> list[Placed]:
-        """Those of unknown outcome."""
-        return [placed(operation, place, self.rules) for place, operation in self.piece.where(OPEN)]
+        """The operations of unknown outcome."""
+        return [placed(operation, index, self.rules) for index, operation in self.piece.where(OPEN)]
 
     def failed(self) -> Iterator[Placed]:
-        """Those that certainly changed nothing."""
-        return (placed(operation, place, self.rules) for place, operation in self.piece.where("outcome = 'fail'"))
+        """The failed operations, which certainly changed nothing."""
+        return (placed(operation, index, self.rules) for index, operation in self.piece.where("outcome = 'fail'"))
 
     def until(self, place: int, most: int) -> list[tuple[int, Operation]]:
-        """The operations up to a place, at most so many."""
-        return [(one.place, one.operation) for one in islice(self.piece.where("place < ?", place), most)]
+        """The first `most` (index, operation) pairs before the history index `place`."""
+        return [(row.place, row.operation) for row in islice(self.piece.where("place < ?", place), most)]
 
 
 def _judge_in_windows(key: LargeKey, rules: KeyValue, limits: Limits, naming: Naming) -> Part:
     unknown = seen_unknown(key.unknown(), key.definite(), rules)
     search = Windows(key.name, rules, key.bound_ns, read=key.definite, unknown=unknown, most=may_hold())
-    found = search.judge(limits)
+    result = search.judge(limits)
     part = Part(
         checked=key.piece.count,
-        tested=found.condemned is not None or key.is_observed(),
+        tested=result.condemned is not None or key.is_observed(),
         zoned=0,
         searched=1,
-        configurations=found.finding.configurations,
-        undecided={key.name: found.finding.reason} if found.finding.linearizable is None else {},
+        configurations=result.finding.configurations,
+        undecided={key.name: result.finding.reason} if result.finding.linearizable is None else {},
         anomalies=[],
-        windows=found.windows,
+        windows=result.windows,
     )
-    if found.condemned is None:
+    if result.condemned is None:
         return part
-    return part._replace(anomalies=_explained(key, rules, *found.condemned, naming=naming))
+    return part._replace(anomalies=_explained(key, rules, *result.condemned, naming=naming))
 
 
-def _explained(key: LargeKey, rules: KeyValue, cut: Cut, place: int, *, naming: Naming) -> list[Anomaly]:
+def _explained(key: LargeKey, rules: KeyValue, cut: Cut, end: int, *, naming: Naming) -> list[Anomaly]:
     """Explain why no order exists after a settled cut: from the whole prefix if that fits, else from the cut."""
     limits = Limits(time.monotonic() + EXPLAINING_S, CONFIGURATIONS)
     most = may_hold()
-    before = key.until(place, most + 1)
+    before = key.until(end, most + 1)
     if len(before) <= most:
-        columns = columns_of([one for _, one in before], places=[place for place, _ in before])
+        columns = columns_of([operation for _, operation in before], places=[end for end, _ in before])
         return judge_part(columns, rules, key.bound_ns, limits, naming).anomalies
-    began = copy(rules)
-    began.initial = cut.state
-    definite = [*cut.waiting, *_until(key.definite(cut.place), place)]
-    history = ObjectHistory(key.name, definite, [one.operation for one in cut.unknown], key.bound_ns)
-    prefix, stuck = shortest_failing_prefix(history, began, limits)
-    writers = [one for one in _until(key.definite(), stuck.place) if left_by(one) == found_by(stuck)]
-    earlier = [one for one in writers if one not in prefix.definite]
-    return [anomaly_of(prefix._replace(definite=[*earlier, *prefix.definite]), stuck, began, naming, key.failed())]
+    from_cut = copy(rules)
+    from_cut.initial = cut.state
+    definite = [*cut.waiting, *_until(key.definite(cut.place), end)]
+    history = ObjectHistory(key.name, definite, [operation.operation for operation in cut.unknown], key.bound_ns)
+    prefix, stuck = shortest_failing_prefix(history, from_cut, limits)
+    writers = [operation for operation in _until(key.definite(), stuck.place) if left_by(operation) == found_by(stuck)]
+    earlier = [operation for operation in writers if operation not in prefix.definite]
+    return [anomaly_of(prefix._replace(definite=[*earlier, *prefix.definite]), stuck, from_cut, naming, key.failed())]
 
 
-def _until(operations: Iterable[Placed], place: int) -> Iterator[Placed]:
-    for one in operations:
-        if one.place >= place:
+def _until(operations: Iterable[Placed], end: int) -> Iterator[Placed]:
+    for operation in operations:
+        if operation.place >= end:
             return
-        yield one
+        yield operation

@@ -1,16 +1,15 @@
-"""The configurations that a search has seen, window by window.
+"""The search's cache of visited configurations, kept per window.
 
-A *quiet point* is a moment at which no definite operation is open. After it, only the state matters, and which
-operations of unknown outcome took effect. Configurations of a window that lies far behind are dropped, so that memory
-does not grow with the length of the history. That loses no linearization: if the search goes back so far, it only
-repeats work.
+Windows are separated by *quiescent points*, at which no definite operation is open. After such a point only the state
+matters, and which operations of unknown outcome took effect. Windows far behind are evicted, so that memory does not
+grow with the length of the history. That loses no linearization: if the search backtracks so far, it only repeats work.
 """
 
 from collections import deque
 from collections.abc import Hashable, Sequence
 
 KEPT_WINDOWS = 64
-KEPT_CONFIGURATIONS = 200_000  # as long as no more are held, all windows are kept
+KEPT_CONFIGURATIONS = 200_000  # no window is evicted while at most this many are cached
 
 
 def windows(invoke_ns: Sequence[int], return_ns: Sequence[int]) -> list[int]:
@@ -25,7 +24,7 @@ def windows(invoke_ns: Sequence[int], return_ns: Sequence[int]) -> list[int]:
 
 
 class Memory:
-    """The configurations seen. Each has the masks of unknown operations that took effect; no mask contains another."""
+    """Visited configurations, each with the minimal masks of unknown operations that had taken effect."""
 
     def __init__(self, window_of: Sequence[int]) -> None:
         self.held = 0  # configurations remembered
@@ -34,10 +33,10 @@ class Memory:
         self._kept: deque[int] = deque()  # windows in the order in which they were entered
 
     def is_new(self, lowest: int, configuration: Hashable, unknown: int) -> bool:
-        """Whether no configuration as good was seen; then this one is stored.
+        """Store the configuration and return True, unless it was visited with a subset of these unknown operations.
 
         Args:
-            lowest: the first definite operation that has not taken effect, which says in which window this is.
+            lowest: the first definite operation that has not taken effect; it determines the window.
         """
         window = self._window_of[lowest]
         seen = self._seen.get(window)
@@ -46,10 +45,10 @@ class Memory:
             self._kept.append(window)
             if self.held > KEPT_CONFIGURATIONS and len(self._kept) > KEPT_WINDOWS:
                 self.held -= len(self._seen.pop(self._kept.popleft()))
-        known = seen.get(configuration, ())
-        for mask in known:
+        masks = seen.get(configuration, ())
+        for mask in masks:
             if mask & unknown == mask:
                 return False
-        self.held += not known
-        seen[configuration] = (*(mask for mask in known if mask & unknown != unknown), unknown)
+        self.held += not masks
+        seen[configuration] = (*(mask for mask in masks if mask & unknown != unknown), unknown)
         return True

@@ -12,12 +12,12 @@ from splitbrain.experiments.checkers.linearizable.models import COMPARE_DIFFERED
 
 
 class Placed(Operation, frozen=True, gc=False, kw_only=True):
-    """An operation with its place in the whole history, which decides the order within a process.
+    """An operation with its index in the whole history, which decides the order within a process.
 
-    `function` and `value` are in the model's terms; `asked` and `given` are those of the history.
+    `function` and `value` are in the model's terms; `asked` and `given` are the originals from the history.
     """
 
-    place: int  # from 0
+    place: int  # history index, from 0
     asked: str
     given: object = None
 
@@ -26,7 +26,7 @@ class ObjectHistory(NamedTuple):
     """The operations on one object. Intervals are closed: two that touch are concurrent."""
 
     key: str
-    definite: Sequence[Placed]  # ok, or a fail that is an answer of the state; in order of invocation
+    definite: Sequence[Placed]  # ok, or a fail that reveals the state; in order of invocation
     unknown: Sequence[Placed]  # take effect any time after the invoke, or never; always treated as info
     bound_ns: int = 0  # each interval is widened by this on either side
 
@@ -34,7 +34,7 @@ class ObjectHistory(NamedTuple):
 def rows_by_key(
     history: Columns, *, together: bool = False
 ) -> Iterator[tuple[str, "np.ndarray[tuple[int], np.dtype[np.int64]]"]]:
-    """The rows of each key, keys in order of their names; `together`: one object, whatever the keys."""
+    """Yield the rows of each key, sorted by key name. With `together`, all keys form one object."""
     if together:
         yield ", ".join(sorted(key for key in history.keys if key)), np.arange(len(history))
         return
@@ -48,9 +48,9 @@ def rows_by_key(
 
 
 def key_alone(history: Columns, rows: Ints) -> Columns:
-    """The rows of one key, with their places, and without the names and values of other keys.
+    """The rows of one key, with their history indices, and without the names and values of other keys.
 
-    So what is done with them takes time by their number alone.
+    The cost of later steps then depends only on the number of these rows.
     """
     part = history.take(rows)
     value, result = part.value, part.result
@@ -58,8 +58,8 @@ def key_alone(history: Columns, rows: Ints) -> Columns:
         used, codes = np.unique(np.concatenate((value.codes, result.codes)), return_inverse=True)
         table = Values(used, value.table).decode()
         value, result = Values(codes[: len(rows)], table), Values(codes[len(rows) :], table)
-    keys, place = (history.keys[part.key[0]],), rows if part.place is None else part.place
-    return replace(part, keys=keys, key=np.zeros_like(part.key), value=value, result=result, place=place)
+    keys, indices = (history.keys[part.key[0]],), rows if part.place is None else part.place
+    return replace(part, keys=keys, key=np.zeros_like(part.key), value=value, result=result, place=indices)
 
 
 def object_history(
@@ -68,22 +68,22 @@ def object_history(
     """The history of one object, without failures that show nothing about the state.
 
     Args:
-        operations: (place in the whole history, operation), in order of invocation.
+        operations: (index in the whole history, operation), in order of invocation.
 
     Raises: BadOperation.
     """
     definite: list[Placed] = []
     unknown: list[Placed] = []
-    for place, operation in operations:
+    for index, operation in operations:
         open_ = operation.outcome == "info" or operation.return_ns is None
         if not open_ and operation.outcome != "ok" and not is_answer(operation):
             continue
-        (unknown if open_ else definite).append(placed(operation, place, model))
+        (unknown if open_ else definite).append(placed(operation, index, model))
     return ObjectHistory(key, definite, unknown, bound_ns)
 
 
 def is_answer(operation: Operation) -> bool:
-    """Whether a failed operation shows the state that it found. Errors that a service defines itself do not."""
+    """Whether a failed operation reveals the state that it saw. Errors that a service defines itself do not."""
     if operation.outcome != "fail":
         return False
     meaning = ERRORS.get(operation.error or "")
@@ -91,9 +91,9 @@ def is_answer(operation: Operation) -> bool:
 
 
 def placed(operation: Operation, place: int, model: Model) -> Placed:
-    """An operation in the model's terms."""
+    """Convert an operation to the model's terms, with its history index. Raises BadOperation."""
     function = model.aliases.get(operation.function, operation.function)
-    one = Placed(
+    indexed = Placed(
         process=operation.process,
         node=operation.node,
         workload=operation.workload,
@@ -110,9 +110,9 @@ def placed(operation: Operation, place: int, model: Model) -> Placed:
         asked=operation.function,
         given=operation.value,
     )
-    problem = model.problem(one)
+    problem = model.problem(indexed)
     if problem is not None:
         raise BadOperation(f"{operation.function}: {problem}", place=place)
-    prepared = model.prepare(one)
+    prepared = model.prepare(indexed)
     assert isinstance(prepared, Placed)
     return prepared

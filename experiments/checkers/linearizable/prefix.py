@@ -15,13 +15,13 @@ from splitbrain.experiments.checkers.linearizable.zones import Zones, zones
 def shortest_failing_prefix(
     history: ObjectHistory, model: Model, limits: Limits, furthest_ns: int = 0
 ) -> tuple[ObjectHistory, Placed]:
-    """The shortest prefix, in time, of a history that is not linearizable. What was open at its end is unknown.
+    """The shortest prefix, in time, of a history that is not linearizable. Operations open at its end become unknown.
 
-    Prefixes of a linearizable history are linearizable, so the end is found by doubling and bisection from where a
-    search got to.
+    Prefixes of a linearizable history are linearizable, so the end is found by doubling and bisection from the furthest
+    point that the search reached.
 
     Args:
-        furthest_ns: what returned before this can be ordered.
+        furthest_ns: the operations that returned before this time can be ordered.
 
     Returns: the prefix, and the last operation to return in it: all that returned before can be ordered, but not
         this one as well. Where a limit is met, the shortest prefix that is known to fail.
@@ -57,36 +57,36 @@ def shortest_prefix_that_clashes(
     and a search finds the prefix.
 
     Args:
-        key: a place in `history.keys`.
+        key: an index into `history.keys`.
     """
     rows = np.flatnonzero(history.key == key)
-    one = history.take(rows)
-    returned = np.flatnonzero((one.outcome == OK) & (one.return_ns != NEVER_NS))
-    returned = returned[np.lexsort((returned, one.return_ns[returned]))]
+    of_key = history.take(rows)
+    returned = np.flatnonzero((of_key.outcome == OK) & (of_key.return_ns != NEVER_NS))
+    returned = returned[np.lexsort((returned, of_key.return_ns[returned]))]
     good, bad = 0, len(returned)
     while bad - good > 1:
         middle = (good + bad) // 2
-        clashes = _judge_prefix(one, returned[:middle], model, bound_ns)[1].clashes
+        clashes = _judge_prefix(of_key, returned[:middle], model, bound_ns)[1].clashes
         good, bad = (good, middle) if clashes else (middle, bad)
-    if good and _judge_prefix(one, returned[:good], model, bound_ns)[1].disputed:
-        whole = object_history(history.keys[key], zip(history.places(rows), one, strict=True), model, bound_ns)
+    if good and _judge_prefix(of_key, returned[:good], model, bound_ns)[1].disputed:
+        whole = object_history(history.keys[key], zip(history.places(rows), of_key, strict=True), model, bound_ns)
         return shortest_failing_prefix(whole, model, limits)
-    prefix, found_by_zones = _judge_prefix(one, returned[:bad], model, bound_ns)
+    prefix, found_by_zones = _judge_prefix(of_key, returned[:bad], model, bound_ns)
     clashes = found_by_zones.clashes
     (stuck,) = history.places(rows[returned[bad - 1 : bad]])
     shown = sorted(prefix[row] for row in clashes[0].rows)
-    places = history.places(rows[np.array(shown)])
-    operations = [(place, one[row]) for place, row in zip(places, shown, strict=True)]
-    found = object_history(history.keys[key], operations, model, bound_ns)
+    indices = history.places(rows[np.array(shown)])
+    operations = [(index, of_key[row]) for index, row in zip(indices, shown, strict=True)]
+    reduced = object_history(history.keys[key], operations, model, bound_ns)
     done = set(history.places(rows[returned[:bad]]))
-    definite = [operation for operation in found.definite if operation.place in done]
-    begun = [operation for operation in found.definite if operation.place not in done]
-    shortest = found._replace(definite=definite, unknown=[*found.unknown, *begun])
+    definite = [operation for operation in reduced.definite if operation.place in done]
+    begun = [operation for operation in reduced.definite if operation.place not in done]
+    shortest = reduced._replace(definite=definite, unknown=[*reduced.unknown, *begun])
     return shortest, next(operation for operation in definite if operation.place == stuck)
 
 
 def _judge_prefix(history: Columns, returned: Ints, model: Model, bound_ns: int) -> tuple[list[int], Zones]:
-    """The rows of the prefix that ends when these have returned, and its zones; what had not returned is open."""
+    """The rows and zones of the prefix that ends with `returned`. Later returns become unknown outcomes."""
     assert isinstance(model, KeyValue), "zones judge nothing else"
     end_ns = history.return_ns[returned[-1]] + 2 * bound_ns
     done = np.zeros(len(history), dtype=bool)

@@ -1,4 +1,4 @@
-"""The linearizability of a run's history, each workload by its own model."""
+"""The linearizability of a run's history, checking each workload against its model."""
 
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
@@ -35,19 +35,19 @@ def linearizable_run(
     may be linearizable though the transactions are not serializable.
 
     Args:
-        models: workload -> model; None: as its class says.
+        models: workload -> model; by default the model that its class declares.
 
-    Returns: unknown as well if a model does not understand what the workload asked for.
+    Returns: unknown as well if a model does not understand the workload's operations.
     """
     try:
         if isinstance(history, LongHistory) and not any(model in APART for model in (models or {}).values()):
             return _of_long(history, clock_bound_ns=clock_bound_ns, name=name, models=models or {})
-        return _of_held(history, clock_bound_ns=clock_bound_ns, name=name, models=models or {})
+        return _of_in_memory(history, clock_bound_ns=clock_bound_ns, name=name, models=models or {})
     except (UnusableModel, BadOperation) as error:
         return Verdict(valid="unknown", checked=0, reason=str(error))
 
 
-def _of_held(
+def _of_in_memory(
     history: Sequence[Operation],
     *,
     clock_bound_ns: int,
@@ -55,10 +55,10 @@ def _of_held(
     models: Mapping[str, str],
 ) -> Verdict:
     """The verdict on a history in memory."""
-    known = {one.workload: model_of(one.workload, models) for one in history}
-    parts: dict[str, list[Operation]] = {model: [] for model in known.values()}
-    for one in history:
-        parts[known[one.workload]].append(one)
+    model_by_workload = {operation.workload: model_of(operation.workload, models) for operation in history}
+    parts: dict[str, list[Operation]] = {model: [] for model in model_by_workload.values()}
+    for operation in history:
+        parts[model_by_workload[operation.workload]].append(operation)
     verdicts = {
         model: _of_model(part, model, clock_bound_ns=clock_bound_ns, name=name) for model, part in parts.items()
     }
@@ -90,13 +90,13 @@ def _of_long(
 
 
 def model_of(workload: str, models: Mapping[str, str]) -> str:
-    """The model of a workload by its name in the experiment."""
+    """The model of a workload, given its name in the experiment."""
     kind = WORKLOADS.get(workload)
     return models.get(workload) or (kind.model if kind is not None else MODEL)
 
 
 def _together(verdicts: Mapping[str, Verdict]) -> Verdict:
-    """One verdict of those by several models: invalid if one is, else unknown if one is."""
+    """Merge the verdicts of several models: invalid if any is, else unknown if any is."""
     broken = [model for model, verdict in verdicts.items() if verdict.valid is False]
     unknown = [model for model, verdict in verdicts.items() if verdict.valid == "unknown"]
     evidence: dict[str, Any] = {"models": {model: verdict.evidence for model, verdict in verdicts.items()}}

@@ -2,7 +2,7 @@
 
 Sources: Wing and Gong, "Testing and verifying concurrent objects", JPDC 17, 1993; Lowe, "Testing for
 linearizability", Concurrency and Computation 29(4), 2017. The last rule below is ours; for registers whose values are
-unique it comes to the zones of Gibbons and Korach, "Testing shared memories", SIAM J. Computing 26(4), 1997.
+unique it amounts to the zones of Gibbons and Korach, "Testing shared memories", SIAM J. Computing 26(4), 1997.
 
 The search holds a *configuration*: which operations have taken effect, and the state that they left. The next one to
 take effect may be any that was invoked before the earliest return among those still to come (that operation is *due*).
@@ -13,7 +13,7 @@ Five rules keep the number of configurations small, none of which loses a linear
   in any linearization it could be moved forward to that point.
 - An operation of unknown outcome may take effect at any time from its invoke on, or never.
 - A configuration seen before, or one that differs from it only in that more unknown ones took effect, is not entered
-  again: whatever can follow it can follow the one seen before. Of unknown ones that are alike the earliest goes first.
+  again: whatever can follow it can follow the one seen before. Of identical unknown ones the earliest goes first.
 - A state is not left while a remaining operation needs it and no remaining operation could restore it.
 """
 
@@ -31,7 +31,7 @@ from splitbrain.experiments.checkers.linearizable.models import REFUSED, Model, 
 from splitbrain.experiments.checkers.linearizable.objects import ObjectHistory, Placed
 
 NEVER_NS = 1 << 63
-LOOK_AT_CLOCK_EVERY = 256  # turns of the loop
+LOOK_AT_CLOCK_EVERY = 256  # loop iterations
 
 Question: TypeAlias = tuple[str, Value, Value, Outcome]
 """function, value, result, outcome: the arguments of `Model.step`"""
@@ -45,7 +45,7 @@ class Limits(NamedTuple):
 
 
 class Finding(NamedTuple):
-    """The result of a method for one object."""
+    """The result of checking one object."""
 
     linearizable: bool | None  # None: it gave up
     configurations: int
@@ -67,13 +67,13 @@ class Frame:
         self.looked: list[int] = []  # read-only operations that took effect on entering
         self.candidates: list[int] = []  # definite ones that may come next
         self.due = -1
-        self.choices: list[tuple[int, State]] = []  # tried from the end; ~n is the n-th unknown one
+        self.choices: list[tuple[int, State]] = []  # tried last to first; ~n is the n-th unknown operation
         self.expanded = False  # whether all choices have been listed
         self.taken = -1  # the definite operation that is being tried, -1 if none
 
 
 class Search:
-    """One search. Definite operations are numbered in order of invocation; those to come form a linked list."""
+    """One search. Definite operations are numbered in order of invocation; the remaining ones form a linked list."""
 
     def __init__(self, history: ObjectHistory, model: Model) -> None:
         self.history = history
@@ -83,12 +83,12 @@ class Search:
         bound = history.bound_ns
         definite = history.definite
         self.count = count = len(definite)
-        self.asked = [_question(operation) for operation in definite]
+        self.asked = [_step_arguments(operation) for operation in definite]
         self.looks = [model.only_looks(operation.function, operation.outcome) for operation in definite]
         self.invoke = [operation.invoke_ns - bound for operation in definite]
         self.due_ns = [return_ns(operation) + bound for operation in definite]
         self.before = _process_order(history)
-        self.after = [*range(1, count + 1), 0]  # the list of those to come; its head is number `count`
+        self.after = [*range(1, count + 1), 0]  # linked list of remaining operations; its head is `count`
         self.ahead = [count, *range(count)]
         self.waits = [True] * count
         self.unknown_asked = [(operation.function, operation.value) for operation in history.unknown]
@@ -135,20 +135,20 @@ class Search:
         return Finding(False, self.configurations, furthest_ns=self.furthest_ns)
 
     def order(self) -> list[tuple[int, State]]:
-        """The linearization that was found: operations, ~n for the n-th unknown one, each with the state after it."""
+        """The linearization that was found, as (operation, state after it); ~n is the n-th unknown operation."""
         assert self.last is not None, "only a search that came to its end has one"
-        found: list[tuple[int, State]] = []
+        linearization: list[tuple[int, State]] = []
         for frame, following in pairwise((*self.frames, self.last)):
-            found += [(number, frame.state) for number in frame.looked]
+            linearization += [(number, frame.state) for number in frame.looked]
             unknown = following.unknown & ~frame.unknown
-            found.append((frame.taken if not unknown else ~(unknown.bit_length() - 1), following.state))
-        return [*found, *((number, self.last.state) for number in self.last.looked)]
+            linearization.append((frame.taken if not unknown else ~(unknown.bit_length() - 1), following.state))
+        return [*linearization, *((number, self.last.state) for number in self.last.looked)]
 
     def give_up(self, reason: str, *, timed_out: bool = False) -> Finding:
         return Finding(None, self.configurations, reason, timed_out=timed_out)
 
     def enter(self, frame: Frame) -> bool:
-        """Go on to a configuration, unless one as good was seen. Returns: whether nothing is left to order."""
+        """Enter a configuration, unless a visited one subsumes it. Returns whether all operations are now ordered."""
         self.look(frame)
         if self.after[self.count] == self.count:
             self.last = frame
@@ -177,8 +177,8 @@ class Search:
         limit_ns = NEVER_NS
         number = after[self.count]
         while number != self.count and invoke[number] <= limit_ns:
-            held_up = before[number] >= 0 and waits[before[number]]
-            if not held_up:
+            blocked = before[number] >= 0 and waits[before[number]]
+            if not blocked:
                 if self.looks[number] and self.step(frame.state, *self.asked[number]) is not REFUSED:
                     self.lift(number)
                     self.mark(frame, number)
@@ -206,7 +206,7 @@ class Search:
         frame.choices = ranked[0] + ranked[1]
 
     def outcomes(self, state: State, choice: int) -> Iterable[State]:
-        """The states that an operation may leave; those of an unknown one that changes nothing are left out."""
+        """The possible states after an operation. For an unknown operation, the unchanged state is left out."""
         if choice < 0:
             function, value = self.unknown_asked[~choice]
             return [after for after in self.effects(state, function, value) if after != state]
@@ -216,20 +216,20 @@ class Search:
     def open_unknown(self, frame: Frame) -> list[int]:
         """Operations of unknown outcome that may take effect now, as complements of their numbers."""
         limit_ns = self.due_ns[frame.due]
-        found = []
+        choices = []
         for mask, numbers in self.classes:
             taken = (frame.unknown & mask).bit_count()
-            # Of those that are alike the earliest goes first: whatever can follow a later one can follow it.
+            # Of identical operations the earliest goes first: whatever can follow a later one can follow it.
             for number in numbers[taken:] if not self.any_held_up else numbers:
                 if self.unknown_invoke[number] > limit_ns:
                     break
                 if not frame.unknown >> number & 1 and not self.held_up(number):
-                    found.append(~number)
+                    choices.append(~number)
                     break
-        return found
+        return choices
 
     def held_up(self, unknown: int) -> bool:
-        """Whether an operation that its process ended before this one has not taken effect yet."""
+        """Whether an earlier operation of this unknown operation's process has yet to take effect."""
         return any(self.waits[number] for number in self.unknown_before[unknown])
 
     def take(self, frame: Frame, choice: int, state: State) -> Frame:
@@ -243,7 +243,7 @@ class Search:
         return following
 
     def mark(self, frame: Frame, number: int) -> None:
-        """Note that a definite operation took effect: `lowest` is the first that did not, `mask` the later ones."""
+        """Record that a definite operation took effect. `lowest` is the first that has not; `mask` marks later ones."""
         mask = frame.mask | 1 << number - frame.lowest
         if mask & 1:
             run = (mask ^ (mask + 1)).bit_length() - 1
@@ -275,14 +275,14 @@ class Search:
 
 
 def _classes(unknown: Sequence[Placed]) -> list[tuple[int, list[int]]]:
-    """Operations of unknown outcome that are alike, in order of invocation: their mask and their numbers."""
+    """Group unknown operations by function and value, as (mask, numbers in order of invocation)."""
     alike: dict[Hashable, list[int]] = defaultdict(list)
     for number in sorted(range(len(unknown)), key=lambda number: unknown[number].invoke_ns):
         alike[unknown[number].function, unknown[number].value].append(number)
     return [(sum(1 << number for number in numbers), numbers) for numbers in alike.values()]
 
 
-def _question(operation: Operation) -> Question:
+def _step_arguments(operation: Operation) -> Question:
     return operation.function, operation.value, operation.result, operation.outcome
 
 
@@ -292,7 +292,7 @@ def return_ns(operation: Operation) -> int:
 
 
 def _process_order(history: ObjectHistory) -> list[int]:
-    """For each definite operation the one that its process ended before, if times alone don't show it; else -1."""
+    """For each definite operation, its predecessor in its process if times alone don't order them; else -1."""
     last: dict[int, int] = {}
     before = []
     for number, operation in enumerate(history.definite):
@@ -305,7 +305,7 @@ def _process_order(history: ObjectHistory) -> list[int]:
 
 
 def _process_order_of_unknown(history: ObjectHistory) -> list[list[int]]:
-    """For each unknown operation the definite ones that its process ended before, if times alone don't show it."""
+    """For each unknown operation, its definite predecessors in its process that times alone don't order."""
     by_process: dict[int, list[int]] = defaultdict(list)
     for number, operation in enumerate(history.definite):
         by_process[operation.process].append(number)
@@ -331,7 +331,7 @@ def search(history: ObjectHistory, model: Model, limits: Limits) -> Finding:
     """Decide whether the operations on one object have a linearization.
 
     Sound: "not linearizable" only after all orders have been excluded, and "linearizable" only if one was found.
-    Complete but for the limits: beyond them the outcome is None. The problem is NP-complete (Gibbons and Korach, 1997):
+    Complete up to the limits: beyond them the outcome is None. The problem is NP-complete (Gibbons and Korach, 1997):
     time and memory grow linearly with histories of real systems, and exponentially with the number of writers that are
     open at once in the worst case.
     """

@@ -13,14 +13,14 @@ from multiprocessing.connection import Connection, Pipe, wait
 from typing import Any, Generic, NoReturn, TypeVar, cast
 
 Task = TypeVar("Task")
-LOOK_EVERY_S = 0.5  # how often a busy worker checks that its parent is alive
+LOOK_EVERY_S = 0.5  # interval at which a busy worker checks that its parent is alive
 
 
 class Workers(Generic[Task]):
-    """Some processes that apply one function to whatever they are sent."""
+    """A pool of processes that apply one function to the tasks that they are sent."""
 
     def __init__(self, function: Callable[[Task], Any], count: int) -> None:
-        """Start them. Raises OSError if none can be."""
+        """Fork up to `count` workers. Raises OSError if none can be started."""
         self._function = function
         self._processes: dict[Connection, int] = {}
         for _ in range(count):
@@ -35,36 +35,36 @@ class Workers(Generic[Task]):
         return len(self._processes)
 
     def _start(self) -> None:
-        here, there = Pipe()
+        parent_end, child_end = Pipe()
         parent = os.getpid()
         process = os.fork()
         if not process:
-            for connection in (here, *self._processes):  # they close with the parent, if no other process has them
+            for connection in (parent_end, *self._processes):  # so that they close when the parent exits
                 connection.close()
-            _work(self._function, there, parent)
-        there.close()
-        self._processes[here] = process
+            _work(self._function, child_end, parent)
+        child_end.close()
+        self._processes[parent_end] = process
 
     def results(self, tasks: Iterable[Task]) -> Iterator[tuple[Task, Any]]:
         """Each task with its result, in order of completion. The result is None if the task's process died."""
-        left = iter(tasks)
-        going: dict[Connection, Task] = {}
+        pending = iter(tasks)
+        running: dict[Connection, Task] = {}
         while True:
-            for connection in self._processes.keys() - going.keys():
-                for task in islice(left, 1):
+            for connection in self._processes.keys() - running.keys():
+                for task in islice(pending, 1):
                     connection.send(task)
-                    going[connection] = task
-            if not going:
+                    running[connection] = task
+            if not running:
                 break
-            for ended in wait(list(going)):
+            for ended in wait(list(running)):
                 connection = cast(Connection, ended)
-                task = going.pop(connection)
+                task = running.pop(connection)
                 try:
                     yield task, connection.recv()
                 except EOFError:
                     self._replace(connection)
                     yield task, None
-        yield from ((task, None) for task in left)  # no worker is left
+        yield from ((task, None) for task in pending)  # no worker is left
 
     def begin(self, task: Task) -> Callable[[], Any]:
         """Give a task to the first process. Returns a function that waits for its result (None if it died)."""
@@ -96,8 +96,8 @@ class Workers(Generic[Task]):
         self._processes.clear()
 
 
-def _work(function: Callable[[Task], Any], there: Connection, parent: int) -> NoReturn:
-    """Work until nothing more comes. An interrupt ends it silently: the parent reports it."""
+def _work(function: Callable[[Task], Any], connection: Connection, parent: int) -> NoReturn:
+    """Run tasks until the connection closes. An interrupt ends the worker silently: the parent reports it."""
 
     def look(*_: object) -> None:
         if os.getppid() != parent:
@@ -110,7 +110,7 @@ def _work(function: Callable[[Task], Any], there: Connection, parent: int) -> No
         signal.setitimer(signal.ITIMER_REAL, LOOK_EVERY_S, LOOK_EVERY_S)
         gc.freeze()  # inherited objects stay shared with the parent unless they are changed
         while True:
-            there.send(function(there.recv()))
+            connection.send(function(connection.recv()))
     except (EOFError, OSError, MemoryError):
         pass
     finally:

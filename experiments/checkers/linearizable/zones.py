@@ -6,7 +6,7 @@ The *cluster* of a value is its write and its reads. Its *zone* lies between its
 g: *forward*, [f, g], if f < g, because the register then held the value all the time from f to g; else *backward*, [g,
 f]: there is a moment that lies inside all its operations. A history is linearizable iff
 
-- no read finds a value that was never written, nor returns before the write of its value was called,
+- no read returns a value that was never written, nor returns before the write of its value was called,
 - no two forward zones overlap, and
 - no backward zone lies inside a forward one.
 
@@ -29,7 +29,7 @@ BEFORE_ALL_NS = NIL
 
 
 class Clash(NamedTuple):
-    """A key that is not linearizable, and the operations that show it, as rows of the history."""
+    """A key that is not linearizable, and the history rows that witness it."""
 
     key: int
     kind: str  # never-written, read-before-write, two values at once, value inside another
@@ -40,12 +40,12 @@ class Zones(NamedTuple):
     """The result for the keys that this method can decide."""
 
     decided: frozenset[int]
-    clashes: list[Clash]  # one a key at most
+    clashes: list[Clash]  # at most one per key
     disputed: frozenset[int]  # the result depends on ties or on the clock bound, so a search must decide
 
 
 class Operations(NamedTuple):
-    """The reads and writes that count, as columns; `row` is the place in the history."""
+    """The relevant reads and writes, as columns. `row` is the index in the history."""
 
     row: Ints
     key: NDArray[np.int32]
@@ -55,7 +55,7 @@ class Operations(NamedTuple):
     end: Ints
 
     def pick(self, which: Ints | NDArray[np.bool_]) -> Operations:
-        """Some of them: places, or a mask."""
+        """Select operations by indices or by a mask."""
         row, key, value, writes, call, end = self
         return Operations(row[which], key[which], value[which], writes[which], call[which], end[which])
 
@@ -80,12 +80,12 @@ def zones(history: Columns, *, initial: object = None, bound_ns: int = 0) -> Zon
         return Zones(frozenset(codes), _named(strict, operations), frozenset())
     # The order above is stricter than the real one, so keys that are valid by it are valid. The others are judged again
     # by a looser order.
-    condemned = {clash.key for clash in strict}
-    suspects = operations.row[np.isin(operations.key, sorted(condemned))]
+    failing = {clash.key for clash in strict}
+    suspects = operations.row[np.isin(operations.key, sorted(failing))]
     part = operations.pick(np.isin(operations.row, suspects))
     widened = part._replace(call=_shift(part.call, -bound_ns), end=_shift(part.end, bound_ns))
     loose = _clashes(widened, start)
-    disputed = frozenset(condemned - {clash.key for clash in loose})
+    disputed = frozenset(failing - {clash.key for clash in loose})
     return Zones(frozenset(codes) - disputed, _named(loose, part), disputed)
 
 
@@ -137,7 +137,7 @@ def _repeated(operations: Operations, start: int | None) -> NDArray[np.bool_]:
 
 
 def _process_order_matters(history: Columns, operations: Operations, bound_ns: int) -> bool:
-    """Whether a process's order says more than (widened) times do: its operations touch, or clocks may be off."""
+    """Whether process order adds to real-time order: a process's operations touch, or clocks may be off."""
     if bound_ns:
         return True
     process, ends = history.process[operations.row], operations.end != NEVER_NS
@@ -149,7 +149,7 @@ def _process_order_matters(history: Columns, operations: Operations, bound_ns: i
 
 
 def _ranks(history: Columns, operations: Operations) -> Operations:
-    """The same operations with calls and returns as places in one order that respects times and processes.
+    """The same operations with calls and returns as ranks in one order that respects times and processes.
 
     Within one moment, the returns of earlier operations come first, then operations of zero length in the history's
     order, then the calls of operations that end later.
@@ -167,7 +167,7 @@ def _ranks(history: Columns, operations: Operations) -> Operations:
 
 
 def _clashes(operations: Operations, start: int | None) -> list[Clash]:
-    """The keys that are not linearizable, each with its first clash of a kind; rows are places in `operations`."""
+    """The first clash of each key that is not linearizable. Its rows are indices into `operations`."""
     if not len(operations.row):
         return []
     key, value, writes, call, end = operations[1:]
@@ -177,21 +177,21 @@ def _clashes(operations: Operations, start: int | None) -> list[Clash]:
     initial = ~written & (value[begins] == start) if start is not None else np.zeros(len(begins), dtype=bool)
     read = sizes > written  # an unread write of unknown outcome is left out
     counts = read | (end[begins] != NEVER_NS)
-    found: dict[int, Clash] = {}
+    by_key: dict[int, Clash] = {}
     for cluster in np.flatnonzero(~written & ~initial).tolist():
-        found.setdefault(
+        by_key.setdefault(
             int(key[begins[cluster]]), Clash(int(key[begins[cluster]]), "never-written", (begins[cluster],))
         )
     write_of = np.repeat(begins, sizes)
     early = ~writes & writes[write_of] & (end < call[write_of])
-    for place in np.flatnonzero(early).tolist():
-        found.setdefault(int(key[place]), Clash(int(key[place]), "read-before-write", (int(write_of[place]), place)))
+    for index in np.flatnonzero(early).tolist():
+        by_key.setdefault(int(key[index]), Clash(int(key[index]), "read-before-write", (int(write_of[index]), index)))
     first_end = np.where(initial, BEFORE_ALL_NS, np.minimum.reduceat(end, begins))
     last_call = np.maximum.reduceat(call, begins)
     clusters = Clusters(key[begins], first_end, last_call, begins, sizes)
     for clash in _overlaps(clusters, counts, operations):
-        found.setdefault(clash.key, clash)
-    return list(found.values())
+        by_key.setdefault(clash.key, clash)
+    return list(by_key.values())
 
 
 class Clusters(NamedTuple):
@@ -212,23 +212,23 @@ def _overlaps(clusters: Clusters, counts: NDArray[np.bool_], operations: Operati
     clashes = []
     # Sorted by their begin, zones overlap iff two neighbours do.
     meets = np.flatnonzero((key[1:] == key[:-1]) & (begin[1:] < stop[:-1]))
-    for place in meets.tolist():
-        rows = _witnesses(clusters, (forward[place], forward[place + 1]), operations)
-        clashes.append(Clash(int(key[place]), "two values at once", rows))
+    for index in meets.tolist():
+        rows = _witnesses(clusters, (forward[index], forward[index + 1]), operations)
+        clashes.append(Clash(int(key[index]), "two values at once", rows))
     backward = np.flatnonzero(counts & (clusters.first_end >= clusters.last_call))
     if not len(forward) or not len(backward):
         return clashes
     # (key, time) as one number, so that one binary search serves all keys.
     ends = np.unique(np.concatenate([begin, clusters.last_call[backward]]), return_inverse=True)[1]
     width = np.int64(len(ends) + 1)
-    place_of = key.astype(np.int64) * width + ends[: len(begin)]
+    zone_starts = key.astype(np.int64) * width + ends[: len(begin)]
     wanted = clusters.key[backward].astype(np.int64) * width + ends[len(begin) :]
-    before = np.searchsorted(place_of, wanted, side="left") - 1  # the last forward zone that begins before
+    before = np.searchsorted(zone_starts, wanted, side="left") - 1  # the last forward zone that begins before
     around = np.maximum(before, 0)
     inside = (before >= 0) & (key[around] == clusters.key[backward]) & (clusters.first_end[backward] < stop[around])
-    for place in np.flatnonzero(inside).tolist():
-        rows = _witnesses(clusters, (forward[around[place]], backward[place]), operations)
-        clashes.append(Clash(int(clusters.key[backward[place]]), "value inside another", rows))
+    for index in np.flatnonzero(inside).tolist():
+        rows = _witnesses(clusters, (forward[around[index]], backward[index]), operations)
+        clashes.append(Clash(int(clusters.key[backward[index]]), "value inside another", rows))
     return clashes
 
 
@@ -246,5 +246,5 @@ def _witnesses(clusters: Clusters, pair: tuple[int, int], operations: Operations
 
 
 def _named(clashes: list[Clash], operations: Operations) -> list[Clash]:
-    """The same clashes with rows of the history."""
-    return [clash._replace(rows=tuple(int(operations.row[place]) for place in clash.rows)) for clash in clashes]
+    """Translate the rows of clashes from indices into `operations` to rows of the history."""
+    return [clash._replace(rows=tuple(int(operations.row[index]) for index in clash.rows)) for clash in clashes]

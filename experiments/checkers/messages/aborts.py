@@ -1,7 +1,7 @@
-"""The transactions that are aborted as far as their producers know, by their calls to the keeper.
+"""Finds the transactions that their producers consider aborted, from their calls to the transaction coordinator.
 
-A log's own history shows only the keeper's decisions. If a wrong keeper commits a transaction that its producer has
-aborted, that history is consistent.
+A log's own history shows only the coordinator's decisions. If a faulty coordinator commits a transaction that its
+producer has aborted, that history alone looks consistent.
 """
 
 from splitbrain.actors.history import CallBegan, CallEnded
@@ -10,24 +10,26 @@ from splitbrain.experiments.recording import Recording, of_kinds
 
 
 def aborted_by_producers(run: Recording) -> frozenset[Name]:
-    """The transactions on a log, as (producer, life), whose producer asked to abort or was refused the commit.
+    """The transactions on a log, as (producer, epoch), whose producer requested an abort or was refused the commit.
 
     Args:
         run: the recording of the log's service.
     """
-    included, aborted = set[tuple[str, Name]](), set[tuple[str, Name]]()  # (keeper, transaction)
+    included, aborted = set[tuple[str, Name]](), set[tuple[str, Name]]()  # (coordinator, transaction)
     commits: dict[int, tuple[str, Name]] = {}  # process -> its open call
     prefix = f"{run.topology.focus}/"
-    for seen in of_kinds((run.whole or run).events, CallBegan, CallEnded):
-        match seen.event:
-            case CallBegan(function="include", service=keeper, value=(int(producer), int(life), tuple(partitions))):
-                if any(str(one).startswith(prefix) for one in partitions):
-                    included.add((keeper, (producer, life)))
-            case CallBegan(process, function="end", service=keeper, value=(int(producer), int(life), commit, *_)):
+    for entry in of_kinds((run.whole or run).events, CallBegan, CallEnded):
+        match entry.event:
+            case CallBegan(
+                function="include", service=coordinator, value=(int(producer), int(epoch), tuple(partitions))
+            ):
+                if any(str(partition).startswith(prefix) for partition in partitions):
+                    included.add((coordinator, (producer, epoch)))
+            case CallBegan(process, function="end", service=coordinator, value=(int(producer), int(epoch), commit, *_)):
                 if commit:
-                    commits[process] = keeper, (producer, life)
+                    commits[process] = coordinator, (producer, epoch)
                 else:
-                    aborted.add((keeper, (producer, life)))
+                    aborted.add((coordinator, (producer, epoch)))
             case CallEnded(process, error=error) if process in commits:
                 transaction = commits.pop(process)
                 if error is not None and error.startswith("refused"):

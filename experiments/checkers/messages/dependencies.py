@@ -1,4 +1,4 @@
-"""Checks that transactions of a log depend on each other in one direction: none reads from one that comes after it.
+"""Checks that a log's transactions have no dependency cycle: none reads from one that comes after it.
 
 Offsets do not order transactions: a log takes each record as it comes, so two open transactions may write their
 partitions in different orders. Such cycles of writes (G0) are no anomaly here, nor in Jepsen's test.
@@ -20,49 +20,51 @@ from splitbrain.experiments.checkers.transactions.judging import cycles_of
 
 
 def circles(history: Sequence[Operation]) -> Iterator[tuple[str, dict[str, Any]]]:
-    """The `cycles` of a history whose traffic is not at hand."""
+    """Like `cycles`, but computes the traffic from the history."""
     return cycles(history, traffic_of(history))
 
 
 def cycles(history: Sequence[Operation], traffic: Traffic) -> Iterator[tuple[str, dict[str, Any]]]:
     """Cycles of transactions, in which each precedes the next by a read or by time."""
     senders = _senders(traffic)
-    shown = [
+    reads_from = [
         (sender, read.place, (read.partition, value))
         for read in traffic.reads
         for _, value in read.records
         if (sender := senders.get((read.partition, value))) is not None
     ]
-    source, target = (np.array([pair[side] for pair in shown], np.int64) for side in (0, 1))
-    graph = edges(source, target, WR, np.arange(len(shown)))
+    source, target = (np.array([pair[side] for pair in reads_from], np.int64) for side in (0, 1))
+    graph = edges(source, target, WR, np.arange(len(reads_from)))
     columns = columns_of(history)
-    found = cycles_of(columns, (graph, len(columns)))
-    for kind, of_kind in found.cycles.items():
+    result = cycles_of(columns, (graph, len(columns)))
+    for kind, of_kind in result.cycles.items():
         for cycle in of_kind:
-            reasons = [_hop(hop, history, shown[hop.row][2]) for hop in cycle]
+            reasons = [_hop(hop, history, reads_from[hop.row][2]) for hop in cycle]
             operations = sorted({hop.source for hop in cycle})
             yield kind, {"operations": operations, "what": ", ".join(reasons[:-1]) + f", but {reasons[-1]}"}
-    for kind, size in found.proven.items():
-        if kind not in found.cycles:
+    for kind, size in result.proven.items():
+        if kind not in result.cycles:
             yield kind, {"what": f"{size:,} transactions contain such a cycle; the search for a short one gave up"}
 
 
 def overtaking(traffic: Traffic) -> Iterator[tuple[str, dict[str, Any]]]:
-    """Records that precede those of a transaction which had committed when they were sent: their own had polled it."""
+    """Records stored before those of a transaction that their own transaction had already polled."""
     senders = _senders(traffic)
     sends = defaultdict[int, list[Written]](list)
     for write in traffic.writes:
         sends[write.place].append(write)
-    for place in sorted(sends.keys() & {read.place for read in traffic.reads}):
-        own, polled = iter(sends[place]), set[int | None]()
-        for step in steps_of(sends[place][0].operation):
+    for index in sorted(sends.keys() & {read.place for read in traffic.reads}):
+        own, polled = iter(sends[index]), set[int | None]()
+        for step in steps_of(sends[index][0].operation):
             if step[0] == "poll":
                 polled.update(senders.get((key, value)) for key, records in polls_in(step) for _, value in records)
             elif step[0] == "send" and (write := next(own)).first is not None:
-                earlier = (one for other in polled if other not in (None, place) for one in sends[other or 0])
-                passed = [one for one in earlier if one.partition == write.partition and (one.first or 0) > write.first]
+                earlier = (send for other in polled if other not in (None, index) for send in sends[other or 0])
+                passed = [
+                    send for send in earlier if send.partition == write.partition and (send.first or 0) > write.first
+                ]
                 if passed:
-                    yield "G1c", _overtaken(write, min(passed, key=lambda one: one.name))
+                    yield "G1c", _overtaken(write, min(passed, key=lambda send: send.name))
 
 
 def _overtaken(write: Written, passed: Written) -> dict[str, Any]:
@@ -84,9 +86,9 @@ def _senders(traffic: Traffic) -> dict[tuple[str, Any], int | None]:
 
 def _hop(hop: Hop, history: Sequence[Operation], record: tuple[str, Any]) -> str:
     """Why one operation comes before another."""
-    one, other = (named(history[place], place) for place in (hop.source, hop.target))
+    source, target = (named(history[index], index) for index in (hop.source, hop.target))
     if hop.kind == REALTIME:
-        return f"{one} had completed before {other} began"
+        return f"{source} had completed before {target} began"
     if hop.kind == PROCESS:
-        return f"{one} came before {other}"
-    return f"{other} read the {record[1]} that {one} sent to partition {record[0]}"
+        return f"{source} came before {target}"
+    return f"{target} read the {record[1]} that {source} sent to partition {record[0]}"

@@ -64,7 +64,7 @@ def kafka(history: Sequence[Operation], *, initial: Any = None, policy: Policy |
         raise UnusableModel("kafka: a log is empty at first; leave --initial out")
     refuse_unknown(history, KNOWN, "kafka")
     refuse_misshapen(history)
-    operations = list(history)  # a history in columns makes its operations anew in each pass
+    operations = list(history)  # a columnar history would rebuild its operations on every pass
     traffic = traffic_of(operations)._replace(policy=policy or KEEPS_ALL)
     gaps, unknown = _gaps(operations, traffic, is_policy_known=policy is not None)
     found = by_partition(traffic._replace(reads=traffic.reads + gaps), in_real_time=False)
@@ -79,14 +79,18 @@ def kafka(history: Sequence[Operation], *, initial: Any = None, policy: Policy |
 def _gaps(history: Sequence[Operation], traffic: Traffic, *, is_policy_known: bool) -> tuple[list[Read], str]:
     """The gaps of `unpolled` that are certain losses, and why the others leave the verdict unknown.
 
-    Nobody reads the log of a `log-client` again in the end, so what its polls of unknown outcome may have consumed
+    The log of a `log-client` is not read again at the end, so what its polls of unknown outcome may have consumed
     counts as `unseen`, like its last records.
     """
     if removes_records(traffic.policy):
         return [], ""
     is_group = any(is_of_log_client(read.operation) for read in traffic.reads[:1])
     gaps = list(unpolled(traffic, from_first_poll=is_group))
-    hiding = next(((place, one) for place, one in enumerate(history) if hides_polls(one)), None) if gaps else None
+    hiding = (
+        next(((index, operation) for index, operation in enumerate(history) if hides_polls(operation)), None)
+        if gaps
+        else None
+    )
     certain = [gap for gap in gaps if hiding is None or (gap.operation.return_ns or 0) < hiding[1].invoke_ns]
     if certain and not is_policy_known:
         return [], f"{_never_polled(certain[0])}; record events, which show whether the log may have removed it"
@@ -104,8 +108,8 @@ def _never_polled(gap: Read) -> str:
 def _of_run(run: Recording) -> Verdict:
     """The verdict on a run, whose brokers name their policy in each answer to `leads`."""
     processes = set[int]()
-    for seen in of_kinds((run.whole or run).events, CallBegan, CallEnded):
-        match seen.event:
+    for entry in of_kinds((run.whole or run).events, CallBegan, CallEnded):
+        match entry.event:
             case CallBegan(process, function="leads"):
                 processes.add(process)
             case CallEnded(process, outcome, leads) if process in processes:
@@ -129,25 +133,29 @@ def back(traffic: Traffic) -> Iterator[tuple[str, dict[str, Any]]]:
 
 def taken_twice(history: Sequence[Operation]) -> Iterator[tuple[str, dict[str, Any]]]:
     """Records that a group consumed in two committed transactions."""
-    takers = defaultdict[tuple[str, int], list[int]](list)
-    for place, one in enumerate(history):
-        for record in taken_by(one):
-            takers[record].append(place)
-    for (partition, offset), places in takers.items():
-        if len(places) > 1:
-            who = " and ".join(named(history[place], place) for place in places)
+    consumers = defaultdict[tuple[str, int], list[int]](list)
+    for index, operation in enumerate(history):
+        for record in taken_by(operation):
+            consumers[record].append(index)
+    for (partition, offset), indices in consumers.items():
+        if len(indices) > 1:
+            who = " and ".join(named(history[index], index) for index in indices)
             what = f"{who} were committed with offset {offset} of partition {partition}"
-            yield "taken-twice", {"partition": partition, "operations": places, "what": what}
+            yield "taken-twice", {"partition": partition, "operations": indices, "what": what}
 
 
 def own_reads(history: Sequence[Operation]) -> Iterator[tuple[str, dict[str, Any]]]:
     """Transactions that read what they sent themselves, before it was committed."""
-    for place, one in enumerate(history):
-        sent = {(partition, value) for partition, _, value in sends_of(one)} if len(steps_of(one)) > 1 else set()
-        read = {(key, value) for key, records in polls_of(one) for _, value in records} if sent else set()
+    for index, operation in enumerate(history):
+        sent = (
+            {(partition, value) for partition, _, value in sends_of(operation)}
+            if len(steps_of(operation)) > 1
+            else set()
+        )
+        read = {(key, value) for key, records in polls_of(operation) for _, value in records} if sent else set()
         for partition, value in sorted(sent & read, key=str):
-            what = f"{named(one, place)} read the {value} that it sent to partition {partition} itself"
-            yield "precommitted-read", {"partition": partition, "operation": place, "what": what}
+            what = f"{named(operation, index)} read the {value} that it sent to partition {partition} itself"
+            yield "precommitted-read", {"partition": partition, "operation": index, "what": what}
 
 
 FOUND = ("lost-write", "phantom-element", "duplicate-delivery", "non-monotonic-read", "writes-reordered", "G1a", "G1c")

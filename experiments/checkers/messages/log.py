@@ -46,13 +46,13 @@ def judge(
 
     Args:
         unknown: why the history can't be called valid, if there is a reason.
-        history: that of the traffic, for the verdict's violations.
+        history: the history that the traffic came from, for the verdict's violations.
     """
     counts: dict[str, Counter[str]] = defaultdict(Counter)
     for kind, cases in found.items():
         for case in cases:
             counts[case.get("partition", "")][kind] += 1
-    seen = sum(len(one.records) for one in traffic.reads)
+    seen = sum(len(read.records) for read in traffic.reads)
     return verdict_of(
         {kind: list(map(_with_partition, cases)) for kind, cases in found.items()},
         history=history,
@@ -75,7 +75,7 @@ def by_partition(traffic: Traffic, *, in_real_time: bool = True) -> dict[str, li
     Args:
         in_real_time: whether writes of different processes must be in the order of their acknowledgements.
     """
-    found: dict[str, list[dict[str, Any]]] = defaultdict(list)
+    anomalies: dict[str, list[dict[str, Any]]] = defaultdict(list)
     writes, reads = defaultdict[str, list[Written]](list), defaultdict[str, list[Read]](list)
     for write in traffic.writes:
         writes[write.partition].append(write)
@@ -83,8 +83,8 @@ def by_partition(traffic: Traffic, *, in_real_time: bool = True) -> dict[str, li
         reads[read.partition].append(read)
     for partition in sorted({*writes, *reads}):
         for kind, case in judge_partition(writes[partition], reads[partition], traffic, in_real_time=in_real_time):
-            found[kind].append({"partition": partition, **case})
-    return found
+            anomalies[kind].append({"partition": partition, **case})
+    return anomalies
 
 
 def judge_partition(
@@ -119,15 +119,15 @@ def two_values(writes: Sequence[Written], reads: Sequence[Read], seen: dict[int,
 
 def foreign(writes: Sequence[Written], reads: Sequence[Read], traffic: Traffic) -> Iterator[Any]:
     """Records that were never written, or whose write was refused or aborted."""
-    there = [one for one in writes if one.operation.outcome != "fail"]
-    perhaps = {value for one in there for value in one.values}
-    committed = {value for one in there if one.transaction not in traffic.aborted for value in one.values}
-    tried = {value for one in writes for value in one.values}
+    not_failed = [write for write in writes if write.operation.outcome != "fail"]
+    maybe_written = {value for write in not_failed for value in write.values}
+    committed = {value for write in not_failed if write.transaction not in traffic.aborted for value in write.values}
+    tried = {value for write in writes for value in write.values}
     for read in reads:
-        right = committed if read.only_committed else perhaps
+        allowed = committed if read.only_committed else maybe_written
         for offset, value in read.records:
-            if value not in right:
-                whose = "whose transaction was aborted" if value in perhaps else "whose write had failed"
+            if value not in allowed:
+                whose = "whose transaction was aborted" if value in maybe_written else "whose write had failed"
                 where = f"{named(read.operation, read.place)} returned record {value} at offset {offset}"
                 why = whose if value in tried else "which nobody wrote there"
                 what = f"{where} of partition {read.partition}, {why}"
@@ -139,11 +139,11 @@ def uncommitted(writes: Sequence[Written], reads: Sequence[Read], traffic: Traff
 
     They are recognised by their offsets, because the next transaction often writes the values of an aborted one again.
     """
-    in_transactions = [one for one in writes if one.transaction is not None]
-    owners = {record: one.transaction for one in in_transactions if one.is_kept for record in placed(one)}
+    in_transactions = [write for write in writes if write.transaction is not None]
+    owners = {record: write.transaction for write in in_transactions if write.is_kept for record in placed(write)}
     if not owners:
         return
-    not_aborted = {value for one in writes if one.transaction not in traffic.aborted for value in one.values}
+    not_aborted = {value for write in writes if write.transaction not in traffic.aborted for value in write.values}
     for read in reads:
         for offset, value in read.records if read.only_committed else ():
             owner = owners.get((offset, value))
@@ -166,16 +166,16 @@ def doubled(writes: Sequence[Written], seen: Mapping[int, Value]) -> Iterator[An
     }
     if len({*seen.values(), *(value for _, value in unread)}) == len(seen) + len(unread):
         return
-    places: dict[Value, list[int]] = defaultdict(list)
+    offsets_of: dict[Value, list[int]] = defaultdict(list)
     for offset, value in (*seen.items(), *unread):
-        places[value].append(offset)
+        offsets_of[value].append(offset)
     written: dict[Value, dict[Name, int]] = defaultdict(dict)  # how often each batch holds a value
     sent_at: dict[Value, list[int]] = defaultdict(list)  # indexes in the history
     for write in writes:
         for value, times in Counter(write.values).items() if write.operation.outcome != "fail" else ():
             written[value][write.name] = times
             sent_at[value].append(write.place)
-    several = [(sorted(offsets), value) for value, offsets in places.items() if len(offsets) > 1]
+    several = [(sorted(offsets), value) for value, offsets in offsets_of.items() if len(offsets) > 1]
     for offsets, value in sorted(several, key=lambda pair: (pair[0], repr(pair[1]))):
         batches = written[value]
         if len(offsets) > sum(batches.values()):
@@ -186,8 +186,8 @@ def doubled(writes: Sequence[Written], seen: Mapping[int, Value]) -> Iterator[An
 
 
 def messages_of(run: Recording) -> Verdict:
-    """`messages` of a log's service. A transaction also counts as aborted if its producer takes it to be."""
-    traffic = calls_of(with_doubts(run, lambda one: one.function == "append").history)
+    """`messages` for a log service in a run. A transaction also counts as aborted if its producer considers it so."""
+    traffic = calls_of(with_doubts(run, lambda operation: operation.function == "append").history)
     if traffic.committing_ns:
         traffic = traffic._replace(aborted=traffic.aborted | aborted_by_producers(run))
     return judge(traffic, by_partition(traffic), history=run.history)

@@ -37,9 +37,9 @@ def missing(
             what = told(kept[offset], value, offset)
         else:
             value = seen[offset]
-            possible = [one._replace(first=offset - index) for one, index in writers.get(value, ())]
+            possible = [writer._replace(first=offset - index) for writer, index in writers.get(value, ())]
             what = f"record {value} was read at offset {offset} of partition {read.partition}"
-        if possible and not any(removable.may_be_gone(one, offset, read) for one in possible):
+        if possible and not any(removable.may_be_gone(writer, offset, read) for writer in possible):
             kind = "skipped" if offset in seen and seen[offset] == value else "lost"
             what += f", but {named(read.operation, read.place)} read past that offset without it"
             about = {"operations": (possible[0].place, read.place), "values": (value,)}
@@ -54,9 +54,9 @@ def _is_committed(write: Written, traffic: Traffic) -> bool:
 
 
 def _passed(offsets: Sequence[int], reads: Sequence[Read]) -> dict[int, Read]:
-    """Those of the sorted offsets at which a read showed nothing, each with the first such read."""
+    """The offsets that a read covered without returning a record, each with the first such read."""
     passed = dict[int, Read]()
-    for read in sorted(reads, key=lambda one: one.operation.return_ns or 0):
+    for read in sorted(reads, key=lambda other: other.operation.return_ns or 0):
         if covered := offsets[bisect_left(offsets, read.begin) : bisect_left(offsets, read.end)]:
             for offset in set(covered).difference(map(itemgetter(0), read.records)):
                 passed.setdefault(offset, read)
@@ -64,13 +64,17 @@ def _passed(offsets: Sequence[int], reads: Sequence[Read]) -> dict[int, Read]:
 
 
 def _writers(values: set[Value], writes: Sequence[Written], traffic: Traffic) -> dict[Value, list[tuple[Written, int]]]:
-    """Value -> (write, index in its batch) of all that may have stored it; none if a reader may rightly not see one."""
-    found = defaultdict[Value, list[tuple[Written, int]]](list)
+    """Value -> (write, index in its batch) of its possible writers. Omits values that a reader may rightly miss."""
+    writers = defaultdict[Value, list[tuple[Written, int]]](list)
     for write in writes if values else ():
         for index, value in enumerate(write.values):
             if value in values and write.operation.outcome != "fail":
-                found[value].append((write, index))
-    return {value: those for value, those in found.items() if all(_is_committed(one, traffic) for one, _ in those)}
+                writers[value].append((write, index))
+    return {
+        value: candidates
+        for value, candidates in writers.items()
+        if all(_is_committed(writer, traffic) for writer, _ in candidates)
+    }
 
 
 class Removable:
@@ -83,18 +87,18 @@ class Removable:
             sizes.setdefault(write.name, (write.begun_ns, size_of(write.keys, write.values)))
             if write.first is not None:
                 firsts[write.name] = write.first
-        self.is_measured = all(len(name) > 1 for name in sizes)  # else a batch may be stored more than once
+        self.is_measured = all(len(name) > 1 for name in sizes)  # otherwise a batch may be stored more than once
         begun = sorted(sizes.values())
         self.begun_ns = [invoke_ns for invoke_ns, _ in begun]
-        self.sizes = [0, *accumulate(size for _, size in begun)]  # of all that was written before each of them
-        there = sorted((first, sizes[name][1]) for name, first in firsts.items())
-        self.firsts = [first for first, _ in there]
-        self.sizes_before = [0, *accumulate(size for _, size in there)]
+        self.sizes = [0, *accumulate(size for _, size in begun)]  # total size written before each batch
+        stored = sorted((first, sizes[name][1]) for name, first in firsts.items())
+        self.firsts = [first for first, _ in stored]
+        self.sizes_before = [0, *accumulate(size for _, size in stored)]
         self.by_key: dict[str | None, list[tuple[float, int]]] = defaultdict(list)  # (offset, when it was written)
         for write in writes if self.policy.compact else ():
             if write.operation.outcome != "fail" and write.transaction not in traffic.aborted:
-                for place, key in enumerate(write.keys):
-                    offset = float("inf") if write.first is None else write.first + place
+                for index, key in enumerate(write.keys):
+                    offset = float("inf") if write.first is None else write.first + index
                     self.by_key[key].append((offset, write.begun_ns))
 
     def may_be_gone(self, write: Written, offset: int, read: Read) -> bool:

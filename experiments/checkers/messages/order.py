@@ -16,31 +16,31 @@ def stored(writes: Sequence[Written], seen: Mapping[int, Value]) -> list[Written
     A log may drop a batch that only its leader acknowledged, and give its offsets to others. Such a batch counts only
     if it was read.
     """
-    unplaced = {one.values[0] for one in writes if one.first is None and one.values}
+    without_offset = {write.values[0] for write in writes if write.first is None and write.values}
     names, offsets = defaultdict[Value, set[Name]](set), defaultdict[Value, list[int]](list)
-    if unplaced:
+    if without_offset:
         for offset, value in seen.items():
-            if value in unplaced:
+            if value in without_offset:
                 offsets[value].append(offset)
-        for one in writes:
-            for value in offsets.keys() & one.values:
-                names[value].add(one.name)
-    found = []
-    for one in writes:
-        if not one.values or one.operation.outcome == "fail":
+        for write in writes:
+            for value in offsets.keys() & write.values:
+                names[value].add(write.name)
+    certain = []
+    for write in writes:
+        if not write.values or write.operation.outcome == "fail":
             continue
-        value = one.values[0]
-        if one.first is None:
-            if len(offsets.get(value, ())) == 1 == len(names[value]) == one.values.count(value):
-                found.append(one._replace(first=offsets[value][0]))
-        elif one.is_kept or (one.first in seen and seen[one.first] == value):
-            found.append(one)
-    return found
+        value = write.values[0]
+        if write.first is None:
+            if len(offsets.get(value, ())) == 1 == len(names[value]) == write.values.count(value):
+                certain.append(write._replace(first=offsets[value][0]))
+        elif write.is_kept or (write.first in seen and seen[write.first] == value):
+            certain.append(write)
+    return certain
 
 
 def reordered(writes: Iterable[Written]) -> Iterator[Any]:
     """Records that precede others which were acknowledged before they were written."""
-    done = sorted((one for one in writes if one.first is not None), key=_acknowledged_ns)
+    done = sorted((other for other in writes if other.first is not None), key=_acknowledged_ns)
     acknowledged_ns = list(map(_acknowledged_ns, done))
     latest: Written | None = None
     highest, index = -1, 0
@@ -78,8 +78,8 @@ def _offset(write: Written) -> int:
     return write.first or 0
 
 
-def _later(one: Written | None, other: Written) -> Written:
-    return other if one is None or _offset(other) > _offset(one) else one
+def _later(latest: Written | None, write: Written) -> Written:
+    return write if latest is None or _offset(write) > _offset(latest) else latest
 
 
 def _case(write: Written, earlier: Written, why: str) -> tuple[str, dict[str, Any]]:

@@ -26,7 +26,7 @@ KEYS = ("",)  # of each record that `log-client` sends
 
 
 class Poll(NamedTuple):
-    """What one poll showed of a partition, in its order."""
+    """The records that one poll returned for a partition, in order."""
 
     partition: str
     records: tuple[tuple[int, Any], ...]  # (offset, value)
@@ -40,10 +40,10 @@ class Position:
         self.next: dict[str, tuple[int, float]] = {}  # partition -> the lowest and the highest possible offset
 
     def take(self, one: Operation) -> None:
-        """Apply an operation without steps. A partition that the process keeps, keeps its position.
+        """Apply an operation without steps. Partitions that stay assigned keep their position.
 
-        Whoever chose partitions before and then subscribes begins at the offsets of its group. Committing and listing
-        offsets move nothing.
+        A process that chose partitions before and then subscribes begins at the offsets of its group. Committing and
+        listing offsets move nothing.
         """
         if one.function == CRASH:
             self.next = {}
@@ -63,34 +63,35 @@ class Position:
             self.chosen_by = one.function
 
     def reads(self, place: int, one: Operation) -> list[Read]:
-        """The polls of an operation as offset ranges, and move past them.
+        """Return the polls of an operation as offset ranges, and advance past them.
 
-        A failed transaction is rolled back, so its records must come again. One of unknown outcome may be.
+        A failed transaction is rolled back, so its records must be delivered again. One of unknown outcome may or may
+        not be rolled back.
         """
-        found, ends = list[Read](), dict[str, int]()
+        ranges, ends = list[Read](), dict[str, int]()
         is_alone = self.chosen_by != SUBSCRIBE and not is_of_log_client(one)
         moved = rebalanced(one)
         for partition, records in polls_of(one):
             if partition in (moved or ()):
                 self.next.pop(partition, None)
-                found += [Read(place, one, partition, each[0], each[0] + 1, (each,), True) for each in records]
+                ranges += [Read(place, one, partition, record[0], record[0] + 1, (record,), True) for record in records]
                 continue
             first = records[0][0]
             lowest, highest = self.next.get(partition, (first, first))
             begin = ends.get(partition, max(lowest, int(min(first, highest))))
-            found.append(Read(place, one, partition, begin, records[-1][0] + 1, records, True))
+            ranges.append(Read(place, one, partition, begin, records[-1][0] + 1, records, True))
             if is_alone or moved is not None:
                 ends[partition] = records[-1][0] + 1
             if not is_alone:
                 self.next.pop(partition, None)
-            elif one.outcome == "fail":  # of a first poll it is not known how far back that goes
+            elif one.outcome == "fail":  # a first poll may be rolled back to any earlier offset
                 self.next.setdefault(partition, (0, begin))
         if one.outcome == "ok" and is_alone:
             self.next.update((partition, (end, end)) for partition, end in ends.items())
         elif one.outcome == "info":
             unseen = inf if hides_polls(one) else 0
             self.next = {key: (low, max(high, ends.get(key, unseen))) for key, (low, high) in self.next.items()}
-        return found
+        return ranges
 
 
 def are_steps(value: Any) -> bool:
@@ -101,7 +102,7 @@ def are_steps(value: Any) -> bool:
 
 
 def with_rebalances(steps: Any, events: Any) -> Any:
-    """A result of Jepsen's test with the step REBALANCE, where that tells anything.
+    """Append a REBALANCE step to a result of Jepsen's test, where that adds information.
 
     Args:
         events: its `:rebalance-log`, maps with `:keys`; None if there was no rebalance.
@@ -178,15 +179,17 @@ def taken_by(one: Operation) -> Iterator[tuple[str, int]]:
 def traffic_of(history: Sequence[Operation]) -> Traffic:
     """All sends, and the polls as reads of offset ranges. Each starts where its process's last one ended, if known."""
     writes, reads, positions = list[Written](), list[Read](), dict[int, Position]()
-    for place, one in enumerate(history):
-        position = positions.get(one.process) or positions.setdefault(one.process, Position())
-        if one.function not in STEPS:
-            position.take(one)
+    for index, operation in enumerate(history):
+        position = positions.get(operation.process) or positions.setdefault(operation.process, Position())
+        if operation.function not in STEPS:
+            position.take(operation)
             continue
-        for step, (partition, offset, value) in enumerate(sends_of(one)):
-            name, is_kept = (place, step), one.outcome == "ok"
-            writes.append(Written(place, one, partition, name, KEYS, (value,), offset, is_kept, None, one.invoke_ns))
-        reads += position.reads(place, one)
+        for step, (partition, offset, value) in enumerate(sends_of(operation)):
+            name, is_kept = (index, step), operation.outcome == "ok"
+            writes.append(
+                Written(index, operation, partition, name, KEYS, (value,), offset, is_kept, None, operation.invoke_ns)
+            )
+        reads += position.reads(index, operation)
     return Traffic(_settled(writes, reads), reads, frozenset(), frozenset())
 
 
@@ -204,6 +207,6 @@ def _settled(writes: list[Written], reads: Sequence[Read]) -> list[Written]:
         and senders[record] == 1
     }
     return [
-        one if one.is_kept else one._replace(is_kept=True) if one.place in committed else one._replace(first=None)
-        for one in writes
+        send if send.is_kept else send._replace(is_kept=True) if send.place in committed else send._replace(first=None)
+        for send in writes
     ]

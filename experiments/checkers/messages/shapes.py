@@ -1,4 +1,4 @@
-"""What operations on a log must look like, for histories that come from files."""
+"""Validates the shape of log operations in histories that come from files."""
 
 from collections.abc import Sequence
 from typing import Any, TypeAlias
@@ -13,36 +13,48 @@ from splitbrain.experiments.checkers.messages.polls import ASSIGN, REBALANCE, ST
 Records: TypeAlias = tuple[tuple[int, Any], ...] | None
 """(offset, value) of each."""
 POLLS: dict[int, Any] = {1: Any, 2: tuple[str, tuple[tuple[Any, Records], ...] | None], 3: tuple[str, Any, Records]}
-"""How long the step is -> its type."""
+"""Length of a poll step -> its type."""
 OFFSETS = tuple[tuple[Any, int | float | None], ...]
 
 STEP = "[send partition value] with [offset value] in its answer, or [poll] with {partition: [[offset value]]}"
 
 
 def refuse_misshapen(history: Sequence[Operation]) -> None:
-    """Raises BadOperation for the first operation that is written in another way than Jepsen's kafka test does it."""
-    for place, one in enumerate(history):
-        if one.function in STEPS:
-            steps: Any = steps_of(one)
+    """Raises BadOperation for the first operation that is not in the format of Jepsen's kafka test."""
+    for index, operation in enumerate(history):
+        if operation.function in STEPS:
+            steps: Any = steps_of(operation)
             wrong = (
-                next((step for step in steps if not _is_step(step, one)), None) if isinstance(steps, tuple) else steps
+                next((step for step in steps if not _is_step(step, operation)), None)
+                if isinstance(steps, tuple)
+                else steps
             )
             if wrong is not None:
-                raise BadOperation(f"kafka knows the steps {STEP}, but no {_shown(wrong)}", place=place)
-        elif one.function in (ASSIGN, SUBSCRIBE, *LISTS) and not _fits(one.value, tuple[Any, ...] | None):
-            raise BadOperation(f"{one.function}: {_shown(one.value)} is not a list of partitions", place=place)
-        offsets = one.value if one.function in COMMITS else one.result if one.function in LISTS else None
+                raise BadOperation(f"kafka knows the steps {STEP}, but no {_shown(wrong)}", place=index)
+        elif operation.function in (ASSIGN, SUBSCRIBE, *LISTS) and not _fits(operation.value, tuple[Any, ...] | None):
+            raise BadOperation(
+                f"{operation.function}: {_shown(operation.value)} is not a list of partitions", place=index
+            )
+        offsets = (
+            operation.value
+            if operation.function in COMMITS
+            else operation.result
+            if operation.function in LISTS
+            else None
+        )
         if offsets is not None and not _fits(offsets, OFFSETS):
-            raise BadOperation(f"{one.function}: {_shown(offsets)} is not a map of partitions to offsets", place=place)
+            raise BadOperation(
+                f"{operation.function}: {_shown(offsets)} is not a map of partitions to offsets", place=index
+            )
 
 
-def _is_step(step: Any, one: Operation) -> bool:
+def _is_step(step: Any, operation: Operation) -> bool:
     if not isinstance(step, tuple) or not step:
         return False
     if step[0] == REBALANCE:
         return _fits(step, tuple[str, tuple[Any, ...]])
     if step[0] == "send":
-        return len(step) == 3 and (_is_record(step[2]) or not has_offset(step, one))
+        return len(step) == 3 and (_is_record(step[2]) or not has_offset(step, operation))
     return step[0] == "poll" and len(step) in POLLS and _fits(step, POLLS[len(step)])
 
 

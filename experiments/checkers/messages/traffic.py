@@ -18,7 +18,7 @@ Name: TypeAlias = tuple[Any, ...]
 class Written(NamedTuple):
     """An attempt to write a batch."""
 
-    place: int  # in the history
+    place: int  # index in the history
     operation: Operation
     partition: str
     name: Name
@@ -31,7 +31,7 @@ class Written(NamedTuple):
 
 
 class Read(NamedTuple):
-    """All records from one offset to before another."""
+    """A read of all records from offset `begin` to before `end`."""
 
     place: int
     operation: Operation
@@ -50,38 +50,40 @@ class Traffic(NamedTuple):
     committed: frozenset[Name]  # transactions that certainly committed
     aborted: frozenset[Name]
     policy: Policy = Policy()  # what the log may remove
-    committing_ns: Mapping[Name, int] = {}  # transaction -> when the first mark of its commit was sent
+    committing_ns: Mapping[Name, int] = {}  # transaction -> when its first commit marker was sent
 
 
 def calls_of(history: Sequence[Operation]) -> Traffic:
-    """What producers and consumers asked of the system `broker`."""
+    """The traffic in a history of the calls that producers and consumers made to the system `broker`."""
     refuse_unknown(history, (("append",), ("read",), ("mark",), ("leads",), ("bounds",)), "messages")
     writes, reads = list[Written](), list[Read]()
     policy, begun_ns, committing_ns = Policy(), dict[Name, int](), dict[Name, int]()
     ended: dict[bool, set[Name]] = {True: set(), False: set()}  # whether they were committed -> transactions
-    for place, one in enumerate(history):
-        value: Any = one.value
-        if one.function == "append":
-            acks, producer, life, serial, kind, keys, values = value
-            name = (place,) if producer == NUMBERLESS else (producer, life, serial)
-            first: Any = one.result if one.outcome == "ok" else None
-            transaction = (producer, life) if kind == "open" else None
-            since_ns = begun_ns.setdefault((one.key, *name), one.invoke_ns)
-            writes.append(Written(place, one, one.key, name, keys, values, first, acks == -1, transaction, since_ns))
-        elif one.function == "mark":
+    for index, operation in enumerate(history):
+        value: Any = operation.value
+        if operation.function == "append":
+            acks, producer, epoch, serial, kind, keys, values = value
+            name = (index,) if producer == NUMBERLESS else (producer, epoch, serial)
+            first: Any = operation.result if operation.outcome == "ok" else None
+            transaction = (producer, epoch) if kind == "open" else None
+            since_ns = begun_ns.setdefault((operation.key, *name), operation.invoke_ns)
+            writes.append(
+                Written(index, operation, operation.key, name, keys, values, first, acks == -1, transaction, since_ns)
+            )
+        elif operation.function == "mark":
             if value[2]:
-                committing_ns.setdefault(value[:2], one.invoke_ns)
-            if one.outcome == "ok":  # else the decision may never have been made
+                committing_ns.setdefault(value[:2], operation.invoke_ns)
+            if operation.outcome == "ok":  # else the decision may never have been made
                 ended[value[2]].add(value[:2])
-        elif one.outcome != "ok":
+        elif operation.outcome != "ok":
             continue
-        elif one.function == "leads":
-            policy = policy_in(one.result)
-        elif one.function == "bounds":  # the start offset implies that all earlier records are gone
-            start: Any = one.result
-            reads.append(Read(place, one, one.key, 0, start[0], (), only_committed=True))
-        elif one.function == "read":
-            reads.append(_read(place, one))
+        elif operation.function == "leads":
+            policy = policy_in(operation.result)
+        elif operation.function == "bounds":  # the start offset implies that all earlier records are gone
+            start: Any = operation.result
+            reads.append(Read(index, operation, operation.key, 0, start[0], (), only_committed=True))
+        elif operation.function == "read":
+            reads.append(_read(index, operation))
     return Traffic(writes, reads, frozenset(ended[True]), frozenset(ended[False]), policy, committing_ns)
 
 
@@ -90,17 +92,17 @@ def policy_in(leads: Any) -> Policy:
     return Policy(*leads[1]) if isinstance(leads[0], tuple) else Policy()
 
 
-def _read(place: int, one: Operation) -> Read:
-    value: Any = one.value
-    result: Any = one.result
+def _read(index: int, operation: Operation) -> Read:
+    value: Any = operation.value
+    result: Any = operation.result
     end, _, parts, *_ = result
     records = tuple(
-        (first + step, each)
+        (first + step, item)
         for first, keys, values in parts
-        for step, (key, each) in enumerate(zip(keys, values, strict=True))
+        for step, (key, item) in enumerate(zip(keys, values, strict=True))
         if key is not None and first + step >= value[0]
     )
-    return Read(place, one, one.key, value[0], end, records, value[2])
+    return Read(index, operation, operation.key, value[0], end, records, value[2])
 
 
 def removes_records(policy: Policy) -> bool:
@@ -109,7 +111,7 @@ def removes_records(policy: Policy) -> bool:
 
 
 def placed(write: Written) -> Iterator[tuple[int, Value]]:
-    """(offset, value) of the records whose place the writer knows."""
+    """(offset, value) of a write's records, if the writer learned their offsets."""
     if write.first is not None:
         yield from enumerate(write.values, write.first)
 

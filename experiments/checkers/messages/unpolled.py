@@ -14,7 +14,7 @@ from splitbrain.experiments.checkers.messages.traffic import Read, Traffic
 def unpolled(traffic: Traffic, *, from_first_poll: bool = False) -> Iterator[Read]:
     """For each such record an empty read of its offset, by the first operation that got the next record.
 
-    What a failed transaction polled was not consumed.
+    Records that a failed transaction polled do not count as consumed.
 
     Args:
         from_first_poll: whether consumers may have been set to begin at the end, and to leave out all earlier records.
@@ -26,7 +26,7 @@ def unpolled(traffic: Traffic, *, from_first_poll: bool = False) -> Iterator[Rea
             consumed[read.partition].update(value for _, value in read.records)
         if read.operation.outcome == "ok":
             readers[read.partition].update((offset, read) for offset, _ in read.records)
-    offsets = {partition: sorted(known) for partition, known in readers.items()}
+    offsets = {partition: sorted(by_offset) for partition, by_offset in readers.items()}
     for write in traffic.writes:
         if write.first is None or write.values[0] in consumed[write.partition]:
             continue

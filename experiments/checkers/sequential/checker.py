@@ -44,16 +44,16 @@ def sequential(history: Sequence[Operation], *, initial: Any = None, timeout_s: 
     deadline_s = time.monotonic() + timeout_s
     steps = Steps(history, initial)
     reads = [step for step in steps.all if step.definite and step.needs is not NOTHING]
-    found = {"never-written": _never_written(reads, steps, history), "no-order": _refused_compares(reads, history)}
+    anomalies = {"never-written": _never_written(reads, steps, history), "no-order": _refused_compares(reads, history)}
     unknown = "" if reads else "nobody read anything"
-    if reads and not any(found.values()):
+    if reads and not any(anomalies.values()):
         finding = _decided(steps, history, deadline_s)
         if finding.ordered is None:
             unknown = _undecided(finding, timeout_s)
         elif not finding.ordered:
-            found["no-order"] = [_no_order([steps.all[number] for number in finding.steps], history)]
+            anomalies["no-order"] = [_no_order([steps.all[number] for number in finding.steps], history)]
     keys = len({step.key for step in steps.all})
-    return verdict_of(found, history=history, checked=len(steps.all), method=SEARCH, unknown=unknown, keys=keys)
+    return verdict_of(anomalies, history=history, checked=len(steps.all), method=SEARCH, unknown=unknown, keys=keys)
 
 
 def sequential_run(history: Sequence[Operation]) -> Verdict:
@@ -65,7 +65,7 @@ def sequential_run(history: Sequence[Operation]) -> Verdict:
 
 
 def _decided(steps: Steps, history: Sequence[Operation], deadline_s: float) -> Finding:
-    """The result of the search. Where that is slow, a linearization is tried: it is an order too, and local."""
+    """Run the search. If it is slow, try linearizability, which implies the property and is checked per key."""
     finding = search(steps, min(deadline_s, time.monotonic() + FIRST_S))
     left_s = deadline_s - time.monotonic()
     if finding.ordered is not None or left_s <= 0:
@@ -79,10 +79,15 @@ def _decided(steps: Steps, history: Sequence[Operation], deadline_s: float) -> F
 
 def _without_ties(history: Sequence[Operation]) -> list[Operation]:
     """The history with ranks as times. Where intervals touch, the orders of two keys could contradict a process's."""
-    ends = [(one.invoke_ns, index, 0) for index, one in enumerate(history)]
-    ends += [(one.return_ns, index, 1) for index, one in enumerate(history) if one.return_ns is not None]
+    ends = [(operation.invoke_ns, index, 0) for index, operation in enumerate(history)]
+    ends += [
+        (operation.return_ns, index, 1) for index, operation in enumerate(history) if operation.return_ns is not None
+    ]
     rank = {(index, end): number for number, (_, index, end) in enumerate(sorted(ends))}
-    return [replace(one, invoke_ns=rank[index, 0], return_ns=rank.get((index, 1))) for index, one in enumerate(history)]
+    return [
+        replace(operation, invoke_ns=rank[index, 0], return_ns=rank.get((index, 1)))
+        for index, operation in enumerate(history)
+    ]
 
 
 def _never_written(reads: Sequence[Step], steps: Steps, history: Sequence[Operation]) -> list[dict[str, Any]]:
@@ -92,11 +97,14 @@ def _never_written(reads: Sequence[Step], steps: Steps, history: Sequence[Operat
 
 def _refused_compares(reads: Sequence[Step], history: Sequence[Operation]) -> list[dict[str, Any]]:
     """Compares that failed although they found what they expected."""
-    found = {step.operation: step.needs for step in reads if step.leaves is NOTHING and not step.differs}
+    observed = {step.operation: step.needs for step in reads if step.leaves is NOTHING and not step.differs}
     return [
-        {"operations": [index], "what": f"{named(one, index)} failed, but it found the value that it expected"}
-        for index, one in enumerate(history)
-        if one.outcome == "fail" and index in found and isinstance(one.value, tuple) and one.value[0] == found[index]
+        {"operations": [index], "what": f"{named(operation, index)} failed, but it found the value that it expected"}
+        for index, operation in enumerate(history)
+        if operation.outcome == "fail"
+        and index in observed
+        and isinstance(operation.value, tuple)
+        and operation.value[0] == observed[index]
     ]
 
 
@@ -112,8 +120,8 @@ def _no_order(proof: Sequence[Step], history: Sequence[Operation]) -> dict[str, 
         by_process[history[step.operation].process].append(f"{_did(step)} (operation {step.operation})")
     parts = "; ".join(f"process {process} {', then '.join(did)}" for process, did in by_process.items())
     more = f"; and {len(proof) - SHOWN:,} earlier operations" if len(proof) > SHOWN else ""
-    what = f"no sequence of all operations keeps the order of each process and explains these: {parts}{more}"
-    return {"operations": [step.operation for step in proof[-SHOWN:]], "what": what}
+    description = f"no sequence of all operations keeps the order of each process and explains these: {parts}{more}"
+    return {"operations": [step.operation for step in proof[-SHOWN:]], "what": description}
 
 
 def _did(step: Step) -> str:

@@ -23,8 +23,8 @@ from splitbrain.experiments.checkers.sequential.steps import NONE, Steps
 LATER = 1 << 62
 """The position of a step that is not in the order yet."""
 MOST_PAIRS = 3_000_000  # in all that was learned; about 100 bytes each
-TURN_S = 0.2  # for which each of two searches runs at a time
-LOOK_AT_CLOCK_EVERY = 64  # turns of the loop
+TURN_S = 0.2  # the time slice of each of the two searches
+LOOK_AT_CLOCK_EVERY = 64  # loop iterations
 
 Pair: TypeAlias = tuple[int, int]
 """(write, step): the write takes effect, and the step does not precede it."""
@@ -35,11 +35,11 @@ class Wait(NamedTuple):
 
     pairs: Sequence[Pair]
     others: Sequence[int]
-    dead_end: int | None = None  # the index of the one that it was learned from
+    dead_end: int | None = None  # index of the dead end that it was learned from
 
 
 class DeadEnd(NamedTuple):
-    """What a dead end follows from."""
+    """The steps and earlier dead ends that a dead end follows from."""
 
     steps: tuple[int, ...]
     earlier: tuple[int, ...]  # dead ends
@@ -57,7 +57,7 @@ class Finding(NamedTuple):
 def search(steps: Steps, deadline_s: float) -> Finding:
     """Decide whether the steps have an order, until `time.monotonic()` is past the deadline.
 
-    If values repeat, a read has many possible sources, and the search of all orders can lose its way. Most systems
+    If values repeat, a read has many possible sources, and the search of all orders can take very long. Most systems
     apply writes in real-time order, and an order of that kind is found much sooner. So a second search takes turns
     with the first and tries only those; that it finds none proves nothing.
     """
@@ -98,7 +98,7 @@ class Search:
         self._goals = sorted(definite, key=steps.times_ns.__getitem__)
         self._rank = {number: rank for rank, number in enumerate(self._goals)}
         self._goal = 0  # all goals before this one are in the order
-        self._first_write = 0  # and so are all goals before this one that write
+        self._first_write = 0  # likewise, for goals that write
         self._take_reads([read for chain in range(len(self._done)) for read in self._offer_next(chain)])
 
     def run(self, deadline_s: float) -> Finding:
@@ -113,15 +113,15 @@ class Search:
                 return Finding(None, [], len(self._dead_ends), "time")
             if self._pairs > MOST_PAIRS:
                 return Finding(None, [], len(self._dead_ends), "memory")
-            found = self._follow(self._goals[self._goal])
-            if isinstance(found, int):
-                self._take_reads(self._take(found))
-            elif not self._learn(self._smaller(found)):
+            next_step = self._follow(self._goals[self._goal])
+            if isinstance(next_step, int):
+                self._take_reads(self._take(next_step))
+            elif not self._learn(self._smaller(next_step)):
                 return Finding(False, self._proof(), len(self._dead_ends))
         return Finding(True, [], len(self._dead_ends))
 
     def _follow(self, first: int) -> int | dict[int, Wait]:
-        """A step that can come next and that `first` is or waits for; else the waits of all that it waits for."""
+        """Follow waits from `first` to a step that can come next. If there is none, return all waits visited."""
         waits: dict[int, Wait] = {}
         heap, seen, times_ns = [(0, first)], {first}, self._steps.times_ns
         while heap:
@@ -139,7 +139,7 @@ class Search:
         return waits
 
     def _smaller(self, waits: dict[int, Wait]) -> dict[int, Wait]:
-        """The waits that the last definite step leads to: those on the way to a cycle are no part of the conflict."""
+        """Keep the waits reachable from the last definite step: the path to a cycle is not part of the conflict."""
         reached = [next(number for number in reversed(waits) if self._all[number].definite)]
         kept = {reached[0]: waits[reached[0]]}
         for number in reached:
@@ -247,7 +247,7 @@ class Search:
             self._first_write = min(self._first_write, self._rank.get(number, LATER))
 
     def _learn(self, waits: dict[int, Wait]) -> bool:
-        """Leave a dead end, and never enter it again. Returns: False if no choice led to it."""
+        """Learn a wait from a dead end, and backtrack. Returns False if no choice led to the dead end."""
         pairs = {pair for wait in waits.values() for pair in wait.pairs}
         earlier = tuple(wait.dead_end for wait in waits.values() if wait.dead_end is not None)
         self._dead_ends.append(DeadEnd(tuple({*waits, *(number for pair in pairs for number in pair)}), earlier))

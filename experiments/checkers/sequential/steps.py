@@ -1,4 +1,4 @@
-"""A history of registers as steps: what each operation needs to find, what it leaves, and what it must follow."""
+"""A history of registers as steps: the value that each must read, the value that it writes, and its predecessor."""
 
 from collections import defaultdict
 from collections.abc import Hashable, Sequence
@@ -10,7 +10,7 @@ from splitbrain.experiments.checkers.linearizable.models import COMPARE_DIFFERED
 
 DELETES = ("delete", "del", "remove")
 NONE = -1
-"""In place of a step: no predecessor, or the writer of the initial value."""
+"""Used instead of a step number for "no predecessor", and for the writer of the initial value."""
 
 
 class Step(NamedTuple):
@@ -19,7 +19,7 @@ class Step(NamedTuple):
     operation: int  # its index in the history
     key: str
     needs: Hashable  # the value that it found; NOTHING for a plain write
-    differs: bool  # whether it found any value but `needs`, as a failed compare does
+    differs: bool  # whether it saw any value other than `needs`, as a failed compare does
     leaves: Hashable  # the value that it wrote, or NOTHING
     definite: bool  # False: its outcome is unknown, so it may be left out
     chain: int  # the definite steps of a process are one chain; each other step is a chain of its own
@@ -44,26 +44,26 @@ class Steps:
         self._chain_of: dict[int, int] = {}  # by process
         # (key, value) -> chain -> the steps that write it; under (key, NOTHING) all that write to the key.
         self._writers: dict[tuple[str, Hashable], dict[int, list[int]]] = defaultdict(dict)
-        for index, one in enumerate(history):
-            if (access := _access(one, index)) is not None:
-                self._add(one, index, access)
+        for index, operation in enumerate(history):
+            if (access := _access(operation, index)) is not None:
+                self._add(operation, index, access)
 
-    def _add(self, one: Operation, index: int, access: tuple[Hashable, bool, Hashable]) -> None:
-        number, definite = len(self.all), _is_definite(one)
-        chain = self._chain_of.get(one.process)
+    def _add(self, operation: Operation, index: int, access: tuple[Hashable, bool, Hashable]) -> None:
+        number, definite = len(self.all), _is_definite(operation)
+        chain = self._chain_of.get(operation.process)
         previous = NONE if chain is None else self.chains[chain][-1]
         if chain is None or not definite:
             chain = len(self.chains)
             self.chains.append([])
         if definite:
-            self._chain_of[one.process] = chain
-        step = Step(index, one.key, *access, definite, chain, previous)
+            self._chain_of[operation.process] = chain
+        step = Step(index, operation.key, *access, definite, chain, previous)
         self.all.append(step)
         self.chains[chain].append(number)
-        self.times_ns.append((one.return_ns if definite else None) or one.invoke_ns)
-        self.calls_ns.append(one.invoke_ns)
+        self.times_ns.append((operation.return_ns if definite else None) or operation.invoke_ns)
+        self.calls_ns.append(operation.invoke_ns)
         for value in () if step.leaves is NOTHING else (step.leaves, NOTHING):
-            self._writers[one.key, value].setdefault(chain, []).append(number)
+            self._writers[operation.key, value].setdefault(chain, []).append(number)
 
     def sources(self, step: Step) -> dict[int, list[int]]:
         """By chain, the steps whose value a step may have found; for one that `differs`, all writers of its key."""
@@ -80,22 +80,28 @@ class Steps:
         return writers[0] if len(writers) == 1 else None
 
 
-def _is_definite(one: Operation) -> bool:
-    return one.outcome != "info" and one.return_ns is not None
+def _is_definite(operation: Operation) -> bool:
+    return operation.outcome != "info" and operation.return_ns is not None
 
 
-def _access(one: Operation, index: int) -> tuple[Any, bool, Any] | None:
+def _access(operation: Operation, index: int) -> tuple[Any, bool, Any] | None:
     """(needs, differs, leaves) of an operation; None if it neither changes nor shows anything."""
-    if one.function in READS:
-        return (one.result, False, NOTHING) if one.outcome == "ok" and _is_definite(one) else None
-    if one.function not in COMPARES:
-        return None if one.outcome == "fail" else (NOTHING, False, None if one.function in DELETES else one.value)
-    if one.outcome == "fail" and not (one.error in (COMPARE_DIFFERED, "compare-failed") and _is_definite(one)):
+    if operation.function in READS:
+        return (operation.result, False, NOTHING) if operation.outcome == "ok" and _is_definite(operation) else None
+    if operation.function not in COMPARES:
+        return (
+            None
+            if operation.outcome == "fail"
+            else (NOTHING, False, None if operation.function in DELETES else operation.value)
+        )
+    if operation.outcome == "fail" and not (
+        operation.error in (COMPARE_DIFFERED, "compare-failed") and _is_definite(operation)
+    ):
         return None
-    if not isinstance(one.value, tuple) or len(one.value) != 2:
-        why = f"{one.function}: its value is {one.value!r}, which is not a pair [expected, new]"
+    if not isinstance(operation.value, tuple) or len(operation.value) != 2:
+        why = f"{operation.function}: its value is {operation.value!r}, which is not a pair [expected, new]"
         raise BadOperation(why, place=index)
-    expected, new = one.value
-    if one.outcome != "fail":
+    expected, new = operation.value
+    if operation.outcome != "fail":
         return expected, False, new
-    return (expected, True, NOTHING) if one.error == COMPARE_DIFFERED else (one.result, False, NOTHING)
+    return (expected, True, NOTHING) if operation.error == COMPARE_DIFFERED else (operation.result, False, NOTHING)

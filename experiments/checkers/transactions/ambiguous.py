@@ -40,7 +40,7 @@ def with_sources_tried(
 
 
 class _Trials:
-    """Guesses a source for every read, then repairs the guess group by group. Groups grow until one can't be repaired."""
+    """Guesses all sources, then repairs the guess group by group. Groups grow until one can't be repaired."""
 
     def __init__(
         self, registers: Registers, check: Callable[[Registers], Findings], level: str, clock_bound_ns: int
@@ -53,13 +53,11 @@ class _Trials:
         for write in sorted(registers.writes, key=lambda write: self.ended[write.node]):
             writers[write.key].append(write.node)
         self.ends = {key: [self.ended[node] for node in nodes] for key, nodes in writers.items()}
-        self.begins = {key: list(accumulate((self.began[one] for one in nodes), max)) for key, nodes in writers.items()}
+        self.begins = {key: list(accumulate((self.began[txn] for txn in nodes), max)) for key, nodes in writers.items()}
         self.options = cache(self._options)
 
     def _options(self, index: int) -> list[int]:
-        """The possible sources of a read, likeliest first. Real-time levels exclude stale sources, unless all are
-        stale.
-        """
+        """A read's possible sources, likeliest first. Real-time levels exclude stale ones, unless all are."""
         ambiguous = self.registers.ambiguous[index]
         node, key = ambiguous.reads[0].node, ambiguous.reads[0].key
         if self.level in ANY_AGE:
@@ -131,7 +129,7 @@ class _Trials:
         return frozenset(choices or (0,))
 
     def _repair(self, group: list[int], known: Findings) -> tuple[Sources | None, Findings]:
-        """Find sources for a group of reads that satisfy the level, or else add the levels that every choice violates."""
+        """Find sources for a group that satisfy the level, or else add the levels that every choice violates."""
         count = len(self.registers.ambiguous)
         forced = {index: self.options(index)[0] for index in range(count) if len(self.options(index)) == 1}
         broken = set(IN_TIME if self.level in IN_TIME else LEVELS)

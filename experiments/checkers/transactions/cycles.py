@@ -218,9 +218,7 @@ class Search:
         self._try(starts, group, 4, in_time=True)
 
     def _try(self, starts: Ints, group: Ints, longest: int, *, in_time: bool = False) -> None:
-        """Search from each edge in `starts` for a cycle of at most `longest` edges that is shorter than the best so
-        far.
-        """
+        """Search from each of `starts` for a cycle of at most `longest` edges, shorter than the best so far."""
         for edge, number in zip(starts.tolist(), group[starts].tolist(), strict=True):
             best = self.best.get(number)
             limit = longest if best is None else min(longest, len(best) - 1)

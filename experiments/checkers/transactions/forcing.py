@@ -38,8 +38,7 @@ from splitbrain.experiments.checkers.transactions.time_order import process_orde
 FIRST_PASSAGE = AT_FIRST - 1  # auxiliary nodes, two per key, are numbered from here downwards
 WINDOW, STEP = 1_000, 700  # transactions per window, and between the starts of two windows
 STAGES = tuple((rests_on, everything) for rests_on in (DATA, RANGES, SESSIONS, TIME) for everything in (False, True))
-"""(highest `rests_on` of the edges used, whether all transactions must be totally ordered, as serializability
-requires).
+"""(highest `rests_on` of the edges used, whether a total order is required, as for serializability).
 
 Without a total order, only transactions that saw one another are ordered, which also holds under snapshot isolation.
 """
@@ -147,10 +146,10 @@ class Window:
 
     def _forced(self, rests_on: int, everything: bool) -> tuple[list[Edge], bool]:
         """The new edges of a stage, and whether they lead to a cycle."""
-        known = {one for one in self._edges if one.rests_on <= rests_on}
+        known = {edge for edge in self._edges if edge.rests_on <= rests_on}
         forced: list[Edge] = []
         left_out = () if everything else (RW, FORCED)
-        order = Order([one for one in self._edges if one.rests_on <= rests_on and one.kind not in left_out])
+        order = Order([edge for edge in self._edges if edge.rests_on <= rests_on and edge.kind not in left_out])
         count = -1
         while len(forced) > count and not order.is_cyclic:
             count = len(forced)

@@ -79,7 +79,7 @@ def _without_own(gaps: Sequence[Gap], ranked: Sequence[tuple[int, int, int]]) ->
 
 
 def _covered(spans: Ints, size: int) -> tuple[Ints, Ints]:
-    """Cover each span with segment tree nodes, bottom up. Returns the transaction and the tree node of each cover edge."""
+    """Cover each span with segment tree nodes, bottom up. Returns the transactions and their tree nodes."""
     node, low, high = spans[:, 0], spans[:, 1] + size, spans[:, 2] + size
     sources, entries = [], []
     while len(node):

@@ -17,7 +17,7 @@ INFERRED: Any = _Default.INFERRED
 
 
 def by_key(initial: Any, *, lists: bool = False) -> Mapping[str, Any] | None:
-    """The initial values by key name, if `initial` is a map or a list of pairs. None if it is one value for all keys."""
+    """The initial values by key name, if `initial` is a map or a list of pairs. None if it is a single value."""
     pairs = tuple(initial.items()) if isinstance(initial, Mapping) else initial
     if not isinstance(pairs, tuple | list) or not all(
         isinstance(pair, tuple | list) and len(pair) == 2 for pair in pairs

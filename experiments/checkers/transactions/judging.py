@@ -142,7 +142,7 @@ def ladder(
 
 
 def _smallest(acts: Acts, cases: Mapping[str, Sequence[Case]], violated: Sequence[str], level: str) -> tuple[str, Case]:
-    """The (kind, case) with the fewest transactions that violates one of `violated`, preferably one implied by `level`."""
+    """The smallest (kind, case) that violates one of `violated`, preferably one implied by `level`."""
     shown_levels = certain([level]).intersection(violated) or violated
     breaking = [
         (kind, example)

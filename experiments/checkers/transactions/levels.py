@@ -170,7 +170,7 @@ DEFAULT = "strict-serializable"
 
 
 def level_named(name: str) -> str:
-    """The canonical name of a level, given any of its spellings or aliases. Raises UnusableModel for an unknown name."""
+    """The canonical name of a level, given any spelling or alias. Raises UnusableModel for an unknown name."""
     plain = name.strip().removeprefix(":").replace("_", "-").replace(" ", "-").lower()
     names = {known.lower(): known for known in (*LEVELS, *OTHER_NAMES, *OF_SINGLE_OBJECTS)}
     if plain not in names:
@@ -195,7 +195,7 @@ ALSO = {
 
 
 def implied(anomaly: str) -> set[str]:
-    """An anomaly and all that it is a special case of: less severe cycles, and forms with process or real-time edges."""
+    """An anomaly and all that it implies: less severe cycles, and forms with process or real-time edges."""
     kind = next((kind for kind in CYCLES if anomaly in {kind + suffix for suffix in SUFFIXES}), None)
     if kind is None:
         return {anomaly, *ALSO.get(anomaly, ())}

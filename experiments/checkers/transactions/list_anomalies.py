@@ -150,7 +150,7 @@ def unwritten_reads(lists: Lists, initial: Any = INFERRED) -> Iterator[Case]:
 
 
 def _without_initial(lists: Lists, initial: Any, sizes: Ints) -> Iterator[Case]:
-    """Report each key's shortest read if it does not begin with the initial list. Stores that list's length in `sizes`."""
+    """Report each key's shortest read if it does not begin with the initial list. Stores its length in `sizes`."""
     reads, given = lists.reads, by_key(initial, lists=True)
     if given is None and not isinstance(initial, tuple | list | None):
         raise UnusableModel(f"a list can't begin as {initial!r}; give a list, a map of lists, or null")

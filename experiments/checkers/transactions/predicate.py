@@ -172,7 +172,7 @@ def _only_registers(
 
 
 def _given_keys(initial: Any, history: Sequence[Operation], known: Collection[Any]) -> set[Any]:
-    """Keys that appear only in the map of initial values. JSON keys are strings, so convert them if ranges are numeric."""
+    """Keys that only the initial values name. JSON keys are strings, so convert them if ranges are numeric."""
     names = (by_key(initial) or {}).keys() - set(map(str, known))
     bounds = (key[0] for operation in history for f, key, _ in _steps(operation) if f == "range")
     are_numbers = bool(names) and isinstance(next(bounds, None), int)

@@ -107,7 +107,7 @@ def _assumed(registers: Registers) -> list[str]:
     """The notes on the initial values that were inferred, and on those that were not."""
     notes = [NOTE_ON_UNWRITTEN] if registers.wrong.get("unwritten-read") else []
     if registers.at_first:
-        read = next(one for one in registers.reads if one.writer == AT_FIRST and one.value is not None)
+        read = next(read for read in registers.reads if read.writer == AT_FIRST and read.value is not None)
         _, key, value = registers.acts.step(read.row)
         notes.append(note_on_inferred(key, value, len(registers.at_first)))
     return notes

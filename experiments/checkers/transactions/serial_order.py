@@ -130,7 +130,7 @@ class _Search:
         return self.ready if self.tasks[node].end_ns != NEVER_NS or self.following[node] else self.spare
 
     def _release(self, done: list[int]) -> list[int]:
-        """Remove the outgoing edges of these nodes, and of the auxiliary nodes that this frees. Returns all such nodes."""
+        """Remove the outgoing edges of these nodes, and of the auxiliary nodes that this frees. Returns both."""
         for node in done:  # grows during iteration
             for other in self.following[node]:
                 self.waits[other] -= 1

@@ -1,4 +1,4 @@
-"""The class `Model`: a sequential specification, which says what one object answers to one operation at a time."""
+"""The class `Model`: the sequential specification of an object, which defines the result of each operation."""
 
 import enum
 from collections.abc import Collection, Hashable, Iterable, Mapping, Sequence
@@ -71,7 +71,7 @@ class Model:
     correct for every model.
     """
 
-    functions: ClassVar[tuple[str, ...]] = ()  # what it understands
+    functions: ClassVar[tuple[str, ...]] = ()  # the functions that it supports
     aliases: ClassVar[Mapping[str, str]] = {}  # other names of functions
     blind: ClassVar[tuple[str, ...]] = ()  # functions that succeed in any state
     initial: State = None
@@ -82,11 +82,11 @@ class Model:
 
         Args:
             value: the operation's argument.
-            result: its answer; ignored if `outcome` is "info", which has no answer.
-            outcome: "ok"; "fail" for an answer of the state (a compare that failed: `result` is what was found, or
-                UNSEEN); "info" for one that takes effect though its client got no answer.
+            result: its result; ignored if `outcome` is "info", which has none.
+            outcome: "ok"; "fail" for a failure that reveals the state (a failed compare: `result` is the value that it
+                saw, or UNSEEN); "info" for an operation that takes effect although its client got no response.
 
-        Returns: REFUSED if no object in `state` answers so, or if an info would change nothing there.
+        Returns: REFUSED if the operation can't have this result in `state`, or if an info would change nothing there.
         """
         raise NotImplementedError
 
@@ -100,7 +100,7 @@ class Model:
         return operation
 
     def problem(self, operation: Operation) -> str | None:
-        """What is wrong with the values of an operation whose function is known; None if nothing is."""
+        """An error message if the values of a supported operation are malformed, else None."""
         return None
 
     def is_blind(self, operation: Operation) -> bool:
@@ -108,7 +108,7 @@ class Model:
         return operation.outcome == "ok" and operation.function in self.blind
 
     def only_looks(self, function: str, outcome: Outcome) -> bool:
-        """Whether such an operation leaves every state as it is. The search takes these as early as it can."""
+        """Whether such an operation is read-only. The search applies read-only operations as early as it can."""
         return outcome == "fail"
 
     def visible(self, unknown: Sequence[One], definite: Sequence[Operation]) -> list[One]:
@@ -119,26 +119,26 @@ class Model:
         return list(unknown)
 
     def simplify(self, unknown: Sequence[Operation], definite: Sequence[Operation]) -> "Model":
-        """A model with smaller states that judges these operations alike."""
+        """A model with smaller states that gives the same verdict on these operations."""
         return self
 
     def needs(self, operation: Operation) -> Hashable:
-        """The value that the state must show when this definite operation takes effect; NOTHING if that varies."""
+        """The value that this definite operation requires the state to have; NOTHING if there is no single one."""
         return NOTHING
 
     def gives(self, operation: Operation) -> Hashable:
-        """The value that the state shows after an operation; NOTHING if it shows none, or one never shown before."""
+        """The value that an operation writes; NOTHING if it writes none, or one that no earlier state had."""
         return NOTHING
 
     def shows(self, state: State) -> Hashable:
-        """The value that this state shows; NOTHING if no operation can need it. Different states may show the same."""
+        """The value of a state, as `needs` and `gives` name it; NOTHING if none needs it. States may share a value."""
         return NOTHING
 
     prefixes: ClassVar[bool] = False  # whether states grow by appends; then `begins` says what they can become
 
     @staticmethod
     def begins(state: State, needed: Any) -> bool:
-        """Whether a state shows the needed value, or can reach it by appends alone."""
+        """Whether a state has the needed value, or can reach it by appends alone."""
         return bool(state == needed)
 
     def starting_from(self, value: Any) -> "Model":

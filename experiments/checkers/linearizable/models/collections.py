@@ -38,7 +38,7 @@ class Counter(Model):
 
     def visible(self, unknown: Sequence[One], definite: Sequence[Operation]) -> list[One]:
         """See `Model.visible`: reads are dropped."""
-        return [one for one in unknown if one.function != "read"]
+        return [operation for operation in unknown if operation.function != "read"]
 
     def starting_from(self, value: Any) -> Model:
         if not _is_number(value):
@@ -76,9 +76,13 @@ class Set(Model):
 
     def visible(self, unknown: Sequence[One], definite: Sequence[Operation]) -> list[One]:
         """See `Model.visible`: drops reads, and adds of elements that no read found unless there are removes."""
-        found = {item for one in definite if one.function == "read" for item in _items(one.result)}
-        removed = any(one.function == "remove" for some in (unknown, definite) for one in some)
-        return [one for one in unknown if one.function != "read" and (removed or one.value in found)]
+        observed = {item for operation in definite if operation.function == "read" for item in _items(operation.result)}
+        removed = any(operation.function == "remove" for operations in (unknown, definite) for operation in operations)
+        return [
+            operation
+            for operation in unknown
+            if operation.function != "read" and (removed or operation.value in observed)
+        ]
 
     def problem(self, operation: Operation) -> str | None:
         if operation.function != "read" or operation.outcome != "ok" or isinstance(operation.result, tuple | None):
@@ -167,8 +171,12 @@ class UnorderedQueue(Model):
 
     def visible(self, unknown: Sequence[One], definite: Sequence[Operation]) -> list[One]:
         """See `Model.visible`: a dequeue matters if one found the queue empty, an enqueue if its item was seen."""
-        taken = {one.result for one in definite if one.function == "dequeue"}
-        return [one for one in unknown if (None in taken if one.function == "dequeue" else one.value in taken)]
+        taken = {operation.result for operation in definite if operation.function == "dequeue"}
+        return [
+            operation
+            for operation in unknown
+            if (None in taken if operation.function == "dequeue" else operation.value in taken)
+        ]
 
     def starting_from(self, value: Any) -> Model:
         state: Any = frozenset()
@@ -179,7 +187,7 @@ class UnorderedQueue(Model):
 
 def _changed(bag: frozenset[tuple[Hashable, int]], item: Hashable, by: int) -> State | Refused:
     """The bag with one more or one less of an item; REFUSED if there is none."""
-    count = next((number for known, number in bag if known == item), 0)
+    count = next((number for element, number in bag if element == item), 0)
     if count + by < 0:
         return REFUSED
     rest = bag - {(item, count)}

@@ -1,4 +1,4 @@
-"""One key of a store: read, write, compare-and-set, append, delete. A plain register is a part of it."""
+"""One key of a store: read, write, compare-and-set, append, delete. Plain registers support a subset."""
 
 import enum
 from bisect import bisect_left
@@ -44,23 +44,23 @@ class KeyValue(Model):
 
     def step(self, state: State, function: str, value: Any, result: Any, outcome: Outcome) -> State | Refused:
         """See `Model.step`; `splitbrain.actors.state.key_value.KeyValue` defines each function."""
-        found: Any = None if state is Absent.ABSENT else state
+        current: Any = None if state is Absent.ABSENT else state
         if function == "read":
-            return state if found == result else REFUSED
+            return state if current == result else REFUSED
         if function == "write":
             return value
         if function == "cas":
             expected, new = value
             if outcome == "fail":
-                return state if found != expected and (result is UNSEEN or found == result) else REFUSED
-            return new if found == expected else REFUSED
+                return state if current != expected and (result is UNSEEN or current == result) else REFUSED
+            return new if current == expected else REFUSED
         if function == "delete":
             return Absent.ABSENT
         return self.append(state, value, result, outcome)
 
     @property
     def reads_at_first(self) -> Any:
-        """What a read finds before anything was written."""
+        """The value that a read returns before any write."""
         return None if self.initial is Absent.ABSENT else self.initial
 
     def append(self, state: State, value: Any, result: Any, outcome: Outcome) -> State | Refused:
@@ -81,19 +81,19 @@ class KeyValue(Model):
         append leaves a list that would still hold the unseen item). So dropping it changes no answer. But a failed
         compare that did not record what it found may have seen any value.
         """
-        met = _met(definite, unknown)
+        met = _observed_values(definite, unknown)
         appends = _uses((*definite, *unknown), "append")
-        return [operation for operation in unknown if _may_be_met(operation, met, appends)]
+        return [operation for operation in unknown if _may_be_observed(operation, met, appends)]
 
     def simplify(self, unknown: Sequence[Operation], definite: Sequence[Operation]) -> Model:
         """See `Model.simplify`: a value that only grows is kept as the length of a prefix of the longest read."""
         everything = (*definite, *unknown)
         if not any(operation.function == "append" for operation in everything):
             return self
-        found = [one.result for one in definite if self.only_looks(one.function, one.outcome)]
-        appended = [one.value for one in everything if one.function == "append"]
-        lists = any(isinstance(one, tuple) for one in (*found, self.initial))
-        texts = not lists and all(isinstance(one, str) for one in appended)
+        observed = [item.result for item in definite if self.only_looks(item.function, item.outcome)]
+        appended = [item.value for item in everything if item.function == "append"]
+        lists = any(isinstance(item, tuple) for item in (*observed, self.initial))
+        texts = not lists and all(isinstance(item, str) for item in appended)
         grows = all(operation.function in ("read", "append") for operation in everything)
         if texts:
             return GrowingText(definite, self.initial) if grows else _text(self, everything)
@@ -101,8 +101,8 @@ class KeyValue(Model):
 
     def needs(self, operation: Operation) -> Hashable:
         """See `Model.needs`. Lists are left out: appends make too many of them to list in advance."""
-        found: Any = operation.result
-        if found is UNSEEN:
+        observed: Any = operation.result
+        if observed is UNSEEN:
             return NOTHING
         if operation.function == "read" or operation.outcome == "fail":
             return self.shows(operation.result)
@@ -141,7 +141,7 @@ class CasRegister(KeyValue):
 
 
 class Lost(enum.Enum):
-    """The state of a text that no read text begins with: all such states are alike."""
+    """The one state for all strings that are not a prefix of any string that was read."""
 
     LOST = "lost"
 
@@ -152,27 +152,27 @@ class Text(KeyValue):
     prefixes: ClassVar[bool] = True
 
     def __init__(self, everything: Iterable[Operation] = ()) -> None:
-        self.found = sorted(text for text in _met(everything, ()) if isinstance(text, str))
+        self.found = sorted(text for text in _observed_values(everything, ()) if isinstance(text, str))
 
     def step(self, state: State, function: str, value: Any, result: Any, outcome: Outcome) -> State | Refused:
         after = super().step(state, function, value, result, outcome)
         return self.kept(after) if isinstance(after, str) else after
 
     def kept(self, text: str) -> State:
-        """The text, if any read text begins with it."""
-        place = bisect_left(self.found, text)
-        begins = place < len(self.found) and self.found[place].startswith(text)
+        """The text if it is a prefix of some string that was read, else LOST."""
+        index = bisect_left(self.found, text)
+        begins = index < len(self.found) and self.found[index].startswith(text)
         return text if begins else Lost.LOST
 
     def append(self, state: State, value: Any, result: Any, outcome: Outcome) -> State | Refused:
         """Append to the current string."""
         if state is Lost.LOST:
             return state if isinstance(value, str) and outcome != "fail" else REFUSED
-        found = "" if state is Absent.ABSENT or state is None else state
-        fits = isinstance(found, str) and isinstance(value, str)
+        current = "" if state is Absent.ABSENT or state is None else state
+        fits = isinstance(current, str) and isinstance(value, str)
         if outcome == "fail":
-            return state if found == result and not fits else REFUSED
-        return f"{found}{value}" if fits else REFUSED
+            return state if current == result and not fits else REFUSED
+        return f"{current}{value}" if fits else REFUSED
 
     def visible(self, unknown: Sequence[One], definite: Sequence[Operation]) -> list[One]:
         """See `Model.visible`: all but reads, because any string may be seen as the prefix of a longer one."""
@@ -201,10 +201,10 @@ class Growing(Model):
     kind: ClassVar[Any]  # tuple or str
 
     def __init__(self, definite: Sequence[Operation], start: Any) -> None:
-        found = [one.result for one in definite if self.only_looks(one.function, one.outcome)]
+        observed = [item.result for item in definite if self.only_looks(item.function, item.outcome)]
         self.start = None if start is Absent.ABSENT else start
         empty = self.kind() if self.start is None else self.start
-        fitting: list[Any] = [one for one in found if isinstance(one, self.kind)]
+        fitting: list[Any] = [item for item in observed if isinstance(item, self.kind)]
         self.longest = max(fitting, key=len, default=empty)
         self.initial = -1 if self.start is None else len(self.start)
         self.fits = self.start is None or self.longest[: len(self.start)] == self.start
@@ -241,7 +241,9 @@ class Growing(Model):
 
     def visible(self, unknown: Sequence[One], definite: Sequence[Operation]) -> list[One]:
         """See `Model.visible`: an append whose item no read found leaves a state that no read finds."""
-        return [one for one in unknown if one.function == "append" and self.was_found(one.value)]
+        return [
+            operation for operation in unknown if operation.function == "append" and self.was_found(operation.value)
+        ]
 
     def was_found(self, value: Any) -> bool:
         """Whether the appended value occurs in the longest value."""
@@ -249,8 +251,8 @@ class Growing(Model):
 
     def needs(self, operation: Operation) -> Hashable:
         if self.only_looks(operation.function, operation.outcome):
-            found: Any = operation.result
-            return len(found) if isinstance(found, self.kind) else -1
+            observed: Any = operation.result
+            return len(observed) if isinstance(observed, self.kind) else -1
         return NOTHING
 
     def shows(self, state: State) -> Hashable:
@@ -295,29 +297,29 @@ def _uses(operations: Iterable[Operation], function: str) -> bool:
     return any(operation.function == function for operation in operations)
 
 
-def _met(definite: Iterable[Operation], unknown: Iterable[Operation]) -> set[Any]:
-    """All values, and all items of lists, that an operation found or would have to find."""
-    met: set[Any] = set()
+def _observed_values(definite: Iterable[Operation], unknown: Iterable[Operation]) -> set[Any]:
+    """All values and list items that an operation observed, or would have to observe."""
+    observed: set[Any] = set()
     for operation in definite:
         if operation.outcome != "info" and (operation.function == "read" or operation.outcome == "fail"):
-            met.add(operation.result)
+            observed.add(operation.result)
     for operations in (definite, unknown):
-        met.update(change_of(operation)[0] for operation in operations if operation.function == "cas")
-    for value in tuple(met):
+        observed.update(change_of(operation)[0] for operation in operations if operation.function == "cas")
+    for value in tuple(observed):
         if isinstance(value, tuple):
-            met.update(value)
-    return met
+            observed.update(value)
+    return observed
 
 
-def _may_be_met(operation: Operation, met: set[Any], appends: bool) -> bool:
+def _may_be_observed(operation: Operation, observed: set[Any], appends: bool) -> bool:
     if operation.function == "read":
         return False
-    if UNSEEN in met:
+    if UNSEEN in observed:
         return True
     if operation.function == "delete":
-        return appends or None in met  # a later append starts a new list
+        return appends or None in observed  # a later append starts a new list
     left = change_of(operation)[1] if operation.function == "cas" else operation.value
-    return isinstance(left, tuple) or left in met  # a written list may be seen with items appended
+    return isinstance(left, tuple) or left in observed  # a written list may be seen with items appended
 
 
 def change_of(operation: Operation) -> tuple[Value, Value]:

@@ -83,8 +83,8 @@ class Lease(Model):
     def prepare(self, operation: Operation) -> Operation:
         """See `Model.prepare`: the value becomes (process, lease time, invoke time, return time)."""
         end_ns = NEVER_NS if operation.return_ns is None else operation.return_ns
-        question: Any = (operation.process, ttl_ns(operation.value), operation.invoke_ns, end_ns)
-        return msgspec.structs.replace(operation, value=question)
+        request: Any = (operation.process, ttl_ns(operation.value), operation.invoke_ns, end_ns)
+        return msgspec.structs.replace(operation, value=request)
 
     def step(self, state: State, function: str, value: Any, result: Any, outcome: Outcome) -> State | Refused:
         holder, lapses_ns, now_ns = state

@@ -1,4 +1,4 @@
-"""A model of the user's own: `path/to/file.py:ClassName`."""
+"""Loads a user-defined model from `path/to/file.py:ClassName`."""
 
 from splitbrain.cluster.own_class import NoSuchClass, load_class
 from splitbrain.experiments.checkers.linearizable.models.base import Model, UnusableModel
@@ -13,14 +13,14 @@ def load_model(named: str) -> Model:
     Raises: UnusableModel.
     """
     try:
-        found = load_class(named)
+        model_class = load_class(named)
     except NoSuchClass as error:
         raise UnusableModel(str(error)) from error
-    return model_of(found, named)
+    return model_of(model_class, named)
 
 
 def model_of(found: type, named: str) -> Model:
-    """An instance of a user's class, as for `load_model`. Errors call the class `named`. Raises UnusableModel."""
+    """Instantiate a user's class as `load_model` does. `named` is its name in errors. Raises UnusableModel."""
     missing = [part for part in ("functions", "initial", "step") if not hasattr(found, part)]
     if missing and not issubclass(found, Model):
         raise UnusableModel(f"{named}: the class has no {', '.join(missing)}")

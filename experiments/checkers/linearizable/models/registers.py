@@ -16,7 +16,7 @@ class MultiRegister(Model):
     """Registers by name; each operation is a list of reads and writes that take effect together.
 
     `txn` takes micro-operations `[f, register, value]`; `read` and `write` a map of registers to values. The state is
-    a frozen set of (register, value) of those that are not as they were at first.
+    a frozen set of (register, value) pairs that differ from the initial values.
     """
 
     functions: ClassVar[tuple[str, ...]] = ("txn", "read", "write")
@@ -53,7 +53,7 @@ class MultiRegister(Model):
 
     def visible(self, unknown: Sequence[One], definite: Sequence[Operation]) -> list[One]:
         """See `Model.visible`: those that write."""
-        return [one for one in unknown if any(step[0] in WRITE for step in one.value)]  # type: ignore[union-attr,index,operator]
+        return [operation for operation in unknown if any(step[0] in WRITE for step in operation.value)]  # type: ignore[union-attr,index,operator]
 
     def problem(self, operation: Operation) -> str | None:
         for value in (operation.value, operation.result if operation.outcome == "ok" else None):
