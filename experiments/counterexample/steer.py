@@ -63,7 +63,7 @@ def run_steered(
         setup = msgspec.structs.replace(runner.setup_of(plan, name=Path(name).name), script=script)
         result: FabricResult = load_fabric("ray")(setup, Idle(), folder, watch or (lambda _: None), address=address)
         recording = finalise(folder, msgspec.structs.replace(plan, fabric="ray"))
-    recording = msgspec.structs.replace(recording, looked=plan_actors.looks_at_invariants(plan))
+    recording = msgspec.structs.replace(recording, looked=plan_actors.checks_invariants(plan))
     failed = run_in_memory(found, runner.controller_of(found), with_digest=False).failed
     return _steering(plan, recording, result, failed)
 

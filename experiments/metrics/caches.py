@@ -10,7 +10,7 @@ from splitbrain.actors.message import NodeId
 from splitbrain.experiments.metrics.once_per_run import once_per_run
 from splitbrain.experiments.metrics.sample import Metric, NoValue, Sample
 from splitbrain.experiments.recording import Recording, of_kinds
-from splitbrain.experiments.recording.services import asked_by
+from splitbrain.experiments.recording.services import sent_by
 
 
 class _Refills(NamedTuple):
@@ -81,7 +81,7 @@ def _requests_to_web(sample: Sample) -> int:
     clients = [node for node in topology.clients if topology.service_of(node) in webs]
     calls = (observed.event for observed in of_kinds(run.events, CallBegan) if observed.time_ns >= run.warm_up_ns)
     called = sum(isinstance(call, CallBegan) and call.service in webs for call in calls)
-    return len(asked_by(sample.operations, clients)) + called
+    return len(sent_by(sample.operations, clients)) + called
 
 
 def _stale_answers(sample: Sample) -> float | None:

@@ -16,7 +16,7 @@ from splitbrain.experiments.metrics.sample import MS, SECOND, NoValue
 from splitbrain.experiments.recording import FaultRecord, Observed, Recording, of_kinds
 from splitbrain.experiments.recording.intervals import Intervals
 from splitbrain.experiments.recording.long_history import LongHistory
-from splitbrain.experiments.recording.services import asked_by
+from splitbrain.experiments.recording.services import sent_by
 
 """Faults that drop all messages between their nodes and the other side, in one or both directions."""
 NEAR_NS = round(100 * MS)
@@ -167,7 +167,7 @@ class _Users:
     def __init__(self, run: Recording, routes: Routes) -> None:
         self._run, self._routes = run, routes
         nodes = [node for node in run.topology.clients if run.topology.service_of(node) in routes.services]
-        requests = asked_by(run.history, nodes)
+        requests = sent_by(run.history, nodes)
         self._requests = (
             requests if isinstance(requests, LongHistory) else sorted(requests, key=attrgetter("invoke_ns"))
         )

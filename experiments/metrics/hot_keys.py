@@ -9,7 +9,7 @@ from splitbrain.actors.history import Operation
 from splitbrain.experiments.metrics.sample import Metric, Sample
 from splitbrain.experiments.recording import Recording, of_kinds
 from splitbrain.experiments.recording.long_history import LongHistory
-from splitbrain.experiments.recording.services import asked_by
+from splitbrain.experiments.recording.services import sent_by
 
 
 def _hot_keys_found(sample: Sample) -> int:
@@ -27,7 +27,7 @@ def _answered(run: Recording) -> list[Operation]:
         for node in {operation.node for operation in operations if operation.function == "like"}
     }
     clients = [node for node in topology.clients if topology.service_of(node) in services]
-    return [operation for operation in asked_by(operations, clients) if operation.outcome == "ok"]
+    return [operation for operation in sent_by(operations, clients) if operation.outcome == "ok"]
 
 
 def _missing_of_key(operations: Iterable[Operation], since_ns: int) -> Iterator[int]:

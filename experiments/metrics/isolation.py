@@ -20,7 +20,7 @@ WRITES = ("w", "append")
 _UNREAD = object()  # marks the replaced value of a blind write: the transaction had not read the key
 
 
-class Seen(NamedTuple):
+class Reading(NamedTuple):
     """A read of a key by a transaction that had not written it."""
 
     key: str
@@ -56,16 +56,16 @@ def _planned(steps: Any) -> tuple[Step, ...]:
     return tuple(step for step in given if is_tuple_of(3, step) and step[0] in WRITES)
 
 
-def _first_reads(steps: Iterable[Step]) -> Iterator[Seen]:
+def _first_reads(steps: Iterable[Step]) -> Iterator[Reading]:
     """A transaction's reads of keys that it had not written. A range counts as a read of each key it returned."""
     written: set[Any] = set()
     for f, key, value in steps:
         if f in WRITES:
             written.add(key)
         elif f == "r" and key not in written:
-            yield Seen(key, value)
+            yield Reading(key, value)
         elif f == "range":
-            yield from (Seen(at, item) for at, item in value or () if at not in written)
+            yield from (Reading(at, item) for at, item in value or () if at not in written)
 
 
 def _replacements(steps: Iterable[Step]) -> Iterator[tuple[str, Any, Any]]:
@@ -106,7 +106,7 @@ class Anomalies:
 
     def dirty_reads(self) -> int:
         """Transactions that read a value which was rolled back, or which its writer replaced before it committed."""
-        uncommitted: dict[Seen, int] = {}  # when the first writer of each value began
+        uncommitted: dict[Reading, int] = {}  # when the first writer of each value began
         for transaction in self._transactions:
             for read in _uncommitted(transaction):
                 uncommitted.setdefault(read, transaction.invoke_ns)
@@ -160,28 +160,28 @@ class Anomalies:
         return self._committed[index][0].intended_ns >= self._since_ns
 
     @cached_property
-    def _updates(self) -> dict[Seen, list[int]]:
+    def _updates(self) -> dict[Reading, list[int]]:
         """The indexes of the acknowledged transactions that read a value and then replaced it."""
-        updates: dict[Seen, list[int]] = defaultdict(list)
+        updates: dict[Reading, list[int]] = defaultdict(list)
         for index, (_, steps) in enumerate(self._committed):
-            for read in dict.fromkeys(Seen(key, replaced) for key, replaced, _ in _replacements(steps)):
+            for read in dict.fromkeys(Reading(key, replaced) for key, replaced, _ in _replacements(steps)):
                 if read.value is not _UNREAD:
                     updates[read].append(index)
         return dict(updates)
 
     @cached_property
-    def _writes(self) -> dict[Seen, list[_Write]]:
+    def _writes(self) -> dict[Reading, list[_Write]]:
         """The writes of each value or list item, by transactions that may have committed."""
-        writes: dict[Seen, list[_Write]] = defaultdict(list)
+        writes: dict[Reading, list[_Write]] = defaultdict(list)
         for operation in (*self._transactions, *self._other_writes()):
             steps = steps_of(operation) if operation.outcome != "fail" else ()
             last = {key: value for f, key, value in steps if f == "w"}
             appended = [(key, _UNREAD, item) for f, key, item in steps if f == "append"]
             for key, replaced, value in (*_replacements(steps), *appended):
-                writes[Seen(key, value)].append(_Write(replaced, operation.invoke_ns, last.get(key, value) == value))
+                writes[Reading(key, value)].append(_Write(replaced, operation.invoke_ns, last.get(key, value) == value))
         return dict(writes)
 
-    def _was_committed(self, read: Seen, before_ns: int) -> bool:
+    def _was_committed(self, read: Reading, before_ns: int) -> bool:
         writes = self._writes.get(read, ())
         return read.value is None or any(write.is_last and write.invoke_ns < before_ns for write in writes)
 
@@ -193,7 +193,7 @@ class Anomalies:
             steps[item.key][item.value] = {write.replaced for write in writes}
         return {key for key, replaced in steps.items() if _may_return(replaced)}
 
-    def _require_no_return(self, read: Seen) -> None:
+    def _require_no_return(self, read: Reading) -> None:
         """Raise NoValue if a key may have held this value twice in a serial execution. Every key begins as None."""
         versions = len(self._writes.get(read, ())) + (read.value is None)
         if versions > 1 and read.key in self._returning_keys:
@@ -216,7 +216,7 @@ class Anomalies:
                     )
 
 
-def _named(read: Seen) -> str:
+def _named(read: Reading) -> str:
     held = "was empty" if read.value is None else f"held {read.value!r}"
     return f"equal values can't be told apart: the key {read.key} {held}"
 
@@ -236,31 +236,31 @@ def _between(keys: Sequence[str], low: str, high: str) -> Sequence[str]:
     return keys[bisect_left(keys, low) : bisect_left(keys, high)]
 
 
-def _uncommitted(transaction: Operation) -> Iterator[Seen]:
+def _uncommitted(transaction: Operation) -> Iterator[Reading]:
     """The values and list items that a transaction wrote, or was about to write, and certainly did not commit."""
     if transaction.outcome == "fail":
         yield from (
-            Seen(key, value) for _, key, value in (*_planned(steps_of(transaction)), *_planned(transaction.value))
+            Reading(key, value) for _, key, value in (*_planned(steps_of(transaction)), *_planned(transaction.value))
         )
         return
     last: dict[str, Any] = {}
     for f, key, value in steps_of(transaction):
         if f == "w":
             if key in last:
-                yield Seen(key, last[key])
+                yield Reading(key, last[key])
             last[key] = value
 
 
-def _items_read(steps: Sequence[Step], deleted: Sequence[str]) -> Iterator[Seen]:
+def _items_read(steps: Sequence[Step], deleted: Sequence[str]) -> Iterator[Reading]:
     """The values and list items that a transaction read, and None for each `deleted` key that a range lacked."""
     for read in _first_reads(steps):
         yield read
         if isinstance(read.value, tuple):
-            yield from (Seen(read.key, item) for item in read.value)
+            yield from (Reading(read.key, item) for item in read.value)
     for f, at, pairs in steps if deleted else ():
         if f == "range":
             present = dict(pairs or ())
-            yield from (Seen(key, None) for key in _between(deleted, *at) if key not in present)
+            yield from (Reading(key, None) for key in _between(deleted, *at) if key not in present)
 
 
 def _has_changed(steps: Iterable[Step]) -> bool:

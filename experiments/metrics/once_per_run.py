@@ -4,7 +4,7 @@ from collections.abc import Callable
 from functools import wraps
 from typing import TypeVar
 
-from splitbrain.experiments.recording import HeldEvents, Recording, Reread
+from splitbrain.experiments.recording import HeldEvents, LazyEvents, Recording
 
 T = TypeVar("T")
 
@@ -15,7 +15,7 @@ def once_per_run(compute: Callable[[Recording], T]) -> Callable[[Recording], T]:
     @wraps(compute)
     def cached(run: Recording) -> T:
         run = run.whole or run
-        if not isinstance(run.events, HeldEvents | Reread):
+        if not isinstance(run.events, HeldEvents | LazyEvents):
             return compute(run)
         results, key = vars(run.events).setdefault("_results", {}), (compute.__qualname__, run.warm_up_ns)
         if key not in results:

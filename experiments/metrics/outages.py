@@ -48,7 +48,7 @@ def measured(recording: Recording) -> Span:
     return Span(recording.warm_up_ns, recording.asked_until_ns)
 
 
-class Asked(NamedTuple):
+class OperationTimes(NamedTuple):
     """The fields of an operation that matter for outages."""
 
     node: NodeId  # the client node
@@ -303,7 +303,7 @@ class ServedBatches(ABC):
 class ServedColumns(ServedBatches):
     """`Served` for operations in memory: they are one batch."""
 
-    def __init__(self, asked: Iterable[Asked]) -> None:
+    def __init__(self, asked: Iterable[OperationTimes]) -> None:
         import numpy as np
 
         super().__init__()

@@ -16,7 +16,7 @@ from splitbrain.experiments.checkers.final_state.write_anomalies import JUDGED, 
 from splitbrain.experiments.checkers.internal.replicas import final_state, last_disturbance_ns
 from splitbrain.experiments.recording import Observed, Recording, of_kinds
 from splitbrain.experiments.recording.long_history import of_functions
-from splitbrain.experiments.recording.services import asked_by, calls, of_workloads
+from splitbrain.experiments.recording.services import calls, of_workloads, sent_by
 
 MS = 1e6  # ns
 PAUSE_NS = 100_000_000  # transfers of two ring changes that are no further apart count as one span
@@ -136,7 +136,7 @@ def _disturbed_ns(run: Recording, store: str, changed_ns: int) -> int:
     history = run.history
     if len(topology.services) > 1 and not topology.focus:
         clients = [node for node in topology.clients if topology.service_of(node) == store]
-        history = calls(run)[store].collected.told(asked_by(history, clients))
+        history = calls(run)[store].collected.told(sent_by(history, clients))
     hit = (fault for fault in run.faults if fault.traits.delays_replication and not servers.isdisjoint(fault.nodes))
     return last_disturbance_ns(
         history, [fault for fault in hit if (fault.healed_ns or fault.injected_ns) <= changed_ns]

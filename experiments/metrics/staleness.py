@@ -17,7 +17,7 @@ from splitbrain.actors.message import NodeId
 from splitbrain.experiments.metrics.replication import trips_by_link, with_siblings
 from splitbrain.experiments.metrics.sample import Metric, NoValue, Outcome
 from splitbrain.experiments.recording import Recording, of_kinds
-from splitbrain.experiments.recording.services import asked_by
+from splitbrain.experiments.recording.services import sent_by
 
 EDGES_MS = (0, 10, 20, 40, 80, 160)  # the edges of the age bins; older reads are left out
 MS = 1e6
@@ -83,7 +83,7 @@ def curves(run: Recording) -> dict[str, Outcome]:
             names if stores else (), NoValue("several stores trace round trips; use the label service")
         )
     clients = [node for node in run.topology.clients if run.topology.service_of(node) == stores[0]]
-    reads = aged_reads(asked_by(with_siblings(run), clients), since_ns=run.warm_up_ns)
+    reads = aged_reads(sent_by(with_siblings(run), clients), since_ns=run.warm_up_ns)
     predict = _prediction(run, stores[0], links)
     outcomes: list[Outcome] = []
     for low, high in pairwise(EDGES_MS):

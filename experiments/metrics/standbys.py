@@ -165,13 +165,15 @@ def _recovery_point(sample: Sample) -> float | None:
     return max((span_ns / MS for span_ns in spans_ns), default=None)
 
 
-TOLD = (Promoted,)
+PROMOTIONS = (Promoted,)
 LAG = "time from when a primary confirms a write until a standby has applied it"
 
 STANDBYS = (
-    Metric("standby_lag_p50_ms", "ms", f"median {LAG}", partial(_lag, 500), "lower", 0.1, events=TOLD),
-    Metric("standby_lag_max_ms", "ms", f"longest {LAG}", partial(_lag, 1000), "lower", 0.1, events=TOLD),
-    Metric("confirmed_lost", "count", "confirmed writes that a promoted standby lacked", _lost, "lower", events=TOLD),
+    Metric("standby_lag_p50_ms", "ms", f"median {LAG}", partial(_lag, 500), "lower", 0.1, events=PROMOTIONS),
+    Metric("standby_lag_max_ms", "ms", f"longest {LAG}", partial(_lag, 1000), "lower", 0.1, events=PROMOTIONS),
+    Metric(
+        "confirmed_lost", "count", "confirmed writes that a promoted standby lacked", _lost, "lower", events=PROMOTIONS
+    ),
     Metric(
         "recovery_point_ms",
         "ms",
@@ -179,6 +181,6 @@ STANDBYS = (
         _recovery_point,
         "lower",
         0.1,
-        events=TOLD,
+        events=PROMOTIONS,
     ),
 )

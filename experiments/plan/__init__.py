@@ -19,10 +19,10 @@ from splitbrain.experiments.plan.plan import (
     WorkloadPlan,
     decode,
     encode,
+    matrix_label,
     plain_text,
     point_name,
     title_of,
-    words_of_place,
 )
 
 __all__ = [
@@ -41,8 +41,8 @@ __all__ = [
     "WorkloadPlan",
     "decode",
     "encode",
+    "matrix_label",
     "plain_text",
     "point_name",
     "title_of",
-    "words_of_place",
 ]

@@ -30,7 +30,7 @@ from splitbrain.experiments import expect
 from splitbrain.experiments.plan.fault_traits import with_traits
 from splitbrain.experiments.plan.plan import PartPlan, Plan, ServicePlan, WorkloadPlan
 from splitbrain.experiments.plan.stored import ServiceFacts, StoredPlan, stand_in, to_run
-from splitbrain.experiments.recording import KnownOf, Recording
+from splitbrain.experiments.recording import Recording, ServiceInfo
 from splitbrain.experiments.spec.systems import recorded_events, system_named
 from splitbrain.experiments.workloads.named import workload_named
 
@@ -52,7 +52,7 @@ def class_of(system: PartPlan) -> type[Actor]:
     return mutant_class(system.name, mutant)
 
 
-def place_of_system(system: PartPlan) -> str:
+def system_path(system: PartPlan) -> str:
     """The `file.py:ClassName` of a user-defined mutant or system; else the built-in system's name."""
     mutant = str(system.settings.get("mutant"))
     return mutant if ":" in mutant else system.name
@@ -60,7 +60,7 @@ def place_of_system(system: PartPlan) -> str:
 
 def system_in_plan(plan: Plan, system: PartPlan) -> type[Actor]:
     """The class of one of a plan's systems, or its stand-in if the plan is a stored one."""
-    if (kind := stand_in(plan, place_of_system(system), Actor)) is None:
+    if (kind := stand_in(plan, system_path(system), Actor)) is None:
         return class_of(system)
     from splitbrain.experiments.plan.imported_events import (
         with_imported_events,
@@ -69,7 +69,7 @@ def system_in_plan(plan: Plan, system: PartPlan) -> type[Actor]:
     return with_imported_events(kind)
 
 
-PARTS_TELL = (Evicted, Lagged, Missed, Replayed, EventsShown, ModelReplaced)
+COMPONENT_EVENTS = (Evicted, Lagged, Missed, Replayed, EventsShown, ModelReplaced)
 """Events of `Consumer`, `States` and `Projection`; a user-defined service need not list them."""
 
 
@@ -77,7 +77,9 @@ def event_types(plan: Plan) -> tuple[type[Event], ...]:
     """The events that a run of this plan can record, besides the fabric's own."""
     kinds = [system_in_plan(plan, part.system) for part in plan.parts]
     servers = [event for kind in kinds for event in kind.events]
-    return tuple(dict.fromkeys((*servers, *(event for kind in kinds for event in client_of(kind).events), *PARTS_TELL)))
+    return tuple(
+        dict.fromkeys((*servers, *(event for kind in kinds for event in client_of(kind).events), *COMPONENT_EVENTS))
+    )
 
 
 def unrecorded_events(plan: Plan) -> frozenset[type[Event]]:
@@ -86,7 +88,7 @@ def unrecorded_events(plan: Plan) -> frozenset[type[Event]]:
     if kept is None:
         return frozenset()
     types = event_types(plan)
-    return frozenset(types).difference(kept, () if CallBegan in types else PARTS_TELL)
+    return frozenset(types).difference(kept, () if CallBegan in types else COMPONENT_EVENTS)
 
 
 def servers_of(plan: Plan) -> tuple[ActorSpec, ...]:
@@ -127,7 +129,7 @@ def models_of(plan: Plan) -> dict[str, str]:
 def with_plan(recording: Recording, plan: Plan) -> Recording:
     """A recording with the facts that checkers need and only the plan has."""
     within_ns = {name: options["within"] for name, options in plan.check_options.items() if "within" in options}
-    looked = FABRIC_TABLE[plan.fabric].is_one_process and looks_at_invariants(plan)
+    looked = FABRIC_TABLE[plan.fabric].is_one_process and checks_invariants(plan)
     known_of = known_of_services(plan)
     events = tuple(dict.fromkeys(event for service in known_of.values() for event in service.system_events))
     return msgspec.structs.replace(
@@ -143,7 +145,7 @@ def with_plan(recording: Recording, plan: Plan) -> Recording:
     )
 
 
-def known_of_services(plan: Plan) -> dict[str, KnownOf]:
+def known_of_services(plan: Plan) -> dict[str, ServiceInfo]:
     """The facts about each service that only the plan has."""
     by_name, first, workloads = {}, 0, workloads_of(plan)
     stored = plan.classes.services if isinstance(plan, StoredPlan) else {}
@@ -152,7 +154,7 @@ def known_of_services(plan: Plan) -> dict[str, KnownOf]:
         settings = settings_from(part.system.settings, kind.settings_type)
         events = recorded_events(kind, plan.record)
         facts = stored.get(part.name) or facts_of(plan, part, kind, workloads)
-        by_name[part.name] = KnownOf(
+        by_name[part.name] = ServiceInfo(
             **msgspec.structs.asdict(facts) | {"deciders": tuple(first + node for node in facts.deciders)},
             system_events=events,
             model=plan.check_options.get(f"linearizable of {part.name}", {}).get("model", kind.calls_model),
@@ -225,7 +227,7 @@ def checkers_of(plan: Plan) -> tuple[str, ...]:
     return (*plan.check, *expect.checkers_named((*plan.expect, *plan.group_expect), plan.variant))
 
 
-def looks_at_invariants(plan: Plan) -> bool:
+def checks_invariants(plan: Plan) -> bool:
     """Whether a checker of this run needs the actors' invariants checked."""
     return any(name.partition(" of ")[0] == "invariants" for name in checkers_of(plan))
 

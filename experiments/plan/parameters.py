@@ -18,7 +18,7 @@ from splitbrain.experiments.plan.stored import stand_in
 from splitbrain.experiments.spec.setting_text import duration_text, size_text, unit_of, value_text
 from splitbrain.experiments.spec.systems import short_name, system_named
 
-TOLD_OTHERWISE = (
+NOT_PARAMETERS = (
     "format",
     "place",
     "description",
@@ -56,7 +56,7 @@ def system_names(plan: Plan) -> str:
 def _plan(plan: Plan) -> Iterator[tuple[str, Any]]:
     for name in plan.__struct_fields__:
         value = getattr(plan, name)
-        if name in TOLD_OTHERWISE or (name == "final" and value is None):
+        if name in NOT_PARAMETERS or (name == "final" and value is None):
             continue
         if name == "cluster":
             yield from _cluster(value)

@@ -128,17 +128,17 @@ def decode(data: bytes) -> Plan:
 
 def title_of(experiment: str, variant: str | None, matrix: Mapping[str, Any]) -> str:
     """What distinguishes a run from others of its store, apart from its seed and fabric."""
-    return " ".join(filter(None, (experiment, variant, words_of_place(matrix))))
+    return " ".join(filter(None, (experiment, variant, matrix_label(matrix))))
 
 
-def words_of_place(matrix: Mapping[str, Any]) -> str:
+def matrix_label(matrix: Mapping[str, Any]) -> str:
     """A short label for a point of a file's matrix, such as pre_vote=true clients=8."""
     return " ".join(f"{last_word(path)}={plain_text(value)}" for path, value in matrix.items())
 
 
 def point_name(plan: Plan) -> str:
     """A short label for a plan's variant and its point in the matrix."""
-    return " ".join(filter(None, (plan.variant, words_of_place(plan.matrix)))) or plan.experiment
+    return " ".join(filter(None, (plan.variant, matrix_label(plan.matrix)))) or plan.experiment
 
 
 def last_word(path: str) -> str:

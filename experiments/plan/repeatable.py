@@ -2,7 +2,7 @@
 
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.cluster.own_class import short_name
-from splitbrain.experiments.plan.actors import place_of_system, system_in_plan
+from splitbrain.experiments.plan.actors import system_in_plan, system_path
 from splitbrain.experiments.plan.plan import Plan
 
 
@@ -14,4 +14,4 @@ def is_repeatable(plan: Plan) -> bool:
 def why_not_repeatable(plan: Plan) -> str | None:
     """A clause such as "Store is not repeatable", if the plan's runs differ even on the simulator; else None."""
     systems = (part.system for part in plan.parts if not system_in_plan(plan, part.system).is_repeatable)
-    return next((f"{short_name(place_of_system(system))} is not repeatable" for system in systems), None)
+    return next((f"{short_name(system_path(system))} is not repeatable" for system in systems), None)

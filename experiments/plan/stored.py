@@ -15,7 +15,7 @@ Kind = TypeVar("Kind")
 
 
 class ServiceFacts(msgspec.Struct, frozen=True, kw_only=True):
-    """What a service's class declares through its methods in one run; `KnownOf` documents the fields."""
+    """What a service's class declares through its methods in one run; `ServiceInfo` documents the fields."""
 
     deciders: tuple[int, ...]  # counted from its first server
     settle_times: SettleTimes
@@ -27,7 +27,7 @@ class ServiceFacts(msgspec.Struct, frozen=True, kw_only=True):
     retried_calls: tuple[str, ...] = RETRIED_CALLS  # earlier releases assumed these of all systems
 
 
-class OwnClasses(msgspec.Struct, frozen=True, kw_only=True, dict=True):
+class UserClasses(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     """What readers of a run need of the user-defined classes in its plan: the contents of `classes.json`."""
 
     declarations: tuple[str, ...]  # lines: see `declarations.py`
@@ -58,7 +58,7 @@ class OwnClasses(msgspec.Struct, frozen=True, kw_only=True, dict=True):
 class StoredPlan(Plan, frozen=True):
     """A plan that compares and encodes like the plain one. Its extras are class attributes, so copies keep them."""
 
-    classes: ClassVar[OwnClasses]
+    classes: ClassVar[UserClasses]
     use_copies: ClassVar[Callable[[], None]]  # makes the run's copies loadable, for files that are gone
 
     def __eq__(self, other: object) -> bool:
@@ -71,7 +71,7 @@ class StoredPlan(Plan, frozen=True):
         return with_classes, (Plan(**msgspec.structs.asdict(self)), self.classes, type(self).use_copies)
 
 
-def with_classes(plan: Plan, classes: OwnClasses, use_copies: Callable[[], None] = lambda: None) -> Plan:
+def with_classes(plan: Plan, classes: UserClasses, use_copies: Callable[[], None] = lambda: None) -> Plan:
     """The plan as a `StoredPlan` with these classes."""
     members = {"classes": _shared(msgspec.json.encode(classes)), "use_copies": use_copies}
     kind: type[Plan] = type("Plan", (StoredPlan,), members)
@@ -79,8 +79,8 @@ def with_classes(plan: Plan, classes: OwnClasses, use_copies: Callable[[], None]
 
 
 @lru_cache(maxsize=256)  # the runs of a group share their stand-ins
-def _shared(classes: bytes) -> OwnClasses:
-    return msgspec.json.decode(classes, type=OwnClasses)
+def _shared(classes: bytes) -> UserClasses:
+    return msgspec.json.decode(classes, type=UserClasses)
 
 
 def to_run(plan: Plan) -> Plan:

@@ -23,7 +23,7 @@ COLUMNS = f"""process, node::INTEGER AS node, region, workload, function, key, v
     nullif(ended_ns, {NO_TIME}) AS ended_ns, place"""
 
 
-class FileOfItsOwn(LongHistory):
+class TemporaryHistory(LongHistory):
     """A history in a temporary file, which is deleted when the last view of it is gone."""
 
     def __init__(self, folder: "tempfile.TemporaryDirectory[str]", path: Path, count: int) -> None:
@@ -31,7 +31,7 @@ class FileOfItsOwn(LongHistory):
         self._folder = folder
 
 
-class Collected:
+class OperationCollector:
     """Pairs invokes and returns into operations, and keeps at most `long_history.HELD` of them in memory."""
 
     def __init__(self, topology: Topology) -> None:
@@ -88,7 +88,7 @@ class Collected:
             connection.execute(f"COPY ({rows}) TO {parquet.quoted(str(path))} (FORMAT parquet, ROW_GROUP_SIZE {PART})")
         for part in (*collected_files, *other_files):
             part.unlink()
-        return FileOfItsOwn(self._open_folder(), path, len(others) + self._count)
+        return TemporaryHistory(self._open_folder(), path, len(others) + self._count)
 
     def _open_folder(self) -> "tempfile.TemporaryDirectory[str]":
         self._folder = self._folder or tempfile.TemporaryDirectory(prefix="splitbrain-calls-")

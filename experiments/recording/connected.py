@@ -4,7 +4,7 @@ from msgspec.structs import replace
 
 from splitbrain.actors.history import CallBegan
 from splitbrain.experiments.recording import Recording, of_kinds
-from splitbrain.experiments.recording.services import asked_by
+from splitbrain.experiments.recording.services import sent_by
 
 
 def by_connected_services(run: Recording) -> dict[str, Recording]:
@@ -25,7 +25,7 @@ def connected_parts(run: Recording) -> dict[tuple[str, ...], Recording]:
     connected = _connected(run)
     parts = {}
     for services in dict.fromkeys(connected[service] for service in targets):
-        if history := asked_by(
+        if history := sent_by(
             run.history, [member for member in topology.clients if topology.service_of(member) in services]
         ):
             parts[tuple(member for member in targets if member in services)] = replace(run, history=history)

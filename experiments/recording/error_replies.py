@@ -8,7 +8,7 @@ from splitbrain.actors.errors import is_answered
 from splitbrain.actors.history import CallBegan, CallEnded
 from splitbrain.experiments.recording.intervals import Intervals
 from splitbrain.experiments.recording.long_history import LongHistory
-from splitbrain.experiments.recording.recording import Recording, Reread, of_kinds
+from splitbrain.experiments.recording.recording import LazyEvents, Recording, of_kinds
 
 WITHOUT_REPLY = ("timed-out", "no-answer", "caller-crashed")
 """The errors that a caller records without getting a reply."""
@@ -61,7 +61,7 @@ def uncaught(run: Recording) -> Counter[Uncaught]:
     For a run that is too long for memory, only the requests of clients count, without their calls: reading all events
     again would take too long.
     """
-    if isinstance(run.events, Reread) or isinstance(run.history, LongHistory):
+    if isinstance(run.events, LazyEvents) or isinstance(run.history, LongHistory):
         return _of_long_run(run)
     requests = list(_of_clients(run))
     failed: dict[int, list[tuple[_Request, str]]] = defaultdict(list)  # by the process whose request caused them

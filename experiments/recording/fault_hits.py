@@ -12,7 +12,7 @@ from splitbrain.experiments.recording import FaultRecord, Recording, of_kinds
 from splitbrain.experiments.recording.intervals import Intervals
 from splitbrain.experiments.recording.long_history import LongHistory
 
-FELLED = (NodeStopped, NodePaused, DiskFailed)
+NODE_FAILURES = (NodeStopped, NodePaused, DiskFailed)
 
 
 class Hit(NamedTuple):
@@ -33,7 +33,7 @@ def hits(recording: Recording) -> Iterator[Hit]:
     """The effect of each injection, in order."""
     # A crash is carried out before its injection is recorded, a moment later.
     spans = [(fault.planned_ns, recording.fault_end_ns(fault)) for fault in recording.faults]
-    failures = Intervals(of_kinds(recording.events, *FELLED), attrgetter("time_ns", "time_ns"))
+    failures = Intervals(of_kinds(recording.events, *NODE_FAILURES), attrgetter("time_ns", "time_ns"))
     unsent_ns = sorted(operation.intended_ns for operation in recording.abandoned) if spans else []
     counts = _open_during(spans, _unanswered(recording)) if spans else []
     for fault, (begin_ns, end_ns), unanswered in zip(recording.faults, spans, counts, strict=True):

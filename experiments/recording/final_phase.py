@@ -8,7 +8,7 @@ from splitbrain.actors.final_reads import FinalReadSent
 from splitbrain.actors.history import Operation
 from splitbrain.actors.message import NodeId
 from splitbrain.experiments.recording.long_history import LongHistory, Placed
-from splitbrain.experiments.recording.recording import HeldEvents, Observed, Recording, Reread, of_kinds
+from splitbrain.experiments.recording.recording import HeldEvents, LazyEvents, Observed, Recording, of_kinds
 
 
 def final_servers(run: Recording) -> dict[int, NodeId]:
@@ -58,6 +58,6 @@ def ordinary_operations(run: Recording) -> Sequence[Operation]:
 
 
 def _emitted_before(events: Sequence[Observed], end_ns: int) -> Sequence[Observed]:
-    if isinstance(events, Reread):
+    if isinstance(events, LazyEvents):
         return events.only(lambda observed: observed.time_ns < end_ns)
     return HeldEvents(observed for observed in events if observed.time_ns < end_ns)

@@ -25,10 +25,10 @@ from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.recording.recording import (
     ELSEWHERE,
     TRACED,
-    Common,
     Events,
     FaultRecord,
     FinalRecord,
+    FrequentEvents,
     Observed,
     Recording,
     Unsent,
@@ -66,7 +66,7 @@ def record(
     *,
     again: Callable[[], Iterable[Entry]] | None = None,
     told_until_ns: int = 0,
-    common: Common | None = None,
+    common: FrequentEvents | None = None,
 ) -> Recording:
     """Build a recording from the journal entries of all hosts, in order of time.
 
@@ -89,7 +89,7 @@ class Recorder:
         again: Callable[[], Iterable[Entry]] | None = None,
         history: History | None = None,
         told_until_ns: int = 0,
-        common: Common | None = None,
+        common: FrequentEvents | None = None,
     ) -> None:
         """Take the arguments of `record`, and `history`, which collects the clients' events (default: in memory)."""
         self._history = history or HeldHistory()

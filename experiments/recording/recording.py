@@ -79,7 +79,7 @@ class Unsent(msgspec.Struct, frozen=True):
     given_up_ns: int = 0  # when its client node gave it up; 0: unknown
 
 
-class KnownOf(msgspec.Struct, frozen=True):
+class ServiceInfo(msgspec.Struct, frozen=True):
     """The facts about a service that come from the plan, not the journal. `Recording` documents the first two."""
 
     deciders: tuple[NodeId, ...]
@@ -135,7 +135,7 @@ class Recording(msgspec.Struct, frozen=True, kw_only=True):
     looked: bool = False  # whether the invariants of actors were checked during the run
     copies_may_differ: bool = False  # whether its services could refuse one copy of a request and carry out another
     stored_verdicts: Mapping[str, Any] | None = None  # by checker, if user-defined models must not be loaded
-    known_of: dict[str, "KnownOf"] = {}  # by service, if there are several
+    known_of: dict[str, "ServiceInfo"] = {}  # by service, if there are several
     reach: int | None = None  # the largest log index that a node knew to be committed; None: see `events`
     counts: "ServiceCounts | None" = None  # set in a service's view; None: count from `events`
     whole: "Recording | None" = None  # in a service's view: the recording of all services
@@ -200,7 +200,7 @@ class IndexedEvents:
         raise NotImplementedError
 
 
-class Reread(Sequence[Observed], IndexedEvents):
+class LazyEvents(Sequence[Observed], IndexedEvents):
     """Events that are too many for memory: each iteration reads the journal again.
 
     Events of rare kinds stay in memory, so `of_kinds` returns them quickly.
@@ -236,7 +236,7 @@ class Reread(Sequence[Observed], IndexedEvents):
             return (observed for _, observed in heapq.merge(*rare, key=lambda pair: pair[0]))
         return (observed for observed in self if isinstance(observed.event, kinds))
 
-    def held_if_few(self) -> "HeldEvents | Reread":
+    def held_if_few(self) -> "HeldEvents | LazyEvents":
         """All events in memory, if there are at most MANY; the journal is read again only if a kind is frequent."""
         if len(self) > MANY:
             return self
@@ -245,7 +245,7 @@ class Reread(Sequence[Observed], IndexedEvents):
             return HeldEvents(self)
         return HeldEvents(observed for _, observed in sorted(chain.from_iterable(rare), key=itemgetter(0)))
 
-    def only(self, keep: Callable[[Observed], bool]) -> "Reread":
+    def only(self, keep: Callable[[Observed], bool]) -> "LazyEvents":
         """The events for which `keep` returns true."""
 
         def again() -> Iterator[Entry]:
@@ -255,7 +255,7 @@ class Reread(Sequence[Observed], IndexedEvents):
             kind: None if events is None else [pair for pair in events if keep(pair[1])]
             for kind, events in self._rare.items()
         }
-        return Reread(again, None, rare)
+        return LazyEvents(again, None, rare)
 
     def __reversed__(self) -> Iterator[Observed]:
         return reversed(list(self))  # the inherited method would read the journal once for each event
@@ -294,7 +294,7 @@ def of_kinds(events: Iterable[Observed], *kinds: type[Event]) -> Iterator[Observ
     return (observed for observed in events if isinstance(observed.event, kinds))
 
 
-class Common(NamedTuple):
+class FrequentEvents(NamedTuple):
     """A summary of the events that are too many for memory."""
 
     counts: Mapping[type[Event], int]  # by kind
@@ -310,7 +310,7 @@ def too_many(counts: Mapping[type[Event], int]) -> dict[type[Event], int]:
 class Events:
     """Collects the events of a run, and drops frequent kinds from memory if they can be read again."""
 
-    def __init__(self, again: Callable[[], Iterable[Entry]] | None, common: Common | None = None) -> None:
+    def __init__(self, again: Callable[[], Iterable[Entry]] | None, common: FrequentEvents | None = None) -> None:
         self._again = again
         self._count = 0
         self._all = HeldEvents()
@@ -345,7 +345,7 @@ class Events:
         """All events, in the order in which they were added."""
         if self._rare is None or self._again is None:
             return self._all
-        return Reread(self._again, self._count, self._rare)
+        return LazyEvents(self._again, self._count, self._rare)
 
     def _drop_frequent_kinds(self) -> None:
         self._rare = {}

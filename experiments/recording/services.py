@@ -12,10 +12,10 @@ from splitbrain.actors.message import NodeId
 from splitbrain.actors.service_engine import Worked
 from splitbrain.cluster.journal import NodeStopped
 from splitbrain.cluster.topology import ALONE, Topology
-from splitbrain.experiments.recording.collected import Collected
+from splitbrain.experiments.recording.collected import OperationCollector
 from splitbrain.experiments.recording.long_history import LongHistory
 from splitbrain.experiments.recording.open_calls import OpenCalls
-from splitbrain.experiments.recording.recording import HeldEvents, Observed, Recording, Reread, of_kinds
+from splitbrain.experiments.recording.recording import HeldEvents, LazyEvents, Observed, Recording, of_kinds
 from splitbrain.experiments.recording.service_counts import ServiceCounts
 
 MODEL = "kv"
@@ -50,11 +50,11 @@ class Moments:
         return process in self._processes[begin:end]
 
 
-class Called:
+class IncomingCalls:
     """The calls that other services made to one service, and its counts."""
 
     def __init__(self, topology: Topology) -> None:
-        self.collected = Collected(topology)  # the workload is the calling service, named by `caller`
+        self.collected = OperationCollector(topology)  # the workload is the calling service, named by `caller`
         self.again = Moments()  # when each call was retried
         self.counts = ServiceCounts()
 
@@ -74,13 +74,13 @@ def services_of_nodes(topology: Topology) -> dict[NodeId, str]:
     return {node: topology.service_of(node) for node in range(len(topology.regions))}
 
 
-def calls(run: Recording) -> dict[str, Called]:
+def calls(run: Recording) -> dict[str, IncomingCalls]:
     """For each service, the calls that other services made to it."""
     topology = run.topology
-    called = {name: Called(topology) for name in topology.services}
+    called = {name: IncomingCalls(topology) for name in topology.services}
     callers = {name: caller(name, run.models) for name in topology.services}
     service_of = services_of_nodes(topology)
-    opened = OpenCalls[Called]()
+    opened = OpenCalls[IncomingCalls]()
     for observed in of_kinds(run.events, CallBegan, CallEnded, Retried, NodeStopped, Worked):
         time_ns, node, event = observed.time_ns, observed.node, observed.event
         of_client = node in topology.clients
@@ -144,7 +144,7 @@ def of_workloads(history: Sequence[Operation], names: Collection[str]) -> Sequen
     return [operation for operation in history if operation.workload in names]
 
 
-def asked_by(history: Sequence[Operation], nodes: Collection[NodeId]) -> Sequence[Operation]:
+def sent_by(history: Sequence[Operation], nodes: Collection[NodeId]) -> Sequence[Operation]:
     """The operations of these client nodes."""
     if isinstance(history, LongHistory):
         return history.only("list_contains(?, node)", sorted(nodes))
@@ -152,7 +152,7 @@ def asked_by(history: Sequence[Operation], nodes: Collection[NodeId]) -> Sequenc
     return [operation for operation in history if operation.node in wanted]
 
 
-def _events_by_service(run: Recording, called: Mapping[str, Called]) -> dict[str, Sequence[Observed]]:
+def _events_by_service(run: Recording, called: Mapping[str, IncomingCalls]) -> dict[str, Sequence[Observed]]:
     """For each service, the events of its nodes. A retry counts for the service that was called."""
     topology, events = run.topology, run.events
     service_of = services_of_nodes(topology)
@@ -166,7 +166,7 @@ def _events_by_service(run: Recording, called: Mapping[str, Called]) -> dict[str
     def is_of(name: str) -> Callable[[Observed], bool]:
         return lambda observed: concerned(observed) == name
 
-    if isinstance(events, Reread):
+    if isinstance(events, LazyEvents):
         return {name: events.only(is_of(name)) for name in called}
     by_name = {name: HeldEvents() for name in called}
     for observed in events:
@@ -175,10 +175,10 @@ def _events_by_service(run: Recording, called: Mapping[str, Called]) -> dict[str
     return dict(by_name)
 
 
-def _of_service(run: Recording, service: str, called: Called, events: Sequence[Observed]) -> Recording:
+def _of_service(run: Recording, service: str, called: IncomingCalls, events: Sequence[Observed]) -> Recording:
     topology = run.topology
     nodes = frozenset(node for node, name in services_of_nodes(topology).items() if name == service)
-    of_clients = asked_by(run.history, nodes)
+    of_clients = sent_by(run.history, nodes)
     description = run.known_of.get(service)
     history = called.collected.told(of_clients)
     models = _models(run.models, workloads_in(of_clients), workloads_in(history))

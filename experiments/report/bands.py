@@ -6,7 +6,7 @@ import msgspec
 
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.metrics import Recovery, recoveries
-from splitbrain.experiments.metrics.outages import Asked, ServedColumns
+from splitbrain.experiments.metrics.outages import OperationTimes, ServedColumns
 from splitbrain.experiments.metrics.recovery import recoveries_of
 from splitbrain.experiments.recording import FaultRecord
 from splitbrain.experiments.recording.fault_details import shown_detail
@@ -32,7 +32,7 @@ def fault_impacts(source: Source) -> list[FaultImpact]:
         rows = zip(run.faults, hits(run), recoveries(run), strict=True)
     else:
         not_ok = [operation for _, operation in source.placed(f"{measured} AND outcome <> 'ok'")]
-        requests = [Asked(*row) for row in source.rows("node, intended_ns, ended_ns, answered", measured)]
+        requests = [OperationTimes(*row) for row in source.rows("node, intended_ns, ended_ns, answered", measured)]
         answers = source.rows("invoke_ns, return_ns", f"{measured} AND answered")
         recovered = recoveries_of(run, ServedColumns(requests), answers)
         rows = zip(run.faults, hits(msgspec.structs.replace(run, history=not_ok)), recovered, strict=True)

@@ -14,10 +14,10 @@ from splitbrain.cluster.models.nic import NicModel
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import (
+    checks_invariants,
     client_pools,
     event_types,
     final_readers,
-    looks_at_invariants,
     servers_of,
     topology_of,
     workload_of,
@@ -73,7 +73,7 @@ def _drain_ns(plan: Plan) -> int:
 
 def setup_of(plan: Plan, *, name: str) -> Setup:
     """The fabric's setup for a plan. Raises BadRequest if its invariants can't be checked by this interpreter."""
-    if not __debug__ and looks_at_invariants(plan):
+    if not __debug__ and checks_invariants(plan):
         raise BadRequest("invariants are assertions, which python -O removes; unset PYTHONOPTIMIZE, or leave -O out")
     plan = to_run(plan)
     topology = topology_of(plan)
@@ -95,7 +95,7 @@ def setup_of(plan: Plan, *, name: str) -> Setup:
         density=plan.cluster.density,
         host_loss=plan.cluster.host_loss,
         record=plan.record,
-        checked=looks_at_invariants(plan),
+        checked=checks_invariants(plan),
     )
 
 

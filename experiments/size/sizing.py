@@ -5,7 +5,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from splitbrain.experiments.expect import MalformedExpectation, references
-from splitbrain.experiments.plan import words_of_place
+from splitbrain.experiments.plan import matrix_label
 from splitbrain.experiments.size.current import Current, current_runs
 from splitbrain.experiments.size.measured import measured
 from splitbrain.experiments.size.price_list import PriceFile, price_list
@@ -112,7 +112,7 @@ def _held(section: Section, runs: Sequence[StoredRun]) -> Iterator[MeasuredSum]:
     results = _results(section, {**section.given, **section.run}, f"{SECTION}.run")
     by_point: dict[str, list[StoredRun]] = {}
     for run in runs:
-        by_point.setdefault(words_of_place(run.plan.matrix), []).append(run)
+        by_point.setdefault(matrix_label(run.plan.matrix), []).append(run)
     for name, measure in section.measures.items():
         written, expected = section.written.sums[name], readable(results[name])
         measurements = {point: measured(measure, of_point) for point, of_point in by_point.items()}

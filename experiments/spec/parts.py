@@ -23,7 +23,7 @@ from splitbrain.experiments.spec.models import MAX_NODES, ClusterFile, Experimen
 from splitbrain.experiments.spec.problem import Path
 from splitbrain.experiments.spec.systems import own_system
 from splitbrain.experiments.workloads import WORKLOADS
-from splitbrain.experiments.workloads.named import own_workload
+from splitbrain.experiments.workloads.named import load_workload
 
 S = TypeVar("S", bound=Settings)
 
@@ -159,7 +159,7 @@ def workloads_of(file: ExperimentFile) -> list[NamedWorkload]:
 
 def _own_workload(item: Any, path: Path) -> tuple[type[Workload], Workload]:
     try:
-        kind = own_workload(item.use)
+        kind = load_workload(item.use)
         return kind, own_settings(kind, item.with_)
     except NoSuchClass as error:
         raise WrongSettings([((*path, "use"), str(error))]) from error

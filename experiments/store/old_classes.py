@@ -25,11 +25,11 @@ from splitbrain.actors.systems import SYSTEMS
 from splitbrain.chaos.schedule import every_step
 from splitbrain.cluster.journal import FABRIC_EVENTS
 from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.actors import PARTS_TELL, place_of_system
+from splitbrain.experiments.plan.actors import COMPONENT_EVENTS, system_path
 from splitbrain.experiments.plan.declared_values import UNREADABLE
-from splitbrain.experiments.plan.own_classes import described, own_places
 from splitbrain.experiments.plan.stand_ins import Module, Program
-from splitbrain.experiments.plan.stored import OwnClasses
+from splitbrain.experiments.plan.stored import UserClasses
+from splitbrain.experiments.plan.user_classes import described, user_class_paths
 from splitbrain.experiments.recording import parquet
 from splitbrain.experiments.recording.databases import connection_for
 from splitbrain.experiments.recording.stored_values import from_json
@@ -43,13 +43,13 @@ COMPRESSED_SOURCE = re.compile(
 DEPTH = 6  # most nested tuples in a field of an event whose class is unknown
 
 
-def derived(folder: Path, plan: Plan, code: OwnCode | None) -> OwnClasses:
+def derived(folder: Path, plan: Plan, code: OwnCode | None) -> UserClasses:
     """Describe the user-defined classes that a plan names, as `classes.json` would."""
     program = Program(lambda name: _module_text(name, plan, code))
-    paths = dict.fromkeys(reference.rpartition(":")[0] for reference in own_places(plan))
+    paths = dict.fromkeys(reference.rpartition(":")[0] for reference in user_class_paths(plan))
     modules = {path: Module(_file_text(path, code), "", program) for path in paths}
     classes: dict[str, Any] = {}
-    for reference, base in own_places(plan).items():
+    for reference, base in user_class_paths(plan).items():
         path, _, name = reference.rpartition(":")
         with suppress(*UNREADABLE):
             if _fits(kind := modules[path].named(name), base, _settings_at(reference, plan)):
@@ -64,7 +64,7 @@ def derived(folder: Path, plan: Plan, code: OwnCode | None) -> OwnClasses:
     try:
         description = described(plan, lambda reference, _: classes[reference])
     except UNREADABLE:  # the run still opens; only code that needs a class gets an error
-        return OwnClasses(declarations=(), names={}, services={}, is_exact=False)
+        return UserClasses(declarations=(), names={}, services={}, is_exact=False)
     return msgspec.structs.replace(description, is_exact=program.is_exact)
 
 
@@ -83,7 +83,7 @@ def _module_text(name: str, plan: Plan, code: OwnCode | None) -> str | None:
         return code.modules[name].text if name in code.modules else None
     if name.partition(".")[0] in ("splitbrain", "actors", "chaos", "cluster", "experiments"):
         return None
-    stems = (Path(reference).parent.joinpath(*name.split(".")) for reference in own_places(plan))
+    stems = (Path(reference).parent.joinpath(*name.split(".")) for reference in user_class_paths(plan))
     texts = (_text_of(Path(f"{stem}{end}")) for stem in stems for end in (".py", "/__init__.py"))
     return next((text for text in texts if text is not None), None)
 
@@ -98,9 +98,7 @@ def _text_of(path: Path) -> str | None:
 
 def _settings_at(reference: str, plan: Plan) -> list[dict[str, Any]]:
     """The settings of each use of a class."""
-    uses = [
-        part.system.settings for part in plan.parts if reference in (part.system.name, place_of_system(part.system))
-    ]
+    uses = [part.system.settings for part in plan.parts if reference in (part.system.name, system_path(part.system))]
     uses += [part.settings for part in plan.workloads if part.name == reference]
     return uses + [step.settings for step in every_step(plan.chaos) if step.fault == reference]
 
@@ -119,7 +117,7 @@ def _from_settings(reference: str, base: Any, plan: Plan) -> type:
     values = {key: value for use in uses for key, value in use.items()}
     if base is not Actor:
         return _struct_for(name, base, values)
-    systems = (part.system.name for part in plan.parts if place_of_system(part.system) == reference)
+    systems = (part.system.name for part in plan.parts if system_path(part.system) == reference)
     if (system := next(systems, reference)) in SYSTEMS:  # a mutant
         return type(name, (SYSTEMS[system],), {})
     base = Service if {"timeout_ns", "retry_pause_ns"} <= values.keys() & ServiceSettings.__struct_fields__ else Actor
@@ -143,10 +141,10 @@ def _any_value() -> Any:
 
 def _with_recorded_events(systems: dict[str, Any], plan: Plan, folder: Path, modules: list[Module]) -> dict[str, Any]:
     """Give the systems an event class for each recorded kind of event that they lack or can't decode."""
-    names = (part.system.name for part in plan.parts if place_of_system(part.system) not in systems)
+    names = (part.system.name for part in plan.parts if system_path(part.system) not in systems)
     built_in = [SYSTEMS[name] for name in names if name in SYSTEMS]
     kinds = (*built_in, *systems.values())
-    events = (*(event for kind in kinds for event in (*kind.events, *client_of(kind).events)), *PARTS_TELL)
+    events = (*(event for kind in kinds for event in (*kind.events, *client_of(kind).events)), *COMPONENT_EVENTS)
     declared = {_tag(event): event for event in (*events, *FABRIC_EVENTS)}
     added = {}
     for tag, fields in _recorded(folder):

@@ -17,7 +17,7 @@ from splitbrain.cluster.journal import FABRIC_EVENTS, WITH_MESSAGES, Entry, Writ
 from splitbrain.cluster.journal_reader import DamagedJournal, read_flushes, read_journal
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import checkers_of, event_types, topology_of, with_plan
-from splitbrain.experiments.recording import Common, Recorder, Recording, Reread, record
+from splitbrain.experiments.recording import FrequentEvents, LazyEvents, Recorder, Recording, record
 from splitbrain.experiments.recording.long_history import LongHistory
 from splitbrain.experiments.store import tables
 from splitbrain.experiments.store.errors import DamagedRun, StoreError
@@ -128,12 +128,12 @@ class Finaliser:
             gc.collect()  # the simulated nodes are in reference cycles, and the checkers need their memory
         with _explained(folder):
             recording = with_plan(self._recorder.told(topology_of(plan), plan.duration_ns, plan.warm_up_ns), plan)
-            if isinstance(recording.events, Reread) and not is_long:
+            if isinstance(recording.events, LazyEvents) and not is_long:
                 recording = msgspec.structs.replace(recording, events=recording.events.held_if_few())
             if not isinstance(recording.history, LongHistory):
                 tables.write_history(folder, recording)
             self._events.write()
-            if not keep_journals and not isinstance(recording.events, Reread):
+            if not keep_journals and not isinstance(recording.events, LazyEvents):
                 drop_journals(folder)
             return recording
 
@@ -230,7 +230,7 @@ def _recording(
     *,
     again: Entries,
     end_ns: int = 0,
-    common: Common | None = None,
+    common: FrequentEvents | None = None,
 ) -> Recording:
     recording = record(
         topology_of(plan),

@@ -19,7 +19,7 @@ from splitbrain.actors.message import Event, NodeId
 from splitbrain.cluster.journal import FABRIC_EVENTS, Entry, Written
 from splitbrain.cluster.topology import Topology
 from splitbrain.cluster.whole_files import draft_of, sync_folder
-from splitbrain.experiments.recording import Common, Recording, parquet, too_many
+from splitbrain.experiments.recording import FrequentEvents, Recording, parquet, too_many
 from splitbrain.experiments.recording.databases import connection_for, short_connection, small_connection
 from splitbrain.experiments.recording.long_history import HELD, ROWS, LongHistory
 from splitbrain.experiments.recording.stored_values import (
@@ -245,7 +245,7 @@ def end_ns_of(folder: Path) -> int:
     return int(max(last_ns))
 
 
-def common_events(folder: Path, events: tuple[type[Event], ...]) -> Common | None:
+def common_events(folder: Path, events: tuple[type[Event], ...]) -> FrequentEvents | None:
     """The kinds of events that are too numerous to keep in memory; None if all fit.
 
     Raises: UnreadableTable; KeyError for an event that no actor of the run emits.
@@ -257,7 +257,7 @@ def common_events(folder: Path, events: tuple[type[Event], ...]) -> Common | Non
     if not (common := too_many(counts)):
         return None
     index = "max((fields->>'index')::BIGINT) FILTER (kind = 'Committed')"
-    return Common(common, _one_value(path, index) if Committed in common else None)
+    return FrequentEvents(common, _one_value(path, index) if Committed in common else None)
 
 
 def _one_value(path: Path, aggregate: str) -> Any:

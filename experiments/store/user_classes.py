@@ -9,8 +9,8 @@ from splitbrain.cluster.own_class import load_subclass
 from splitbrain.experiments.decoding import decode_json
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import known_of_services
-from splitbrain.experiments.plan.own_classes import described, own_places
-from splitbrain.experiments.plan.stored import OwnClasses, stand_in, with_classes
+from splitbrain.experiments.plan.stored import UserClasses, stand_in, with_classes
+from splitbrain.experiments.plan.user_classes import described, user_class_paths
 from splitbrain.experiments.store import checksums
 from splitbrain.experiments.store.errors import DamagedRun
 from splitbrain.experiments.store.user_code import kept_code, use_code
@@ -20,7 +20,7 @@ CLASSES = "classes.json"
 
 def classes_of(plan: Plan) -> bytes | None:
     """The content of `classes.json` for a plan that is about to run; None if it names no user-defined class."""
-    if not own_places(plan):
+    if not user_class_paths(plan):
         return None
     try:
         classes = described(plan, load_subclass)
@@ -32,7 +32,7 @@ def classes_of(plan: Plan) -> bytes | None:
 
 def _check(stored: Plan) -> None:
     """Raise ValueError, LookupError or TypeError unless each class of a plan has a stand-in that takes its settings."""
-    for reference, base in own_places(stored).items():
+    for reference, base in user_class_paths(stored).items():
         stand_in(stored, reference, base)
     known_of_services(stored)
 
@@ -42,7 +42,7 @@ def to_read(plan: Plan, folder: Path) -> Plan:
 
     Raises: StoreError, OSError; ValueError, LookupError or TypeError if their description can't be read.
     """
-    if not own_places(plan):
+    if not user_class_paths(plan):
         return plan
     use_copies = partial(use_code, folder)
     if (text := checksums.read(folder, CLASSES, checksums.load(folder))) is None:
@@ -50,7 +50,7 @@ def to_read(plan: Plan, folder: Path) -> Plan:
 
         return with_classes(plan, derived(folder, plan, kept_code(folder)), use_copies)
     try:
-        stored = with_classes(plan, decode_json(text, OwnClasses), use_copies)
+        stored = with_classes(plan, decode_json(text, UserClasses), use_copies)
         _check(stored)
     except (msgspec.DecodeError, LookupError, TypeError, ValueError) as error:
         raise DamagedRun(folder / CLASSES, str(error)) from error

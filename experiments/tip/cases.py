@@ -6,7 +6,7 @@ from typing import Any, NamedTuple
 
 import msgspec
 
-from splitbrain.experiments.plan import Plan, encode, words_of_place
+from splitbrain.experiments.plan import Plan, encode, matrix_label
 from splitbrain.experiments.plan.unfold import unfold
 from splitbrain.experiments.spec import overrides
 from splitbrain.experiments.spec.document import Tree
@@ -82,4 +82,4 @@ def _changes(first: Combination, other: Combination) -> int:
 
 
 def _name(point: Combination) -> str:
-    return " ".join(filter(None, (point.variant, words_of_place(point.matrix)))) or AS_IT_IS
+    return " ".join(filter(None, (point.variant, matrix_label(point.matrix)))) or AS_IT_IS

@@ -7,9 +7,9 @@ from splitbrain.experiments.workloads import WORKLOADS
 
 def workload_named(name: str) -> type[Workload]:
     """The class of a workload. Raises KeyError, or NoSuchClass for a `file.py:ClassName` that is not a workload."""
-    return own_workload(name) if ":" in name else WORKLOADS[name]
+    return load_workload(name) if ":" in name else WORKLOADS[name]
 
 
-def own_workload(place: str) -> type[Workload]:
+def load_workload(place: str) -> type[Workload]:
     """Load the user-defined workload at `path/to/file.py:ClassName`. Raises NoSuchClass."""
     return load_subclass(place, Workload)

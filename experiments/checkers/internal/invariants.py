@@ -13,7 +13,7 @@ from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.verdict import Verdict, first_in_reason
 from splitbrain.experiments.checkers.violation import Violation
-from splitbrain.experiments.recording import KnownOf, Observed, Recording, of_kinds
+from splitbrain.experiments.recording import Observed, Recording, ServiceInfo, of_kinds
 from splitbrain.experiments.recording.partial import NotRecorded
 
 
@@ -93,7 +93,7 @@ def has_invariants(run: Recording) -> bool:
     return not known or any(one.has_invariants for one in known)
 
 
-def _known(run: Recording) -> list[KnownOf]:
+def _known(run: Recording) -> list[ServiceInfo]:
     return [known for name, known in run.known_of.items() if run.topology.focus in (None, name)]
 
 

@@ -8,7 +8,7 @@ from splitbrain.actors.settings import MS, SECOND
 from splitbrain.cluster.journal import Traffic
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.recording import FaultRecord, KnownOf, Observed, Recording
+from splitbrain.experiments.recording import FaultRecord, Observed, Recording, ServiceInfo
 
 END_S = 60
 SERVICES = Topology.of({"front": ["r"], "back": ["r"]}, [("r", "front")])
@@ -44,7 +44,7 @@ def verdict(checker, events, *, reads=None, healed_s=1, timeout_s=1):
         topology=SERVICES, duration_ns=END_S * SECOND, warm_up_ns=0, end_ns=END_S * SECOND, events=list(events),
         history=[operation(0, write, value=value, error=error), *reads], faults=[fault], skipped=[],
         traffic=Traffic(0, 0, 0, 0),
-        known_of={"front": KnownOf((), (CallBegan, CallEnded), longest_timeout_ns=timeout_s * SECOND)},
+        known_of={"front": ServiceInfo((), (CallBegan, CallEnded), longest_timeout_ns=timeout_s * SECOND)},
     )  # fmt: skip
     return CHECKERS[checker](run)
 

@@ -17,7 +17,7 @@ from splitbrain.experiments.expect import MalformedExpectation, parse
 from splitbrain.experiments.judge.verdicts import verdicts_of
 from splitbrain.experiments.metrics import measure
 from splitbrain.experiments.recording import collected, long_history, record, recording
-from splitbrain.experiments.recording.recording import KnownOf
+from splitbrain.experiments.recording.recording import ServiceInfo
 from splitbrain.experiments.recording.services import by_service, calls
 
 MS = 1_000_000
@@ -157,7 +157,7 @@ def test_a_record_that_is_too_long_to_hold_is_read_once_for_the_figures_of_all_s
         return entries
 
     def measured():
-        known = {name: KnownOf((), Service.events) for name in SHOP.services}
+        known = {name: ServiceInfo((), Service.events) for name in SHOP.services}
         run = record(SHOP, 1_000 * MS, 0, entries, again=again)
         return measure(replace(run, known_of=known, system_events=Service.events))
 

@@ -11,7 +11,7 @@ from splitbrain.actors.history import Invoke, Return
 from splitbrain.experiments.metrics import columns, is_answered, measure, recoveries
 from splitbrain.experiments.metrics.recovery import first_returns
 from splitbrain.experiments.recording import long_history
-from splitbrain.experiments.recording.collected import Collected
+from splitbrain.experiments.recording.collected import OperationCollector
 from splitbrain.experiments.recording.fault_hits import hits
 
 FAULTS = st.lists(st.integers(0, made.DURATION_MS).map(made.fault), max_size=4)
@@ -56,7 +56,7 @@ def test_each_of_several_workloads_has_the_same_metrics_on_disk(history):
 
 
 def test_the_first_error_of_many_calls_may_come_after_some_were_written():
-    calls, errors = Collected(made.TOPOLOGY), [None] * 5 + ["timed-out"]
+    calls, errors = OperationCollector(made.TOPOLOGY), [None] * 5 + ["timed-out"]
     for process, error in enumerate(errors):
         calls.take(process, 0, Invoke(process, "web", "read", "k", None, process))
         calls.take(process, 0, Return(process, "info" if error else "ok", None, error))

@@ -11,7 +11,7 @@ import splitbrain
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.experiments.checkers.final_state.delays import held_up_in
 from splitbrain.experiments.plan.fault_traits import traits_of
-from splitbrain.experiments.plan.stored import OwnClasses
+from splitbrain.experiments.plan.stored import UserClasses
 from splitbrain.experiments.recording.fault_traits import RELEASED_TRAITS, UNKNOWN
 from splitbrain.experiments.recording.pending_work import faults_in
 from splitbrain.experiments.store import find_run, load_recording
@@ -84,7 +84,7 @@ def test_what_a_users_fault_declares_is_read_without_its_code(own):
 def test_the_classes_of_an_earlier_release_declare_nothing(own):
     stored = json.loads((run_with_fault(own, "Harmless") / "classes.json").read_text())
     assert stored.pop("faults")
-    assert msgspec.convert(stored, OwnClasses).faults == {}
+    assert msgspec.convert(stored, UserClasses).faults == {}
 
 
 @pytest.mark.parametrize(("caller", "is_excused"), [("Pusher", False), ("Retrier", True)])

@@ -14,7 +14,7 @@ from splitbrain.actors.history import Invoke, Return, operations
 from splitbrain.cluster.journal import Entry, NodeStarted
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.cli.export import WRITERS
-from splitbrain.experiments.recording import Reread, databases, long_history, of_kinds, record, recording
+from splitbrain.experiments.recording import LazyEvents, databases, long_history, of_kinds, record, recording
 from splitbrain.experiments.recording.long_history import LongHistory, by_key
 from splitbrain.experiments.store import tables
 
@@ -80,7 +80,7 @@ def test_events_of_some_kinds_are_those_kinds_in_order_whether_they_are_held_or_
     entries = [Entry(number, 0, item) for number, item in enumerate(items)]
     whole = record(TOPOLOGY, 100, 0, entries).events
     run = record(TOPOLOGY, 100, 0, entries, again=lambda: entries).events
-    assert isinstance(run, Reread) is (len(items) > 5)
+    assert isinstance(run, LazyEvents) is (len(items) > 5)
     assert list(run) == whole
     assert list(of_kinds(run, *kinds)) == [one for one in whole if isinstance(one.event, tuple(kinds))]
 
@@ -117,5 +117,5 @@ def test_a_whole_history_is_read_in_one_pass(tmp_path, read):
 def test_events_are_reversed_in_one_pass():
     entries = [Entry(time_ns, 0, Committed(1, time_ns)) for time_ns in range(20)]
     again = Mock(return_value=entries)
-    assert [one.time_ns for one in reversed(Reread(again, len(entries), {}))] == list(reversed(range(20)))
+    assert [one.time_ns for one in reversed(LazyEvents(again, len(entries), {}))] == list(reversed(range(20)))
     assert again.call_count == 1

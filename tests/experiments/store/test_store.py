@@ -249,7 +249,7 @@ def test_a_run_with_more_events_than_are_held_is_opened_as_it_was_sealed(tmp_pat
         sealed = finalise(run.path, PLAN)
         drop_journals(run.path)
         opened = load_recording(run.path)
-    assert isinstance(opened.events, recording.Reread)
+    assert isinstance(opened.events, recording.LazyEvents)
     assert len(opened.events) == len(sealed.events) > 300
     assert list(opened.events) == list(sealed.events)
     kinds = {type(one.event) for one in sealed.events}

@@ -13,15 +13,15 @@ from splitbrain.actors.history import Operation
 from splitbrain.actors.message import NodeId
 from splitbrain.experiments.metrics import outages
 from splitbrain.experiments.metrics.columns import NEVER, is_rejection
-from splitbrain.experiments.metrics.outages import Asked, Outage, Span
+from splitbrain.experiments.metrics.outages import OperationTimes, Outage, Span
 from splitbrain.experiments.metrics.percentiles import percentile, sorted_ns
 from splitbrain.experiments.recording import Unsent
 
 
-def asked_of(operation: Operation) -> Asked:
+def asked_of(operation: Operation) -> OperationTimes:
     """What matters of an operation for outages."""
     answered, ok = is_answered(operation), operation.outcome == "ok"
-    return Asked(operation.node, operation.intended_ns, operation.ended_ns, answered, ok)
+    return OperationTimes(operation.node, operation.intended_ns, operation.ended_ns, answered, ok)
 
 
 class CountedList:
@@ -78,7 +78,7 @@ class CountedList:
 class ServedList:
     """`Served` for operations in memory."""
 
-    def __init__(self, asked: Iterable[Asked]) -> None:
+    def __init__(self, asked: Iterable[OperationTimes]) -> None:
         self._asked = list(asked)
 
     def oks(self, span: Span) -> int:
@@ -127,7 +127,10 @@ class ServedList:
 
     def uptime(self, unsent: Sequence[Unsent], span: Span) -> float | None:
         """See `Served.uptime`."""
-        asked = [*self._asked, *(Asked(one.node, one.intended_ns, one.intended_ns, answered=False) for one in unsent)]
+        asked = [
+            *self._asked,
+            *(OperationTimes(one.node, one.intended_ns, one.intended_ns, answered=False) for one in unsent),
+        ]
         by_node = _by_node(self._asked).items()
         lulls = [Outage(node, *lull) for node, those in by_node for lull in _lulls(those, span.end_ns)]
         silent = defaultdict(list)
@@ -147,14 +150,14 @@ class ServedList:
         return served_ns / whole_ns if whole_ns else None
 
 
-def _by_node(asked: Iterable[Asked]) -> dict[NodeId, list[Asked]]:
-    found: dict[NodeId, list[Asked]] = defaultdict(list)
+def _by_node(asked: Iterable[OperationTimes]) -> dict[NodeId, list[OperationTimes]]:
+    found: dict[NodeId, list[OperationTimes]] = defaultdict(list)
     for one in asked:
         found[one.node].append(one)
     return found
 
 
-def _gaps(asked: Iterable[Asked], stop_ns: int) -> Iterator[tuple[int, int]]:
+def _gaps(asked: Iterable[OperationTimes], stop_ns: int) -> Iterator[tuple[int, int]]:
     """The outages between two answers, however short, from the last to the first."""
     ends = sorted((NEVER if one.ended_ns is None else one.ended_ns, one.answered, one.intended_ns) for one in asked)
     next_ns, waits_ns = stop_ns, NEVER  # the next answer; the earliest intended start of operations that end later
@@ -169,7 +172,7 @@ def _gaps(asked: Iterable[Asked], stop_ns: int) -> Iterator[tuple[int, int]]:
         yield waits_ns, next_ns
 
 
-def _lulls(asked: Iterable[Asked], stop_ns: int) -> Iterator[tuple[int, int]]:
+def _lulls(asked: Iterable[OperationTimes], stop_ns: int) -> Iterator[tuple[int, int]]:
     """The long lulls, as the module's docstring defines them, from the last to the first."""
     ends: dict[int, tuple[bool, int]] = {}  # when any ended -> whether one was answered, and when the first began
     for one in asked:

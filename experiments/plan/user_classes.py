@@ -8,22 +8,22 @@ from splitbrain.actors.settings import settings_from
 from splitbrain.actors.workload import Workload
 from splitbrain.chaos.fault import Fault
 from splitbrain.chaos.schedule import every_step
-from splitbrain.experiments.plan.actors import facts_of, place_of_system
+from splitbrain.experiments.plan.actors import facts_of, system_path
 from splitbrain.experiments.plan.fault_traits import user_traits_of
 from splitbrain.experiments.plan.plan import Plan
-from splitbrain.experiments.plan.stored import OwnClasses
+from splitbrain.experiments.plan.stored import UserClasses
 
 
-def own_places(plan: Plan) -> dict[str, type]:
+def user_class_paths(plan: Plan) -> dict[str, type]:
     """Maps the `path/to/file.py:ClassName` of each system, mutant, workload or fault to its required base class."""
     named: list[tuple[str, type]] = [(part.name, Workload) for part in plan.workloads]
     for system in (plan.system, *(part.system for part in plan.parts)):
-        named += [(system.name, Actor), (place_of_system(system), Actor)]
+        named += [(system.name, Actor), (system_path(system), Actor)]
     named += [(step.fault or "", Fault) for step in every_step(plan.chaos)]
     return {name: base for name, base in named if ":" in name}
 
 
-def described(plan: Plan, class_at: Callable[[str, Any], Any]) -> OwnClasses:
+def described(plan: Plan, class_at: Callable[[str, Any], Any]) -> UserClasses:
     """Describe a plan's user-defined classes, so that its run can be read without loading them.
 
     Args:
@@ -34,13 +34,13 @@ def described(plan: Plan, class_at: Callable[[str, Any], Any]) -> OwnClasses:
     from splitbrain.experiments.plan.declarations import Declarations  # imported late: few plans need it
     from splitbrain.experiments.workloads import WORKLOADS
 
-    classes = {path: class_at(path, base) for path, base in own_places(plan).items()}
+    classes = {path: class_at(path, base) for path, base in user_class_paths(plan).items()}
     workloads = [
         settings_from(part.settings, classes.get(part.name) or WORKLOADS[part.name]) for part in plan.workloads
     ]
     declarations = Declarations()
     names = {path: declarations.defined(kind) for path, kind in classes.items()}
-    kinds = ((part, classes.get(place_of_system(part.system))) for part in plan.parts)
+    kinds = ((part, classes.get(system_path(part.system))) for part in plan.parts)
     services = {part.name: facts_of(plan, part, kind, workloads) for part, kind in kinds if kind is not None}
     faults = {path: user_traits_of(kind) for path, kind in classes.items() if issubclass(kind, Fault)}
-    return OwnClasses(declarations=tuple(declarations.lines), names=names, services=services, faults=faults)
+    return UserClasses(declarations=tuple(declarations.lines), names=names, services=services, faults=faults)
