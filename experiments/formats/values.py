@@ -7,7 +7,7 @@ from typing import Any
 
 import msgspec
 
-from splitbrain.experiments.checkers.transactions.store import parted
+from splitbrain.experiments.checkers.transactions.store import flattened
 
 
 class Truth(enum.Enum):
@@ -56,7 +56,7 @@ def frozen(values: Sequence[Any]) -> Sequence[Any]:
     """
     if set(map(type, values)) <= SIMPLE:
         return values
-    transactions = parted(values)
+    transactions = flattened(values)
     if transactions is not None and transactions.is_plain:
         return transactions
     return [freeze(value) for value in values]

@@ -5,13 +5,13 @@ A history that satisfies a model proves nothing about other histories. One that 
 
 from collections.abc import Iterable, Mapping, Sequence
 
-from splitbrain.experiments.checkers.transactions.levels import LEVELS, RUNGS, certain, weaker
+from splitbrain.experiments.checkers.transactions.levels import LEVELS, MAIN_LEVELS, certain, weaker
 from splitbrain.experiments.checkers.verdict import Verdict
 
 LINEARIZABLE = "linearizable"
 """Checked for each key separately."""
 IMPLIED = {"strict-serializable": (LINEARIZABLE,)}
-MODELS = (*reversed(RUNGS), LINEARIZABLE)
+MODELS = (*reversed(MAIN_LEVELS), LINEARIZABLE)
 """From the strongest to the weakest; the last one is about single objects."""
 
 Kept = dict[str, bool | None]

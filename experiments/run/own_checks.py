@@ -14,7 +14,7 @@ from splitbrain.experiments.checkers.columns import columns_of
 from splitbrain.experiments.checkers.foreign import UNSAID
 from splitbrain.experiments.checkers.linearizable import linearizable
 from splitbrain.experiments.checkers.linearizable.models import MODELS, BadOperation, Model, UnusableModel
-from splitbrain.experiments.checkers.linearizable.models.own import model_of
+from splitbrain.experiments.checkers.linearizable.models.user_defined import model_of
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.formats.values import thawed
 from splitbrain.experiments.recording import Recording

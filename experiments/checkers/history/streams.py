@@ -45,7 +45,7 @@ def streams(history: Sequence[Operation]) -> Verdict:
     read = len(seen)
     led_to: dict[Any, set[Any]] = defaultdict(set)  # request -> the versions that it expected to lead to
     for index, operation in appends:
-        led_to[requests[index]].add(hoped_for(operation))
+        led_to[requests[index]].add(version_after(operation))
     for index, operation in appends:
         if operation.outcome == "ok":
             cases += [(index, operation, case) for case in acknowledged(seen, led_to[requests[index]], operation)]
@@ -133,7 +133,7 @@ def _lost(appends: Indexed, reads: Indexed) -> Iterator[tuple[int, Operation, tu
                 break
 
 
-def told(append: Operation) -> list[tuple[Any, Any]]:
+def events_of(append: Operation) -> list[tuple[Any, Any]]:
     """(kind, data) of the events in an append request."""
     request = append_in(append.value)
     return list(zip(request.kinds, request.data, strict=True)) if request else []
@@ -145,7 +145,7 @@ def request_of(place: int, append: Operation) -> Any:
     return (append.key, request.name) if request and request.name else place
 
 
-def hoped_for(append: Operation) -> int | None:
+def version_after(append: Operation) -> int | None:
     """The version after this append, if it succeeds; None if it expects no version."""
     request = append_in(append.value)
     return request.expected + len(request.kinds) if request and request.expected is not None else None
@@ -155,7 +155,7 @@ def acknowledged(seen: dict[Any, Any], led_to: set[Any], append: Operation) -> I
     """What is wrong with the version that an append returned, as (anomaly, description)."""
     result: Any = append.result
     version, at_ns, refused = result[:3]
-    events = told(append)
+    events = events_of(append)
     if refused or not events:
         return
     if result[3:] == (False,):  # else an earlier copy was carried out, which may have had other events
@@ -178,7 +178,7 @@ def taken_for_copies(history: Sequence[Operation]) -> Iterator[tuple[int, Operat
         for index, operation in enumerate(history)
         if operation.function in APPENDS
     ]
-    without_events = {request for _, operation, request in appends if not told(operation)}
+    without_events = {request for _, operation, request in appends if not events_of(operation)}
     writers: dict[Any, Any] = {}  # (stream, version) -> a request
     for index, operation, request in appends:
         if operation.outcome == "ok" and request not in without_events:

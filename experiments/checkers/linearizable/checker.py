@@ -22,9 +22,9 @@ from splitbrain.experiments.checkers.linearizable.models.key_value import READS
 from splitbrain.experiments.checkers.linearizable.objects import (
     ObjectHistory,
     Placed,
+    in_model_terms,
     key_alone,
     object_history,
-    placed,
     rows_by_key,
 )
 from splitbrain.experiments.checkers.linearizable.prefix import shortest_failing_prefix, shortest_prefix_that_clashes
@@ -153,7 +153,7 @@ def _failed(history: Columns, of_key: Ints, model: Model) -> Iterator[Placed]:
     rows = of_key[history.outcome[of_key] == FAIL]
     for index, operation in zip(history.places(rows), history.take(rows), strict=True):
         with suppress(BadOperation):
-            yield placed(operation, index, model)
+            yield in_model_terms(operation, index, model)
 
 
 def check_functions(model: Model, history: Columns, named: str) -> None:

@@ -13,7 +13,7 @@ from splitbrain.experiments.printable import one_line
 
 WINDOW = 12  # operations shown at most
 SHOWN = 60  # characters of a value
-ASKING = ("read", "dequeue", "pop", "txn")  # functions whose result matters more than their argument
+QUERIES = ("read", "dequeue", "pop", "txn")  # functions whose result matters more than their argument
 
 
 class Naming(NamedTuple):
@@ -152,7 +152,7 @@ def answered(operation: Placed) -> str:
         return f"changed {show(expected)} to {show(new)}"
     if operation.function == "acquire" and operation.result is None:
         return "was granted"
-    if operation.function in ASKING or operation.function == "acquire":
+    if operation.function in QUERIES or operation.function == "acquire":
         return f"returned {show(operation.result)}"
     if operation.given is None:
         return "was acknowledged"
@@ -247,7 +247,7 @@ def _noun(operation: Placed, naming: Naming) -> str:
     elif operation.function == "cas":
         expected, new = change_of(operation)
         value = f" from {show(expected)} to {show(new)}"
-    elif operation.function in ASKING:
+    elif operation.function in QUERIES:
         value = f" of {show(operation.result)}"
     elif operation.given is not None:
         value = f" of {show(operation.given)}"

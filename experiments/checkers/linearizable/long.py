@@ -21,7 +21,7 @@ from splitbrain.experiments.checkers.linearizable.checker import (
 )
 from splitbrain.experiments.checkers.linearizable.explanation import Naming, found_by, left_by
 from splitbrain.experiments.checkers.linearizable.models import KeyValue, Model, model_named
-from splitbrain.experiments.checkers.linearizable.objects import ObjectHistory, Placed, is_answer, placed
+from splitbrain.experiments.checkers.linearizable.objects import ObjectHistory, Placed, in_model_terms, is_answer
 from splitbrain.experiments.checkers.linearizable.prefix import shortest_failing_prefix
 from splitbrain.experiments.checkers.linearizable.search import Limits
 from splitbrain.experiments.checkers.linearizable.windows import Cut, Windows, seen_unknown
@@ -106,15 +106,17 @@ class LargeKey:
         """The operations that succeeded or failed revealing the state, from an index on, in order of invocation."""
         for index, operation in self.piece.where(f"place >= ? AND NOT {OPEN}", from_place):
             if operation.outcome == "ok" or is_answer(operation):
-                yield placed(operation, index, self.rules)
+                yield in_model_terms(operation, index, self.rules)
 
     def unknown(self) -> list[Placed]:
         """The operations of unknown outcome."""
-        return [placed(operation, index, self.rules) for index, operation in self.piece.where(OPEN)]
+        return [in_model_terms(operation, index, self.rules) for index, operation in self.piece.where(OPEN)]
 
     def failed(self) -> Iterator[Placed]:
         """The failed operations, which certainly changed nothing."""
-        return (placed(operation, index, self.rules) for index, operation in self.piece.where("outcome = 'fail'"))
+        return (
+            in_model_terms(operation, index, self.rules) for index, operation in self.piece.where("outcome = 'fail'")
+        )
 
     def until(self, place: int, most: int) -> list[tuple[int, Operation]]:
         """The first `most` (index, operation) pairs before the history index `place`."""

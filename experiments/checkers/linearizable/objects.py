@@ -78,7 +78,7 @@ def object_history(
         open_ = operation.outcome == "info" or operation.return_ns is None
         if not open_ and operation.outcome != "ok" and not is_answer(operation):
             continue
-        (unknown if open_ else definite).append(placed(operation, index, model))
+        (unknown if open_ else definite).append(in_model_terms(operation, index, model))
     return ObjectHistory(key, definite, unknown, bound_ns)
 
 
@@ -90,7 +90,7 @@ def is_answer(operation: Operation) -> bool:
     return operation.error == COMPARE_DIFFERED or (meaning is not None and meaning.answered)
 
 
-def placed(operation: Operation, place: int, model: Model) -> Placed:
+def in_model_terms(operation: Operation, place: int, model: Model) -> Placed:
     """Convert an operation to the model's terms, with its history index. Raises BadOperation."""
     function = model.aliases.get(operation.function, operation.function)
     indexed = Placed(

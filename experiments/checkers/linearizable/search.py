@@ -25,15 +25,15 @@ from typing import NamedTuple, TypeAlias
 
 from splitbrain.actors.history import Operation, Outcome
 from splitbrain.actors.message import Value
-from splitbrain.experiments.checkers.linearizable.foresight import Foresight, GrowingForesight
-from splitbrain.experiments.checkers.linearizable.memory import Memory, windows
+from splitbrain.experiments.checkers.linearizable.lookahead import GrowingLookahead, Lookahead
 from splitbrain.experiments.checkers.linearizable.models import REFUSED, Model, State
 from splitbrain.experiments.checkers.linearizable.objects import ObjectHistory, Placed
+from splitbrain.experiments.checkers.linearizable.visited import Visited, windows
 
 NEVER_NS = 1 << 63
-LOOK_AT_CLOCK_EVERY = 256  # loop iterations
+CHECK_CLOCK_EVERY = 256  # loop iterations
 
-Question: TypeAlias = tuple[str, Value, Value, Outcome]
+StepArguments: TypeAlias = tuple[str, Value, Value, Outcome]
 """function, value, result, outcome: the arguments of `Model.step`"""
 
 
@@ -79,7 +79,7 @@ class Search:
         self.history = history
         self.step = model.step
         self.effects = model.effects
-        self.foresight = (GrowingForesight if model.prefixes else Foresight)(history, model)
+        self.foresight = (GrowingLookahead if model.prefixes else Lookahead)(history, model)
         bound = history.bound_ns
         definite = history.definite
         self.count = count = len(definite)
@@ -95,7 +95,7 @@ class Search:
         self.unknown_invoke = [operation.invoke_ns - bound for operation in history.unknown]
         self.unknown_before = _process_order_of_unknown(history)
         self.any_held_up = any(self.unknown_before)
-        self.memory = Memory(windows(self.invoke, self.due_ns))
+        self.memory = Visited(windows(self.invoke, self.due_ns))
         self.classes = _classes(history.unknown)
         self.configurations = 0
         self.furthest_ns = 0
@@ -113,7 +113,7 @@ class Search:
             if self.memory.held >= limits.configurations:
                 return self.give_up(f"its search reached the memory limit at {self.memory.held:,} configurations")
             turns += 1
-            if turns % LOOK_AT_CLOCK_EVERY == 0 and time.monotonic() > limits.deadline_s:
+            if turns % CHECK_CLOCK_EVERY == 0 and time.monotonic() > limits.deadline_s:
                 return self.give_up(f"its search timed out after {self.configurations:,} configurations")._replace(
                     timed_out=True
                 )
@@ -282,7 +282,7 @@ def _classes(unknown: Sequence[Placed]) -> list[tuple[int, list[int]]]:
     return [(sum(1 << number for number in numbers), numbers) for numbers in alike.values()]
 
 
-def _step_arguments(operation: Operation) -> Question:
+def _step_arguments(operation: Operation) -> StepArguments:
     return operation.function, operation.value, operation.result, operation.outcome
 
 

@@ -13,7 +13,7 @@ from multiprocessing.connection import Connection, Pipe, wait
 from typing import Any, Generic, NoReturn, TypeVar, cast
 
 Task = TypeVar("Task")
-LOOK_EVERY_S = 0.5  # interval at which a busy worker checks that its parent is alive
+CHECK_PARENT_EVERY_S = 0.5  # interval at which a busy worker checks that its parent is alive
 
 
 class Workers(Generic[Task]):
@@ -107,7 +107,7 @@ def _work(function: Callable[[Task], Any], connection: Connection, parent: int) 
         for number in (signal.SIGINT, signal.SIGTERM):
             signal.signal(number, signal.SIG_DFL)
         signal.signal(signal.SIGALRM, look)
-        signal.setitimer(signal.ITIMER_REAL, LOOK_EVERY_S, LOOK_EVERY_S)
+        signal.setitimer(signal.ITIMER_REAL, CHECK_PARENT_EVERY_S, CHECK_PARENT_EVERY_S)
         gc.freeze()  # inherited objects stay shared with the parent unless they are changed
         while True:
             connection.send(function(connection.recv()))

@@ -70,7 +70,10 @@ def kafka(history: Sequence[Operation], *, initial: Any = None, policy: Policy |
     found = by_partition(traffic._replace(reads=traffic.reads + gaps), in_real_time=False)
     of_history = (taken_twice, own_reads, committed_offsets)
     for kind, case in chain(
-        back(traffic), overtaking(traffic), cycles(history, traffic), *(find(operations) for find in of_history)
+        repeated_polls(traffic),
+        overtaking(traffic),
+        cycles(history, traffic),
+        *(find(operations) for find in of_history),
     ):
         found.setdefault(kind, []).append(case)
     return judge(traffic, found, harmless=HARMLESS, unknown=unknown, history=operations)
@@ -119,7 +122,7 @@ def _of_run(run: Recording) -> Verdict:
     return kafka(run.history, policy=None if any(map(is_of_log_client, run.history)) else KEEPS_ALL)
 
 
-def back(traffic: Traffic) -> Iterator[tuple[str, dict[str, Any]]]:
+def repeated_polls(traffic: Traffic) -> Iterator[tuple[str, dict[str, Any]]]:
     """Polls that return records which their process already got, or records out of offset order."""
     for read in traffic.reads:
         offsets = [read.begin - 1, *(offset for offset, _ in read.records)]

@@ -13,7 +13,15 @@ from splitbrain.experiments.checkers.duplicated_requests import with_doubts
 from splitbrain.experiments.checkers.messages.aborts import aborted_by_producers
 from splitbrain.experiments.checkers.messages.missing import missing
 from splitbrain.experiments.checkers.messages.order import reordered, reordered_in_process, stored
-from splitbrain.experiments.checkers.messages.traffic import Name, Read, Traffic, Written, calls_of, placed, told
+from splitbrain.experiments.checkers.messages.traffic import (
+    Name,
+    Read,
+    Traffic,
+    Written,
+    calls_of,
+    describe_record,
+    with_offsets,
+)
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording import Recording
 
@@ -109,11 +117,11 @@ def two_values(writes: Sequence[Written], reads: Sequence[Read], seen: dict[int,
                 yield "other-value", {"operation": read.place, "what": what}
     acknowledged = dict[int, Value]()  # at the offsets that nobody read
     for write in writes:
-        for offset, value in placed(write) if write.is_kept else ():
+        for offset, value in with_offsets(write) if write.is_kept else ():
             other = seen[offset] if offset in seen else acknowledged.setdefault(offset, value)
             if other != value:
                 how = f"a read returned record {other} there" if offset in seen else f"so was record {other}"
-                what = f"{told(write, value, offset)}, but {how}"
+                what = f"{describe_record(write, value, offset)}, but {how}"
                 yield "other-value", {"operation": write.place, "what": what}
 
 
@@ -140,7 +148,7 @@ def uncommitted(writes: Sequence[Written], reads: Sequence[Read], traffic: Traff
     They are recognised by their offsets, because the next transaction often writes the values of an aborted one again.
     """
     in_transactions = [write for write in writes if write.transaction is not None]
-    owners = {record: write.transaction for write in in_transactions if write.is_kept for record in placed(write)}
+    owners = {record: write.transaction for write in in_transactions if write.is_kept for record in with_offsets(write)}
     if not owners:
         return
     not_aborted = {value for write in writes if write.transaction not in traffic.aborted for value in write.values}

@@ -10,7 +10,7 @@ from typing import Any
 from splitbrain.actors.message import Value
 from splitbrain.actors.request_formats import size_of
 from splitbrain.experiments.checkers.anomalies import named
-from splitbrain.experiments.checkers.messages.traffic import Name, Read, Traffic, Written, told
+from splitbrain.experiments.checkers.messages.traffic import Name, Read, Traffic, Written, describe_record
 
 
 def missing(
@@ -34,7 +34,7 @@ def missing(
         if offset in kept:
             possible = [kept[offset]]
             value = kept[offset].values[offset - (kept[offset].first or 0)]
-            what = told(kept[offset], value, offset)
+            what = describe_record(kept[offset], value, offset)
         else:
             value = seen[offset]
             possible = [writer._replace(first=offset - index) for writer, index in writers.get(value, ())]

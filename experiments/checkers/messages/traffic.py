@@ -110,12 +110,12 @@ def removes_records(policy: Policy) -> bool:
     return policy.compact or policy.retention_ns is not None or policy.retention_size is not None
 
 
-def placed(write: Written) -> Iterator[tuple[int, Value]]:
+def with_offsets(write: Written) -> Iterator[tuple[int, Value]]:
     """(offset, value) of a write's records, if the writer learned their offsets."""
     if write.first is not None:
         yield from enumerate(write.values, write.first)
 
 
-def told(write: Written, value: Value, offset: int) -> str:
+def describe_record(write: Written, value: Value, offset: int) -> str:
     """Describe an acknowledged record."""
     return f"record {value} was acknowledged at offset {offset} of partition {write.partition}"

@@ -24,7 +24,7 @@ LATER = 1 << 62
 """The position of a step that is not in the order yet."""
 MOST_PAIRS = 3_000_000  # in all that was learned; about 100 bytes each
 TURN_S = 0.2  # the time slice of each of the two searches
-LOOK_AT_CLOCK_EVERY = 64  # loop iterations
+CHECK_CLOCK_EVERY = 64  # loop iterations
 
 Pair: TypeAlias = tuple[int, int]
 """(write, step): the write takes effect, and the step does not precede it."""
@@ -109,7 +109,7 @@ class Search:
                 self._goal += 1
                 continue
             turns += 1
-            if turns % LOOK_AT_CLOCK_EVERY == 0 and time.monotonic() > deadline_s:
+            if turns % CHECK_CLOCK_EVERY == 0 and time.monotonic() > deadline_s:
                 return Finding(None, [], len(self._dead_ends), "time")
             if self._pairs > MOST_PAIRS:
                 return Finding(None, [], len(self._dead_ends), "memory")

@@ -16,7 +16,7 @@ from splitbrain.experiments.checkers.linearizable.explanation import show
 from splitbrain.experiments.checkers.transactions.findings import Findings
 from splitbrain.experiments.checkers.transactions.levels import LEVELS, broken_by, certain
 from splitbrain.experiments.checkers.transactions.observed import OutOfBudget
-from splitbrain.experiments.checkers.transactions.registers import AT_FIRST, Registers
+from splitbrain.experiments.checkers.transactions.registers import INITIAL, Registers
 
 ROWS = 40_000  # budget: micro-operations summed over all trials
 FEWEST, MOST = 4, 200  # bounds on the number of trials
@@ -24,7 +24,7 @@ IN_TIME = broken_by(["G-single-realtime"])
 """The levels at which a read can't return a version that was overwritten before it began."""
 ANY_AGE = certain(["strong-read-committed"])
 """The levels that allow a read of any older version, so that the oldest source is the safest."""
-Sources = Mapping[int, int]  # an index in `Registers.ambiguous` -> a transaction, or AT_FIRST
+Sources = Mapping[int, int]  # an index in `Registers.ambiguous` -> a transaction, or INITIAL
 
 
 def with_sources_tried(
@@ -62,11 +62,11 @@ class _Trials:
         node, key = ambiguous.reads[0].node, ambiguous.reads[0].key
         if self.level in ANY_AGE:
             return sorted(
-                ambiguous.sources(), key=lambda source: -NEVER_NS if source == AT_FIRST else self.ended[source]
+                ambiguous.sources(), key=lambda source: -NEVER_NS if source == INITIAL else self.ended[source]
             )
         done = bisect_left(self.ends[key], self.began[node] - self.slack_ns)
         overwritten_ns = self.begins[key][done - 1] - self.slack_ns if done else -NEVER_NS
-        ends = {source: -NEVER_NS if source == AT_FIRST else self.ended[source] for source in ambiguous.sources()}
+        ends = {source: -NEVER_NS if source == INITIAL else self.ended[source] for source in ambiguous.sources()}
         sources = sorted(
             ends, key=lambda source: (ends[source] > self.ended[node], abs(ends[source] - self.began[node]))
         )

@@ -100,7 +100,7 @@ def kind_of(cycle: Sequence[Hop]) -> str:
     return named("G-nonadjacent" if apart else "G2-item", rests_on)
 
 
-class Found(NamedTuple):
+class Cycles(NamedTuple):
     """Cycles by kind, and what is known of kinds whose search ran out of budget."""
 
     cycles: dict[str, list[list[Hop]]]
@@ -117,14 +117,14 @@ class Times(NamedTuple):
     ended: Ints
 
 
-def find_cycles(graph: Edges, nodes: int, times: Times) -> Found:
+def find_cycles(graph: Edges, nodes: int, times: Times) -> Cycles:
     """Find one short cycle of each kind in each strongly connected component.
 
     Args:
         graph: all edges.
         times: covers the lowest-numbered nodes; all others are auxiliary nodes.
     """
-    result = Found({}, {}, ())
+    result = Cycles({}, {}, ())
     core = components(graph, nodes)
     graph = only(graph, (core[graph.source] == core[graph.target]) & (core[graph.source] >= 0))
     if not len(graph.source):

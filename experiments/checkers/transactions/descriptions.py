@@ -4,9 +4,9 @@ from collections.abc import Iterable, Sequence
 from typing import Any
 
 from splitbrain.experiments.checkers.linearizable.explanation import show
-from splitbrain.experiments.checkers.transactions.acts import Acts
 from splitbrain.experiments.checkers.transactions.cycles import Hop
 from splitbrain.experiments.checkers.transactions.graph import FORCED, PROCESS, REALTIME, RW, WR
+from splitbrain.experiments.checkers.transactions.micro_ops import MicroOps
 
 ENDING = 3  # list elements shown in a picture
 
@@ -20,12 +20,12 @@ def case(what: str, *operations: int, keys: Iterable[Any] = (), **facts: Any) ->
     return {"what": what, "operations": sorted(set(operations)), **facts, "about": about}
 
 
-def txn(node: int, acts: Acts) -> str:
+def txn(node: int, acts: MicroOps) -> str:
     """A transaction's name in a sentence. Writers that are not in the history have no number."""
     return f"txn {node}" if node < len(acts.history) else "an unknown txn"
 
 
-def cycle_case(cycle: Sequence[Hop], acts: Acts) -> Case:
+def cycle_case(cycle: Sequence[Hop], acts: MicroOps) -> Case:
     """A cycle as a sentence: each transaction comes before the next, and the last before the first."""
     reasons = [_hop(hop, acts) for hop in cycle]
     nodes = [hop.source for hop in cycle if hop.source < len(acts.history)]
@@ -33,7 +33,7 @@ def cycle_case(cycle: Sequence[Hop], acts: Acts) -> Case:
     return case(", ".join(reasons[:-1]) + f", but {reasons[-1]}", *nodes, keys=keys, cycle=[*nodes, nodes[0]])
 
 
-def _hop(hop: Hop, acts: Acts) -> str:
+def _hop(hop: Hop, acts: MicroOps) -> str:
     """Why one transaction comes before another."""
     source, target = txn(hop.source, acts), txn(hop.target, acts)
     if hop.kind == PROCESS:

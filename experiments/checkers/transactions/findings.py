@@ -5,11 +5,11 @@ from contextlib import suppress
 from functools import partial
 from typing import NamedTuple
 
-from splitbrain.experiments.checkers.transactions.acts import Acts
-from splitbrain.experiments.checkers.transactions.cycles import Found, named
+from splitbrain.experiments.checkers.transactions.cycles import Cycles, named
 from splitbrain.experiments.checkers.transactions.descriptions import Case, case, cycle_case
 from splitbrain.experiments.checkers.transactions.graph import DATA, RANGES, SESSIONS, TIME
-from splitbrain.experiments.checkers.transactions.levels import BY_CYCLES, RUNGS, broken_by, certain, strongest
+from splitbrain.experiments.checkers.transactions.levels import BY_CYCLES, MAIN_LEVELS, broken_by, certain, strongest
+from splitbrain.experiments.checkers.transactions.micro_ops import MicroOps
 from splitbrain.experiments.checkers.transactions.observed import Observed, OutOfBudget
 from splitbrain.experiments.checkers.transactions.snapshots import without_snapshots
 from splitbrain.experiments.checkers.transactions.visibility import Visible, conflict_violations, violations
@@ -50,12 +50,12 @@ class Findings(NamedTuple):
     cases: Mapping[str, Sequence[Case]]  # by kind of anomaly
     broken: set[str]
     unsure: Mapping[str, str]  # undecided level -> why it is undecided
-    decided: tuple[str, ...] = ()  # levels other than RUNGS for which every anomaly was checked
+    decided: tuple[str, ...] = ()  # levels other than MAIN_LEVELS for which every anomaly was checked
 
     def kept(self) -> list[str]:
         """The strongest levels that hold."""
         return strongest(
-            [name for name in (*RUNGS, *self.decided) if name not in self.broken and name not in self.unsure]
+            [name for name in (*MAIN_LEVELS, *self.decided) if name not in self.broken and name not in self.unsure]
         )
 
     def doubting(self, levels: Collection[str], why: str) -> "Findings":
@@ -67,7 +67,7 @@ class Findings(NamedTuple):
         return self._replace(cases={**self.cases, kind: cases}, broken=self.broken | broken_by([kind]))
 
 
-def findings_of(acts: Acts, anomalies: Mapping[str, Sequence[Case]], found: Found, level: str) -> Findings:
+def findings_of(acts: MicroOps, anomalies: Mapping[str, Sequence[Case]], found: Cycles, level: str) -> Findings:
     """Combine anomalies and cycles into findings, for a verdict on `level`."""
     cases = {kind: list(of_kind) for kind, of_kind in anomalies.items() if of_kind}
     for kind, cycles in found.cycles.items():
@@ -100,7 +100,7 @@ def searched(findings: Findings, level: str, observed: Callable[[], Observed]) -
     return findings if level in findings.broken else findings.adding(kind, cases)
 
 
-def with_writes_ordered(findings: Findings, acts: Acts, observed: Callable[[], Observed]) -> Findings:
+def with_writes_ordered(findings: Findings, acts: MicroOps, observed: Callable[[], Observed]) -> Findings:
     """Try the unknown orders of writes, if the strongest level that holds is a form of snapshot isolation.
 
     If the history is long or the budget runs out, the findings from the known orders are returned unchanged.

@@ -32,10 +32,10 @@ from splitbrain.experiments.checkers.transactions.graph import (
     edges,
     together,
 )
-from splitbrain.experiments.checkers.transactions.registers import AT_FIRST, Read, Registers, Write
+from splitbrain.experiments.checkers.transactions.registers import INITIAL, Read, Registers, Write
 from splitbrain.experiments.checkers.transactions.time_order import process_order, realtime_order
 
-FIRST_PASSAGE = AT_FIRST - 1  # auxiliary nodes, two per key, are numbered from here downwards
+FIRST_PASSAGE = INITIAL - 1  # auxiliary nodes, two per key, are numbered from here downwards
 WINDOW, STEP = 1_000, 700  # transactions per window, and between the starts of two windows
 STAGES = tuple((rests_on, everything) for rests_on in (DATA, RANGES, SESSIONS, TIME) for everything in (False, True))
 """(highest `rests_on` of the edges used, whether a total order is required, as for serializability).
@@ -78,10 +78,10 @@ class Window:
         self._writes = _between(registers.writes, begin, end)
         nodes = len(registers.acts.history)
         self._reads = [
-            read for read in reads if read.writer == AT_FIRST or read.writer >= nodes or begin <= read.writer < end
+            read for read in reads if read.writer == INITIAL or read.writer >= nodes or begin <= read.writer < end
         ]
         self._edges = [
-            Edge(read.writer, read.node, WR, DATA, read.row) for read in self._reads if read.writer != AT_FIRST
+            Edge(read.writer, read.node, WR, DATA, read.row) for read in self._reads if read.writer != INITIAL
         ]
         self._edges += self._of_initial_values()
         lacked = list(self._of_gaps(registers, begin, end))
@@ -93,7 +93,7 @@ class Window:
         """A reader of the initial value precedes all writers of that key."""
         readers: dict[int, dict[int, None]] = defaultdict(dict)
         for read in self._reads:
-            if read.writer == AT_FIRST and not read.lacked:
+            if read.writer == INITIAL and not read.lacked:
                 readers[read.key][read.node] = None
         return self._before_writes(readers, FIRST_PASSAGE, DATA)
 
@@ -101,7 +101,7 @@ class Window:
         """A transaction whose range read did not return a key precedes all writers of that key."""
         readers = readers_of(registers.gaps, self._writes, begin, end)
         for read in self._reads:
-            if read.writer == AT_FIRST and read.lacked:
+            if read.writer == INITIAL and read.lacked:
                 readers.setdefault(read.key, {})[read.node] = None
         return self._before_writes(readers, FIRST_PASSAGE - registers.acts.keys, RANGES)
 
@@ -171,7 +171,7 @@ class Window:
                 writers[write.key] |= 1 << position[write.node]
                 rows[write.key, position[write.node]] = write
         for read in self._reads:
-            if read.writer == AT_FIRST or read.node not in position or read.writer not in position:
+            if read.writer == INITIAL or read.node not in position or read.writer not in position:
                 continue
             if read.lacked and rests_on == DATA:
                 continue

@@ -12,21 +12,21 @@ from splitbrain.experiments import numpy_later as np
 from splitbrain.experiments.checkers.anomalies import as_evidence, verdict_of, violation_of
 from splitbrain.experiments.checkers.columns import OK, Columns
 from splitbrain.experiments.checkers.picture import text_picture
-from splitbrain.experiments.checkers.transactions.acts import Acts
-from splitbrain.experiments.checkers.transactions.cycles import Found, Times, find_cycles
+from splitbrain.experiments.checkers.transactions.cycles import Cycles, Times, find_cycles
 from splitbrain.experiments.checkers.transactions.descriptions import Case, in_short
 from splitbrain.experiments.checkers.transactions.findings import Findings, findings_of
 from splitbrain.experiments.checkers.transactions.graph import Edges, together
 from splitbrain.experiments.checkers.transactions.levels import (
     LEVELS,
+    MAIN_LEVELS,
     OF_SINGLE_OBJECTS,
-    RUNGS,
     broken_by,
     certain,
     level_named,
     strongest,
     weakest,
 )
+from splitbrain.experiments.checkers.transactions.micro_ops import MicroOps
 from splitbrain.experiments.checkers.transactions.time_order import process_order, realtime_order
 from splitbrain.experiments.checkers.verdict import Verdict, first_in_reason
 
@@ -37,9 +37,9 @@ LITTLE_KNOWN = ("ROLA", "causal-cerone", "prefix", "monotonic-view", "consistent
 
 
 def judge(
-    acts: Acts,
+    acts: MicroOps,
     anomalies: Mapping[str, Sequence[Case]],
-    found: Found,
+    found: Cycles,
     *,
     level: str,
     method: str,
@@ -93,7 +93,7 @@ def _why_unknown(findings: Findings, requested: str, level: str) -> str:
     )
 
 
-def cycles_of(history: Columns, edges: tuple[Edges, int], clock_bound_ns: int = 0) -> Found:
+def cycles_of(history: Columns, edges: tuple[Edges, int], clock_bound_ns: int = 0) -> Cycles:
     """Find the cycles of data dependencies, process order and real-time order.
 
     Args:
@@ -109,7 +109,7 @@ def cycles_of(history: Columns, edges: tuple[Edges, int], clock_bound_ns: int = 
 
 
 def ladder(
-    acts: Acts,
+    acts: MicroOps,
     cases: Mapping[str, Sequence[Case]],
     broken: set[str],
     unsure: set[str],
@@ -121,9 +121,9 @@ def ladder(
 
     Args:
         level: if it is violated, the case that is shown violates it.
-        decided: levels other than RUNGS that hold unless they are in `broken` or `unsure`.
+        decided: levels other than MAIN_LEVELS that hold unless they are in `broken` or `unsure`.
     """
-    kept = strongest([level for level in (*RUNGS, *decided) if level not in broken and level not in unsure])
+    kept = strongest([level for level in (*MAIN_LEVELS, *decided) if level not in broken and level not in unsure])
     violated = weakest([level for level in LEVELS if level in broken])
     satisfied = f"the history satisfies {_listed(kept)}" if kept else ""
     if not violated:
@@ -141,7 +141,9 @@ def ladder(
     }
 
 
-def _smallest(acts: Acts, cases: Mapping[str, Sequence[Case]], violated: Sequence[str], level: str) -> tuple[str, Case]:
+def _smallest(
+    acts: MicroOps, cases: Mapping[str, Sequence[Case]], violated: Sequence[str], level: str
+) -> tuple[str, Case]:
     """The smallest (kind, case) that violates one of `violated`, preferably one implied by `level`."""
     shown_levels = certain([level]).intersection(violated) or violated
     breaking = [
@@ -158,7 +160,7 @@ def _listed(levels: Sequence[str]) -> str:
     return " and ".join(f"{name} ({LEVELS[name].meaning})" if name in LITTLE_KNOWN else name for name in levels)
 
 
-def window(acts: Acts, nodes: Sequence[int], steps: Callable[[int], Steps] | None = None) -> list[dict[str, Any]]:
+def window(acts: MicroOps, nodes: Sequence[int], steps: Callable[[int], Steps] | None = None) -> list[dict[str, Any]]:
     """The rows of a picture for some transactions.
 
     Args:

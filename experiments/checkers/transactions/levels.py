@@ -110,7 +110,7 @@ LEVELS: dict[str, Level] = {
 }
 """Level -> what it adds to the weaker levels. A level is listed after all levels that it implies."""
 
-RUNGS = (
+MAIN_LEVELS = (
     "read-uncommitted",
     "read-committed",
     "consistent-view",
@@ -131,7 +131,7 @@ BY_CYCLES = (
     "strong-read-uncommitted",
     "strong-read-committed",
 )
-"""Levels that are decided like RUNGS, but are listed as satisfied only in a verdict on that level."""
+"""Levels that are decided like MAIN_LEVELS, but are listed as satisfied only in a verdict on that level."""
 
 OF_SINGLE_OBJECTS = {
     "linearizable": "strict-serializable",

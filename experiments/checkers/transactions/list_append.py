@@ -8,15 +8,15 @@ from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.linearizable.explanation import show
 from splitbrain.experiments.checkers.transactions import list_anomalies as wrong
-from splitbrain.experiments.checkers.transactions.acts import acts_of
 from splitbrain.experiments.checkers.transactions.descriptions import Case
 from splitbrain.experiments.checkers.transactions.findings import SEARCHES, Findings, searched, with_writes_ordered
 from splitbrain.experiments.checkers.transactions.initial import INFERRED, NOTE_ON_UNWRITTEN, note_on_inferred
-from splitbrain.experiments.checkers.transactions.inside import contradictions
+from splitbrain.experiments.checkers.transactions.internal_consistency import contradictions
 from splitbrain.experiments.checkers.transactions.judging import cycles_of, judge
 from splitbrain.experiments.checkers.transactions.levels import DEFAULT, LEVELS, certain
 from splitbrain.experiments.checkers.transactions.list_edges import list_edges
 from splitbrain.experiments.checkers.transactions.lists import Lists, lists_of
+from splitbrain.experiments.checkers.transactions.micro_ops import micro_ops_of
 from splitbrain.experiments.checkers.transactions.observed import of_lists
 from splitbrain.experiments.checkers.verdict import Verdict
 
@@ -42,7 +42,7 @@ def list_append(
         nobody
             appended are initial ones if they begin every read of their list.
     """
-    lists = lists_of(acts_of(history, ("append", "r"), "list-append"))
+    lists = lists_of(micro_ops_of(history, ("append", "r"), "list-append"))
     internal: dict[str, list[Case]] = {"internal": [], "own-write-unseen": [], "future-read": []}
     for kind, example in contradictions(lists):
         internal[kind].append(example)

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from splitbrain.experiments import numpy_later as np
 from splitbrain.experiments.checkers.transactions.graph import RW, WR, WW, Edges, edges, together
+from splitbrain.experiments.checkers.transactions.group_edges import Group, Sources, to_all_others
 from splitbrain.experiments.checkers.transactions.lists import Lists
-from splitbrain.experiments.checkers.transactions.passages import Group, Sources, to_all_others
 
 
 def list_edges(lists: Lists) -> tuple[Edges, int]:

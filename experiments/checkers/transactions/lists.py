@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from splitbrain.experiments import numpy_later as np
 from splitbrain.experiments.checkers.columns import FAIL, OK
 from splitbrain.experiments.checkers.linearizable.models import BadOperation
-from splitbrain.experiments.checkers.transactions.acts import Acts
+from splitbrain.experiments.checkers.transactions.micro_ops import MicroOps
 from splitbrain.experiments.checkers.transactions.store import ALONE, APPEND, READ, Ints, ranges
 
 if TYPE_CHECKING:
@@ -58,14 +58,14 @@ class Appends(NamedTuple):
 class Lists(NamedTuple):
     """All that is known of a history's lists."""
 
-    acts: Acts
+    acts: MicroOps
     reads: Reads
     versions: Versions
     appends: Appends
     failed: Ints  # rows of failed appends, except where a transaction that did not fail appended the same element
 
 
-def lists_of(acts: Acts) -> Lists:
+def lists_of(acts: MicroOps) -> Lists:
     """The lists of a history. Raises BadOperation if a read returned no list, or an append has no single element."""
     _refuse(acts, (acts.kind == READ) & (acts.outcome == OK) & (acts.length == ALONE), "reads a value that is no list")
     _refuse(acts, (acts.kind == APPEND) & (acts.length != ALONE), "appends something else than one value")
@@ -82,13 +82,13 @@ def lists_of(acts: Acts) -> Lists:
     return _joined(acts, reads, first, element)
 
 
-def _refuse(acts: Acts, wrong: NDArray[np.bool_], problem: str) -> None:
+def _refuse(acts: MicroOps, wrong: NDArray[np.bool_], problem: str) -> None:
     rows = np.flatnonzero(wrong)
     if len(rows):
         raise BadOperation(f"{acts.step(rows[0])!r} {problem}", place=int(acts.node[rows[0]]))
 
 
-def _fitting(acts: Acts, reads: Reads, first: Ints, element: Ints) -> NDArray[np.bool_]:
+def _fitting(acts: MicroOps, reads: Reads, first: Ints, element: Ints) -> NDArray[np.bool_]:
     """Which reads are prefixes of the longest one of their key."""
     fits = np.ones(len(reads.row), np.bool_)
     ends = np.cumsum(reads.length)
@@ -117,7 +117,7 @@ class _Elements:
         return numbers
 
 
-def _joined(acts: Acts, reads: Reads, first: Ints, element: Ints) -> Lists:
+def _joined(acts: MicroOps, reads: Reads, first: Ints, element: Ints) -> Lists:
     """Match each version with the append that made it."""
     not_failed = np.flatnonzero((acts.kind == APPEND) & (acts.outcome != FAIL))
     failed = np.flatnonzero((acts.kind == APPEND) & (acts.outcome == FAIL))

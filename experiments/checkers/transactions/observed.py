@@ -10,10 +10,10 @@ from typing import NamedTuple
 from splitbrain.experiments import numpy_later as np
 from splitbrain.experiments.checkers.columns import OK
 from splitbrain.experiments.checkers.components import components, in_order
-from splitbrain.experiments.checkers.transactions.acts import Acts
 from splitbrain.experiments.checkers.transactions.gaps import readers_of
 from splitbrain.experiments.checkers.transactions.lists import Lists
-from splitbrain.experiments.checkers.transactions.registers import AT_FIRST, Registers
+from splitbrain.experiments.checkers.transactions.micro_ops import MicroOps
+from splitbrain.experiments.checkers.transactions.registers import INITIAL, Registers
 
 STEPS, SORTS = 150_000, 4  # budget of `without_order`: total edges sorted, but at least this many sorts
 NAMED = 6  # transactions named in a sentence at most
@@ -29,7 +29,7 @@ class Observation(NamedTuple):
 
     node: int
     key: int
-    writer: int  # AT_FIRST for the initial value
+    writer: int  # INITIAL for the initial value
     seen: Sequence[int]  # all transactions whose writes it observes; for a list, the writer of each element
     lacked: bool = False  # whether it is a key that a range did not return
 
@@ -37,17 +37,17 @@ class Observation(NamedTuple):
 class Observed(NamedTuple):
     """The reads and writes of a history without aborted or intermediate reads."""
 
-    acts: Acts
+    acts: MicroOps
     reads: Sequence[Observation]  # a transaction's reads are in program order
     writes: Mapping[int, Mapping[int, int]]  # key -> transaction -> a micro-operation that wrote it
-    following: Mapping[Pair, Sequence[int]]  # key and writer, or AT_FIRST -> writers that are known to come next
+    following: Mapping[Pair, Sequence[int]]  # key and writer, or INITIAL -> writers that are known to come next
     clock_bound_ns: int
 
     def dependencies(self) -> Iterator[Pair]:
         """The write-read and the known write-write edges."""
-        yield from ((read.writer, read.node) for read in self.reads if read.writer != AT_FIRST)
+        yield from ((read.writer, read.node) for read in self.reads if read.writer != INITIAL)
         for (_, writer), later in self.following.items():
-            yield from ((writer, other) for other in later if writer != AT_FIRST)
+            yield from ((writer, other) for other in later if writer != INITIAL)
 
     def ends(self) -> list[int]:
         """When each transaction ended, or began if it did not succeed. Sorting by this approximates commit order."""
@@ -59,19 +59,19 @@ class Observed(NamedTuple):
 def of_lists(lists: Lists, clock_bound_ns: int) -> Observed:
     """The observations of lists whose reads are all prefixes of one order."""
     versions, reads, appends = lists.versions, lists.reads, lists.appends
-    writers = np.where((versions.row < 0) | versions.passed, AT_FIRST, versions.writer).tolist()
+    writers = np.where((versions.row < 0) | versions.passed, INITIAL, versions.writer).tolist()
     first = versions.first.tolist()
     observations = []
     for node, key, length in zip(reads.node.tolist(), reads.key.tolist(), reads.length.tolist(), strict=True):
-        seen = [item for item in writers[first[key] : first[key] + length] if item not in (node, AT_FIRST)]
-        observations.append(Observation(node, key, seen[-1] if seen else AT_FIRST, seen))
+        seen = [item for item in writers[first[key] : first[key] + length] if item not in (node, INITIAL)]
+        observations.append(Observation(node, key, seen[-1] if seen else INITIAL, seen))
     writes: dict[int, dict[int, int]] = defaultdict(dict)
     once = ~appends.twice
     for key, node, row in zip(*(item[once].tolist() for item in (appends.key, appends.node, appends.row)), strict=True):
         writes[key][node] = row
     following: dict[Pair, Sequence[int]] = {}
     for key, nodes in writes.items():
-        known = dict.fromkeys((AT_FIRST, *writers[first[key] : first[key + 1]]))
+        known = dict.fromkeys((INITIAL, *writers[first[key] : first[key + 1]]))
         following |= {(key, item): (other,) for item, other in pairwise(known)}
         following[key, next(reversed(known))] = [node for node in nodes if node not in known]
     return Observed(lists.acts, observations, writes, following, clock_bound_ns)
@@ -90,12 +90,12 @@ def of_registers(registers: Registers, clock_bound_ns: int, *, gaps: bool) -> Ob
     following: dict[Pair, list[int]] = defaultdict(list)
     for read in registers.reads:
         if read.writer < count:
-            seen = () if read.writer == AT_FIRST else (read.writer,)
+            seen = () if read.writer == INITIAL else (read.writer,)
             observations.append(Observation(read.node, read.key, read.writer, seen, read.lacked))
             if writes[read.key].get(read.node, -1) > read.row:
                 following[read.key, read.writer].append(read.node)
     for key, nodes in readers_of(registers.gaps, registers.writes, 0, count).items() if gaps else ():
-        observations += (Observation(node, key, AT_FIRST, (), lacked=True) for node in nodes)
+        observations += (Observation(node, key, INITIAL, (), lacked=True) for node in nodes)
     return Observed(registers.acts, observations, writes, following, clock_bound_ns)
 
 

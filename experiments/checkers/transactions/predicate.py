@@ -18,12 +18,12 @@ from splitbrain.experiments import numpy_later as np
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.linearizable.explanation import show
 from splitbrain.experiments.checkers.linearizable.models import BadOperation, UnknownFunction
-from splitbrain.experiments.checkers.transactions.acts import NAMES, acts_of
-from splitbrain.experiments.checkers.transactions.cycles import Found
+from splitbrain.experiments.checkers.transactions.cycles import Cycles
 from splitbrain.experiments.checkers.transactions.descriptions import Case, case
 from splitbrain.experiments.checkers.transactions.gaps import Gap, Gaps, gaps_between
 from splitbrain.experiments.checkers.transactions.initial import INFERRED, by_key
 from splitbrain.experiments.checkers.transactions.levels import DEFAULT
+from splitbrain.experiments.checkers.transactions.micro_ops import NAMES, micro_ops_of
 from splitbrain.experiments.checkers.transactions.register_anomalies import (
     cyclic_versions,
     intermediate_reads,
@@ -40,7 +40,7 @@ MANY = "predicate-many-preceders"
 Step = tuple[str, Any, Any]
 
 
-class Seen(NamedTuple):
+class KeyView(NamedTuple):
     """A transaction's latest observation of a key."""
 
     value: Any  # None if the key was absent
@@ -71,7 +71,7 @@ def predicate(
     _refuse(history)
     history = sorted(history, key=attrgetter("invoke_ns"))  # like `Columns`, so that transaction numbers agree
     singles, lacked, expected = _only_registers(history, initial)
-    acts = acts_of(singles, ("r", "w"), "predicate")
+    acts = micro_ops_of(singles, ("r", "w"), "predicate")
     first = np.searchsorted(acts.node, np.arange(len(history))).tolist()
     rows = {first[node] + index for node, index in lacked}
     registers = registers_of(acts, initial, clock_bound_ns=clock_bound_ns, lacked=rows)
@@ -231,24 +231,24 @@ class _TransactionView:
     """What a transaction has seen of each key so far."""
 
     def __init__(self) -> None:
-        self.seen: dict[Any, Seen] = {}
+        self.seen: dict[Any, KeyView] = {}
         self.ranges: list[Any] = []
 
-    def look(self, key: Any, now: Seen) -> Seen | None:
+    def look(self, key: Any, now: KeyView) -> KeyView | None:
         """Record an observation of a key. Returns the previous observation if its value differs."""
         before = self.seen.get(key)
         if before is None:  # any earlier range that spans the key observed it as absent
             spans = (between for between in reversed(self.ranges) if _within(between, (key,)))
-            before = next((Seen(None, between) for between in spans), None)
+            before = next((KeyView(None, between) for between in spans), None)
         self.seen[key] = now
         return before if before is not None and before.value != now.value else None
 
-    def read_range(self, between: Any, pairs: Sequence[Any]) -> Iterator[tuple[Any, Seen, Seen]]:
+    def read_range(self, between: Any, pairs: Sequence[Any]) -> Iterator[tuple[Any, KeyView, KeyView]]:
         """Record a range read. Yields (key, before, now) for each key whose value has changed."""
         returned = dict(pairs)
         returned.update((key, None) for key in list(self.seen) if key not in returned and _within(between, (key,)))
         for key, value in returned.items():
-            now = Seen(value, between)
+            now = KeyView(value, between)
             before = self.look(key, now)
             if before is not None:
                 yield key, before, now
@@ -261,13 +261,13 @@ def _changes(history: Sequence[Operation]) -> Iterator[tuple[str, Case]]:
         view = _TransactionView()
         cases: dict[str, Case] = {}
         for function, key, value in _steps(operation) if operation.outcome == "ok" else ():
-            changed: list[tuple[Any, Seen, Seen]] = []
+            changed: list[tuple[Any, KeyView, KeyView]] = []
             if function == "w":
-                view.seen[key] = Seen(value, OWN)
+                view.seen[key] = KeyView(value, OWN)
             elif function == "range":
                 changed += view.read_range(key, value or ())
             else:
-                now = Seen(value, None)
+                now = KeyView(value, None)
                 before = view.look(key, now)
                 changed += [] if before is None else [(key, before, now)]
             for changed_key, before, now in changed:
@@ -278,7 +278,7 @@ def _changes(history: Sequence[Operation]) -> Iterator[tuple[str, Case]]:
         yield from cases.items()
 
 
-def _kind(before: Seen, now: Seen) -> str:
+def _kind(before: KeyView, now: KeyView) -> str:
     """The name of the anomaly in which a transaction observes two different values of a key."""
     if before.between == OWN:
         return "internal"
@@ -289,7 +289,7 @@ def _kind(before: Seen, now: Seen) -> str:
     return "P2" if before.between is None and now.between is None else "P3"
 
 
-def _without_reported(result: Found, reported: Container[int]) -> Found:
+def _without_reported(result: Cycles, reported: Container[int]) -> Cycles:
     """Drop the predicate-many-preceders cycles through transactions that already have a case of their own."""
     left = [cycle for cycle in result.cycles.get(MANY, ()) if not any(hop.source in reported for hop in cycle)]
     others = {kind: cycles for kind, cycles in result.cycles.items() if kind != MANY}

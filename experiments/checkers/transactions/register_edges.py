@@ -13,8 +13,8 @@ from splitbrain.experiments.checkers.columns import NEVER_NS
 from splitbrain.experiments.checkers.transactions.forcing import forced_edges
 from splitbrain.experiments.checkers.transactions.gaps import gap_edges
 from splitbrain.experiments.checkers.transactions.graph import DATA, RANGES, RW, TIME, WR, WW, Edges, edges, together
-from splitbrain.experiments.checkers.transactions.passages import Group, Sources, to_all_others
-from splitbrain.experiments.checkers.transactions.registers import AT_FIRST, Read, Registers, Write
+from splitbrain.experiments.checkers.transactions.group_edges import Group, Sources, to_all_others
+from splitbrain.experiments.checkers.transactions.registers import INITIAL, Read, Registers, Write
 
 
 def register_edges(registers: Registers, clock_bound_ns: int = 0) -> tuple[Edges, int]:
@@ -26,12 +26,12 @@ def register_edges(registers: Registers, clock_bound_ns: int = 0) -> tuple[Edges
     Returns: the edges, and the number of nodes (transactions, unknown writers and auxiliary nodes).
     """
     reads, writes = registers.reads, registers.writes
-    parts = [_edges([(read.writer, read.node, read.row) for read in reads if read.writer != AT_FIRST], WR)]
+    parts = [_edges([(read.writer, read.node, read.row) for read in reads if read.writer != INITIAL], WR)]
     again = [(read, registers.overwritten.get((read.key, read.value, read.writer))) for read in reads]
     parts.append(_edges([(read.node, write.node, write.row) for read, write in again if write is not None], RW))
     parts.append(_edges(_later_writes(registers, clock_bound_ns), RW, rests_on=TIME))
     parts.append(forced_edges(registers, clock_bound_ns))
-    first = [(read, read.key) for read in reads if read.writer == AT_FIRST]
+    first = [(read, read.key) for read in reads if read.writer == INITIAL]
     at_first, nodes = _before_all(first, writes, registers.nodes)
     versions: dict[tuple[int, Any, int], int] = {}
     groups = [(read, versions.setdefault((read.key, read.value, read.writer), len(versions))) for read in reads]

@@ -5,7 +5,7 @@ from functools import cache, partial
 from typing import NamedTuple
 
 from splitbrain.experiments.checkers.transactions.ambiguous import IN_TIME, with_sources_tried
-from splitbrain.experiments.checkers.transactions.cycles import Found
+from splitbrain.experiments.checkers.transactions.cycles import Cycles
 from splitbrain.experiments.checkers.transactions.descriptions import Case
 from splitbrain.experiments.checkers.transactions.findings import (
     SEARCHES,
@@ -20,7 +20,7 @@ from splitbrain.experiments.checkers.transactions.judging import Steps, cycles_o
 from splitbrain.experiments.checkers.transactions.levels import LEVELS, certain
 from splitbrain.experiments.checkers.transactions.observed import of_registers
 from splitbrain.experiments.checkers.transactions.register_edges import register_edges
-from splitbrain.experiments.checkers.transactions.registers import AT_FIRST, Registers
+from splitbrain.experiments.checkers.transactions.registers import INITIAL, Registers
 from splitbrain.experiments.checkers.transactions.serial_order import has_serial_order
 from splitbrain.experiments.checkers.verdict import Verdict
 
@@ -33,7 +33,7 @@ class RegisterModel(NamedTuple):
     method: str
     anomalies: Callable[[Registers], Mapping[str, Sequence[Case]]]  # finds all anomalies except cycles
     clock_bound_ns: int
-    without_reported: Callable[[Found], Found] = lambda found: found  # drops cycles that are already reported
+    without_reported: Callable[[Cycles], Cycles] = lambda found: found  # drops cycles that are already reported
     steps: Callable[[int], Steps] | None = None  # the micro-operations that pictures show for a transaction
 
 
@@ -78,7 +78,7 @@ def _with_ambiguous(
     return with_sources_tried(registers, findings, check, level=level, clock_bound_ns=bound_ns)
 
 
-def _cycles(registers: Registers, edges: tuple[Edges, int], model: RegisterModel) -> Found:
+def _cycles(registers: Registers, edges: tuple[Edges, int], model: RegisterModel) -> Cycles:
     return model.without_reported(cycles_of(registers.acts.history, edges, model.clock_bound_ns))
 
 
@@ -107,7 +107,7 @@ def _assumed(registers: Registers) -> list[str]:
     """The notes on the initial values that were inferred, and on those that were not."""
     notes = [NOTE_ON_UNWRITTEN] if registers.wrong.get("unwritten-read") else []
     if registers.at_first:
-        read = next(read for read in registers.reads if read.writer == AT_FIRST and read.value is not None)
+        read = next(read for read in registers.reads if read.writer == INITIAL and read.value is not None)
         _, key, value = registers.acts.step(read.row)
         notes.append(note_on_inferred(key, value, len(registers.at_first)))
     return notes

@@ -16,14 +16,14 @@ from splitbrain.experiments import numpy_later as np
 from splitbrain.experiments.checkers.columns import FAIL, OK
 from splitbrain.experiments.checkers.linearizable.explanation import show
 from splitbrain.experiments.checkers.linearizable.models import BadOperation
-from splitbrain.experiments.checkers.transactions.acts import Acts
 from splitbrain.experiments.checkers.transactions.descriptions import Case, case
 from splitbrain.experiments.checkers.transactions.gaps import NO_GAPS, Gaps
 from splitbrain.experiments.checkers.transactions.initial import INFERRED, by_key
+from splitbrain.experiments.checkers.transactions.micro_ops import MicroOps
 from splitbrain.experiments.checkers.transactions.store import NOTHING, READ
 
 NOWHERE = "nowhere"  # used as the code of a value that does not occur in the history
-AT_FIRST = -1
+INITIAL = -1
 """The pseudo-writer of a register's initial value."""
 
 
@@ -34,7 +34,7 @@ class Read(NamedTuple):
     node: int
     key: int
     value: Any  # a code, or None for an empty register
-    writer: int  # a transaction, AT_FIRST, or a placeholder node for an unknown writer
+    writer: int  # a transaction, INITIAL, or a placeholder node for an unknown writer
     lacked: bool = False  # whether it is a key that a range did not return
 
 
@@ -56,15 +56,15 @@ class Ambiguous(NamedTuple):
     at_first: bool  # whether it is the initial value too
 
     def sources(self) -> list[int]:
-        """The transactions that may have been read from, or AT_FIRST, in the order of the history."""
+        """The transactions that may have been read from, or INITIAL, in the order of the history."""
         own = self.reads[0].node
-        return [AT_FIRST] * self.at_first + [node for node in self.writers[: self.begun] if node != own]
+        return [INITIAL] * self.at_first + [node for node in self.writers[: self.begun] if node != own]
 
 
 class Registers(NamedTuple):
     """All that a history shows of its registers."""
 
-    acts: Acts
+    acts: MicroOps
     reads: list[Read]
     writes: list[Write]  # each transaction's last write to each key
     overwritten: dict[tuple[int, Any, int], Write]  # key, value and writer -> the next write of the same transaction
@@ -85,7 +85,7 @@ class _Step(NamedTuple):
 
 
 def registers_of(
-    acts: Acts, initial: Any = INFERRED, *, clock_bound_ns: int = 0, lacked: Container[int] | None = None
+    acts: MicroOps, initial: Any = INFERRED, *, clock_bound_ns: int = 0, lacked: Container[int] | None = None
 ) -> Registers:
     """The registers of a history. Raises BadOperation if one holds a list.
 
@@ -96,7 +96,7 @@ def registers_of(
     return _RegistersBuilder(acts, clock_bound_ns, lacked).registers(initial)
 
 
-def _steps(acts: Acts) -> list[_Step]:
+def _steps(acts: MicroOps) -> list[_Step]:
     lists = (acts.length >= 0).nonzero()[0]
     if len(lists):
         message = f"{acts.step(lists[0])!r} holds a list; list-append may know it"
@@ -121,7 +121,7 @@ def _steps(acts: Acts) -> list[_Step]:
 class _RegistersBuilder:
     """Builds `Registers` by scanning the micro-operations in order."""
 
-    def __init__(self, acts: Acts, clock_bound_ns: int, lacked: Container[int] | None) -> None:
+    def __init__(self, acts: MicroOps, clock_bound_ns: int, lacked: Container[int] | None) -> None:
         self.acts, self.steps, self.clock_bound_ns = acts, _steps(acts), clock_bound_ns
         self.has_ranges, self.lacked = lacked is not None, lacked or ()
         self.writers: dict[tuple[int, Any], list[_Step]] = defaultdict(list)
@@ -231,7 +231,7 @@ class _RegistersBuilder:
         pair = read.key, read.value
         written, at_first = self.writers.get(pair, ()), read.value == self.at_first.get(read.key)
         if not written:
-            writer: int | None = AT_FIRST if at_first else self._unknown_writer(read)
+            writer: int | None = INITIAL if at_first else self._unknown_writer(read)
         elif len(written) == 1 and not at_first and pair not in self.failed:
             writer = written[0].node
         else:
@@ -271,11 +271,11 @@ class _RegistersBuilder:
             if all(node == read_step.node for node in left[:2]):
                 return others[0] if others else read_step.node
             ambiguous = ambiguous._replace(begun=len(left))
-        sources = [AT_FIRST] * at_first + [node for node in left[: min(3, ambiguous.begun)] if node != read_step.node]
+        sources = [INITIAL] * at_first + [node for node in left[: min(3, ambiguous.begun)] if node != read_step.node]
         if len(sources) == 1:
             return sources[0]
         read = Read(
-            read_step.row, read_step.node, read_step.key, read_step.value, AT_FIRST, read_step.row in self.lacked
+            read_step.row, read_step.node, read_step.key, read_step.value, INITIAL, read_step.row in self.lacked
         )
         self.ambiguous.setdefault((*pair, read_step.node), ambiguous).reads.append(read)
         return None

@@ -6,10 +6,10 @@ from typing import Any
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.transactions import register_anomalies as wrong
-from splitbrain.experiments.checkers.transactions.acts import acts_of
 from splitbrain.experiments.checkers.transactions.descriptions import Case
 from splitbrain.experiments.checkers.transactions.initial import INFERRED
 from splitbrain.experiments.checkers.transactions.levels import DEFAULT
+from splitbrain.experiments.checkers.transactions.micro_ops import micro_ops_of
 from splitbrain.experiments.checkers.transactions.register_judging import RegisterModel, judge_registers
 from splitbrain.experiments.checkers.transactions.registers import Registers, registers_of
 from splitbrain.experiments.checkers.verdict import Verdict
@@ -33,7 +33,7 @@ def rw_register(
         initial: the initial value of all registers, or a map from key to value; None: they start empty. Without it, the
             one value of a register that is read and never written is its initial one.
     """
-    registers = registers_of(acts_of(history, ("r", "w"), "rw-register"), initial, clock_bound_ns=clock_bound_ns)
+    registers = registers_of(micro_ops_of(history, ("r", "w"), "rw-register"), initial, clock_bound_ns=clock_bound_ns)
     model = RegisterModel(METHOD, _anomalies, clock_bound_ns)
     return judge_registers(registers, model, level=consistency, inferred=initial is INFERRED)
 

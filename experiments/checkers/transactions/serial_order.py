@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 from splitbrain.experiments import numpy_later as np
 from splitbrain.experiments.checkers.columns import FAIL, NEVER_NS
 from splitbrain.experiments.checkers.transactions.graph import FORCED, RW, THROUGH, Edges, edges, only, together
-from splitbrain.experiments.checkers.transactions.registers import AT_FIRST, Registers
+from splitbrain.experiments.checkers.transactions.registers import INITIAL, Registers
 from splitbrain.experiments.checkers.transactions.time_order import process_order, realtime_order
 
 STEPS, STEPS_A_TRANSACTION = 100_000, 30  # the search budget: a base, plus steps per transaction
@@ -114,8 +114,8 @@ class _Search:
             self.following[predecessor].append(successor)
             self.waits[successor] += 1
         self.readers = Counter(source for task in tasks.values() for source in task.sources)  # those yet to run
-        self.now: dict[int, Version] = defaultdict(lambda: (None, AT_FIRST))
-        self.now.update({key: (value, AT_FIRST) for key, value in at_first.items()})
+        self.now: dict[int, Version] = defaultdict(lambda: (None, INITIAL))
+        self.now.update({key: (value, INITIAL) for key, value in at_first.items()})
         self.left = sum(task.end_ns != NEVER_NS for task in tasks.values())
         self.state = 0  # a hash of the state; hashes of integers are the same in every process
         self.ready: set[int] = set()
@@ -180,7 +180,7 @@ class _Search:
     def _number(self, key: int) -> int:
         """Hash a register's state. All deletes hash alike, and so do all writes of spare tasks."""
         value, writer = self.now[key]
-        is_spare = writer != AT_FIRST and self._pool(writer) is self.spare
+        is_spare = writer != INITIAL and self._pool(writer) is self.spare
         return hash((2 * key, 0 if value is None else 1 if is_spare else writer + 3))
 
     def undo(self) -> None:

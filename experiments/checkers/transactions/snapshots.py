@@ -12,7 +12,7 @@ from itertools import pairwise
 
 from splitbrain.experiments.checkers.transactions.descriptions import Case, case
 from splitbrain.experiments.checkers.transactions.observed import Observed, Pair, listed, without_order
-from splitbrain.experiments.checkers.transactions.registers import AT_FIRST
+from splitbrain.experiments.checkers.transactions.registers import INITIAL
 from splitbrain.experiments.checkers.transactions.time_order import process_order
 
 
@@ -60,11 +60,11 @@ def _known(observed: Observed, exclusive: bool) -> Iterator[Pair]:
     """The edges between starts and commits that hold in every order."""
     yield from ((_start(node), _commit(node)) for node in range(len(observed.acts.history)))
     for (_, writer), later in observed.following.items():
-        if writer != AT_FIRST:
+        if writer != INITIAL:
             yield from ((_commit(writer), _start(other) if exclusive else _commit(other)) for other in later)
     for read in observed.reads:
         later = observed.following.get((read.key, read.writer), ())
-        if read.writer != AT_FIRST:
+        if read.writer != INITIAL:
             yield _commit(read.writer), _start(read.node)
         yield from ((_start(read.node), _commit(other)) for other in later)
 
@@ -75,10 +75,10 @@ def _conflicts(observed: Observed, order: Sequence[int], exclusive: bool) -> Ite
     commits = {key: sorted(index[_commit(node)] for node in nodes) for key, nodes in observed.writes.items()}
     for read in observed.reads:
         positions, start = commits.get(read.key, ()), _start(read.node)
-        following = 0 if read.writer == AT_FIRST else bisect_right(positions, index[_commit(read.writer)])
+        following = 0 if read.writer == INITIAL else bisect_right(positions, index[_commit(read.writer)])
         if following < len(positions) and positions[following] < index[start]:
             other = order[positions[following]]
-            yield [(start, other)] if read.writer == AT_FIRST else [(other, _commit(read.writer)), (start, other)]
+            yield [(start, other)] if read.writer == INITIAL else [(other, _commit(read.writer)), (start, other)]
     for positions in commits.values() if exclusive else ():
         for first, other in pairwise(order[position] // 2 for position in positions):
             if index[_start(other)] < index[_commit(first)]:

@@ -27,7 +27,7 @@ from splitbrain.experiments.checkers.transactions.observed import (
     path,
     without_order,
 )
-from splitbrain.experiments.checkers.transactions.registers import AT_FIRST
+from splitbrain.experiments.checkers.transactions.registers import INITIAL
 from splitbrain.experiments.checkers.transactions.time_order import process_order
 
 STEPS, STEPS_A_READ = 5_000_000, 200  # the search budget: a base, plus steps per read
@@ -108,7 +108,7 @@ class _Search:
             chain = path(self.saw, read.node, writer)
             involved.update(chain)
             reversals = [(reader, seen) for reader, seen in pairwise(chain) if seen not in read_from[reader]]
-            options = reversals if read.writer == AT_FIRST else [*reversals, (writer, read.writer)]
+            options = reversals if read.writer == INITIAL else [*reversals, (writer, read.writer)]
             return [(reader, seen) for reader, seen in options if (seen, reader) not in known]
 
         on_cycles = without_order(self.known, self.observed.ends(), repairs)
@@ -138,11 +138,11 @@ class _Search:
     def _is_certain(self, missed: Missed) -> bool:
         """Whether the writer is known to follow the version that was read."""
         read = missed.read
-        return read.writer == AT_FIRST or missed.writer in self.observed.following.get((read.key, read.writer), ())
+        return read.writer == INITIAL or missed.writer in self.observed.following.get((read.key, read.writer), ())
 
     def _missed(self, order: Sequence[int]) -> Iterator[Missed]:
         """For each read, the last visible writer that `order` puts between the version and the reader."""
-        index = {node: position for position, node in enumerate(order)} | {AT_FIRST: -1}
+        index = {node: position for position, node in enumerate(order)} | {INITIAL: -1}
         writers = {key: sorted(index[node] for node in nodes) for key, nodes in self.observed.writes.items()}
         between: dict[int, list[tuple[Observation, range]]] = defaultdict(list)
         oldest: dict[int, int] = {}  # reader -> the lowest index of such a writer
@@ -206,12 +206,12 @@ class _Search:
             through = f" through {', '.join(f'txn {node}' for node in chain[1:-1][:4])}" if len(chain) > 2 else ""
             description = f"txn {read.node} saw txn {writer}{through}, but missed its {show(value)} in {show(key)}"
             parts.append(
-                description if read.writer == AT_FIRST else f"{description} and read txn {read.writer}'s version"
+                description if read.writer == INITIAL else f"{description} and read txn {read.writer}'s version"
             )
             nodes += [*chain, read.writer]
             keys.append(key)
         description = ", and ".join(parts) + ("; no order of these writes allows that" if cycle else "")
-        return case(description, *(node for node in nodes if node != AT_FIRST), keys=keys)
+        return case(description, *(node for node in nodes if node != INITIAL), keys=keys)
 
 
 class _Past:

@@ -92,7 +92,7 @@ def _narrow_searches_at_once(monkeypatch: pytest.MonkeyPatch) -> None:
     """Each search takes one step a turn, so that the narrower ones run on small histories too."""
     monkeypatch.setattr(checker, "FIRST_S", -1)
     monkeypatch.setattr(search, "TURN_S", -1)
-    monkeypatch.setattr(search, "LOOK_AT_CLOCK_EVERY", 2)
+    monkeypatch.setattr(search, "CHECK_CLOCK_EVERY", 2)
 
 
 @pytest.mark.usefixtures("_narrow_searches_at_once")

@@ -26,8 +26,8 @@ from splitbrain.experiments.checkers.linearizable.models.collections import (
 )
 from splitbrain.experiments.checkers.linearizable.models.key_value import CasRegister, KeyValue, Register, change_of
 from splitbrain.experiments.checkers.linearizable.models.locks import FencingLock, Lease, Mutex
-from splitbrain.experiments.checkers.linearizable.models.own import load_model
 from splitbrain.experiments.checkers.linearizable.models.registers import MultiRegister
+from splitbrain.experiments.checkers.linearizable.models.user_defined import load_model
 
 __all__ = [
     "COMPARE_DIFFERED",

@@ -7,8 +7,8 @@ import pytest
 from support.histories.small import MACHINES, drawn, has_an_order, is_observed
 
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.checkers.linearizable import judging, linearizable, memory
-from splitbrain.experiments.checkers.linearizable.memory import windows
+from splitbrain.experiments.checkers.linearizable import judging, linearizable, visited
+from splitbrain.experiments.checkers.linearizable.visited import windows
 
 
 def test_windows_are_cut_where_no_operation_is_open() -> None:
@@ -18,8 +18,8 @@ def test_windows_are_cut_where_no_operation_is_open() -> None:
 
 @pytest.mark.parametrize("model", ["cas-register", "fifo-queue"])
 def test_windows_that_are_let_go_change_no_verdict(model: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(memory, "KEPT_CONFIGURATIONS", 0)
-    monkeypatch.setattr(memory, "KEPT_WINDOWS", 1)
+    monkeypatch.setattr(visited, "KEPT_CONFIGURATIONS", 0)
+    monkeypatch.setattr(visited, "KEPT_WINDOWS", 1)
     for seed in range(300):
         history = drawn(MACHINES[model], seed, 7)
         if is_observed(history):

@@ -23,7 +23,7 @@ def windows(invoke_ns: Sequence[int], return_ns: Sequence[int]) -> list[int]:
     return [*numbers, window + 1]
 
 
-class Memory:
+class Visited:
     """Visited configurations, each with the minimal masks of unknown operations that had taken effect."""
 
     def __init__(self, window_of: Sequence[int]) -> None:

@@ -7,7 +7,7 @@ from splitbrain.experiments.checkers.linearizable.models import NOTHING, Model, 
 from splitbrain.experiments.checkers.linearizable.objects import ObjectHistory
 
 
-class Foresight:
+class Lookahead:
     """Counts the remaining operations that need each state, and those that can produce it."""
 
     def __init__(self, history: ObjectHistory, model: Model) -> None:
@@ -42,7 +42,7 @@ class Foresight:
         return not self.unknown.get(shown, 0) & ~unknown
 
 
-class GrowingForesight(Foresight):
+class GrowingLookahead(Lookahead):
     """Lookahead for states that grow by appends: a needed value can be reached from any of its prefixes."""
 
     def __init__(self, history: ObjectHistory, model: Model) -> None:

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 NAMES = ("txn", "transaction")
 
 
-class Acts(NamedTuple):
+class MicroOps(NamedTuple):
     """One row per micro-operation, in history order. The rows of a transaction are adjacent."""
 
     history: Columns
@@ -47,7 +47,7 @@ class Acts(NamedTuple):
         return tuple(self.step(row) for row in range(int(begin), int(end)))
 
 
-def acts_of(history: Sequence[Operation], kinds: Sequence[str], checker: str) -> Acts:
+def micro_ops_of(history: Sequence[Operation], kinds: Sequence[str], checker: str) -> MicroOps:
     """Extract the micro-operations of each transaction from its result, or from its request if it has no result.
 
     A failed transaction may have done writes that its result lacks, so both are used. If a transaction succeeded
@@ -80,7 +80,7 @@ def acts_of(history: Sequence[Operation], kinds: Sequence[str], checker: str) ->
         step = table.step(int(index[wrong[0]]))
         raise BadOperation(f"{checker} knows {', '.join(kinds)}, but no {step!r}", place=int(node[wrong[0]]))
     names, key = np.unique(steps.key[index], return_inverse=True)
-    return Acts(
+    return MicroOps(
         history=columns,
         store=table,
         node=node,
