@@ -17,7 +17,7 @@ MOVES, PAST = "move", "past"
 FUNCTIONS = ((MOVES,), ("balance",), (PAST,), ("look",))
 
 
-class Told(NamedTuple):
+class AccountState(NamedTuple):
     """The state of an account as one operation's result reports it."""
 
     place: int  # index in the history
@@ -45,12 +45,12 @@ def ledger(history: Sequence[Operation]) -> Verdict:
     it and the version after it.
     """
     refuse_unknown(history, FUNCTIONS, "ledger")
-    answers: dict[str, list[Told]] = defaultdict(list)
+    answers: dict[str, list[AccountState]] = defaultdict(list)
     open_moves: dict[str, list[Any]] = defaultdict(list)  # the amounts of movements of unknown outcome
     for index, operation in enumerate(history):
         if operation.outcome == "ok":
             result: Any = operation.result
-            answers[operation.key].append(Told(index, operation, *result[:3]))
+            answers[operation.key].append(AccountState(index, operation, *result[:3]))
         elif operation.outcome == "info" and operation.function == MOVES:
             open_moves[operation.key].append(operation.value)
     anomalies: dict[str, list[Any]] = defaultdict(list)
@@ -68,7 +68,7 @@ def ledger(history: Sequence[Operation]) -> Verdict:
     )
 
 
-def judged(told: Sequence[Told], open_moves: int) -> Iterator[tuple[str, dict[str, Any]]]:
+def judged(told: Sequence[AccountState], open_moves: int) -> Iterator[tuple[str, dict[str, Any]]]:
     """The anomalies of one account, as (kind, case)."""
     by_version: dict[int, tuple[int, int]] = {0: (0, 0)}  # version -> (cents, time)
     for answer in told:
@@ -97,7 +97,7 @@ def judged(told: Sequence[Told], open_moves: int) -> Iterator[tuple[str, dict[st
         yield "phantom", {"what": what, "about": {"operations": (max(told, key=lambda answer: answer.version).place,)}}
 
 
-def _unacknowledged(answers: Sequence[Told], amounts: Sequence[int]) -> Iterator[tuple[str, dict[str, Any]]]:
+def _unacknowledged(answers: Sequence[AccountState], amounts: Sequence[int]) -> Iterator[tuple[str, dict[str, Any]]]:
     """Versions that neither an acknowledged movement nor one of unknown outcome can have created."""
     first = {answer.version: answer for answer in reversed(answers)}
     cents = {0: 0} | {version: answer.cents for version, answer in first.items()}
@@ -111,9 +111,9 @@ def _unacknowledged(answers: Sequence[Told], amounts: Sequence[int]) -> Iterator
                 yield "phantom", first[version].case(f", but no movement of {change} cents can have led there")
 
 
-def too_early(told: Sequence[Told], moves: dict[int, Told]) -> Iterator[tuple[str, dict[str, Any]]]:
+def too_early(told: Sequence[AccountState], moves: dict[int, AccountState]) -> Iterator[tuple[str, dict[str, Any]]]:
     """Answers that report a movement's version before that movement began, so another movement had that version."""
-    earliest: Told | None = None  # the earliest answer with this version or a later one
+    earliest: AccountState | None = None  # the earliest answer with this version or a later one
     rest = sorted(told, key=lambda answer: answer.version)
     for version in sorted(moves, reverse=True):
         while rest and rest[-1].version >= version:
@@ -128,7 +128,7 @@ def too_early(told: Sequence[Told], moves: dict[int, Told]) -> Iterator[tuple[st
             )
 
 
-def missed(told: Sequence[Told], moves: dict[int, Told]) -> Iterator[tuple[str, dict[str, Any]]]:
+def missed(told: Sequence[AccountState], moves: dict[int, AccountState]) -> Iterator[tuple[str, dict[str, Any]]]:
     """Answers about a past moment that include a later movement, or miss an earlier, acknowledged one."""
     versions = sorted(moves)
     for answer in told:

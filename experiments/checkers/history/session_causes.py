@@ -8,7 +8,7 @@ from typing import NamedTuple
 from splitbrain.experiments.checkers.history.versions import Accesses, Step, new_items
 
 
-class Owed(NamedTuple):
+class RequiredRead(NamedTuple):
     """A read that must return the version of `cause`, or a newer one."""
 
     cause: Step
@@ -37,7 +37,7 @@ class Causes:
         # A compare-and-set reads before it writes, at the same history index.
         return steps, bisect_left(steps, (write.place, True), key=lambda step: (step.place, step.writes))
 
-    def owed(self, session: Sequence[Step]) -> Iterator[Owed]:
+    def owed(self, session: Sequence[Step]) -> Iterator[RequiredRead]:
         """For each cause of a write that the session saw, yield the session's next read of the cause's key."""
         seen: dict[int, tuple[int, Step]] = {}  # writer -> (when, its latest write that was seen), the newest last
         last_read: dict[str, tuple[int, Step]] = {}  # key -> (when, its last read)
@@ -54,7 +54,7 @@ class Causes:
                 first = covered.get((effect.process, key), 0)
                 if count > first:
                     causes = steps[first if read.items is not None else count - 1 : count]
-                    yield from (Owed(cause, effect, read) for cause in causes)
+                    yield from (RequiredRead(cause, effect, read) for cause in causes)
                     covered[effect.process, key] = count
             last_read[key] = 2 * number, read
             if read.items is None and read.version[1] is not None:

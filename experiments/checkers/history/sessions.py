@@ -46,7 +46,7 @@ def read_your_writes(history: Sequence[Operation], *, initial: Any = None) -> Ve
     Sound and complete in the sense of this module, for keys whose written values are unique; with others unknown. A
     write of unknown outcome need not be found.
     """
-    return _judge(history, Wanted("read-your-writes", own_writes, ()), initial)
+    return _judge(history, Guarantee("read-your-writes", own_writes, ()), initial)
 
 
 def monotonic_reads(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
@@ -54,7 +54,7 @@ def monotonic_reads(history: Sequence[Operation], *, initial: Any = None) -> Ver
 
     Sound and complete in the sense of `read_your_writes`.
     """
-    return _judge(history, Wanted("monotonic-reads", successive_reads, ()), initial)
+    return _judge(history, Guarantee("monotonic-reads", successive_reads, ()), initial)
 
 
 def monotonic_writes(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
@@ -64,7 +64,7 @@ def monotonic_writes(history: Sequence[Operation], *, initial: Any = None) -> Ve
     to any key. (On one key it is also reported as one of monotonic reads: the history can't show whether the writes or
     the reads went wrong.) Sound and complete in the sense of `read_your_writes`.
     """
-    return _judge(history, Wanted("monotonic-writes", successive_reads, (successive_writes,)), initial)
+    return _judge(history, Guarantee("monotonic-writes", successive_reads, (successive_writes,)), initial)
 
 
 def writes_follow_reads(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
@@ -73,7 +73,7 @@ def writes_follow_reads(history: Sequence[Operation], *, initial: Any = None) ->
     That is the writer's last read of each key; `causal` follows longer chains. Sound and complete in the sense of
     `monotonic_writes`.
     """
-    return _judge(history, Wanted("writes-follow-reads", successive_reads, (reads_before_writes,)), initial)
+    return _judge(history, Guarantee("writes-follow-reads", successive_reads, (reads_before_writes,)), initial)
 
 
 Edges = Callable[[list[Step]], Iterator[Edge]]
@@ -145,7 +145,7 @@ GUARANTEES = {
 }
 
 
-class Wanted(NamedTuple):
+class Guarantee(NamedTuple):
     """A session guarantee: `met` yields the edges of the reading session, and `done` those of the writers."""
 
     name: str
@@ -153,7 +153,7 @@ class Wanted(NamedTuple):
     done: tuple[Edges, ...]  # if not empty, a violation contains at least one of these
 
 
-def _judge(history: Sequence[Operation], wanted: Wanted, initial: Any) -> Verdict:
+def _judge(history: Sequence[Operation], wanted: Guarantee, initial: Any) -> Verdict:
     accessed = accesses(history, initial=initial)
     sessions = by_session(accessed.steps)
     violations = [describe(cycle, history) for cycle in violations_of(wanted, accessed, sessions)]
@@ -171,7 +171,7 @@ def _judge(history: Sequence[Operation], wanted: Wanted, initial: Any) -> Verdic
     )
 
 
-def _is_tested(wanted: Wanted, accessed: Accesses, sessions: Sequence[list[Step]]) -> bool:
+def _is_tested(wanted: Guarantee, accessed: Accesses, sessions: Sequence[list[Step]]) -> bool:
     """Whether some read could have violated the guarantee by returning another version."""
     met = (edge.older[0] for session in sessions for edge in wanted.met(session))
     if wanted.met is own_writes:
@@ -186,7 +186,7 @@ def _is_tested(wanted: Wanted, accessed: Accesses, sessions: Sequence[list[Step]
     return any(key in ordered for key in met)
 
 
-def _causes(wanted: Wanted, accessed: Accesses) -> Causes:
+def _causes(wanted: Guarantee, accessed: Accesses) -> Causes:
     return Causes(accessed, writes=reads_before_writes not in wanted.done)
 
 
@@ -201,7 +201,7 @@ def why_unknown(accessed: Accesses, tested: bool, nothing: str) -> str:
 Graph = dict[Version, dict[Version, Edge]]
 
 
-def violations_of(wanted: Wanted, accessed: Accesses, sessions: Sequence[list[Step]]) -> Iterator[list[Edge]]:
+def violations_of(wanted: Guarantee, accessed: Accesses, sessions: Sequence[list[Step]]) -> Iterator[list[Edge]]:
     """A cycle for each process and key that has one, and for each key whose writes alone form one."""
     base = _base(wanted, accessed, sessions)
     if wanted.done:
@@ -229,7 +229,7 @@ def _may_conflict(edges: Sequence[Edge], base: Graph, position: dict[Version, in
     return has_cycle_with(base, [(edge.older, edge.newer) for edge in edges], position)
 
 
-def _base(wanted: Wanted, accessed: Accesses, sessions: Sequence[list[Step]]) -> dict[str, Graph]:
+def _base(wanted: Guarantee, accessed: Accesses, sessions: Sequence[list[Step]]) -> dict[str, Graph]:
     """The edges that every view must respect, by key: each session's writes, the items of lists, and `wanted.done`."""
     base: dict[str, Graph] = defaultdict(lambda: defaultdict(dict))
     unanswered = [step for step in accessed.writers.values() if step.return_ns is None]
@@ -283,7 +283,7 @@ def _cycles_through(guarantee: str, graph: Graph) -> Iterator[list[Edge]]:
                 yield [edge, *_path(graph, newer, older)]
 
 
-def _cycle(edges: Sequence[Edge], base: Graph, wanted: Wanted) -> list[Edge] | None:
+def _cycle(edges: Sequence[Edge], base: Graph, wanted: Guarantee) -> list[Edge] | None:
     """A cycle that contains a step of this process and an edge of the guarantee; None if there is none."""
     for edge in edges:
         if edge.guarantee == wanted.name and (edge.lacks or edge.newer[1] is None):

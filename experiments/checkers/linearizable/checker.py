@@ -20,8 +20,8 @@ from splitbrain.experiments.checkers.linearizable.models import (
 )
 from splitbrain.experiments.checkers.linearizable.models.key_value import READS
 from splitbrain.experiments.checkers.linearizable.objects import (
+    IndexedOperation,
     ObjectHistory,
-    Placed,
     in_model_terms,
     key_alone,
     object_history,
@@ -148,7 +148,7 @@ def _is_observed(history: Columns, model: Model, objects: Sequence[ObjectHistory
     return not all(model.is_blind(operation) for object_ in objects for operation in object_.definite)
 
 
-def _failed(history: Columns, of_key: Ints, model: Model) -> Iterator[Placed]:
+def _failed(history: Columns, of_key: Ints, model: Model) -> Iterator[IndexedOperation]:
     """The failed operations among the rows of a key, as far as the model understands their values."""
     rows = of_key[history.outcome[of_key] == FAIL]
     for index, operation in zip(history.places(rows), history.take(rows), strict=True):
@@ -189,7 +189,11 @@ def searched(history: Columns, model: Model, by_zones: Zones, bound_ns: int) -> 
 
 
 def anomaly_of(
-    prefix: ObjectHistory, stuck: Placed, model: Model, naming: Naming, failed: Iterable[Placed] = ()
+    prefix: ObjectHistory,
+    stuck: IndexedOperation,
+    model: Model,
+    naming: Naming,
+    failed: Iterable[IndexedOperation] = (),
 ) -> Anomaly:
     """Explain why `stuck` can't be ordered. `failed` holds the key's failed operations, which may be the cause."""
     writer = failed_writer(prefix, stuck, failed, model) if isinstance(model, KeyValue) else None
@@ -197,7 +201,7 @@ def anomaly_of(
     if writer is not None and all(other.place != writer.place for other in operations):
         operations = sorted([*operations, writer], key=lambda other: other.invoke_ns)
     shown = [facts_of(operation, naming) for operation in operations]
-    in_sentence: list[Placed] = []
+    in_sentence: list[IndexedOperation] = []
     explanation = explain(prefix, stuck, naming._replace(in_sentence=in_sentence), model, writer)
     facts = {
         "key": prefix.key,

@@ -8,7 +8,7 @@ from splitbrain.actors.message import NodeId
 from splitbrain.experiments.checkers.anomalies import named, span
 from splitbrain.experiments.checkers.linearizable.models import UNSEEN, KeyValue, Model, change_of
 from splitbrain.experiments.checkers.linearizable.models.key_value import Absent
-from splitbrain.experiments.checkers.linearizable.objects import ObjectHistory, Placed
+from splitbrain.experiments.checkers.linearizable.objects import IndexedOperation, ObjectHistory
 from splitbrain.experiments.printable import one_line
 
 WINDOW = 12  # operations shown at most
@@ -22,18 +22,18 @@ class Naming(NamedTuple):
     name: Callable[[NodeId], str] | None = None
     timed: bool = True  # whether times are ns; else they count events
     numbers: Sequence[int] | None = None  # history index -> the number of the step's transaction
-    in_sentence: list[Placed] | None = None  # collects the operations that `long` names
+    in_sentence: list[IndexedOperation] | None = None  # collects the operations that `long` names
 
-    def number(self, operation: Placed) -> int:
+    def number(self, operation: IndexedOperation) -> int:
         """The number by which the user knows an operation."""
         return operation.place if self.numbers is None else self.numbers[operation.place]
 
-    def short(self, operation: Placed) -> str:
+    def short(self, operation: IndexedOperation) -> str:
         """The `name` in evidence for programs: "c2's read 17"."""
         owner = "" if self.name is None else f"{self.name(operation.node)}'s "
         return f"{owner}{operation.asked} {self.number(operation)}"
 
-    def long(self, operation: Placed, value: str = "") -> str:
+    def long(self, operation: IndexedOperation, value: str = "") -> str:
         """In a sentence: "operation 17 (read by c2/4, 301.0-345.0 ms)". `value` follows the function: " of 7"."""
         if self.in_sentence is not None:
             self.in_sentence.append(operation)
@@ -52,7 +52,7 @@ class Naming(NamedTuple):
         )
 
 
-def facts_of(operation: Placed, naming: Naming) -> dict[str, Any]:
+def facts_of(operation: IndexedOperation, naming: Naming) -> dict[str, Any]:
     """An operation as plain values, for programs."""
     return {
         "operation": naming.number(operation),
@@ -72,7 +72,7 @@ def plain(value: Any) -> Any:
     return None if value is UNSEEN else value
 
 
-def precedes(first: Placed, second: Placed, history: ObjectHistory) -> bool:
+def precedes(first: IndexedOperation, second: IndexedOperation, history: ObjectHistory) -> bool:
     """Whether `first` certainly ended before `second` began (Herlihy and Wing's order, given the clock bound).
 
     Within a process the history's own order counts where times are the same.
@@ -86,7 +86,7 @@ def precedes(first: Placed, second: Placed, history: ObjectHistory) -> bool:
     return first.invoke_ns < second.invoke_ns or first.place < second.place
 
 
-def window(history: ObjectHistory, stuck: Placed) -> list[Placed]:
+def window(history: ObjectHistory, stuck: IndexedOperation) -> list[IndexedOperation]:
     """The failing window: the operations concurrent with `stuck`, and the last ones that precede it.
 
     Those that returned before it can be ordered without it. Order of invocation; `stuck` is always among them.
@@ -104,7 +104,9 @@ def window(history: ObjectHistory, stuck: Placed) -> list[Placed]:
     return sorted(kept, key=lambda other: other.invoke_ns)
 
 
-def failed_writer(history: ObjectHistory, stuck: Placed, failed: Iterable[Placed], model: KeyValue) -> Placed | None:
+def failed_writer(
+    history: ObjectHistory, stuck: IndexedOperation, failed: Iterable[IndexedOperation], model: KeyValue
+) -> IndexedOperation | None:
     """The last failed operation that would have written the value that `stuck` saw, if no other wrote it."""
     observed = found_by(stuck)
     wanted = {observed, *observed} if isinstance(observed, tuple) else {observed}
@@ -114,14 +116,20 @@ def failed_writer(history: ObjectHistory, stuck: Placed, failed: Iterable[Placed
     return begun[-1] if begun else None
 
 
-def _written_by(operation: Placed) -> Any:
+def _written_by(operation: IndexedOperation) -> Any:
     """The value or item that an operation writes if it succeeds; Absent.ABSENT for a read."""
     if operation.function == "cas":
         return change_of(operation)[1]
     return Absent.ABSENT if operation.function == "read" else operation.value
 
 
-def explain(history: ObjectHistory, stuck: Placed, naming: Naming, model: Model, failed: Placed | None = None) -> str:
+def explain(
+    history: ObjectHistory,
+    stuck: IndexedOperation,
+    naming: Naming,
+    model: Model,
+    failed: IndexedOperation | None = None,
+) -> str:
     """One sentence that names the operations which can't be ordered.
 
     Args:
@@ -143,7 +151,7 @@ def explain(history: ObjectHistory, stuck: Placed, naming: Naming, model: Model,
     return f"{opening}, {why}"
 
 
-def answered(operation: Placed) -> str:
+def answered(operation: IndexedOperation) -> str:
     """Describe the operation's result."""
     if operation.outcome == "fail":
         return f"failed and found {show(operation.result)}"
@@ -159,7 +167,7 @@ def answered(operation: Placed) -> str:
     return f"was acknowledged with the argument {show(operation.given)}"
 
 
-def found_by(operation: Placed) -> Any:
+def found_by(operation: IndexedOperation) -> Any:
     """The value that an operation observed, or Absent.ABSENT if it observed none."""
     if operation.outcome == "fail" or (operation.function == "read" and operation.outcome == "ok"):
         return operation.result
@@ -168,7 +176,7 @@ def found_by(operation: Placed) -> Any:
     return Absent.ABSENT
 
 
-def left_by(operation: Placed) -> Any:
+def left_by(operation: IndexedOperation) -> Any:
     """The value after an operation, if the operation alone determines it; else Absent.ABSENT."""
     if operation.outcome != "fail" and operation.function == "write":
         return operation.value
@@ -181,7 +189,7 @@ def left_by(operation: Placed) -> Any:
     return found_by(operation)
 
 
-def _never_or_stale(history: ObjectHistory, stuck: Placed, naming: Naming, start: Any) -> str | None:
+def _never_or_stale(history: ObjectHistory, stuck: IndexedOperation, naming: Naming, start: Any) -> str | None:
     """Explain a value that was never written by then, or that was replaced and not written again."""
     everything, observed = (*history.definite, *history.unknown), found_by(stuck)
     appended = any(operation.function == "append" for operation in everything)
@@ -209,12 +217,14 @@ def _never_or_stale(history: ObjectHistory, stuck: Placed, naming: Naming, start
     return None
 
 
-def _settled(writer: Placed, other: Placed, history: ObjectHistory, readers: list[Placed]) -> bool:
+def _settled(
+    writer: IndexedOperation, other: IndexedOperation, history: ObjectHistory, readers: list[IndexedOperation]
+) -> bool:
     """Whether a write certainly took effect before `other`: it had ended, or a reader of its value had."""
     return precedes(writer, other, history) or any(precedes(reader, other, history) for reader in readers)
 
 
-def _lost_append(history: ObjectHistory, stuck: Placed, observed: Any, naming: Naming) -> str | None:
+def _lost_append(history: ObjectHistory, stuck: IndexedOperation, observed: Any, naming: Naming) -> str | None:
     """For append-only lists, explain a read that lacks an appended item or has one that was never appended."""
     everything = (*history.definite, *history.unknown)
     if any(operation.function in ("write", "cas", "delete") for operation in everything) or not isinstance(
@@ -239,7 +249,7 @@ def _lost_append(history: ObjectHistory, stuck: Placed, observed: Any, naming: N
     return None
 
 
-def _noun(operation: Placed, naming: Naming) -> str:
+def _noun(operation: IndexedOperation, naming: Naming) -> str:
     """The operation with its value: "operation 15 (write of 7 by c1/2, ...)"."""
     value = ""
     if operation.outcome == "fail":
@@ -254,14 +264,14 @@ def _noun(operation: Placed, naming: Naming) -> str:
     return naming.long(operation, value)
 
 
-def _list(operations: Iterable[Placed], naming: Naming) -> str:
+def _list(operations: Iterable[IndexedOperation], naming: Naming) -> str:
     return ", ".join(
         _noun(operation, naming) if operation.outcome != "info" else _unknown(operation, naming)
         for operation in operations
     )
 
 
-def _unknown(operation: Placed, naming: Naming) -> str:
+def _unknown(operation: IndexedOperation, naming: Naming) -> str:
     return naming.long(operation, "" if operation.given is None else f" of {show(operation.given)}")
 
 

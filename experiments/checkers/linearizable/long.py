@@ -21,7 +21,12 @@ from splitbrain.experiments.checkers.linearizable.checker import (
 )
 from splitbrain.experiments.checkers.linearizable.explanation import Naming, found_by, left_by
 from splitbrain.experiments.checkers.linearizable.models import KeyValue, Model, model_named
-from splitbrain.experiments.checkers.linearizable.objects import ObjectHistory, Placed, in_model_terms, is_answer
+from splitbrain.experiments.checkers.linearizable.objects import (
+    IndexedOperation,
+    ObjectHistory,
+    in_model_terms,
+    is_answer,
+)
 from splitbrain.experiments.checkers.linearizable.prefix import shortest_failing_prefix
 from splitbrain.experiments.checkers.linearizable.search import Limits
 from splitbrain.experiments.checkers.linearizable.windows import Cut, Windows, seen_unknown
@@ -102,17 +107,17 @@ class LargeKey:
         """Whether any operation has a result that depends on the state."""
         return not all(map(self.rules.is_blind, self.definite()))
 
-    def definite(self, from_place: int = 0) -> Iterator[Placed]:
+    def definite(self, from_place: int = 0) -> Iterator[IndexedOperation]:
         """The operations that succeeded or failed revealing the state, from an index on, in order of invocation."""
         for index, operation in self.piece.where(f"place >= ? AND NOT {OPEN}", from_place):
             if operation.outcome == "ok" or is_answer(operation):
                 yield in_model_terms(operation, index, self.rules)
 
-    def unknown(self) -> list[Placed]:
+    def unknown(self) -> list[IndexedOperation]:
         """The operations of unknown outcome."""
         return [in_model_terms(operation, index, self.rules) for index, operation in self.piece.where(OPEN)]
 
-    def failed(self) -> Iterator[Placed]:
+    def failed(self) -> Iterator[IndexedOperation]:
         """The failed operations, which certainly changed nothing."""
         return (
             in_model_terms(operation, index, self.rules) for index, operation in self.piece.where("outcome = 'fail'")
@@ -160,7 +165,7 @@ def _explained(key: LargeKey, rules: KeyValue, cut: Cut, end: int, *, naming: Na
     return [anomaly_of(prefix._replace(definite=[*earlier, *prefix.definite]), stuck, from_cut, naming, key.failed())]
 
 
-def _until(operations: Iterable[Placed], end: int) -> Iterator[Placed]:
+def _until(operations: Iterable[IndexedOperation], end: int) -> Iterator[IndexedOperation]:
     for operation in operations:
         if operation.place >= end:
             return

@@ -11,7 +11,7 @@ from splitbrain.experiments.checkers.columns import Columns, Ints, Values
 from splitbrain.experiments.checkers.linearizable.models import COMPARE_DIFFERED, UNSEEN, BadOperation, Model
 
 
-class Placed(Operation, frozen=True, gc=False, kw_only=True):
+class IndexedOperation(Operation, frozen=True, gc=False, kw_only=True):
     """An operation with its index in the whole history, which decides the order within a process.
 
     `function` and `value` are in the model's terms; `asked` and `given` are the originals from the history.
@@ -26,8 +26,8 @@ class ObjectHistory(NamedTuple):
     """The operations on one object. Intervals are closed: two that touch are concurrent."""
 
     key: str
-    definite: Sequence[Placed]  # ok, or a fail that reveals the state; in order of invocation
-    unknown: Sequence[Placed]  # take effect any time after the invoke, or never; always treated as info
+    definite: Sequence[IndexedOperation]  # ok, or a fail that reveals the state; in order of invocation
+    unknown: Sequence[IndexedOperation]  # take effect any time after the invoke, or never; always treated as info
     bound_ns: int = 0  # each interval is widened by this on either side
 
 
@@ -72,8 +72,8 @@ def object_history(
 
     Raises: BadOperation.
     """
-    definite: list[Placed] = []
-    unknown: list[Placed] = []
+    definite: list[IndexedOperation] = []
+    unknown: list[IndexedOperation] = []
     for index, operation in operations:
         open_ = operation.outcome == "info" or operation.return_ns is None
         if not open_ and operation.outcome != "ok" and not is_answer(operation):
@@ -90,10 +90,10 @@ def is_answer(operation: Operation) -> bool:
     return operation.error == COMPARE_DIFFERED or (meaning is not None and meaning.answered)
 
 
-def in_model_terms(operation: Operation, place: int, model: Model) -> Placed:
+def in_model_terms(operation: Operation, place: int, model: Model) -> IndexedOperation:
     """Convert an operation to the model's terms, with its history index. Raises BadOperation."""
     function = model.aliases.get(operation.function, operation.function)
-    indexed = Placed(
+    indexed = IndexedOperation(
         process=operation.process,
         node=operation.node,
         workload=operation.workload,
@@ -114,5 +114,5 @@ def in_model_terms(operation: Operation, place: int, model: Model) -> Placed:
     if problem is not None:
         raise BadOperation(f"{operation.function}: {problem}", place=place)
     prepared = model.prepare(indexed)
-    assert isinstance(prepared, Placed)
+    assert isinstance(prepared, IndexedOperation)
     return prepared

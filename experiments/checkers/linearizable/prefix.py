@@ -7,14 +7,14 @@ from dataclasses import replace
 from splitbrain.experiments import numpy_later as np
 from splitbrain.experiments.checkers.columns import FAIL, INFO, NEVER_NS, OK, Columns, Ints
 from splitbrain.experiments.checkers.linearizable.models import KeyValue, Model
-from splitbrain.experiments.checkers.linearizable.objects import ObjectHistory, Placed, object_history
+from splitbrain.experiments.checkers.linearizable.objects import IndexedOperation, ObjectHistory, object_history
 from splitbrain.experiments.checkers.linearizable.search import Limits, return_ns, search
 from splitbrain.experiments.checkers.linearizable.zones import Zones, zones
 
 
 def shortest_failing_prefix(
     history: ObjectHistory, model: Model, limits: Limits, furthest_ns: int = 0
-) -> tuple[ObjectHistory, Placed]:
+) -> tuple[ObjectHistory, IndexedOperation]:
     """The shortest prefix, in time, of a history that is not linearizable. Operations open at its end become unknown.
 
     Prefixes of a linearizable history are linearizable, so the end is found by doubling and bisection from the furthest
@@ -39,7 +39,7 @@ def shortest_failing_prefix(
     return _prefix(history, by_return, bad), by_return[bad - 1]
 
 
-def _prefix(history: ObjectHistory, by_return: Sequence[Placed], length: int) -> ObjectHistory:
+def _prefix(history: ObjectHistory, by_return: Sequence[IndexedOperation], length: int) -> ObjectHistory:
     """The history up to the return of the length-th operation to return."""
     end_ns = return_ns(by_return[length - 1]) + 2 * history.bound_ns
     done = sorted(by_return[:length], key=lambda operation: operation.invoke_ns)
@@ -50,7 +50,7 @@ def _prefix(history: ObjectHistory, by_return: Sequence[Placed], length: int) ->
 
 def shortest_prefix_that_clashes(
     history: Columns, key: int, model: Model, bound_ns: int, limits: Limits
-) -> tuple[ObjectHistory, Placed]:
+) -> tuple[ObjectHistory, IndexedOperation]:
     """The shortest failing prefix of a key that zones found invalid, reduced to two values and their writes.
 
     If an earlier prefix clashes only by the order of a process's operations that touch in time, zones can't decide it,

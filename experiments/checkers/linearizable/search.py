@@ -27,7 +27,7 @@ from splitbrain.actors.history import Operation, Outcome
 from splitbrain.actors.message import Value
 from splitbrain.experiments.checkers.linearizable.lookahead import GrowingLookahead, Lookahead
 from splitbrain.experiments.checkers.linearizable.models import REFUSED, Model, State
-from splitbrain.experiments.checkers.linearizable.objects import ObjectHistory, Placed
+from splitbrain.experiments.checkers.linearizable.objects import IndexedOperation, ObjectHistory
 from splitbrain.experiments.checkers.linearizable.visited import Visited, windows
 
 NEVER_NS = 1 << 63
@@ -274,7 +274,7 @@ class Search:
         self.foresight.put_back(number)
 
 
-def _classes(unknown: Sequence[Placed]) -> list[tuple[int, list[int]]]:
+def _classes(unknown: Sequence[IndexedOperation]) -> list[tuple[int, list[int]]]:
     """Group unknown operations by function and value, as (mask, numbers in order of invocation)."""
     alike: dict[Hashable, list[int]] = defaultdict(list)
     for number in sorted(range(len(unknown)), key=lambda number: unknown[number].invoke_ns):
@@ -319,7 +319,7 @@ def _process_order_of_unknown(history: ObjectHistory) -> list[list[int]]:
     ]
 
 
-def _ordered_only_by_process(former: Placed, operation: Placed, history: ObjectHistory) -> bool:
+def _ordered_only_by_process(former: IndexedOperation, operation: IndexedOperation, history: ObjectHistory) -> bool:
     """Whether `former` ended before `operation` in the order of their process, but not by widened times."""
     end_ns, bound_ns = return_ns(former), history.bound_ns
     if end_ns + bound_ns < operation.invoke_ns - bound_ns or end_ns > operation.invoke_ns:

@@ -17,21 +17,21 @@ from itertools import accumulate, islice, takewhile
 from typing import NamedTuple
 
 from splitbrain.experiments.checkers.linearizable.models import NOTHING, KeyValue, State
-from splitbrain.experiments.checkers.linearizable.objects import ObjectHistory, Placed
+from splitbrain.experiments.checkers.linearizable.objects import IndexedOperation, ObjectHistory
 from splitbrain.experiments.checkers.linearizable.search import Finding, Limits, Search, return_ns
 
 WINDOW = 8_000  # operations that are searched together
 KEPT_SHARE = 0.75  # the share of a window's returns that lie before the next cut
 LONG_AGO_NS = -(1 << 62)
 
-Reader = Callable[[int], Iterable[Placed]]
+Reader = Callable[[int], Iterable[IndexedOperation]]
 """Yields the definite operations of a key from a history index on, in order of invocation."""
 
 
 class Unknown(NamedTuple):
     """An operation of unknown outcome whose effect may have been seen."""
 
-    operation: Placed
+    operation: IndexedOperation
     met_ns: int | None  # the first return of an operation that certainly observed it, if any
 
 
@@ -40,7 +40,7 @@ class Cut(NamedTuple):
 
     place: int  # history index of the first operation not yet loaded
     state: State
-    waiting: tuple[Placed, ...]  # loaded, but not yet in effect
+    waiting: tuple[IndexedOperation, ...]  # loaded, but not yet in effect
     unknown: tuple[Unknown, ...]  # that have not taken effect
     ended_ns: int  # the last return of an operation that took effect
     changed_ns: int  # the last return of such an operation that changed the state
@@ -58,21 +58,23 @@ class Judged(NamedTuple):
 class Window(NamedTuple):
     """Operations that are searched together."""
 
-    read: list[Placed]  # all that were loaded, in order of invocation
-    definite: list[Placed]
-    unknown: list[Placed]  # of unknown outcome; then those that are still open at the end
+    read: list[IndexedOperation]  # all that were loaded, in order of invocation
+    definite: list[IndexedOperation]
+    unknown: list[IndexedOperation]  # of unknown outcome; then those that are still open at the end
     place: int  # history index of the first operation not yet loaded
     is_last: bool
 
 
-def seen_unknown(unknown: Sequence[Placed], definite: Iterable[Placed], model: KeyValue) -> list[Unknown]:
+def seen_unknown(
+    unknown: Sequence[IndexedOperation], definite: Iterable[IndexedOperation], model: KeyValue
+) -> list[Unknown]:
     """The unknown operations whose effect may have been observed (`Model.visible`). Streams over `definite`."""
     if not unknown:
         return []
     gives = [model.gives(operation) for operation in unknown]
     givers = Counter(gives)
     met_ns: dict[object, int] = {}
-    seen: dict[int, Placed] = {}
+    seen: dict[int, IndexedOperation] = {}
     for part in _parts(definite, max(WINDOW, len(unknown))):  # each part takes a pass over the unknown ones
         seen.update((operation.place, operation) for operation in model.visible(unknown, part))
         for operation in part:
@@ -88,8 +90,8 @@ def seen_unknown(unknown: Sequence[Placed], definite: Iterable[Placed], model: K
     ]
 
 
-def _parts(operations: Iterable[Placed], size: int) -> Iterator[list[Placed]]:
-    part: list[Placed] = []
+def _parts(operations: Iterable[IndexedOperation], size: int) -> Iterator[list[IndexedOperation]]:
+    part: list[IndexedOperation] = []
     for operation in operations:
         part.append(operation)
         if len(part) == size:
@@ -144,7 +146,7 @@ class Windows:
             before, cut = cut, self.next_cut(cut, window, search)
             settled = cut if cut.settled else settled
 
-    def fill(self, cut: Cut, stream: Iterator[Placed]) -> Window:
+    def fill(self, cut: Cut, stream: Iterator[IndexedOperation]) -> Window:
         """Read the next window after a cut."""
         read = list(cut.waiting)
         for fresh, operation in enumerate(stream, start=1):
@@ -153,7 +155,7 @@ class Windows:
                 return self.closed(cut, read, operation.place + 1, is_last=False)
         return self.closed(cut, read, read[-1].place + 1 if read else 0, is_last=True)
 
-    def closed(self, cut: Cut, read: list[Placed], place: int, *, is_last: bool) -> Window:
+    def closed(self, cut: Cut, read: list[IndexedOperation], place: int, *, is_last: bool) -> Window:
         """Close a window. Operations that are still open when the first unread one may begin count as unknown.
 
         Open read-only operations are left out, since they change nothing. Of the others only the effect matters.
