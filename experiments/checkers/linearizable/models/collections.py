@@ -37,7 +37,7 @@ class Counter(Model):
         return function == "read" or outcome == "fail"
 
     def visible(self, unknown: Sequence[One], definite: Sequence[Operation]) -> list[One]:
-        """See `Model.visible`: reads are dropped."""
+        """Drop reads, which have no effect."""
         return [operation for operation in unknown if operation.function != "read"]
 
     def starting_from(self, value: Any) -> Model:
@@ -64,7 +64,7 @@ class Set(Model):
     initial: State = frozenset()
 
     def step(self, state: State, function: str, value: Any, result: Any, outcome: Outcome) -> State | Refused:
-        """See `Model.step`. A read that lists an element twice is refused."""
+        """A read that lists an element twice is refused."""
         assert isinstance(state, frozenset)
         if function == "read":
             items = result or ()
@@ -75,7 +75,7 @@ class Set(Model):
         return function == "read" or outcome == "fail"
 
     def visible(self, unknown: Sequence[One], definite: Sequence[Operation]) -> list[One]:
-        """See `Model.visible`: drops reads, and adds of elements that no read found unless there are removes."""
+        """Drop reads. Unless there are removes, also drop adds of elements that no read returned."""
         observed = {item for operation in definite if operation.function == "read" for item in _items(operation.result)}
         removed = any(operation.function == "remove" for operations in (unknown, definite) for operation in operations)
         return [
@@ -163,14 +163,14 @@ class UnorderedQueue(Model):
         return _changed(state, result, -1)
 
     def effects(self, state: State, function: str, value: Any) -> Iterable[State]:
-        """See `Model.effects`: an unknown dequeue may have taken any element."""
+        """A dequeue of unknown outcome may have taken any element."""
         assert isinstance(state, frozenset)
         if function == "enqueue":
             return (_changed(state, value, 1),)
         return [_changed(state, item, -1) for item, _ in sorted(state, key=repr)]
 
     def visible(self, unknown: Sequence[One], definite: Sequence[Operation]) -> list[One]:
-        """See `Model.visible`: a dequeue matters if one found the queue empty, an enqueue if its item was seen."""
+        """Keep dequeues if some dequeue found the queue empty, and enqueues whose item was dequeued."""
         taken = {operation.result for operation in definite if operation.function == "dequeue"}
         return [
             operation

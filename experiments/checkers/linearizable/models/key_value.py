@@ -43,7 +43,7 @@ class KeyValue(Model):
     initial: State = Absent.ABSENT
 
     def step(self, state: State, function: str, value: Any, result: Any, outcome: Outcome) -> State | Refused:
-        """See `Model.step`; `splitbrain.actors.state.key_value.KeyValue` defines each function."""
+        """Apply a function as `splitbrain.actors.state.key_value.KeyValue` defines it."""
         current: Any = None if state is Absent.ABSENT else state
         if function == "read":
             return state if current == result else REFUSED
@@ -75,7 +75,7 @@ class KeyValue(Model):
         return function == "read" or outcome == "fail"
 
     def visible(self, unknown: Sequence[One], definite: Sequence[Operation]) -> list[One]:
-        """See `Model.visible`. Reads are dropped, and so is a write, cas or append whose value was never seen.
+        """Drop reads, and any write, cas or append whose value was never seen.
 
         An unseen value stays until the next write or cas, and no operation that needs a state can come in between (an
         append leaves a list that would still hold the unseen item). So dropping it changes no answer. But a failed
@@ -86,7 +86,7 @@ class KeyValue(Model):
         return [operation for operation in unknown if _may_be_observed(operation, met, appends)]
 
     def simplify(self, unknown: Sequence[Operation], definite: Sequence[Operation]) -> Model:
-        """See `Model.simplify`: a value that only grows is kept as the length of a prefix of the longest read."""
+        """Represent an append-only value by its length, as a prefix of the longest read."""
         everything = (*definite, *unknown)
         if not any(operation.function == "append" for operation in everything):
             return self
@@ -100,7 +100,7 @@ class KeyValue(Model):
         return GrowingList(definite) if grows and self.initial is Absent.ABSENT else self
 
     def needs(self, operation: Operation) -> Hashable:
-        """See `Model.needs`. Lists are left out: appends make too many of them to list in advance."""
+        """The value that the operation observed. Lists are left out: appends make too many to list in advance."""
         observed: Any = operation.result
         if observed is UNSEEN:
             return NOTHING
@@ -175,7 +175,7 @@ class Text(KeyValue):
         return f"{current}{value}" if fits else REFUSED
 
     def visible(self, unknown: Sequence[One], definite: Sequence[Operation]) -> list[One]:
-        """See `Model.visible`: all but reads, because any string may be seen as the prefix of a longer one."""
+        """Drop only reads, because any string may be seen as the prefix of a longer one."""
         return [operation for operation in unknown if operation.function != "read"]
 
     def simplify(self, unknown: Sequence[Operation], definite: Sequence[Operation]) -> Model:
@@ -240,7 +240,7 @@ class Growing(Model):
         return function == "read" or outcome == "fail"
 
     def visible(self, unknown: Sequence[One], definite: Sequence[Operation]) -> list[One]:
-        """See `Model.visible`: an append whose item no read found leaves a state that no read finds."""
+        """Keep the appends whose item was read: any other leaves a state that no read returns."""
         return [
             operation for operation in unknown if operation.function == "append" and self.was_found(operation.value)
         ]
@@ -256,7 +256,7 @@ class Growing(Model):
         return NOTHING
 
     def shows(self, state: State) -> Hashable:
-        """See `Model.shows`. Each length is shown once, by the append that reaches it: nothing gives it again."""
+        """The length. It only grows, so a length that was left never comes back."""
         return int(state)
 
 

@@ -38,7 +38,7 @@ class FencingLock(Model):
     initial: State = (False, None, False)
 
     def step(self, state: State, function: str, value: Any, result: Any, outcome: Outcome) -> State | Refused:
-        """See `Model.step`. An unanswered acquire took at least the next token."""
+        """An acquire of unknown outcome took at least the next token."""
         held, last, at_least = state
         if function == "acquire":
             if held:
@@ -62,7 +62,7 @@ class FencingLock(Model):
         return f"it was answered with the token {token!r}, which is not an integer"
 
     def starting_from(self, value: Any) -> Model:
-        """See `Model.starting_from`: the largest token given out before."""
+        """The initial value is the largest token granted before the history began."""
         if value is not None and type(value) is not int:
             raise UnusableModel(f"a fencing lock can't begin with the token {value!r}, which is not an integer")
         return super().starting_from((False, value, False))
@@ -81,7 +81,7 @@ class Lease(Model):
     initial: State = (None, 0, -(1 << 62))
 
     def prepare(self, operation: Operation) -> Operation:
-        """See `Model.prepare`: the value becomes (process, lease time, invoke time, return time)."""
+        """Replace the value with (process, lease time, invoke time, return time)."""
         end_ns = NEVER_NS if operation.return_ns is None else operation.return_ns
         request: Any = (operation.process, ttl_ns(operation.value), operation.invoke_ns, end_ns)
         return msgspec.structs.replace(operation, value=request)
@@ -110,7 +110,7 @@ class Lease(Model):
         return f"its time is {operation.value!r}, which is not a number of ns"
 
     def starting_from(self, value: Any) -> Model:
-        """See `Model.starting_from`: a lease always starts free."""
+        """Raises UnusableModel: a lease always starts free."""
         raise UnusableModel("a lease is free at first; it has no initial value")
 
 

@@ -29,7 +29,7 @@ class MultiRegister(Model):
         self.rest: Any = None  # the initial value of all other registers
 
     def prepare(self, operation: Operation) -> Operation:
-        """See `Model.prepare`: the steps are taken from the result, or from the request if there is no result."""
+        """Set the value to the micro-operations of the result, or of the request if there is no result."""
         done = operation.result if operation.outcome == "ok" and operation.result is not None else operation.value
         steps: Any = tuple(micro_operations(operation.function, done))
         return msgspec.structs.replace(operation, value=steps)
@@ -45,14 +45,14 @@ class MultiRegister(Model):
         return frozenset((name, item) for name, item in registers.items() if self.first.get(name, self.rest) != item)
 
     def is_blind(self, operation: Operation) -> bool:
-        """See `Model.is_blind`: it only writes."""
+        """A transaction that only writes fits any state."""
         return all(step[0] in WRITE for step in operation.value)  # type: ignore[union-attr,index,operator]
 
     def only_looks(self, function: str, outcome: Outcome) -> bool:
         return function == "read" or outcome == "fail"
 
     def visible(self, unknown: Sequence[One], definite: Sequence[Operation]) -> list[One]:
-        """See `Model.visible`: those that write."""
+        """Only transactions that write can have a visible effect."""
         return [operation for operation in unknown if any(step[0] in WRITE for step in operation.value)]  # type: ignore[union-attr,index,operator]
 
     def problem(self, operation: Operation) -> str | None:
@@ -62,7 +62,7 @@ class MultiRegister(Model):
         return None
 
     def starting_from(self, value: Any) -> Model:
-        """See `Model.starting_from`: a map of registers, or one value for all of them."""
+        """The initial value is a map of registers, or one value for all of them."""
         other = MultiRegister()
         if _is_map(value):
             other.first = dict(value)
