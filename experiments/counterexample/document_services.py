@@ -12,7 +12,7 @@ class Party(NamedTuple):
 
     name: str
     servers: int
-    path: tuple[str, ...]  # of its system
+    path: tuple[str, ...]  # the key path of its system
     system: dict[str, Any]  # as under `system:`
 
 
@@ -33,9 +33,9 @@ def server_names(document: Mapping[str, Any]) -> tuple[str, ...]:
 
 
 def system_name(party: Party) -> str:
-    """The system's name, or the place of a class of the user's own."""
-    own = party.system.get("use")
-    return str(own) if own else next(name for name in party.system if name not in OWN_SYSTEM)
+    """The system's name, or `path/to/file.py:ClassName` for a user-defined one."""
+    location = party.system.get("use")
+    return str(location) if location else next(name for name in party.system if name not in OWN_SYSTEM)
 
 
 def _servers(part: Mapping[str, Any]) -> int:

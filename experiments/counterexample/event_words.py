@@ -19,7 +19,7 @@ from splitbrain.experiments.plurals import plural
 from splitbrain.experiments.recording import Observed
 
 NAMED, FIRST, SECOND, LAST = range(4)
-"""Priorities: named by the reason; always shown; shown if there is room; only if there is much room."""
+"""Priorities: named by the verdict's reason; always shown; shown if there is room; only if there is much room."""
 
 PLACES = {
     "out": "is not in the ring",
@@ -28,7 +28,7 @@ PLACES = {
     "leaving": "is leaving the ring",
     "left": "has left the ring",
 }
-"""A node's place in the ring -> its description."""
+"""A node's membership state -> its description."""
 
 
 class EventDescriber:
@@ -37,8 +37,8 @@ class EventDescriber:
     def __init__(self, name: Callable[[NodeId], str], named: Focus, heard: Sequence[CapturedMessage]) -> None:
         self._name = name
         self._named = named
-        self._heard = heard
-        self._leads: dict[NodeId, int] = {}  # leader -> its term
+        self._messages = heard
+        self._leader_terms: dict[NodeId, int] = {}  # leader -> its term
         self._fresh: set[NodeId] = set()  # nodes that have started and not yet reported their logs
         self._length: dict[NodeId, int] = defaultdict(int)
         self._held: dict[tuple[NodeId, int], EntryName] = {}  # at the indices that the reason names
@@ -57,7 +57,7 @@ class EventDescriber:
             case NodeStarted():
                 return self._start(one.node, who, event)
             case NodeStopped():
-                self._leads.pop(one.node, None)
+                self._leader_terms.pop(one.node, None)
                 return FIRST, f"{who} is down"
             case NodePaused():
                 return SECOND, f"{who} is paused"
@@ -97,7 +97,7 @@ class EventDescriber:
         if node not in self._length:
             held = ", ".join(f"has version {version} of {key}" for key, version in self._holding[node].items())
             return f"{who} ({held})" if held else who
-        leads = f"leader of term {self._leads[node]}, " if node in self._leads else ""
+        leads = f"leader of term {self._leader_terms[node]}, " if node in self._leader_terms else ""
         return f"{who} ({leads}commit index {self._committed[node]}, last index {self._length[node]})"
 
     def _holds(self, node: NodeId, who: str, event: Held) -> tuple[int, str]:
@@ -106,20 +106,22 @@ class EventDescriber:
             self._holding[node].pop(event.key, None)
             return SECOND, f"{who} no longer stores {event.key}"
         version = self._holding[node][event.key] = self._version(event.key, event.fingerprint)
-        what = f"{event.siblings} siblings" if event.siblings > 1 else "one value" if event.siblings else "a tombstone"
-        return SECOND, f"{who} stores version {version} of {event.key}: {what}"
+        content = (
+            f"{event.siblings} siblings" if event.siblings > 1 else "one value" if event.siblings else "a tombstone"
+        )
+        return SECOND, f"{who} stores version {version} of {event.key}: {content}"
 
-    def _version(self, what: str, fingerprint: int) -> int:
+    def _version(self, subject: str, fingerprint: int) -> int:
         """The version number of a content. Contents of a key or state are numbered in order of appearance."""
-        versions = self._versions[what]
+        versions = self._versions[subject]
         return versions.setdefault(fingerprint, len(versions) + 1)
 
     def _changed_members(self, node: NodeId, who: str, event: MembersChanged) -> tuple[int, str] | None:
         """Describe a membership change only once: after a restart a node reads it from its log again."""
-        known, change = self._members[node], (event.index, event.configuration)
-        if change in known:
+        shown, change = self._members[node], (event.index, event.configuration)
+        if change in shown:
             return None
-        known.add(change)
+        shown.add(change)
         return FIRST, f"{who} uses the configuration at index {event.index}: {self._groups(event.configuration)}"
 
     def _groups(self, configuration: Configuration) -> str:
@@ -136,14 +138,14 @@ class EventDescriber:
         self._fresh.add(node)
         return (FIRST, f"{who} restarts") if event.incarnation else None
 
-    def _role(self, one: Observed, who: str, event: RoleChanged) -> tuple[int, str] | None:
-        node, term = one.node, event.term
+    def _role(self, observed: Observed, who: str, event: RoleChanged) -> tuple[int, str] | None:
+        node, term = observed.node, event.term
         if event.role == "leader":
-            candidate, self._leads[node] = self.standing(node), term
-            votes = [self._name(voter) for voter in voters(node, term, one.time_ns, self._heard)]
+            candidate, self._leader_terms[node] = self.standing(node), term
+            votes = [self._name(voter) for voter in voters(node, term, observed.time_ns, self._messages)]
             chosen = f", with the {plural('vote', len(votes))} of {', '.join(votes)}" if votes else ""
             return NAMED if term in self._named.terms else FIRST, f"{candidate} becomes leader of term {term}{chosen}"
-        if self._leads.pop(node, None) is not None:
+        if self._leader_terms.pop(node, None) is not None:
             return SECOND, f"{self.standing(node)} steps down and becomes {event.role} in term {term}"
         if event.role != "candidate":
             return None
@@ -199,10 +201,10 @@ class EventDescriber:
             return None
         is_news = bool(set(new) - self._known_committed)
         self._known_committed.update(new)
-        what = ", ".join(
+        entries = ", ".join(
             f"{entry_named(entry)} at index {index}" if entry else f"index {index}" for index, entry in new
         )
-        return NAMED if is_news else SECOND, f"{who}, in term {event.term}, commits {what}"
+        return NAMED if is_news else SECOND, f"{who}, in term {event.term}, commits {entries}"
 
 
 def election_weight(term: int, named: Focus) -> int:

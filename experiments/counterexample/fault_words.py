@@ -107,7 +107,7 @@ def ending(fault: FaultRecord, topology: Topology) -> str:
 
 
 def _filled(sentence: str, fault: FaultRecord, topology: Topology) -> str:
-    """A sentence of the tables, with the fault's nodes and the verb endings that suit their number."""
+    """A template from the tables, filled with the fault's nodes and the verb endings that suit their number."""
     nodes, is_one = topology.names(fault.nodes), len(fault.nodes) == 1
     verbs = {"s": "s", "es": "es", "is": "is"} if is_one else {"s": "", "es": "", "is": "are"}
     detail = plain_detail(fault.fault, fault.detail)

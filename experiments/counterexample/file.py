@@ -98,13 +98,13 @@ def head_of(shrunk: Shrunk, path: Path, found: str) -> Iterator[str]:
     yield from legend([line.written() for line in lines])
     yield ""
     near = nearest(document, shrunk.reason, violations=shrunk.violations)
-    yield from _what_it_takes(shrunk, near)
+    yield from _conditions(shrunk, near)
     yield ""
     yield "To replay it (exit code 1 if it still fails, 0 if it passes):"
-    from splitbrain.chaos.zoo import is_own  # here: a hunt that finds nothing needs no zoo
+    from splitbrain.chaos.zoo import is_own  # imported here: most hunts need no zoo
 
-    is_wrong = any(is_own(_mutant(party) or "") for party in parties(document))
-    file = path if is_wrong else path.name  # a mutant's path, too, is relative to the working directory
+    has_custom_mutant = any(is_own(_mutant(party) or "") for party in parties(document))
+    file = path if has_custom_mutant else path.name  # a mutant's path, too, is relative to the working directory
     yield f"  splitbrain replay {file}"
     if near is not None and near.document["seed"] == document["seed"]:
         yield f"  splitbrain replay {file} --around '#{near.shared}'      (the steps where the two runs diverge)"
@@ -112,7 +112,7 @@ def head_of(shrunk: Shrunk, path: Path, found: str) -> Iterator[str]:
     yield ""
     if found:
         yield from textwrap.wrap(found, WIDTH)
-    yield from textwrap.wrap(_made_smaller(shrunk), WIDTH)
+    yield from textwrap.wrap(_shrink_summary(shrunk), WIDTH)
     yield f"violation: {shrunk.violation}"
     yield f"digest: {shrunk.digest}"
     yield f"written by: splitbrain {own_version()}"
@@ -139,7 +139,7 @@ def _setting(document: Document) -> str:
     return f"{'; '.join(parts)}; seed {document['seed']}"
 
 
-def _what_it_takes(shrunk: Shrunk, near: Nearest | None) -> Iterator[str]:
+def _conditions(shrunk: Shrunk, near: Nearest | None) -> Iterator[str]:
     """Lines on the faults that the failure needs, and on the nearest run that passes."""
     yield from textwrap.wrap(f"Faults needed: {_faults_needed(shrunk.document)}", WIDTH, subsequent_indent="  ")
     if shrunk.held_against_right_code:
@@ -167,7 +167,7 @@ def _faults_needed(document: Document) -> str:
     return f"{len(names)} of {count}. The run passes if any one of these is removed: {', '.join(names)}."
 
 
-def _made_smaller(shrunk: Shrunk) -> str:
+def _shrink_summary(shrunk: Shrunk) -> str:
     end = "no change that was tried shrinks it further" if shrunk.fixed else "more runs may shrink it further"
     before, runs = counted(shrunk.faults_before, "fault"), counted(shrunk.runs, "run")
     return f"Shrunk from {before} to {shrunk.faults_after} in {runs}; {end}."
@@ -183,10 +183,10 @@ def own_version() -> str:
 
 def marks_of(text: str) -> Marks | None:
     """The marks in a counterexample's header; None for any other file."""
-    found = dict(MARK.findall(text))
-    if not {"violation", "digest"} <= set(found):
+    marks = dict(MARK.findall(text))
+    if not {"violation", "digest"} <= set(marks):
         return None
-    return Marks(found["violation"], found["digest"], found.get("written by", "an unknown splitbrain"))
+    return Marks(marks["violation"], marks["digest"], marks.get("written by", "an unknown splitbrain"))
 
 
 # YAML as a person would write it

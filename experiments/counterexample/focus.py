@@ -19,7 +19,7 @@ class Focus(NamedTuple):
     terms: frozenset[int]  # whose leaders are marked
     elections: frozenset[int] | None  # terms whose votes are shown; empty: all, if there is room; None: none
     message: int | None  # the first one, of a workload that sends messages
-    values: tuple[Any, ...]  # those that a long list is searched for
+    values: tuple[Any, ...]  # values to look for in a long list
 
     def names(self, operation: Operation, serial: int, place: int | None = None) -> bool:
         """Whether a violation refers to this operation.
@@ -42,7 +42,7 @@ def focus_on(violations: Sequence[Violation], recording: Recording) -> Focus:
     sends = any(operation.function == "send" for operation in recording.history)
     named = [value for violation in violations for value in violation.values]
     values = tuple(value for index, value in enumerate(named) if value not in named[:index])  # may be unhashable
-    # Of a broken invariant or a stall only the nodes are known, so any election may explain it.
+    # A broken invariant or a stall names only nodes, so any election may explain it.
     is_of_nodes = any(violation.nodes and not violation.log_indexes for violation in violations)
     return Focus(
         operations=frozenset(located(references, enumerate(recording.history)).values()),

@@ -44,13 +44,13 @@ class MessageCapture(MessageRecorder):
 
 
 def overhear(plan: Plan) -> list[CapturedMessage]:
-    """Simulate a plan for its messages, in the order in which they were handled."""
-    controller, eavesdropper = runner.controller_of(plan), MessageCapture()
+    """Simulate a plan and return its messages, in the order in which they were handled."""
+    controller, capture = runner.controller_of(plan), MessageCapture()
     loop = SimLoop(runner.setup_of(plan, name="overheard"), Journal(None, host="sim", origin_ns=0), controller)
-    loop.recorder = eavesdropper
+    loop.recorder = capture
     with contextlib.suppress(Exception):  # an exception in a node ends the run
         Simulator(loop, controller).run()
-    return eavesdropper.heard
+    return capture.heard
 
 
 def answer_to(operation: Operation, heard: Sequence[CapturedMessage]) -> CapturedMessage | None:
@@ -58,24 +58,28 @@ def answer_to(operation: Operation, heard: Sequence[CapturedMessage]) -> Capture
     if operation.return_ns is None:
         return None
     at = operation.return_ns, operation.node, operation.process
-    answers = (one for one in heard if (one.handled_ns, one.receiver, getattr(one.message, "process", None)) == at)
+    answers = (
+        captured
+        for captured in heard
+        if (captured.handled_ns, captured.receiver, getattr(captured.message, "process", None)) == at
+    )
     return next(answers, None)
 
 
 def votes(heard: Sequence[CapturedMessage]) -> dict[tuple[NodeId, NodeId, int], int]:
     """(voter, candidate, term) -> when the voter first sent that Raft vote. Votes that never arrived are missing."""
     sent_ns: dict[tuple[NodeId, NodeId, int], int] = {}
-    for one in sorted(heard, key=lambda one: one.left_ns):
-        if isinstance(one.message, Vote) and one.message.granted:
-            sent_ns.setdefault((one.sender, one.receiver, one.message.term), one.left_ns)
+    for captured in sorted(heard, key=lambda captured: captured.left_ns):
+        if isinstance(captured.message, Vote) and captured.message.granted:
+            sent_ns.setdefault((captured.sender, captured.receiver, captured.message.term), captured.left_ns)
     return sent_ns
 
 
 def voters(candidate: NodeId, term: int, before_ns: int, heard: Sequence[CapturedMessage]) -> list[NodeId]:
     """The servers that had granted a Raft candidate their vote in a term, except itself."""
     granted = {
-        one.sender
-        for one in heard
-        if one.receiver == candidate and one.handled_ns <= before_ns and one.message == Vote(term, True)
+        captured.sender
+        for captured in heard
+        if captured.receiver == candidate and captured.handled_ns <= before_ns and captured.message == Vote(term, True)
     }
     return sorted(granted)

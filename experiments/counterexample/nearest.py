@@ -55,42 +55,41 @@ def needed(document: Document, *, try_document: TryDocument = try_document) -> l
     """The faults that the failure needs, in words: the document passes if any one of them is removed."""
     steps = document.get("chaos") or []
     return [
-        named(steps, place) for place in range(len(steps)) if _passes(without(document, ("chaos", place)), try_document)
+        named(steps, index) for index in range(len(steps)) if _passes(without(document, ("chaos", index)), try_document)
     ]
 
 
 def neighbours(document: Document) -> Iterator[tuple[str, Document]]:
-    """Yield (description, changed document): times shifted by growing amounts, then faults removed, then other
-    seeds."""
+    """Yield (description, changed document): growing time shifts, then removed faults, then other seeds."""
     steps = document.get("chaos") or []
     for nudge_ms in NUDGES_MS:
-        for place, step in enumerate(steps):
+        for index, step in enumerate(steps):
             for key, (verb, more, less) in SHIFTS.items():
                 if key in step:
-                    for sign, way in ((1, more), (-1, less)):
+                    for sign, direction in ((1, more), (-1, less)):
                         moved_ns = duration_ns(step[key]) + sign * nudge_ms * MS
                         if moved_ns >= (key == "for"):
-                            change = f"with {named(steps, place)} {verb} {nudge_ms} ms {way}"
-                            yield change, replaced(document, ("chaos", place, key), duration_text(moved_ns))
-    for place in range(len(steps)):
-        yield f"without {named(steps, place)}", without(document, ("chaos", place))
+                            change = f"with {named(steps, index)} {verb} {nudge_ms} ms {direction}"
+                            yield change, replaced(document, ("chaos", index, key), duration_text(moved_ns))
+    for index in range(len(steps)):
+        yield f"without {named(steps, index)}", without(document, ("chaos", index))
     for seed in range(1, OTHER_SEEDS + 1):
         if seed != document["seed"]:
             yield f"with seed {seed} instead of {document['seed']}", {**document, "seed": seed}
 
 
 def named(steps: list[dict[str, Any]], place: int) -> str:
-    """A step in words: "the partition". One of several of its kind gets its time: "the crash of n1 at 20.5 ms"."""
+    """A step in words: "the partition". If ambiguous, with its time: "the crash of n1 at 20.5 ms"."""
     step, fault = steps[place], _name(steps[place])
     settings = step.get("with" if "fault" in step else fault)
     nodes = settings.get("nodes") if isinstance(settings, dict) else None
-    what = f"{noun_of(fault)} of {' and '.join(nodes)}" if isinstance(nodes, list) else noun_of(fault)
+    noun = f"{noun_of(fault)} of {' and '.join(nodes)}" if isinstance(nodes, list) else noun_of(fault)
     alike = [other for other in range(len(steps)) if _name(steps[other]) == fault]
     if len(alike) == 1:
-        return f"the {what}"
+        return f"the {noun}"
     if "at" in step and sum(begins_ns(steps[other]) == begins_ns(step) for other in alike) == 1:
-        return f"the {what} at {begins_ns(step) / MS:.1f} ms"
-    return f"the {what} in the {NTH[place]} step" if place < len(NTH) else f"the {what} in step {place + 1}"
+        return f"the {noun} at {begins_ns(step) / MS:.1f} ms"
+    return f"the {noun} in the {NTH[place]} step" if place < len(NTH) else f"the {noun} in step {place + 1}"
 
 
 def _name(step: dict[str, Any]) -> str:
@@ -108,14 +107,14 @@ def _passes(document: Document, judge: TryDocument) -> bool:
 def _compared(
     document: Document, other: Document, change: str, reason: str, violations: Sequence[Violation]
 ) -> Nearest:
-    here, there = plan_of(document), plan_of(other)
-    mine, its = _events_of(here, reason, violations), _events_of(there, reason, violations)
+    failing, passing = plan_of(document), plan_of(other)
+    failing_events, passing_events = _events_of(failing, reason, violations), _events_of(passing, reason, violations)
     return Nearest(
         change=change,
         document=other,
-        shared=shared_steps(here, there),
-        here=first_missing(mine, its),
-        there=first_missing(its, mine),
+        shared=shared_steps(failing, passing),
+        here=first_missing(failing_events, passing_events),
+        there=first_missing(passing_events, failing_events),
     )
 
 
@@ -126,19 +125,19 @@ def _events_of(plan: Plan, reason: str, violations: Sequence[Violation]) -> list
 
 def first_missing(told: list[Line], other: list[Line]) -> str:
     """The first line of one run that the other run lacks; "" if there is none."""
-    known = {line.text for line in other}
-    return next((line.written()[1:].strip() for line in told if line.text not in known), "")
+    texts = {line.text for line in other}
+    return next((line.written()[1:].strip() for line in told if line.text not in texts), "")
 
 
 def shared_steps(here: Plan, there: Plan) -> int:
     """How many steps and calls of nodes two runs have in common before they diverge."""
     with tempfile.TemporaryDirectory(prefix="splitbrain-parting-") as name:
         paths = []
-        for place, plan in enumerate((here, there)):
-            folder = Path(name) / str(place)
+        for index, plan in enumerate((here, there)):
+            folder = Path(name) / str(index)
             folder.mkdir()
             with contextlib.suppress(Exception):  # an exception in a node ends the run and its trace
                 runner.run_plan(plan, folder, watch=lambda _: None, trace=folder / "trace")
             paths.append(folder / "trace")
-        found = first_parting(*paths)
-    return 0 if found is None else found.number
+        divergence = first_parting(*paths)
+    return 0 if divergence is None else divergence.number

@@ -27,7 +27,7 @@ from splitbrain.experiments.spec.document import scalar
 from splitbrain.experiments.spec.setting_text import duration_text, units, value_text
 
 Meant: TypeAlias = list[tuple[tuple[str, ...], tuple[int, ...]]]
-"""Target words, and the servers that they resolved to, in the order in which a fault asked for them."""
+"""(target selectors, the servers that they resolved to), in the order in which a fault resolved them."""
 
 PLAIN = (bool, int, float, str, type(None))
 
@@ -51,14 +51,14 @@ class Witnessed(NamedTuple):
 
 
 class RecordingController(Controller):
-    """A controller that remembers what it injected."""
+    """A controller that records what it injected."""
 
     def __init__(self, *args: Any, **options: Any) -> None:
         super().__init__(*args, **options)
         self.seen: dict[int, Witnessed] = {}
 
     def _inject(self, step: Step, fault: Fault, draw: Draw, planned_ns: int) -> int | None:
-        watched = _Watched(fault)
+        watched = _RecordingFault(fault)
         number = super()._inject(step, watched, draw, planned_ns)  # type: ignore[arg-type]
         if number is not None:
             rules = tuple(rule for rule in self._control.rules() if rule.injection == number)
@@ -66,8 +66,8 @@ class RecordingController(Controller):
         return number
 
 
-class _Watched:
-    """Wraps a fault and records the servers that its target words resolve to."""
+class _RecordingFault:
+    """Wraps a fault and records the servers that its target selectors resolve to."""
 
     def __init__(self, fault: Fault) -> None:
         self._fault = fault
@@ -76,11 +76,11 @@ class _Watched:
         self.injected: Injected
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
-        self.injected = self._fault.inject(control, _Noting(resolve, self.targets), rng)
+        self.injected = self._fault.inject(control, _RecordingResolve(resolve, self.targets), rng)
         return self.injected
 
 
-class _Noting:
+class _RecordingResolve:
     """A `Resolve` that records its results."""
 
     def __init__(self, resolve: Resolve, targets: Meant) -> None:
@@ -107,8 +107,8 @@ def resolve_document(document: Mapping[str, Any], *, violation: str) -> Resolved
 
 
 def explicit_document(document: Mapping[str, Any]) -> dict[str, Any]:
-    """The document with each injection of its run as a step of its own."""
-    plan = msgspec.structs.replace(plan_of(document), final=None)  # no fault is injected in it
+    """The document with each injection of its run as a separate step."""
+    plan = msgspec.structs.replace(plan_of(document), final=None)  # the final phase injects no fault
     controller = RecordingController(
         plan.chaos,
         seed=plan.seed,
@@ -132,23 +132,23 @@ def _ordered(steps: list[dict[str, Any]]) -> list[dict[str, Any]]:
     return steps
 
 
-def _step(record: FaultRecord, seen: Witnessed, plan: Plan, topology: Topology) -> dict[str, Any]:
-    """One injection as a file would write it."""
+def _step(record: FaultRecord, injection: Witnessed, plan: Plan, topology: Topology) -> dict[str, Any]:
+    """One injection as a step of a file."""
     step: dict[str, Any] = {"at": duration_text(record.injected_ns)}
-    place, settings = place_of(type(seen.fault)), settings_of(seen, topology)
-    step |= {record.fault: settings} if place is None else {"fault": place, "with": settings}
+    location, settings = place_of(type(injection.fault)), settings_of(injection, topology)
+    step |= {record.fault: settings} if location is None else {"fault": location, "with": settings}
     healed_ns = record.healed_ns
-    if not seen.fault.is_momentary and healed_ns is not None and record.injected_ns < healed_ns < plan.duration_ns:
+    if not injection.fault.is_momentary and healed_ns is not None and record.injected_ns < healed_ns < plan.duration_ns:
         step["for"] = duration_text(healed_ns - record.injected_ns)
-    if seen.fault.takes_down:
+    if injection.fault.takes_down:
         step["max_affected"] = "all"  # it was injected, however many servers were down already
-    if seen.injected.moves is not None:
-        step["name"] = record.step or seen.key  # its later draws depend on the step's name
+    if injection.injected.moves is not None:
+        step["name"] = record.step or injection.key  # its later draws depend on the step's name
     return step
 
 
 def settings_of(seen: Witnessed, topology: Topology) -> dict[str, Any]:
-    """A fault's settings with names in place of words; halves and bridges as the two sides that they cut apart."""
+    """A fault's settings with server names instead of selectors; halves and bridges become their two sides."""
     fault = seen.fault
     if isinstance(fault, Partition) and (fault.halves or fault.bridge) and seen.rules:
         first, second = seen.rules[0].sources, seen.rules[0].targets
@@ -161,30 +161,30 @@ def settings_of(seen: Witnessed, topology: Topology) -> dict[str, Any]:
 
 
 def _written(fault: Fault, targets: Meant, topology: Topology) -> dict[str, Any]:
-    """Settings as YAML would read them, without those that are as by default."""
-    found: dict[str, Any] = {}
-    marks = units(type(fault))
+    """A fault's settings as plain YAML values, without those that have their default."""
+    settings: dict[str, Any] = {}
+    key_units = units(type(fault))
     for field in msgspec.structs.fields(type(fault)):
         value, key = getattr(fault, field.name), file_key(field.name)
         if not field.required and value == field.default:
             continue
-        match marks[key]:
+        match key_units[key]:
             case Unit.TARGET:
-                found[key] = _named(value, targets, topology)
+                settings[key] = _named(value, targets, topology)
             case Unit.TARGET_PAIR:
-                found[key] = [_named(side, targets, topology) for side in value]
+                settings[key] = [_named(side, targets, topology) for side in value]
             case None if isinstance(value, PLAIN):
-                found[key] = value
+                settings[key] = value
             case _:
-                found[key] = scalar(value_text(value, field.type))
-    return found
+                settings[key] = scalar(value_text(value, field.type))
+    return settings
 
 
 def _named(words: tuple[str, ...], targets: Meant, topology: Topology) -> list[str]:
-    """The names that target words resolved to, each record used once; the words themselves if never resolved."""
-    for place, (asked, nodes) in enumerate(targets):
-        if asked == words:
-            del targets[place]
+    """The server names that selectors resolved to, consuming that record; the selectors if never resolved."""
+    for index, (selectors, nodes) in enumerate(targets):
+        if selectors == words:
+            del targets[index]
             return _names(topology, nodes)
     return list(words)
 

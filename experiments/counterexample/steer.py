@@ -26,9 +26,9 @@ class Steering(msgspec.Struct, frozen=True, kw_only=True):
     """The result of a steered run."""
 
     violated: dict[str, str]  # checker or expectation -> reason
-    turns: int  # of the script
-    kept: int  # turns that happened in their order
-    messages: int  # that were handed to nodes
+    turns: int  # inputs that the script orders
+    kept: int  # turns that happened in the scripted order
+    messages: int  # delivered to nodes
     alike: int  # messages with the same content as on the simulator
     missed: tuple[str, ...]  # descriptions of the turns that could not be kept, earliest first
     failed: str = ""  # what a node's code raised on the simulator; the order is kept up to there
@@ -37,7 +37,7 @@ class Steering(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def share_kept(self) -> float:
-        """How much of the order was kept."""
+        """The share of turns that happened in the scripted order, from 0 to 1."""
         return self.kept / self.turns if self.turns else 0.0
 
 
@@ -58,8 +58,8 @@ def run_steered(
     with tempfile.TemporaryDirectory(prefix="splitbrain-steer-") as name:
         folder = Path(name) / "steered"
         folder.mkdir()
-        found = order_of or plan
-        script = script_of(runner.setup_of(found, name="script"), runner.controller_of(found))
+        simulated = order_of or plan
+        script = script_of(runner.setup_of(simulated, name="script"), runner.controller_of(simulated))
         setup = msgspec.structs.replace(runner.setup_of(plan, name=Path(name).name), script=script)
         result: FabricResult = load_fabric("ray")(setup, Idle(), folder, watch or (lambda _: None), address=address)
         recording = finalise(folder, msgspec.structs.replace(plan, fabric="ray"))
@@ -69,15 +69,15 @@ def run_steered(
 
 
 def _steering(plan: Plan, recording: Recording, result: FabricResult, failed: str) -> Steering:
-    reports = [one.event for one in recording.events if isinstance(one.event, Steered)]
-    missed = sorted(missed for one in reports for missed in one.missed)
+    reports = [report.event for report in recording.events if isinstance(report.event, Steered)]
+    missed = sorted(missed for report in reports for missed in report.missed)
     return Steering(
         violated=violations(plan, recording),
-        turns=sum(one.turns for one in reports),
-        kept=sum(one.kept for one in reports),
-        messages=sum(one.messages for one in reports),
-        alike=sum(one.alike for one in reports),
-        missed=tuple(f"{time_ns / 1e6:.3f} ms, {what}" for time_ns, what in missed),
+        turns=sum(report.turns for report in reports),
+        kept=sum(report.kept for report in reports),
+        messages=sum(report.messages for report in reports),
+        alike=sum(report.alike for report in reports),
+        missed=tuple(f"{time_ns / 1e6:.3f} ms, {description}" for time_ns, description in missed),
         failed=failed,
         hosts=len(reports),
         wall_s=result.wall_s,

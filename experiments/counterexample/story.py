@@ -67,7 +67,7 @@ class Line(NamedTuple):
         return f"{'>' if self.is_named else ' '}{self.time_ns / 1e6:9.1f} ms  {self.text}"
 
     def wrapped(self, width: int) -> list[str]:
-        """The written line in rows of at most `width`. A long answer is broken before the server that gave it."""
+        """The written line in rows of at most `width`. A long operation is broken before "answered by"."""
         written, indent = self.written(), " " * 17
         operation, words, server = written.partition(f" {ANSWERED_BY} ")
         parts = [operation, f"{indent}{words.lstrip()}{server}"] if words and len(written) > width else [written]
@@ -84,9 +84,9 @@ def story_of(plan: Plan, reason: str, *, violations: Sequence[Violation] = (), m
     """Simulate a plan and describe the events that led to a violation.
 
     Args:
-        reason: the checker's; it is parsed only if there are no violations.
-        violations: the verdict's; their operations, keys, log entries and terms have priority.
-        most: lines; see `shortened`.
+        reason: the verdict's text, which is parsed only if there are no violations.
+        violations: the verdict's violations, whose operations, keys, log entries and terms have priority.
+        most: the maximum number of lines; see `shortened`.
     """
     return shortened(everything_of(plan, reason, violations), most)
 
@@ -96,7 +96,9 @@ def everything_of(plan: Plan, reason: str, violations: Sequence[Violation] = ())
     ran = run_in_memory(plan, runner.controller_of(plan), with_digest=False)
     lines = everything(ran.recording, reason, overhear(plan), violations)
     if ran.failure is not None:
-        is_named = ran.failed == reason or any(one.property == type(ran.failure).__name__ for one in violations)
+        is_named = ran.failed == reason or any(
+            violation.property == type(ran.failure).__name__ for violation in violations
+        )
         lines.append(Line(ran.ended_ns, NAMED if is_named else FIRST, ran.failed))
     return lines
 
@@ -109,10 +111,15 @@ def everything(
     Args:
         heard: the run's messages, which show the servers that answered and voted.
     """
-    named = focus_on(violations or [violation_in(reason, recording.history)], recording)
-    trace = trace_of(recording, named, heard)
-    steps = (Line(one.time_ns, NAMED if one.is_named else FIRST, one.text, "trace") for one in trace.steps)
-    lines = (*_faults(recording), *_votes(recording, named, heard), *steps, *_happened(recording, named, heard, trace))
+    focus = focus_on(violations or [violation_in(reason, recording.history)], recording)
+    trace = trace_of(recording, focus, heard)
+    steps = (Line(step.time_ns, NAMED if step.is_named else FIRST, step.text, "trace") for step in trace.steps)
+    lines = (
+        *_faults(recording),
+        *_votes(recording, focus, heard),
+        *steps,
+        *_events_and_operations(recording, focus, heard, trace),
+    )
     return sorted(lines, key=lambda line: line.time_ns)
 
 
@@ -141,7 +148,7 @@ def shortened(lines: list[Line], most: int = MOST) -> list[Line]:
 
 
 def _rank(line: Line) -> int:
-    """Which lines stay if there are too many, from 0."""
+    """A line's rank when there are too many; the lowest ranks stay."""
     return 0 if line.is_named or line.kind == "trace" else 1 if line.kind in ("fault", "end") else 2
 
 
@@ -155,7 +162,9 @@ def _votes(recording: Recording, named: Focus, heard: Sequence[CapturedMessage])
 
 def _faults(recording: Recording) -> Iterator[Line]:
     """The start and end of each fault. The end is left out if the restart of its nodes shows it."""
-    started = {(one.time_ns, one.node) for one in recording.events if isinstance(one.event, NodeStarted)}
+    started = {
+        (observed.time_ns, observed.node) for observed in recording.events if isinstance(observed.event, NodeStarted)
+    }
     to_the_end = [fault.healed_ns for fault in recording.faults if (fault.healed_ns or 0) >= recording.duration_ns]
     for fault in recording.faults:
         yield Line(fault.injected_ns, FIRST, beginning(fault, recording.topology), "fault")
@@ -170,34 +179,36 @@ def _faults(recording: Recording) -> Iterator[Line]:
         yield Line(min(filter(None, to_the_end)), FIRST, "the workload ends, and all remaining faults end", "fault")
 
 
-def _happened(recording: Recording, named: Focus, heard: Sequence[CapturedMessage], trace: Trace) -> Iterator[Line]:
+def _events_and_operations(
+    recording: Recording, named: Focus, heard: Sequence[CapturedMessage], trace: Trace
+) -> Iterator[Line]:
     """Events and operations in time order. An answer is shown with its server's state at that time."""
-    teller = EventDescriber(recording.topology.name, named, heard)
+    describer = EventDescriber(recording.topology.name, named, heard)
     implied = _implied_by_faults(recording)
-    asked = sorted(_asked(recording, named, heard, trace), key=lambda one: one.time_ns)
-    both: Iterable[Observed | Asked] = merge(recording.events, asked, key=attrgetter("time_ns"))
-    found: dict[str, object] = {}  # key -> last value read
+    operations = sorted(_asked(recording, named, heard, trace), key=lambda item: item.time_ns)
+    timeline: Iterable[Observed | Asked] = merge(recording.events, operations, key=attrgetter("time_ns"))
+    last_read: dict[str, object] = {}  # key -> last value read
     end_ns: int | None = recording.duration_ns
-    for one in both:
-        if end_ns is not None and one.time_ns >= end_ns:
-            yield _end(recording, teller)
+    for item in timeline:
+        if end_ns is not None and item.time_ns >= end_ns:
+            yield _end(recording, describer)
             end_ns = None
-        if isinstance(one, Asked):
-            operation, weight = one.operation, one.weight
+        if isinstance(item, Asked):
+            operation, weight = item.operation, item.weight
             if operation.function in READS and operation.outcome == "ok":
-                is_news = found.get(operation.key, ...) != operation.result
-                found[operation.key] = operation.result
+                is_news = last_read.get(operation.key, ...) != operation.result
+                last_read[operation.key] = operation.result
                 weight = weight if is_news or weight == NAMED else LAST
-            text = _operation(one, recording, teller, named)
-            yield Line(one.time_ns, weight, text, "trace" if one.place in trace.related else "operation")
+            text = _operation(item, recording, describer, named)
+            yield Line(item.time_ns, weight, text, "trace" if item.place in trace.related else "operation")
             continue
-        described = teller.describe(one)
-        if described is None or (type(one.event), one.time_ns, one.node) in implied:
+        described = describer.describe(item)
+        if described is None or (type(item.event), item.time_ns, item.node) in implied:
             continue
         weight, text = described
-        yield Line(one.time_ns, NAMED if _is_retry_of_named(one, asked) else weight, text)
+        yield Line(item.time_ns, NAMED if _is_retry_of_named(item, operations) else weight, text)
     if end_ns is not None:
-        yield _end(recording, teller)
+        yield _end(recording, describer)
     if recording.final is not None and recording.final.reads_from_ns is not None:
         yield Line(recording.end_ns, FIRST, "the final reads end", "end")
 
@@ -216,73 +227,79 @@ def _implied_by_faults(recording: Recording) -> set[tuple[type, int | None, int]
     }
 
 
-def _end(recording: Recording, teller: EventDescriber) -> Line:
+def _end(recording: Recording, describer: EventDescriber) -> Line:
     """The servers' states when the workload ended."""
     topology = recording.topology
-    states = [state for server in topology.servers if (state := teller.standing(server)) != topology.name(server)]
+    states = [state for server in topology.servers if (state := describer.standing(server)) != topology.name(server)]
     text = f"state at the end of the workload: {', '.join(states)}" if states else "the clients stop sending"
     return Line(recording.duration_ns, FIRST, text, "end")
 
 
-def _is_retry_of_named(one: Observed, asked: Iterable["Asked"]) -> bool:
+def _is_retry_of_named(observed: Observed, operations: Iterable["Asked"]) -> bool:
     """Whether an event is the retry of an operation that the reason names."""
-    return isinstance(one.event, Retried) and any(
-        each.weight == NAMED
-        and each.operation.process == one.event.process
-        and each.operation.invoke_ns <= one.time_ns <= (each.operation.ended_ns or one.time_ns)
-        for each in asked
+    return isinstance(observed.event, Retried) and any(
+        timed.weight == NAMED
+        and timed.operation.process == observed.event.process
+        and timed.operation.invoke_ns <= observed.time_ns <= (timed.operation.ended_ns or observed.time_ns)
+        for timed in operations
     )
 
 
 class Asked(NamedTuple):
-    """An operation, placed at the time when its answer was sent. Without an answer: when the client sent it."""
+    """An operation at the time when its reply was sent or, without a reply, when the client sent it."""
 
     time_ns: int
     weight: int
-    place: int  # in the history
+    place: int  # its index in the history
     operation: Operation
     answer: CapturedMessage | None
 
 
 def _asked(recording: Recording, named: Focus, heard: Sequence[CapturedMessage], trace: Trace) -> Iterator[Asked]:
     serials: Counter[int] = Counter()
-    for place, one in enumerate(recording.history):
-        serials[one.process] += 1
-        is_named = place in trace.named or named.names(one, serials[one.process], place)
-        weight = NAMED if is_named else FIRST if place in trace.related else SECOND if one.key in named.keys else LAST
-        answer = answer_to(one, heard)
-        time_ns = answer.left_ns if answer else one.invoke_ns if one.return_ns is None else one.return_ns
-        yield Asked(time_ns, weight, place, one, answer)
+    for index, operation in enumerate(recording.history):
+        serials[operation.process] += 1
+        is_named = index in trace.named or named.names(operation, serials[operation.process], index)
+        weight = (
+            NAMED if is_named else FIRST if index in trace.related else SECOND if operation.key in named.keys else LAST
+        )
+        answer = answer_to(operation, heard)
+        time_ns = (
+            answer.left_ns if answer else operation.invoke_ns if operation.return_ns is None else operation.return_ns
+        )
+        yield Asked(time_ns, weight, index, operation, answer)
 
 
-def _operation(asked: Asked, recording: Recording, teller: EventDescriber, named: Focus) -> str:
+def _operation(timed: Asked, recording: Recording, describer: EventDescriber, named: Focus) -> str:
     """An operation in words: "c1/6: read(k1) returns 5 (operation 35, sent at 977.9 ms), answered by n1"."""
-    one = asked.operation
-    call = f"{recording.topology.name(one.node)}/{one.process}: {_call(one)}"
-    number = f"{'txn' if one.function == 'txn' else 'operation'} {asked.place}"
-    if one.return_ns is None:
-        meaning = meaning_of(one.error)
+    operation = timed.operation
+    call = f"{recording.topology.name(operation.node)}/{operation.process}: {_call(operation)}"
+    number = f"{'txn' if operation.function == 'txn' else 'operation'} {timed.place}"
+    if operation.return_ns is None:
+        meaning = meaning_of(operation.error)
         why = meaning.meaning if meaning else "no answer"
         return f"{call} is sent, outcome unknown: {why} ({number})"
-    server = f", {ANSWERED_BY} {teller.standing(asked.answer.sender)}" if asked.answer else ""
-    return f"{call} {_outcome(one, named)} ({number}, sent at {one.invoke_ns / 1e6:.1f} ms){server}"
+    server = f", {ANSWERED_BY} {describer.standing(timed.answer.sender)}" if timed.answer else ""
+    return f"{call} {_outcome(operation, named)} ({number}, sent at {operation.invoke_ns / 1e6:.1f} ms){server}"
 
 
-def _call(one: Operation) -> str:
+def _call(operation: Operation) -> str:
     """An operation as a call: "write(k1, 5)". A put or delete also shows the values that its context covers."""
-    if one.function in ("put", "delete") and isinstance(one.value, tuple):
-        new, *seen = one.value
+    if operation.function in ("put", "delete") and isinstance(operation.value, tuple):
+        new, *seen = operation.value
         context = f"after reading {_value(tuple(seen))}" if seen else "with an empty context"
-        return f"{one.function}({one.key}{'' if new is None else f', {new}'}) {context}"
-    if one.function == "cas" and isinstance(one.value, tuple):
-        return f"cas({one.key}, from {_value(one.value[0])} to {one.value[1]})"
-    if one.function == "txn" and isinstance(one.value, tuple):
-        steps = one.result if one.outcome == "ok" and isinstance(one.result, tuple) else one.value
-        return f"txn({'; '.join(_step(step, has_result=steps is one.result) for step in steps)})"
-    if one.function == "transfer" and isinstance(one.value, tuple):
-        return f"transfer({', '.join(f'{account} {amount:+}' for account, amount in changes_of(one).items())})"
-    arguments = (one.key, "" if one.value is None else _value(one.value))
-    return f"{one.function}({', '.join(filter(None, arguments))})"
+        return f"{operation.function}({operation.key}{'' if new is None else f', {new}'}) {context}"
+    if operation.function == "cas" and isinstance(operation.value, tuple):
+        return f"cas({operation.key}, from {_value(operation.value[0])} to {operation.value[1]})"
+    if operation.function == "txn" and isinstance(operation.value, tuple):
+        steps = (
+            operation.result if operation.outcome == "ok" and isinstance(operation.result, tuple) else operation.value
+        )
+        return f"txn({'; '.join(_step(step, has_result=steps is operation.result) for step in steps)})"
+    if operation.function == "transfer" and isinstance(operation.value, tuple):
+        return f"transfer({', '.join(f'{account} {amount:+}' for account, amount in changes_of(operation).items())})"
+    arguments = (operation.key, "" if operation.value is None else _value(operation.value))
+    return f"{operation.function}({', '.join(filter(None, arguments))})"
 
 
 def _step(step: object, *, has_result: bool) -> str:
@@ -290,17 +307,17 @@ def _step(step: object, *, has_result: bool) -> str:
     if not isinstance(step, tuple) or len(step) != 3:
         return _value(step)
     kind, key, value = step
-    what = f"{STEPS.get(kind, kind)} {_value(key)}"
-    return what if value is None and not has_result else f"{what} = {_value(value)}"
+    access = f"{STEPS.get(kind, kind)} {_value(key)}"
+    return access if value is None and not has_result else f"{access} = {_value(value)}"
 
 
-def _outcome(one: Operation, named: Focus) -> str:
+def _outcome(operation: Operation, named: Focus) -> str:
     """An operation's outcome. Of a read of all messages only the one that the reason names is shown."""
-    if named.message is not None and one.function in READS and isinstance(one.result, tuple):
-        return f"returns {counted(len(one.result), 'message')}, {_times_in(one.result, named.message, 'message ')}"
-    if one.outcome == "fail":
-        return f"fails ({one.error})"
-    return f"returns {_value(one.result, named.values)}" if one.function in READS else "succeeds"
+    if named.message is not None and operation.function in READS and isinstance(operation.result, tuple):
+        return f"returns {counted(len(operation.result), 'message')}, {_times_in(operation.result, named.message, 'message ')}"
+    if operation.outcome == "fail":
+        return f"fails ({operation.error})"
+    return f"returns {_value(operation.result, named.values)}" if operation.function in READS else "succeeds"
 
 
 def _times_in(items: tuple[object, ...], item: object, noun: str = "") -> str:

@@ -1,4 +1,4 @@
-"""Follows what a checker's reason is about, a message or a customer's transfers, through the calls between services."""
+"""Traces the subject of a violation, a message or some transfers, through the calls between services."""
 
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
@@ -16,7 +16,7 @@ from splitbrain.experiments.counterexample.focus import Focus
 from splitbrain.experiments.counterexample.message_capture import CapturedMessage
 from splitbrain.experiments.recording import Recording, of_kinds
 
-TRANSFERS = 2  # the most that are followed
+TRANSFERS = 2  # maximum number to trace
 APPLYING = ("do", "commit")  # the calls that move money
 
 
@@ -25,15 +25,15 @@ class Step(NamedTuple):
 
     time_ns: int
     text: str
-    is_named: bool = False  # it involves the very message that the reason names
+    is_named: bool = False  # it involves the message that the reason names
 
 
 class Trace(NamedTuple):
     """What a story shows of its subject."""
 
     steps: Sequence[Step] = ()
-    named: frozenset[int] = frozenset()  # numbers of the clients' operations that the reason is about
-    related: frozenset[int] = frozenset()  # numbers of those that probably explain it
+    named: frozenset[int] = frozenset()  # history indexes of the operations that the reason is about
+    related: frozenset[int] = frozenset()  # history indexes of the operations that probably explain it
 
 
 class Call(NamedTuple):
@@ -48,7 +48,7 @@ class Call(NamedTuple):
 
     @property
     def outcome(self) -> str:
-        """As that of an operation: ok, fail or info."""
+        """ok, fail or info, as for an operation."""
         return "info" if self.end is None else self.end.outcome
 
     @property
@@ -61,10 +61,10 @@ def trace_of(recording: Recording, named: Focus, heard: Sequence[CapturedMessage
     """The trace of the message, or of the transfers behind the balances, that a reason names; else an empty one."""
     if named.message is not None:
         return _of_message(recording, named.message, _calls(recording, heard))
-    if any(one.function == "transfer" and isinstance(one.value, tuple) for one in recording.history):
-        for place, one in enumerate(recording.history):
-            if named.names(one, 0, place) and one.function == "read" and one.outcome == "ok":
-                return _of_transfers(recording, one, _calls(recording, heard))
+    if any(operation.function == "transfer" and isinstance(operation.value, tuple) for operation in recording.history):
+        for index, operation in enumerate(recording.history):
+            if named.names(operation, 0, index) and operation.function == "read" and operation.outcome == "ok":
+                return _of_transfers(recording, operation, _calls(recording, heard))
     return Trace()
 
 
@@ -76,16 +76,16 @@ def _calls(recording: Recording, heard: Sequence[CapturedMessage]) -> list[Call]
             replies[reply.receiver, reply.message.process].append(reply)
     calls: list[Call] = []
     pending: dict[int, int] = {}  # process -> its call's index
-    for one in of_kinds(recording.events, CallBegan, CallEnded):
-        if isinstance(one.event, CallBegan):
-            pending[one.event.process] = len(calls)
-            calls.append(Call(one.node, one.time_ns, one.event))
-        elif isinstance(one.event, CallEnded) and (index := pending.pop(one.event.process, None)) is not None:
+    for observed in of_kinds(recording.events, CallBegan, CallEnded):
+        if isinstance(observed.event, CallBegan):
+            pending[observed.event.process] = len(calls)
+            calls.append(Call(observed.node, observed.time_ns, observed.event))
+        elif isinstance(observed.event, CallEnded) and (index := pending.pop(observed.event.process, None)) is not None:
             # The end is recorded only once the caller's writes are on disk, so it may come later than the reply.
-            own = replies[one.node, one.event.process]
-            timely = [reply for reply in own if calls[index].began_ns <= reply.handled_ns <= one.time_ns]
-            server, answered_ns = (timely[-1].sender, timely[-1].left_ns) if timely else (None, one.time_ns)
-            calls[index] = calls[index]._replace(end=one.event, server=server, answered_ns=answered_ns)
+            to_caller = replies[observed.node, observed.event.process]
+            timely = [reply for reply in to_caller if calls[index].began_ns <= reply.handled_ns <= observed.time_ns]
+            server, answered_ns = (timely[-1].sender, timely[-1].left_ns) if timely else (None, observed.time_ns)
+            calls[index] = calls[index]._replace(end=observed.event, server=server, answered_ns=answered_ns)
     return calls
 
 
@@ -125,16 +125,16 @@ def _offsets(call: Call) -> dict[int, int]:
 def _of_message(recording: Recording, message: int, calls: Sequence[Call]) -> Trace:
     """Each call that carries a message, its effects, and what else happened at its offsets of a log."""
     history = recording.history
-    sends = [place for place, one in enumerate(history) if one.function == "send" and one.value == message]
-    reads = [place for place, one in enumerate(history) if one.function == "read" and one.outcome == "ok"]
-    last_read = sorted(reads, key=lambda place: history[place].invoke_ns)[-1:]
+    sends = [index for index, entry in enumerate(history) if entry.function == "send" and entry.value == message]
+    reads = [index for index, entry in enumerate(history) if entry.function == "read" and entry.outcome == "ok"]
+    last_read = sorted(reads, key=lambda index: history[index].invoke_ns)[-1:]
     carried = (record for call in calls for record in _records(call.request.value))
     names = {name for name, number in carried if number == message}
     steps = [step for call in calls if (step := _carrying(recording, call, message, names))]
-    for one in of_kinds(recording.events, EventTaken):
-        if isinstance(one.event, EventTaken) and one.event.key in names:
+    for entry in of_kinds(recording.events, EventTaken):
+        if isinstance(entry.event, EventTaken) and entry.event.key in names:
             steps.append(
-                Step(one.time_ns, f"message {message} takes effect at {recording.topology.name(one.node)}", True)
+                Step(entry.time_ns, f"message {message} takes effect at {recording.topology.name(entry.node)}", True)
             )
     steps += _at_its_offsets(recording, message, calls)
     return Trace(steps, named=frozenset(sends + last_read))
@@ -142,26 +142,28 @@ def _of_message(recording: Recording, message: int, calls: Sequence[Call]) -> Tr
 
 def _carrying(recording: Recording, call: Call, message: int, names: set[str]) -> Step | None:
     """A call that sends or returns a message; None if it does neither."""
-    request, what = call.request, f"message {message}"
+    request, label = call.request, f"message {message}"
     partition = f"partition {request.key}" if request.function in ("append", "read") else ""
     offset = next((f" at offset {offset}" for offset, number in _offsets(call).items() if number == message), "")
     if request.key in names or any(name in names for name, _ in _records(request.value)):
-        return _step(recording, call, ", ".join(filter(None, (partition, what))), f"succeeds{offset}", is_named=True)
+        return _step(recording, call, ", ".join(filter(None, (partition, label))), f"succeeds{offset}", is_named=True)
     if any(name in names for name, _ in _records(call.result)):
-        return _step(recording, call, partition, f"returns {what}{offset}", is_named=True)
+        return _step(recording, call, partition, f"returns {label}{offset}", is_named=True)
     return None
 
 
 def _at_its_offsets(recording: Recording, message: int, calls: Sequence[Call]) -> Iterator[Step]:
-    """The first sign of another message at each offset of this one, and the partition's leaders until then."""
-    held: dict[tuple[str, str, int], int] = {}  # (log, partition, offset) -> when the message was first seen there
+    """The first call that shows another message at an offset of `message`, and the leaders until then."""
+    first_seen: dict[
+        tuple[str, str, int], int
+    ] = {}  # (log, partition, offset) -> when the message was first seen there
     for call in calls:
         for offset, number in _offsets(call).items():
             if number == message:
-                held.setdefault((call.request.service, call.request.key, offset), call.began_ns)
-    for (log, partition, offset), since_ns in held.items():
-        there = (call for call in calls if (call.request.service, call.request.key) == (log, partition))
-        other = next((call for call in there if _offsets(call).get(offset, message) != message), None)
+                first_seen.setdefault((call.request.service, call.request.key, offset), call.began_ns)
+    for (log, partition, offset), since_ns in first_seen.items():
+        on_partition = (call for call in calls if (call.request.service, call.request.key) == (log, partition))
+        other = next((call for call in on_partition if _offsets(call).get(offset, message) != message), None)
         if other is None:
             continue
         verb = "stores" if other.request.function == "append" else "returns"
@@ -169,19 +171,19 @@ def _at_its_offsets(recording: Recording, message: int, calls: Sequence[Call]) -
         step = _step(recording, other, f"partition {partition}", success, is_named=False)
         yield step
         leaders = list(_leaders(recording, log, partition))
-        yield from [one for one in leaders if one.time_ns <= since_ns][-1:]
-        yield from (one for one in leaders if since_ns < one.time_ns <= step.time_ns)
+        yield from [election for election in leaders if election.time_ns <= since_ns][-1:]
+        yield from (election for election in leaders if since_ns < election.time_ns <= step.time_ns)
 
 
 def _leaders(recording: Recording, log: str, partition: str) -> Iterator[Step]:
     """Each time that a server becomes the leader of a partition."""
     topology = recording.topology
-    for one in of_kinds(recording.events, RoleInGroup):
-        match one.event:
+    for observed in of_kinds(recording.events, RoleInGroup):
+        match observed.event:
             case RoleInGroup(group, RoleChanged("leader", epoch)):
-                if (topology.service_of(one.node), str(group)) == (log, partition):
-                    who = topology.name(one.node)
-                    yield Step(one.time_ns, f"{who} becomes leader of partition {partition} in epoch {epoch}")
+                if (topology.service_of(observed.node), str(group)) == (log, partition):
+                    who = topology.name(observed.node)
+                    yield Step(observed.time_ns, f"{who} becomes leader of partition {partition} in epoch {epoch}")
 
 
 def _request_of(key: str) -> str:
@@ -198,16 +200,16 @@ def _of_transfers(recording: Recording, read: Operation, calls: Sequence[Call]) 
         calls_of[_request_of(call.request.key)].append(call)
     serials: Counter[int] = Counter()
     ranked = []
-    for place, one in enumerate(recording.history):
-        serials[one.process] += 1
-        is_earlier = one.function == "transfer" and one.invoke_ns <= (read.return_ns or 0)
-        if is_earlier and not balances.keys().isdisjoint(changes_of(one)):
-            request = f"{one.process}.{serials[one.process]}"
-            ranked.append((_suspicion(one, calls_of[request], read, missing), place, request))
-    chosen = {request: place for _, place, request in sorted(ranked)[-TRANSFERS:]}
+    for index, operation in enumerate(recording.history):
+        serials[operation.process] += 1
+        is_earlier = operation.function == "transfer" and operation.invoke_ns <= (read.return_ns or 0)
+        if is_earlier and not balances.keys().isdisjoint(changes_of(operation)):
+            request = f"{operation.process}.{serials[operation.process]}"
+            ranked.append((_suspicion(operation, calls_of[request], read, missing), index, request))
+    chosen = {request: index for _, index, request in sorted(ranked)[-TRANSFERS:]}
     steps = [
-        _step(recording, call, _arguments(call, place), is_named=False)
-        for request, place in chosen.items()
+        _step(recording, call, _arguments(call, index), is_named=False)
+        for request, index in chosen.items()
         for call in _without_repeats(calls_of[request])
     ]
     return Trace([*steps, *_at_participants(recording, chosen)], related=frozenset(chosen.values()))
@@ -232,16 +234,16 @@ def _without_repeats(calls: Sequence[Call]) -> list[Call]:
     return list(first.values())
 
 
-def _arguments(call: Call, place: int) -> str:
+def _arguments(call: Call, index: int) -> str:
     """A step's change of an account, and the transfer that it belongs to: "east/k1 -5, for operation 7"."""
     changes = (f"{account} {amount:+}" for account, amount in _records(call.request.value))
-    return ", ".join((*changes, f"for operation {place}"))
+    return ", ".join((*changes, f"for operation {index}"))
 
 
-def _at_participants(recording: Recording, places: dict[str, int]) -> Iterator[Step]:
-    """What participants did for some transfers. `places` maps their requests to their numbers in the history."""
-    for one in of_kinds(recording.events, Promised, Decided, TakenBack):
-        match one.event:
+def _at_participants(recording: Recording, indexes: dict[str, int]) -> Iterator[Step]:
+    """What participants did for some transfers. `indexes` maps their requests to their history indexes."""
+    for observed in of_kinds(recording.events, Promised, Decided, TakenBack):
+        match observed.event:
             case Promised(key):
                 did = "prepares"
             case Decided(key, committed):
@@ -250,5 +252,7 @@ def _at_participants(recording: Recording, places: dict[str, int]) -> Iterator[S
                 did = "undoes"
             case _:
                 continue
-        if (place := places.get(_request_of(key))) is not None:
-            yield Step(one.time_ns, f"{recording.topology.name(one.node)} {did} its part of operation {place}")
+        if (index := indexes.get(_request_of(key))) is not None:
+            yield Step(
+                observed.time_ns, f"{recording.topology.name(observed.node)} {did} its part of operation {index}"
+            )

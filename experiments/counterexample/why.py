@@ -28,7 +28,7 @@ TOLD = {  # metric -> (sign of worse, smallest difference to report, smallest fa
 class Removed(msgspec.Struct, frozen=True, kw_only=True):
     """The difference that removing one fault makes."""
 
-    step: str  # its label, or its fault and its place in the schedule
+    step: str  # its label, or its fault and its position in the schedule
     fault: str
     caused: list[str]  # in words; empty if nothing changes
     violations: list[str]  # the checks and expectations that fail with it and not without it
@@ -52,36 +52,36 @@ def why(plan: Plan, watch: Callable[[str], None]) -> Why:
     plan = msgspec.structs.replace(plan, fabric="sim")
     with tempfile.TemporaryDirectory(prefix="splitbrain-why-") as folder:
 
-        def summary_of(chaos: tuple[Step, ...], what: str) -> Summary:
-            watch(what)
+        def summary_of(chaos: tuple[Step, ...], label: str) -> Summary:
+            watch(label)
             changed = msgspec.structs.replace(plan, chaos=chaos)
             summary = execute(changed, Path(folder), group="why", watch=lambda _: None).summary
             if summary.interrupted:
                 raise KeyboardInterrupt
             return summary
 
-        whole = summary_of(plan.chaos, "with all faults")
+        baseline = summary_of(plan.chaos, "with all faults")
         removed = []
         for path, step in steps_within(plan.chaos):
             name = name_of(step, *path)
             rest = without(plan.chaos, path)
-            removed.append(_removed(step, name, whole, summary_of(rest, f"without {name}")))
-        bare = summary_of((), "without any fault") if len(removed) > 1 else None
-    failed = failures(whole)
-    if bare is None and removed:
-        still = [what for what in failed if what not in removed[0].violations]
+            removed.append(_removed(step, name, baseline, summary_of(rest, f"without {name}")))
+        fault_free = summary_of((), "without any fault") if len(removed) > 1 else None
+    failed = failures(baseline)
+    if fault_free is None and removed:
+        still = [label for label in failed if label not in removed[0].violations]
     else:
-        still = failures(bare or whole)
-    cured = {what for one in removed for what in one.violations}
-    without_any = [what for what in failed if what in still]
-    unexplained = [what for what in failed if what not in cured and what not in without_any]
+        still = failures(fault_free or baseline)
+    explained = {label for removal in removed for label in removal.violations}
+    without_any = [label for label in failed if label in still]
+    unexplained = [label for label in failed if label not in explained and label not in without_any]
     return Why(failed=failed, faults=removed, without_any=without_any, unexplained=unexplained)
 
 
 def steps_within(steps: Sequence[Step], above: tuple[int, ...] = ()) -> Iterator[tuple[tuple[int, ...], Step]]:
-    """Each step with its place, a block ahead of its members; waits break nothing and are left out.
+    """Yield (path, step) for each step, a block before its members. Waits break nothing and are left out.
 
-    A place is the index in the schedule, then in the block, and so on. A block's only member is not listed separately.
+    A path is the index in the schedule, then in the block, and so on. A block's only member is not listed separately.
     """
     for at, step in enumerate(steps):
         members = step.sequence or step.together
@@ -92,7 +92,7 @@ def steps_within(steps: Sequence[Step], above: tuple[int, ...] = ()) -> Iterator
 
 
 def without(steps: tuple[Step, ...], path: tuple[int, ...]) -> tuple[Step, ...]:
-    """The steps without the one at this place. In a sequence a wait replaces it, so later steps keep their times."""
+    """The steps without the one at this path. In a sequence a wait replaces it, so later steps keep their times."""
     at, below = path[0], path[1:]
     step = steps[at]
     kept: tuple[Step, ...] = ()
@@ -110,7 +110,7 @@ def without(steps: tuple[Step, ...], path: tuple[int, ...]) -> tuple[Step, ...]:
 
 
 def name_of(step: Step, *path: int) -> str:
-    """A step's name: its label, or else its fault and its place in the schedule, such as 2 or 2.1."""
+    """A step's name: its label, or else its fault and its position in the schedule, such as 2 or 2.1."""
     return step.label or f"{step.name} (step {'.'.join(str(at + 1) for at in path)})"
 
 
@@ -120,15 +120,15 @@ def failures(summary: Summary) -> list[str]:
     return checks + [line.text for line in summary.expect if line.holds is not True]
 
 
-def _removed(step: Step, name: str, whole: Summary, rest: Summary) -> Removed:
+def _removed(step: Step, name: str, baseline: Summary, rest: Summary) -> Removed:
     still = failures(rest)
-    violations = [what for what in failures(whole) if what not in still]
+    violations = [failure for failure in failures(baseline) if failure not in still]
     metrics = {
-        metric: {"with": whole.metrics.get(metric), "without": rest.metrics.get(metric)}
+        metric: {"with": baseline.metrics.get(metric), "without": rest.metrics.get(metric)}
         for metric in TOLD
-        if _worse(metric, whole.metrics.get(metric), rest.metrics.get(metric))
+        if _worse(metric, baseline.metrics.get(metric), rest.metrics.get(metric))
     }
-    caused = [f"{what} fails with this fault and holds without it" for what in violations]
+    caused = [f"{failure} fails with this fault and holds without it" for failure in violations]
     caused += [
         f"{metric}: {format_metric(metric, both['with'])} with this fault, "
         f"{format_metric(metric, both['without'])} without it"
@@ -139,8 +139,8 @@ def _removed(step: Step, name: str, whole: Summary, rest: Summary) -> Removed:
 
 def _worse(name: str, value: float | None, without: float | None) -> bool:
     """Whether a metric is worse with the fault, by enough to be reported."""
-    if value is None or without is None:  # such as the recovery from faults where there are none
+    if value is None or without is None:  # such as the recovery time of a run without faults
         return False
-    way, least, factor = TOLD[name]
-    worse, better = (value, without) if way > 0 else (without, value)
+    sign, least, factor = TOLD[name]
+    worse, better = (value, without) if sign > 0 else (without, value)
     return worse - better >= least and worse >= factor * better

@@ -94,13 +94,13 @@ def keep(
     return replace(finding, note=f"{finding.note} {why}".strip())
 
 
-def _write(found: Found, document: dict[str, Any], origin: str) -> Found:
+def _write(finding: Found, document: dict[str, Any], origin: str) -> Found:
     """Write a document that is not shrunk, and return the finding with its number of faults. Raises OSError."""
-    path, faults = Path(found.file), len(document["chaos"])
+    path, faults = Path(finding.file), len(document["chaos"])
     path.parent.mkdir(parents=True, exist_ok=True)
-    header = f"# {origin}\n# {found.violation} is violated: {one_line(found.reason)}\n"
+    header = f"# {origin}\n# {finding.violation} is violated: {one_line(finding.reason)}\n"
     write_atomically(path, (header + counterexample.yaml_of(document)).encode())
-    return replace(found, faults_before=faults, faults_after=faults)
+    return replace(finding, faults_before=faults, faults_after=faults)
 
 
 def name_of(target: HuntTarget, seed: int) -> str:

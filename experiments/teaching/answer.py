@@ -14,20 +14,20 @@ class Answer(msgspec.Struct, frozen=True, kw_only=True):
 
     answers: list[str]  # any of them is right
     mutant: str
-    breaks: str  # the property; "" for a class of the user's own
+    breaks: str  # the property; "" for a user-defined class
     what: str  # the mutant in a sentence
     hints: list[str]
     code: str
 
 
 def place_of_answer(folder: Path) -> Path:
-    """The file beside a mystery's folder that holds its answer."""
+    """The path of the answer file, which is next to the mystery's folder."""
     folder = folder.resolve()
     return folder.with_name(f"{folder.name}-answer.yaml")
 
 
 def text_of(answer: Answer) -> str:
-    """The answer as YAML, its code as it was written."""
+    """The answer as YAML, with the code as a literal block."""
     facts = {key: value for key, value in msgspec.to_builtins(answer).items() if key != "code"}
     head = yaml.safe_dump(facts, sort_keys=False, width=110, allow_unicode=True)
     return f"{head}code: |\n{textwrap.indent(answer.code.rstrip(), '  ')}\n"

@@ -1,4 +1,4 @@
-"""The folder of a mystery, which works on any machine."""
+"""Writes and reads the folder of a mystery, which is self-contained and works on any machine."""
 
 from pathlib import Path
 
@@ -33,7 +33,7 @@ def hand_out(document: Document, folder: Path, *, suspects: int) -> Sheet:
 
     Args:
         document: an experiment of one run that fails.
-        suspects: how many there are to choose from.
+        suspects: the number of answers to choose from.
 
     Raises: BadRequest if the run passes, the folder exists or can't be written, or a file would reveal the bug.
     """
@@ -48,7 +48,7 @@ def hand_out(document: Document, folder: Path, *, suspects: int) -> Sheet:
         for name, content in files.items():
             (draft / name).parent.mkdir(parents=True, exist_ok=True)
             (draft / name).write_bytes(content)
-        refuse_taken(folder)  # again, so that the answer of a mystery that was made meanwhile stays
+        refuse_taken(folder)  # again, so as not to overwrite the answer of a concurrently written mystery
         if mistake is not None:
             write_atomically(answer.place_of_answer(folder), answer.text_of(mistake.answer(hints)).encode())
     return sheet
@@ -115,21 +115,21 @@ def _what_runs(document: Document) -> str:
 
 
 def _files(document: Document, trial: Trial, mistake: Mistake | None) -> dict[str, bytes]:
-    """Name -> content of the experiment, the wrong code, and the user's own files that they need."""
+    """Name -> content of the experiment, the wrong code, and the user's files that they need."""
     document = {key: value for key, value in document.items() if key not in LEFT_OUT and value != []}
     packing = packed(document if mistake is None else without(document, mistake.place))
-    document, own = {"name": "mystery", **packing.document}, dict(packing.files)
+    document, user_files = {"name": "mystery", **packing.document}, dict(packing.files)
     files = {}
     if mistake is not None:
         document = replaced(document, mistake.place, PLACE)
         files[FILE] = mistake.sealed.encode()
-        own |= modules_beside(mistake.file) if mistake.file else {}
-        if mistake.file in own.values():
+        user_files |= modules_beside(mistake.file) if mistake.file else {}
+        if mistake.file in user_files.values():
             why = f"{mistake.file} also holds code that the correct class needs, so students could read the bug"
             raise BadRequest(f"{why}; put {short_name(mistake.name)} into a file of its own")
     marks = {"violation": min(trial.violated), "digest": trial.digest, "written by": written_by()}
     head = "".join(f"# {key}: {value}\n" for key, value in marks.items())
-    files |= {name: path.read_bytes() for name, path in own.items()}
+    files |= {name: path.read_bytes() for name, path in user_files.items()}
     return {**files, EXPERIMENT: (head + counterexample.yaml_of(document)).encode()}
 
 

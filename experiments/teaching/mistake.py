@@ -19,14 +19,14 @@ from splitbrain.experiments.teaching.suspects import Suspects, methods_like, mut
 class Mistake(NamedTuple):
     """The mutant of a document."""
 
-    place: tuple[str | int, ...]  # where the document names it
+    place: tuple[str | int, ...]  # the key path at which the document names it
     name: str  # in the zoo, or path/to/file.py:ClassName
     what: str  # its docstring's first sentence
     breaks: str  # the property, if it is known
     source: str  # its code
     sealed: str  # a module that runs the mutant and hides its source
     suspects: Suspects
-    file: Path | None  # the user's own; None: it is one of the zoo's
+    file: Path | None  # of a user-defined mutant; None for one of the zoo
 
     def answer(self, hints: list[str]) -> Answer:
         """The answer that the teacher keeps."""
@@ -46,23 +46,23 @@ def mistake_in(document: Document, *, count: int) -> Mistake | None:
     Args:
         count: the number of suspects.
     """
-    if (place := place_of_mutant(document)) is None:
+    if (key_path := place_of_mutant(document)) is None:
         return None
-    name, seed = str(at(document, place)), int(document["seed"])
-    wrong, right = (_class_at(place, plan_of(one)) for one in (document, without(document, place)))
-    what, source = sentence(wrong.__doc__ or ""), inspect.getsource(wrong)
+    name, seed = str(at(document, key_path)), int(document["seed"])
+    wrong, right = (_class_at(key_path, plan_of(variant)) for variant in (document, without(document, key_path)))
+    summary, source = sentence(wrong.__doc__ or ""), inspect.getsource(wrong)
     if not is_own(name):
-        system = str(place[-2])
+        system = str(key_path[-2])
         suspects = mutants_like(system, name, count=count, seed=seed)
         code = sealed_mutant(system, name)
-        return Mistake(place, name, what, FACTS[system][name].breaks, source, code, suspects, None)
+        return Mistake(key_path, name, summary, FACTS[system][name].breaks, source, code, suspects, None)
     path, _, class_name = name.rpartition(":")
     suspects = methods_like(wrong, right, count=count, seed=seed)
     code = sealed(Path(path).read_text("utf-8"), class_name)
-    return Mistake(place, name, what, "", source, code, suspects, Path(path).resolve())
+    return Mistake(key_path, name, summary, "", source, code, suspects, Path(path).resolve())
 
 
-def _class_at(place: tuple[str | int, ...], plan: Plan) -> type[Actor]:
-    """The class that a plan has for the system, or for the service, whose mutant a document names there."""
+def _class_at(key_path: tuple[str | int, ...], plan: Plan) -> type[Actor]:
+    """The plan's class for the system or service whose mutant is named at this key path."""
     systems = {part.name: part.system for part in plan.services}
-    return class_of(systems[str(place[1])] if place[0] == "services" else plan.system)
+    return class_of(systems[str(key_path[1])] if key_path[0] == "services" else plan.system)

@@ -21,8 +21,8 @@ from splitbrain.experiments.spec.catalogue import CATALOG
 def _hunts() -> dict[str, str]:
     """The hunt files with a single system. With several services, a file would have to say which one is mutated."""
     files = {system: CATALOG / f"hunt-{system}.yaml" for system in sorted(MUTANTS) if huntable(system)}
-    there = {system: file for system, file in files.items() if file.is_file()}
-    return {system: file.name for system, file in there.items() if "\nsystem:" in file.read_text("utf-8")}
+    existing = {system: file for system, file in files.items() if file.is_file()}
+    return {system: file.name for system, file in existing.items() if "\nsystem:" in file.read_text("utf-8")}
 
 
 HUNTED = _hunts()
@@ -34,9 +34,9 @@ LINES = 30  # of the story
 
 LEVELS = {"easy": 3, "medium": 5, "hard": 8}
 """Level -> how many suspects there are."""
-EASY_FILES = ("raft_elections", "raft_replication")  # of the zoo: what every Raft does
+EASY_FILES = ("raft_elections", "raft_replication")  # zoo modules on the core of Raft
 HARD_FILES = ("raft_membership", "dynamo_members")
-HARD_TO_SEE = ("liveness", "availability", "operators are obeyed")  # something does not happen
+HARD_TO_SEE = ("liveness", "availability", "operators are obeyed")  # properties violated by something not happening
 
 
 def level_of(system: str, mutant: str) -> str:
@@ -62,14 +62,14 @@ class Mystery(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def mystery(seed: int, progress: Callable[[str], None]) -> Mystery:
-    """Choose a mutant by the seed and hunt it down; the same seed gives the same mystery.
+    """Choose a mutant by the seed and find a run that exposes it; the same seed gives the same mystery.
 
     Raises: LookupError if none of the zoo could be caught.
     """
     document = failing_run(seed, progress)
-    place = place_of_mutant(document)
-    assert place is not None, "a mutant was hunted"
-    system, mutant = place[1], at(document, place)
+    path = place_of_mutant(document)
+    assert path is not None, "a mutant was hunted"
+    system, mutant = path[1], at(document, path)
     trial = try_document(document, with_digest=False)
     violation, reason = min(trial.reasons.items())
     story = story_of(plan_of(document), reason, violations=trial.violations.get(violation, ()), most=LINES)
@@ -95,15 +95,15 @@ def failing_run(seed: int, progress: Callable[[str], None], *, level: str | None
     Raises: LookupError if none of the zoo could be caught.
     """
     for system, mutant in _shuffled(seed, level):
-        found = _caught(system, mutant, seed, progress)
-        if found is not None:
-            return found
+        document = _caught(system, mutant, seed, progress)
+        if document is not None:
+            return document
     raise LookupError("no mutant could be caught")
 
 
 def _shuffled(seed: int, level: str | None) -> Iterator[tuple[str, str]]:
     mutants = [(system, name) for system in HUNTED for name in huntable(system)]
-    mutants = [one for one in mutants if level in (None, level_of(*one))]
+    mutants = [mutant for mutant in mutants if level in (None, level_of(*mutant))]
     stream(seed, "mystery").shuffle(mutants)
     yield from mutants
 
@@ -116,14 +116,17 @@ def _every(number: int, report: Callable[[str], None]) -> Callable[[Progress], N
     return now_and_then
 
 
-def _by_its_harm(target: HuntTarget) -> HuntTarget:
+def _without_invariants(target: HuntTarget) -> HuntTarget:
     """The hunt without `invariants` if another checker can find the mutant: an invariant names the mistake."""
     others = (target.properties or frozenset()) - {"invariants"}
     return target._replace(swarm=judged_by(target.swarm, others), properties=others) if others else target
 
 
 def _caught(system: str, mutant: str, seed: int, report: Callable[[str], None]) -> Document | None:
-    target, progress = _by_its_harm(quarry_of(CATALOG / HUNTED[system], mutant=mutant)), Progress(first=seed * RUNS)
+    target, progress = (
+        _without_invariants(quarry_of(CATALOG / HUNTED[system], mutant=mutant)),
+        Progress(first=seed * RUNS),
+    )
     search(target, progress, Effort(runs=RUNS, until_found=True), _every(30, report))
     if not progress.found:
         report("no run showed this bug; trying another one")

@@ -1,4 +1,4 @@
-"""Code that runs and that nobody reads by accident.
+"""Obfuscates a mutant's source as a compressed module that still runs.
 
 It hides the mistake from students, who should find it from the behaviour. It does not prevent cheating.
 """
@@ -27,12 +27,12 @@ WIDTH = 110
 
 def sealed(text: str, name: str) -> str:
     """The source of a module that holds `text` compressed, and exports its class `name` as `Server`."""
-    whole = f'{text}\n\nclass {CLASS}({name}):\n    """A server."""\n'
-    code = base64.b64encode(zlib.compress(whole.encode())).decode()
+    source = f'{text}\n\nclass {CLASS}({name}):\n    """A server."""\n'
+    code = base64.b64encode(zlib.compress(source.encode())).decode()
     return MODULE.format(code="\n".join(textwrap.wrap(code, WIDTH)))
 
 
 def sealed_mutant(system: str, mutant: str) -> str:
-    """`sealed` for one of the zoo's mutants."""
+    """The obfuscated module for one of the zoo's mutants."""
     text = f"from splitbrain.chaos.zoo import MUTANTS\n\nwrong = MUTANTS[{system!r}][{mutant!r}]\n"
     return sealed(text, "wrong")

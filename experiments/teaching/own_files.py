@@ -13,11 +13,11 @@ class Packed(NamedTuple):
     """An experiment that works in any folder that also holds its files."""
 
     document: Document
-    files: dict[str, Path]  # name beside it -> where the file is now
+    files: dict[str, Path]  # its name in that folder -> its current path
 
 
 def packed(document: Document) -> Packed:
-    """Every file that a document names, and the modules that these import from their own folders.
+    """Collect the files that a document names and their local imports, and rewrite it to use their bare names.
 
     Raises: BadRequest if two of them would have the same name.
     """
@@ -49,19 +49,19 @@ def _file_in(value: str) -> Path | None:
 
 def modules_beside(path: Path) -> dict[str, Path]:
     """Name -> file of the modules that a Python file imports from its own folder, and of those that they import."""
-    folder, waiting, found = path.parent, [path] if path.suffix == ".py" else [], dict[str, Path]()
+    folder, waiting, modules = path.parent, [path] if path.suffix == ".py" else [], dict[str, Path]()
     while waiting:
         for name in _imported(waiting.pop()):
-            place = folder.joinpath(*name.split("."))
-            for file in (place.with_suffix(".py"), place / "__init__.py"):
-                if file.is_file() and file not in (path, *found.values()):
-                    found[file.relative_to(folder).as_posix()] = file
+            stem = folder.joinpath(*name.split("."))
+            for file in (stem.with_suffix(".py"), stem / "__init__.py"):
+                if file.is_file() and file not in (path, *modules.values()):
+                    modules[file.relative_to(folder).as_posix()] = file
                     waiting.append(file)
-    return found
+    return modules
 
 
 def _imported(path: Path) -> Iterator[str]:
-    """The modules that a file may import: of `from a.b import c` a, a.b and a.b.c."""
+    """The modules that a file may import. `from a.b import c` gives a, a.b and a.b.c."""
     for node in ast.walk(ast.parse(path.read_text("utf-8"))):
         if isinstance(node, ast.Import):
             names = [alias.name for alias in node.names]

@@ -15,7 +15,7 @@ EXPERIMENT = "mystery.yaml"
 
 
 class Sheet(msgspec.Struct, frozen=True, kw_only=True):
-    """The evidence of a mistake, without the mistake."""
+    """What students get: the evidence of a bug, without its solution."""
 
     system: str
     violation: str  # the checker's name
@@ -24,7 +24,7 @@ class Sheet(msgspec.Struct, frozen=True, kw_only=True):
     last_ms: float  # time of the story's last line
     suspects: dict[str, str] = {}  # name -> description; empty if the mistake is unknown
     hints: list[str] = []  # encoded by `fold`
-    answers: list[str] = []  # fingerprints of the right ones
+    answers: list[str] = []  # fingerprints of the correct answers
     written_by: str
 
     def hint(self, number: int) -> str:
@@ -32,7 +32,7 @@ class Sheet(msgspec.Struct, frozen=True, kw_only=True):
         return unfold(self.hints[number - 1])
 
     def is_answer(self, name: str) -> bool:
-        """Whether this suspect made the mistake."""
+        """Whether this suspect is a correct answer."""
         return fingerprint(name) in self.answers
 
 
@@ -86,7 +86,7 @@ def _lines(sheet: Sheet) -> Iterator[str]:
     ]
     if sheet.suspects:
         commands.append(("mystery . --answer NAME", "checks your answer"))
-    yield from (f"    splitbrain {command:40} # {what}" for command, what in commands)
+    yield from (f"    splitbrain {command:40} # {effect}" for command, effect in commands)
     if sheet.suspects:
         yield ""
         yield f"If you remove `mutant:` from {EXPERIMENT}, the correct code runs and the check passes."

@@ -1,6 +1,6 @@
 """The suspects: the real mistake among similar ones, so that only the evidence can decide.
 
-A mutant of the zoo is listed with others that break the same kind of property. For a class of the user's own, the
+A mutant of the zoo is listed with others that break the same kind of property. For a user-defined class, the
 question is which method of the correct code it overrides.
 """
 
@@ -40,24 +40,24 @@ def _mistake(kind: type) -> str:
 
 def methods_like(wrong: type[Actor], right: type[Actor], *, count: int, seed: int) -> Suspects:
     """The methods that the wrong class overrides, and other methods of the correct class."""
-    ours, known = _methods(right), {written_at(kind) for kind in right.__mro__}
-    replaced = {name for kind in wrong.__mro__ if written_at(kind) not in known for name in vars(kind)}
-    guilty = tuple(name for name in ours if name in replaced)
-    others = [name for name in ours if name not in guilty]
+    methods, correct_bases = _methods(right), {written_at(kind) for kind in right.__mro__}
+    replaced = {name for kind in wrong.__mro__ if written_at(kind) not in correct_bases for name in vars(kind)}
+    guilty = tuple(name for name in methods if name in replaced)
+    others = [name for name in methods if name not in guilty]
     stream(seed, "suspects").shuffle(others)
     chosen = {*guilty, *others[: max(0, count - len(guilty))]}
-    return Suspects({name: text for name, text in ours.items() if name in chosen}, guilty)
+    return Suspects({name: text for name, text in methods.items() if name in chosen}, guilty)
 
 
 def _methods(kind: type[Actor]) -> dict[str, str]:
     """Method -> first sentence of its docstring, for a class and its bases, except `Service` and its bases."""
-    made_of = [one for one in kind.__mro__ if one not in Service.__mro__]
-    found: dict[str, str] = {}
-    for one in reversed(made_of):
-        for name, value in vars(one).items():
+    bases = [base for base in kind.__mro__ if base not in Service.__mro__]
+    methods: dict[str, str] = {}
+    for base in reversed(bases):
+        for name, value in vars(base).items():
             if inspect.isfunction(value):
-                found[name] = sentence(value.__doc__ or "") or found.get(name, "")
-    return found
+                methods[name] = sentence(value.__doc__ or "") or methods.get(name, "")
+    return methods
 
 
 def sentence(text: str) -> str:

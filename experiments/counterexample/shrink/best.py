@@ -1,4 +1,4 @@
-"""The smallest document found so far, and the seeds that may help a smaller one."""
+"""The smallest failing document found so far, and how candidates replace it."""
 
 from collections.abc import Iterable, Iterator
 
@@ -18,10 +18,10 @@ class Best:
     def __init__(self, document: Document, shows: StillFails) -> None:
         self.document: Document = plain(document)
         self.shows = shows
-        self.more_seeds = 0  # that are tried with each offer besides its own
+        self.more_seeds = 0  # extra seeds to try with each candidate
 
     def offer(self, document: Document) -> bool:
-        """Take a smaller document if it shows the violation. Raises OutOfBudget."""
+        """Accept a smaller document if it shows the violation; return whether it did. Raises OutOfBudget."""
         for seed in self._seeds(document["seed"]):
             candidate = {**document, "seed": seed}
             if self.shows(candidate):
@@ -30,9 +30,9 @@ class Best:
         return False
 
     def offer_any(self, documents: Iterable[Document]) -> bool:
-        """Take the first of some documents that shows the violation."""
+        """Accept the first of the documents that shows the violation; return whether there was one."""
         return any(self.offer(document) for document in documents)
 
-    def _seeds(self, own: int) -> Iterator[int]:
-        yield own
-        yield from [seed for seed in range(FIRST_SEED, FIRST_SEED + self.more_seeds) if seed != own]
+    def _seeds(self, first: int) -> Iterator[int]:
+        yield first
+        yield from [seed for seed in range(FIRST_SEED, FIRST_SEED + self.more_seeds) if seed != first]

@@ -1,7 +1,7 @@
 """Delta debugging: the fewest items of a list with which something still holds.
 
-Source: Zeller and Hildebrandt, "Simplifying and isolating failure-inducing input", IEEE TSE 28(2), 2002, figure 5; of
-its two moves only the removal of a block is made here, for a block alone seldom fails.
+Source: Zeller and Hildebrandt, "Simplifying and isolating failure-inducing input", IEEE TSE 28(2), 2002, figure 5; only
+its "reduce to complement" step is used here, because a block alone seldom fails.
 """
 
 from collections.abc import Callable, Sequence
@@ -30,7 +30,7 @@ def fewest(items: Sequence[T], holds: Callable[[list[T]], bool]) -> list[T]:
 
 
 def _without_blocks(items: list[T], size: int, holds: Callable[[list[T]], bool]) -> list[T]:
-    """Leave out each block of this size in turn, the last first: what comes late matters least to what came before."""
+    """Try to remove each block of this size, the last first, because earlier items don't depend on later ones."""
     kept, end = items, len(items)
     while end > 0:
         begin = max(0, end - size)

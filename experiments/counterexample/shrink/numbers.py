@@ -12,7 +12,7 @@ from splitbrain.experiments.spec.setting_text import duration_text
 
 _QUANTITY = re.compile(r"(-?\d+(?:\.\d+)?)\s?([A-Za-zµ/%]*)")
 _TIMES = frozenset(NS)
-DIGITS = 4  # a number is rounded to so many at most
+DIGITS = 4  # maximum number of significant digits after rounding
 MS = 1_000_000
 
 
@@ -24,7 +24,7 @@ class Quantity(NamedTuple):
     is_time: bool = False
 
     def written(self) -> str | int | float:
-        """As a file writes it."""
+        """The quantity in the notation of files."""
         if self.is_time:
             return duration_text(int(self.number))
         if self.unit:
@@ -44,7 +44,7 @@ class Quantity(NamedTuple):
 
 
 def quantity(value: object) -> Quantity | None:
-    """The number that a scalar of a file is, if it is one."""
+    """Parse a scalar of a file as a quantity; None if it is not a number."""
     if isinstance(value, bool) or not isinstance(value, int | float | str):
         return None
     match = _QUANTITY.fullmatch(str(value))
@@ -65,27 +65,29 @@ def simpler(value: object, *, zero: bool = False) -> Iterator[str | int | float]
     if isinstance(value, str) and ".." in value:
         yield from _simpler_ranges(*value.split("..", 1))
         return
-    here = quantity(value)
-    if here is None or not here.number:
+    current = quantity(value)
+    if current is None or not current.number:
         return
     if zero:
-        yield here._replace(number=Fraction(0)).written()
+        yield current._replace(number=Fraction(0)).written()
     seen = set()
-    for number in _candidates(here.number, whole=here.is_time or (not here.unit and here.number.denominator == 1)):
-        other = here._replace(number=number)
-        if number not in seen and abs(number) >= here.least and other.cost < here.cost:
+    for number in _candidates(
+        current.number, whole=current.is_time or (not current.unit and current.number.denominator == 1)
+    ):
+        other = current._replace(number=number)
+        if number not in seen and abs(number) >= current.least and other.cost < current.cost:
             seen.add(number)
             yield other.written()
 
 
 def _simpler_ranges(least: str, most: str) -> Iterator[str]:
     """Ranges whose ends are both rounder."""
-    one, other = quantity(least.strip()), quantity(most.strip())
-    if one is None or other is None:
+    low, high = quantity(least.strip()), quantity(most.strip())
+    if low is None or high is None:
         return
     for count in range(1, DIGITS):
-        ends = [end._replace(number=rounded(end.number, count, math.floor)) for end in (one, other)]
-        if (digits(one.number), digits(other.number)) > (count, count) and 0 < ends[0].number <= ends[1].number:
+        ends = [end._replace(number=rounded(end.number, count, math.floor)) for end in (low, high)]
+        if (digits(low.number), digits(high.number)) > (count, count) and 0 < ends[0].number <= ends[1].number:
             yield f"{ends[0].written()}..{ends[1].written()}"
 
 
@@ -104,7 +106,7 @@ def _whole(number: Fraction, whole: bool) -> Fraction:
 
 
 def rounded(number: Fraction, count: int, way: type[int] | object) -> Fraction:
-    """A number to so many significant digits, by `math.floor` or `math.ceil` of its size."""
+    """Round the magnitude to `count` significant digits; `way` is `math.floor` or `math.ceil`."""
     if not number:
         return number
     size = abs(number)
@@ -115,7 +117,7 @@ def rounded(number: Fraction, count: int, way: type[int] | object) -> Fraction:
 
 
 def digits(number: Fraction) -> int:
-    """How many significant digits a number has; many if it has no end in decimals."""
+    """How many significant digits a number has; many if its decimal expansion is infinite."""
     if not number:
         return 0
     text = format(Decimal(number.numerator) / Decimal(number.denominator), "f").replace(".", "").lstrip("-")

@@ -1,7 +1,7 @@
-"""The passes of a shrinking: each makes one part of the best document smaller, as far as it goes.
+"""The shrinker's passes: each makes one part of the best document as small as it can.
 
-To add one: its function here, and its line in PASSES. What takes most away comes first, since all that follows is then
-cheaper to try.
+To add a pass, write its function here and list it in PASSES. The passes that remove most come first, because they make
+all later runs cheaper.
 """
 
 from collections.abc import Callable, Iterator
@@ -53,7 +53,7 @@ def end_earlier(best: Best) -> None:
 
 
 def drop_kinds(best: Best) -> None:
-    """Leave out all faults of a kind at once: a fault that came again and again is often not needed even once."""
+    """Remove all faults of a kind at once: a fault that recurs is often not needed even once."""
     for kind in dict.fromkeys(map(schedule.fault_of, best.document.get("chaos") or [])):
         others = [step for step in best.document["chaos"] if schedule.fault_of(step) != kind]
         best.offer({**best.document, "chaos": others})
@@ -69,12 +69,12 @@ def drop_steps(best: Best) -> None:
 
 
 def simplify_steps(best: Best) -> None:
-    """Let each fault hit fewer nodes, last to the run's end, and have fewer settings of its own."""
+    """Let each fault hit fewer nodes, last to the run's end, and have fewer settings."""
     _while_any(best, lambda document: schedule.simpler_steps(document.get("chaos") or []), ("chaos",))
 
 
 def fewer_nodes(best: Best) -> None:
-    """Take nodes away: as few as show the violation, with the faults of the missing ones left out."""
+    """Reduce the servers to the fewest that show the violation, dropping the faults of removed ones."""
     if best.document.get("services"):
         for party in parties(best.document):
             best.offer_any(schedule.with_servers(best.document, party, fewer) for fewer in range(1, party.servers))
@@ -85,7 +85,7 @@ def fewer_nodes(best: Best) -> None:
 
 
 def plain_cluster(best: Best) -> None:
-    """One region of the default network in place of several, and default disks and CPUs."""
+    """Merge several regions into one with the default network, and reset disks and CPUs to their defaults."""
     cluster = best.document.get("cluster", {})
     if isinstance(cluster.get("regions"), dict):
         nodes = {"nodes": sum(cluster["regions"].values())}
@@ -95,7 +95,7 @@ def plain_cluster(best: Best) -> None:
 
 
 def plain_system(best: Best) -> None:
-    """The system's settings back to their defaults, all at once or one by one; see `_needs_its_times`."""
+    """Reset the system's settings to their defaults, all at once or one by one, unless it has a final phase."""
     for party in () if _needs_its_times(best) else list(parties(best.document)):
         for name in party.system:
             if isinstance(at(best.document, (*party.path, name)), dict):
@@ -103,7 +103,7 @@ def plain_system(best: Best) -> None:
 
 
 def plain_workload(best: Best) -> None:
-    """One workload, with fewer functions and default settings."""
+    """Remove workloads and functions, and reset the workloads' settings to their defaults."""
     workload = best.document.get("workload")
     if isinstance(workload, list) and len(workload) > 1:
         fewest(
@@ -118,7 +118,7 @@ def plain_workload(best: Best) -> None:
 
 
 def few_operations(best: Best) -> None:
-    """As few clients, keys and operations a second as will do."""
+    """Reduce the clients, keys and operations per second as far as the violation allows."""
     for path in _workload_paths(best.document):
         for name, few in FEW.items():
             before = at(best.document, (*path, name))
@@ -142,7 +142,7 @@ def simpler_numbers(best: Best) -> None:
 
 
 def order_of_times(best: Best) -> None:
-    """Faults in the order of their times."""
+    """Sort the faults by their start times."""
     steps = best.document.get("chaos")
     if isinstance(steps, list):
         ordered = sorted(steps, key=schedule.begins_ns)
@@ -151,7 +151,7 @@ def order_of_times(best: Best) -> None:
 
 
 def small_seed(best: Best) -> None:
-    """A seed that is easy to read."""
+    """Try small seeds, which are easier to read."""
     best.offer_any({**best.document, "seed": seed} for seed in range(1, min(8, best.document["seed"])))
 
 
@@ -175,7 +175,7 @@ COARSE = ("ornaments", "kinds of faults", "length", "steps")
 
 
 def _needs_its_times(best: Best) -> bool:
-    """Whether the system keeps its settings: with others a correct one may not be done within the final wait."""
+    """Whether to keep the system's settings: with others, correct code may not settle within the final wait."""
     return best.document.get("final") is not None
 
 
@@ -212,28 +212,28 @@ def _fewer_functions(best: Best, path: Path) -> None:
 
 def _even(names: list[str]) -> dict[str, str]:
     """Even shares in whole percent, 100 in all."""
-    shares = [100 // len(names) + (place < 100 % len(names)) for place in range(len(names))]
+    shares = [100 // len(names) + (index < 100 % len(names)) for index in range(len(names))]
     return {name: f"{share}%" for name, share in zip(names, shares, strict=True)}
 
 
 def _workload_paths(document: Document) -> list[Path]:
-    """The paths of the workloads' settings. Those of a user's class stand beside `use`."""
+    """The paths of the workloads' settings. Those of a user's class are next to `use`."""
     workload = document.get("workload")
     listed: list[Path] = [("workload", index) for index in range(len(workload))] if isinstance(workload, list) else []
     paths: list[Path] = []
     for path in listed or [("workload",)]:
-        if isinstance(one := at(document, path), dict):
-            paths += [path] if "use" in one else [(*path, name) for name in one if name not in BESIDE]
+        if isinstance(entry := at(document, path), dict):
+            paths += [path] if "use" in entry else [(*path, name) for name in entry if name not in BESIDE]
     return paths
 
 
 def _number(value: object) -> Fraction:
-    found = quantity(value)
-    return found.number if found is not None else Fraction(0)
+    parsed = quantity(value)
+    return parsed.number if parsed is not None else Fraction(0)
 
 
 def _simplify(best: Best, path: Path) -> bool:
-    """Take a simpler number at a path."""
+    """Try simpler numbers at a path; return whether one was accepted."""
     value = at(best.document, path)
     if value is None or (quantity(value) is None and ".." not in str(value)):
         return False

@@ -10,7 +10,7 @@ Path: TypeAlias = tuple[str | int, ...]
 
 
 def plain(value: Any) -> Any:
-    """A copy of a value, of nothing but dicts, lists and scalars."""
+    """A deep copy of a value that consists only of dicts, lists and scalars."""
     if isinstance(value, Mapping):
         return {str(key): plain(inner) for key, inner in value.items()}
     if isinstance(value, list | tuple):
@@ -21,8 +21,8 @@ def plain(value: Any) -> Any:
 def at(document: Any, path: Path, default: Any = None) -> Any:
     """The value at a path; the default if there is none."""
     for part in path:
-        there = isinstance(document, dict) and part in document
-        if not there and not (isinstance(document, list) and isinstance(part, int) and part < len(document)):
+        has_key = isinstance(document, dict) and part in document
+        if not has_key and not (isinstance(document, list) and isinstance(part, int) and part < len(document)):
             return default
         document = document[part]
     return document
@@ -43,24 +43,24 @@ def replaced(document: Any, path: Path, value: Any) -> Any:
 
 def without(document: Any, path: Path) -> Any:
     """A copy of the document without the value at a path."""
-    holder = at(document, path[:-1])
-    if isinstance(holder, list):
-        rest: Any = [item for place, item in enumerate(holder) if place != path[-1]]
+    parent = at(document, path[:-1])
+    if isinstance(parent, list):
+        rest: Any = [item for index, item in enumerate(parent) if index != path[-1]]
     else:
-        rest = {key: item for key, item in holder.items() if key != path[-1]}
+        rest = {key: item for key, item in parent.items() if key != path[-1]}
     return replaced(document, path[:-1], rest)
 
 
 def leaves(value: Any, path: Path = ()) -> Iterator[tuple[Path, Any]]:
     """All scalars of a document with their paths, in order."""
     if isinstance(value, dict | list):
-        places: Sequence[Any] = list(value) if isinstance(value, dict) else range(len(value))
-        for place in places:
-            yield from leaves(value[place], (*path, place))
+        keys: Sequence[Any] = list(value) if isinstance(value, dict) else range(len(value))
+        for key in keys:
+            yield from leaves(value[key], (*path, key))
     else:
         yield path, value
 
 
 def text(document: Document) -> str:
-    """A document in one line, the same for the same document."""
+    """A document as canonical JSON, for comparisons and cache keys."""
     return json.dumps(document, sort_keys=True)

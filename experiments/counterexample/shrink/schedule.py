@@ -21,12 +21,12 @@ def fault_of(step: dict[str, Any]) -> str | None:
 
 
 def begins_ns(step: dict[str, Any]) -> int:
-    """When a step begins; those that have no time come first."""
+    """A step's start time; 0 if it has none."""
     return duration_ns(step["at"]) if "at" in step else 0
 
 
 def ending_at(document: Document, end_ns: int) -> Document:
-    """The same run, ended at this time: what would begin later is left out, what would last longer ends with it."""
+    """The same run, ended at this time: later steps are removed, and longer ones last until the end."""
     steps = []
     for step in document.get("chaos") or []:
         if begins_ns(step) >= end_ns:
@@ -41,22 +41,22 @@ def ending_at(document: Document, end_ns: int) -> Document:
 
 
 def simpler_steps(steps: list[dict[str, Any]]) -> Iterator[list[dict[str, Any]]]:
-    """The schedule with one node fewer at one place, or without one setting that a step may leave out."""
-    for place, step in enumerate(steps):
+    """Candidate schedules with fewer nodes in one target, or without one setting of a step."""
+    for index, step in enumerate(steps):
         targets = [path for path, value in leaves(step) if isinstance(path[-1], int) and isinstance(value, str)]
         several = [path for path in targets if len(at(step, path[:-1])) > 1]
         for path in several:
-            yield replaced(steps, (place, *path[:-1]), [at(step, path)])
+            yield replaced(steps, (index, *path[:-1]), [at(step, path)])
         for path in several:
-            yield without(steps, (place, *path))
-    for place, step in enumerate(steps):
+            yield without(steps, (index, *path))
+    for index, step in enumerate(steps):
         name = fault_of(step)
         settings = step.get(name) if name else None
         for key in settings if isinstance(settings, dict) else ():
-            yield without(steps, (place, str(name), key))
+            yield without(steps, (index, str(name), key))
         for key in step:
             if key in WHEN and key != "at":
-                yield without(steps, (place, key))
+                yield without(steps, (index, key))
 
 
 def node_count(document: Document) -> int:
@@ -70,7 +70,7 @@ def with_nodes(document: Document, count: int) -> Iterator[Document]:
     others = [number for number in range(1, node_count(document) + 1) if number not in named]
     for order in ([*named, *others], sorted([*named, *others])):
         names: dict[str, str | None] = {f"n{number}": None for number in order[count:]}
-        names |= {f"n{number}": f"n{place}" for place, number in enumerate(order[:count], 1)}
+        names |= {f"n{number}": f"n{new_number}" for new_number, number in enumerate(order[:count], 1)}
         yield _with_names({**document, "cluster": _cluster_of(document["cluster"], count)}, names)
 
 
@@ -110,7 +110,7 @@ def _servers(value: Any) -> Iterator["re.Match[str]"]:
 
 
 def _renamed(step: Any, names: Mapping[str, str | None]) -> Any:
-    """A step whose servers have new names; None if it hits none that is left."""
+    """A step with its servers renamed; None if all servers of one of its targets are removed."""
     if isinstance(step, dict):
         renamed = {key: _renamed(inner, names) for key, inner in step.items()}
         gone = any(inner is None and step[key] is not None for key, inner in renamed.items())

@@ -1,4 +1,4 @@
-"""Shrink a document: pass after pass over its parts, up to a fixed point or the end of the budget."""
+"""Shrinks a document by repeating the passes until a fixed point or the end of the budget."""
 
 import time
 from collections.abc import Callable, Mapping
@@ -31,11 +31,11 @@ class DoesNotFail(ValueError):
 
 
 class Progress(msgspec.Struct, frozen=True):
-    """The progress of a shrinking."""
+    """The shrinker's progress."""
 
     runs: int
     faults: int  # of the best document
-    doing: str  # the pass
+    doing: str  # the name of the current pass
 
 
 class Shrunk(msgspec.Struct, frozen=True, kw_only=True):
@@ -44,10 +44,10 @@ class Shrunk(msgspec.Struct, frozen=True, kw_only=True):
     document: dict[str, Any]
     seed: int
     violation: str
-    like: tuple[str, ...]  # the exact kind of violation; see `condemned.properties`
+    like: tuple[str, ...]  # the exact kind of violation; see `still_fails.properties`
     reason: str  # the checker's reason
     digest: str
-    runs: int  # that it took
+    runs: int  # runs used for shrinking
     wall_s: float
     faults_before: int
     faults_after: int
@@ -72,12 +72,12 @@ def shrink(
     Args:
         document: an experiment as YAML reads it; one run, whose `chaos` is a list of steps.
         violation: a name of `Trial.violated`.
-        budget_runs: runs that may be made, those of the right code among them.
+        budget_runs: the maximum number of runs, including those of the correct code.
 
-    Raises: NotCondemned; splitbrain.experiments.spec.InvalidFile and SeveralRuns if it is no document of one run.
+    Raises: DoesNotFail; splitbrain.experiments.spec.InvalidFile; SeveralRuns if it describes more than one run.
     """
-    whole = _normal(plain(document))
-    first = try_document(whole, with_digest=False)
+    original = _normal(plain(document))
+    first = try_document(original, with_digest=False)
     if violation not in first.violated:
         seen = ", ".join(sorted(first.violated)) or "nothing"
         raise DoesNotFail(f"the run violates {seen}, not {violation}")
@@ -98,8 +98,8 @@ def shrink(
         try_document=try_document,
         watch=watch,
     )
-    best = Best(whole, shows)
-    if not shows(whole):
+    best = Best(original, shows)
+    if not shows(original):
         raise DoesNotFail(f"the correct code fails with this file and seed too, so {violation} proves nothing")
     fixed = True
     try:
@@ -122,10 +122,10 @@ def shrink(
         digest=last.digest or "",
         runs=shows.runs,
         wall_s=time.perf_counter() - began_s,
-        faults_before=_faults(whole),
+        faults_before=_faults(original),
         faults_after=_faults(best.document),
         fixed=fixed,
-        held_against_right_code=right_twin(whole) is not None,
+        held_against_right_code=right_twin(original) is not None,
     )
 
 

@@ -15,7 +15,7 @@ LIKE: dict[str, tuple[str, ...]] = {RAFT_SAFETY: PROPERTIES}
 
 
 GROWS_AT_MOST = 3
-"""Limit on a candidate's heap entries, as a multiple of the found run's.
+"""Limit on a candidate's heap entries, as a multiple of the original run's.
 
 Removing a fault lets more traffic through. But a surge that lasts to the end, which is shorter to write, would make all
 further runs slow.
@@ -45,20 +45,20 @@ def properties(trial: Trial, violation: str) -> tuple[str, ...]:
 
 
 def place_of_mutant(document: Document) -> tuple[str, ...] | None:
-    """Where a document names its mutant; None if it names none."""
+    """The key path at which a document names its mutant; None if it names none."""
     for where in (("system",), *(("services", name) for name in document.get("services") or ())):
         system = at(document, where)
         names = system if isinstance(system, dict) else ()
-        for place in ((*where, "mutant"), *((*where, name, "mutant") for name in names)):
-            if at(document, place) is not None:
-                return place
+        for path in ((*where, "mutant"), *((*where, name, "mutant") for name in names)):
+            if at(document, path) is not None:
+                return path
     return None
 
 
 def right_twin(document: Document) -> Document | None:
-    """The same document with the right code in place of its mutant; None if it names none."""
-    place = place_of_mutant(document)
-    return None if place is None else without(document, place)
+    """The same document with the correct code in place of its mutant; None if it names none."""
+    path = place_of_mutant(document)
+    return None if path is None else without(document, path)
 
 
 class StillFails:
@@ -88,15 +88,15 @@ class StillFails:
 
     @property
     def left(self) -> int:
-        """Runs that may still be made."""
+        """The remaining budget of runs."""
         return self._budget_runs - self.runs
 
     def __call__(self, document: Document) -> bool:
         """Whether it shows the violation. Raises OutOfBudget."""
-        known = self._known.get(key := text(document))
-        if known is None:
-            known = self._known[key] = self._shows(document)
-        return known
+        result = self._known.get(key := text(document))
+        if result is None:
+            result = self._known[key] = self._shows(document)
+        return result
 
     def _shows(self, document: Document) -> bool:
         trial = self._run(document)
@@ -109,7 +109,7 @@ class StillFails:
         return passed is not None and not passed.violated
 
     def is_same(self, trial: Trial) -> bool:
-        """Whether a run shows the violation, and nothing else in its place."""
+        """Whether a run shows the same violation, without a new exception and without growing too large."""
         if self._violation not in trial.violated or (trial.error is not None and not self._may_fail):
             return False
         if trial.entries > self._most_entries:
