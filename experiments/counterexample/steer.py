@@ -64,7 +64,7 @@ def run_steered(
         result: FabricResult = load_fabric("ray")(setup, Idle(), folder, watch or (lambda _: None), address=address)
         recording = finalise(folder, msgspec.structs.replace(plan, fabric="ray"))
     recording = msgspec.structs.replace(recording, looked=plan_actors.checks_invariants(plan))
-    failed = run_in_memory(found, runner.controller_of(found), with_digest=False).failed
+    failed = run_in_memory(simulated, runner.controller_of(simulated), with_digest=False).failed
     return _steering(plan, recording, result, failed)
 
 
