@@ -35,25 +35,25 @@ class Slot:
     process: int
     serial: int = 0
     open: Command | None = None
-    target: NodeId = NOBODY  # the server it was last sent to; NOBODY once that server refused
+    target: NodeId = NOBODY  # the server that it was last sent to; NOBODY once that server has redirected it
     resting: bool = False  # pausing after an operation, because of a load fault
     attempts: int = 0  # how often it was sent, retries included
     service: str = ""  # the service that it calls
     until_ns: int = 0  # when it gives up
-    to: NodeId = NOBODY  # the only server to ask, if the caller named one
+    to: NodeId = NOBODY  # the only server to send it to, if the caller named one
     redirected_by: tuple[NodeId, ...] = ()  # the servers that have redirected it since its last pause
     incarnation: int = 0  # of the service that it was last sent to
     in_doubt: bool = False  # whether it was sent to another incarnation before, which may have carried it out
 
 
 class Route(msgspec.Struct):
-    """An actor's knowledge of a service's servers, used to choose the server to ask."""
+    """What an actor knows about a service's servers, to choose the one that gets a request."""
 
     servers: list[NodeId]
-    near: list[NodeId]  # those of its own region, or all
+    near: list[NodeId]  # the servers in the actor's region; all servers if there is none
     leader: NodeId | None = None
-    silent: NodeId = NOBODY  # the server at which a command last timed out
-    silent_ns: int = 0  # when that was
+    silent: NodeId = NOBODY  # the server that most recently failed to answer in time
+    silent_ns: int = 0  # when it failed to
 
     def shun(self, server: NodeId, now_ns: int) -> None:
         """Avoid a server that did not answer."""
@@ -84,14 +84,14 @@ class Caller(Actor):
         self.slots: list[Slot] = []
         self.places: dict[int, int] = {}  # process -> index of its slot
         self.routes: dict[str, Route] = {}  # by service
-        self.incarnations: dict[NodeId, int] = {}  # of the servers that have named theirs; 0 for all others
+        self.incarnations: dict[NodeId, int] = {}  # as reported in `WrongIncarnation`; 0 for all other servers
         # Entries name the process, not the slot, because a slot's new process restarts its serials.
         self.deadlines: list[Due] = []
         self.pauses: list[Due] = []
         self.retries: list[Due] = []
         self.choices, self.waits = node.random("routes"), node.random("waits")
         self.waits_ns = waits_of(patience.retry)
-        self.budgets: dict[str, RetryBudget] = {}  # by service, if retries have one
+        self.budgets: dict[str, RetryBudget] = {}  # by service, if the retry policy has a budget
 
     def route_to(self, servers: Sequence[NodeId]) -> Route:
         """A new route to these servers, with no known leader."""
@@ -147,7 +147,7 @@ class Caller(Actor):
     # choosing a server
 
     def choose(self, route: Route, servers: list[NodeId]) -> NodeId:
-        """The server to ask: the leader if known, else one of these servers, except the one that was silent."""
+        """The leader if it is known, else a random one of `servers`, avoiding the one that last failed to answer."""
         if route.leader is not None:
             return route.leader
         if len(route.servers) == 1:
@@ -155,9 +155,9 @@ class Caller(Actor):
         return one_of(self.choices, self.awake(route, servers) or route.servers)
 
     def awake(self, route: Route, servers: list[NodeId]) -> list[NodeId]:
-        """These servers without the one that was silent, which gets another chance after a while.
+        """`servers` without the one that last failed to answer, which gets another chance after one time-out.
 
-        It may be the only one that can help: a leader that is the only member left is unknown to the others.
+        That server may be the only one that can help: if a leader is the only member left, the others don't know it.
         """
         if route.silent == NOBODY or self.node.monotonic_ns() - route.silent_ns >= self.patience.timeout_ns:
             return servers
@@ -171,7 +171,7 @@ class Caller(Actor):
     # timers
 
     def plan_retry(self, slot: Slot) -> None:
-        """Ask again after a while, if the policy allows one more attempt."""
+        """Schedule the next retry, if the policy allows one more attempt."""
         if slot.attempts > len(self.waits_ns):
             return
         wait_ns, jitter, now_ns = self.waits_ns[slot.attempts - 1], self.patience.retry.jitter, self.node.monotonic_ns()
@@ -179,7 +179,7 @@ class Caller(Actor):
             wait_ns += int(wait_ns * jitter * self.waits.random())
         due = now_ns + wait_ns, slot.process, slot.serial
         insort(self.retries, due)
-        if slot.attempts == 1 or self.retries[0] is due:  # else `on_retry` has just set it
+        if slot.attempts == 1 or self.retries[0] is due:  # otherwise `on_retry` has just set the timer
             self.node.set_timer("retry", self.retries[0][0] - now_ns)
 
     def on_retry(self) -> None:
@@ -191,7 +191,7 @@ class Caller(Actor):
                 continue
             slot.attempts += 1
             self.asked_again(slot)
-            if slot.target != NOBODY:  # else it waits to ask for the leader again anyway
+            if slot.target != NOBODY:  # otherwise it is paused after a redirect, and will be resent anyway
                 self.routes[slot.service].shun(slot.target, now_ns)
                 self.ask_next(slot)
             self.plan_retry(slot)
@@ -216,28 +216,28 @@ class Caller(Actor):
     def due(self, waiting: list[Due], timer: str) -> list[tuple[int, int]]:
         """Pop the due entries of a queue sorted by time, as (process, serial), and set its timer for the rest."""
         now = self.node.monotonic_ns()
-        over = []
+        expired = []
         for due_ns, process, serial in waiting:
             if due_ns > now:
                 self.node.set_timer(timer, due_ns - now)
                 break
-            over.append((process, serial))
-        del waiting[: len(over)]
-        return over
+            expired.append((process, serial))
+        del waiting[: len(expired)]
+        return expired
 
-    # answers
+    # replies
 
     def slot_of(self, process: int, serial: int) -> Slot | None:
         """The slot in which this command is open; None if the command has ended."""
-        place = self.places.get(process)
-        slot = None if place is None else self.slots[place]
+        index = self.places.get(process)
+        slot = None if index is None else self.slots[index]
         return slot if slot is not None and slot.serial == serial and slot.open is not None else None
 
     def told(self, slot: Slot, error: str | None) -> str | None:
-        """The error to record for a reply.
+        """The error to record for a reply: a refusal becomes indefinite if the request was sent more than once.
 
-        A service's refusal covers only the copies that reach one incarnation of one server. After a retry or a restart
-        another may have carried the command out.
+        A service's refusal covers only the copies that reach one incarnation of one server. After a retry or a restart,
+        another server or incarnation may have executed the command.
         """
         is_single = slot.attempts == 1 and not slot.in_doubt
         if error is None or is_single or error.partition(": ")[0] not in OWN_WORDS:
@@ -247,9 +247,9 @@ class Caller(Actor):
     def on_redirect(self, server: NodeId, redirect: Redirect) -> None:
         """Send the command to the leader that the redirect names, or to any server after a pause.
 
-        It pauses if no leader is named, or one that has redirected it since its last pause: else servers that name each
-        other would pass it around at network speed. A command for one named server goes there again, after a pause.
-        A server that only names its incarnation gets the command again at once.
+        It pauses if no leader is named, or one that has redirected it since its last pause; otherwise servers that name
+        each other would pass it around at network speed. A command for one named server goes there again, after a
+        pause. After `WrongIncarnation` the command is resent to the same server at once.
         """
         slot = self.slot_of(redirect.process, redirect.serial)
         if isinstance(redirect, WrongIncarnation):
@@ -279,7 +279,7 @@ class Caller(Actor):
 
 
 def addressed(request: Message, incarnation: int) -> Message:
-    """A request as it is sent to this incarnation of a service."""
+    """The request, addressed to the given incarnation of a service's server."""
     if incarnation and isinstance(request, TimedRequest):
         return IncarnationRequest(request.command, request.left_ns, incarnation)
     return request
@@ -288,6 +288,6 @@ def addressed(request: Message, incarnation: int) -> Message:
 def waits_of(retry: Retry) -> tuple[int, ...]:
     """How long to wait for an answer after each attempt but the last one, in ns, without jitter."""
     waits_ns = [retry.after_ns] * (retry.attempts - 1)
-    for place in range(1, len(waits_ns)):  # products are exact everywhere; a power's last bit is libm's
-        waits_ns[place] = int(waits_ns[place - 1] * retry.backoff)
+    for index in range(1, len(waits_ns)):  # repeated products are the same everywhere; `**` depends on libm
+        waits_ns[index] = int(waits_ns[index - 1] * retry.backoff)
     return tuple(waits_ns)

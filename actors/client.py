@@ -1,8 +1,8 @@
 """Clients: a pool of processes in one region that run a workload's operations and emit its history.
 
-Each pool is a node; each of its processes has at most one operation open. Without a rate a process starts its next
-operation when the last one ended (a closed loop); with a rate operations arrive at random, and an arrival waits
-for a free process (an open loop).
+Each pool is a node; each of its processes has at most one operation open. Without a rate, a process starts its next
+operation when the previous one has ended (a closed loop). With a rate, operations arrive at random, and each arrival
+waits for a free process (an open loop).
 """
 
 from bisect import bisect_left, insort
@@ -39,17 +39,17 @@ __all__ = [
 
 
 class ClientSettings(Settings, frozen=True):
-    """One pool: its share of a workload."""
+    """The settings of one client pool: its share of a workload."""
 
     name: str  # the workload's name in the file
     workload: Workload
     processes: tuple[int, ...]  # this pool's process numbers
-    first_fresh: int  # process numbers from here on replace those lost to an info
+    first_fresh: int  # numbers from here on replace processes whose operation ended with `info`
     pool: int  # 0..pools-1, counted over all workloads
     pools: int
     stop_after_ns: int  # no operation starts later than this after the start
     prefix: str = ""  # of this workload's keys, where several workloads share a system
-    any_server: bool = False  # `Actor.any_server` of the service that it asks
+    any_server: bool = False  # `Actor.any_server` of the service that it calls
 
 
 class Client(Caller):
@@ -78,7 +78,7 @@ class Client(Caller):
     }
 
     def __init_subclass__(cls) -> None:
-        """Give the final phase to a subclass that has a table of handlers of its own, too."""
+        """Add the handlers of the final phase, also to a subclass that defines its own `handlers` table."""
         super().__init_subclass__()
         cls.handlers = {StopOperations: cls.on_stop_operations, StartFinalReads: cls.on_final_reads, **cls.handlers}
 
@@ -86,18 +86,18 @@ class Client(Caller):
         super().__init__(node, settings, settings.workload)
         self.settings = settings
         self.slots = [Slot(process) for process in settings.processes]
-        self.places = {process: place for place, process in enumerate(settings.processes)}  # process -> its slot
+        self.places = {process: index for index, process in enumerate(settings.processes)}  # process -> slot index
         self.routes[""] = self.route_to(node.peers)
         self.issued = 0
         self.fresh = settings.first_fresh + settings.pool
         self.seen: dict[str, Value] = {}
-        self.idle = list(range(len(self.slots)))  # a heap of free processes' slots, in an open loop
+        self.idle = list(range(len(self.slots)))  # in an open loop, a heap of the indexes of free slots
         self.takes_turns = settings.workload.takes_turns
-        self.backlog: list[int] = []  # intended times of arrivals that no process was free for
+        self.backlog: list[int] = []  # intended start times of the arrivals that wait for a free process
         self.rests: list[Due] = []
         self.load = Load()
         self.arrival_ns = 0  # when the next operation is due
-        self.rate, self.phase_end_ns = 0.0, 0  # this pool's operations per second, and until when; looked up later
+        self.rate, self.phase_end_ns = 0.0, 0  # this pool's operations per second, and until when; see `look_at_phase`
         self.started_ns = self.stop_ns = 0
         self.calls, self.arrivals = node.random("calls"), node.random("arrivals")
         self.hot = node.random("hot key")
@@ -110,11 +110,11 @@ class Client(Caller):
         return self.routes[""].leader
 
     def restore(self, state: Mapping[str, Any]) -> None:
-        """See `Actor.restore`; `places` and `idle` are rebuilt from the slots."""
-        super().restore({"final_reads": None, **state})  # the states of earlier releases lack it
+        """Restore the volatile state, and rebuild `places` and `idle` from the slots."""
+        super().restore({"final_reads": None, **state})  # states stored by earlier releases lack this key
         self.desk = None
-        self.places = {slot.process: place for place, slot in enumerate(self.slots)}
-        self.idle = [place for place, slot in enumerate(self.slots) if slot.open is None and not slot.resting]
+        self.places = {slot.process: index for index, slot in enumerate(self.slots)}
+        self.idle = [index for index, slot in enumerate(self.slots) if slot.open is None and not slot.resting]
 
     def start(self) -> None:
         """Begin the workload: all processes at once, or the first arrival."""
@@ -135,9 +135,9 @@ class Client(Caller):
         self.plan_arrival(now_ns, now_ns)
 
     def plan_arrival(self, since_ns: int, now_ns: int) -> None:
-        """Draw the first arrival after a time.
+        """Draw the first arrival after `since_ns`, and set a timer for it.
 
-        Poisson arrivals have no memory, so where a phase ends first the next arrival is drawn anew from there.
+        Poisson arrivals are memoryless, so if the rate's phase ends first, the arrival is drawn again from that point.
         """
         if since_ns >= self.phase_end_ns:
             self.look_at_phase(since_ns)
@@ -149,7 +149,7 @@ class Client(Caller):
             self.node.set_timer("phase", max(0, self.phase_end_ns - now_ns))
 
     def on_phase(self) -> None:
-        """The rate changes."""
+        """Draw the next arrival at the rate of the phase that begins now."""
         now_ns = self.node.monotonic_ns()
         self.plan_arrival(min(self.phase_end_ns, now_ns), now_ns)
 
@@ -177,7 +177,7 @@ class Client(Caller):
                 return
 
     def take_idle(self) -> int:
-        """Take an idle process's slot: the first, or if they take turns, the one that has made the fewest calls."""
+        """Take an idle slot, and return its index: the lowest, or with `takes_turns` the one with the fewest calls."""
         if not self.takes_turns:
             return heappop(self.idle)
         number = min(self.idle, key=lambda number: (self.slots[number].serial, number))
@@ -185,7 +185,7 @@ class Client(Caller):
         return number
 
     def wait_for_process(self, arrived_ns: int) -> None:
-        """Note an arrival that finds no process free."""
+        """Add an arrival to the backlog, because no process is free."""
         self.backlog.append(arrived_ns)
         waiting = len(self.backlog)
         if waiting & (waiting - 1) == 0:
@@ -196,7 +196,7 @@ class Client(Caller):
         self.abandon(self.stop_ns)
 
     def begin(self, number: int, intended_ns: int) -> None:
-        """Invoke the workload's next operation on an idle process."""
+        """Invoke the workload's next operation on the idle process in slot `number`."""
         now = self.node.monotonic_ns()
         if now >= self.stop_ns:
             return
@@ -226,12 +226,12 @@ class Client(Caller):
         return self.settings.workload.read_at == "near" and command.function == "read"
 
     def near_server(self) -> NodeId:
-        """A server of the client's region, except those that did not answer."""
+        """A random server near the client, avoiding the one that last failed to answer."""
         route = self.routes[""]
         return one_of(self.choices, self.awake(route, route.near) or route.near)
 
     def request_for(self, slot: Slot, now_ns: int) -> Message:
-        """The message for the open operation of a process; override it to send another than `Request`."""
+        """The message for a process's open operation. Override it to send something other than `Request`."""
         assert slot.open is not None
         if self.settings.any_server:
             return TimedRequest(slot.open, slot.until_ns - now_ns)
@@ -273,7 +273,7 @@ class Client(Caller):
         self.fresh += self.settings.pools
 
     def go_on(self, number: int) -> None:
-        """A process is free: it takes the next operation of a closed loop, or the arrival that has waited longest."""
+        """Give a free process its next operation: a new one in a closed loop, else the longest-waiting arrival."""
         now = self.node.monotonic_ns()
         if self.final_reads is not None:
             self._begin_final_read(self.slots[number], self.final_reads)
@@ -307,7 +307,8 @@ class Client(Caller):
         """Make the final reads, as many at a time as there are processes."""
         workload = self.settings.workload
         self.final_reads = FinalReads.of(workload.final_calls(), start.servers)
-        # The pause follows a failed read. Under such a load the compiled handlers leave all replies to `end`.
+        # Processes pause after a failed read. With a pause in the load, the compiled handlers pass all replies to
+        # `end`.
         self.load = Load(pause_ns=workload.retry_pause_ns)
         self.node.emit(FinalReadsLeft(self.final_reads.left))
         for slot in self.slots:
@@ -315,14 +316,14 @@ class Client(Caller):
                 self._begin_final_read(slot, self.final_reads)
 
     def _begin_final_read(self, slot: Slot, reads: FinalReads) -> None:
-        """Send the next read, if there is one, by a new process: a session need not hold from server to server."""
+        """Send the next read, if any, from a new process: session guarantees need not hold across servers."""
         if not reads.queued:
             return
         self.take_seat(slot)
         read, now_ns = reads.start(slot.process), self.node.monotonic_ns()
         self.node.emit(FinalReadSent(slot.process, read.server))
         _invoke(self, slot, Call(read.function, read.key, read.value), self.settings.prefix + read.key, now_ns)
-        self.waits_ns = ()  # a retry of the workload's policy would go to another server
+        self.waits_ns = ()  # no retries: they would go to another server
         slot.until_ns = now_ns + self.settings.workload.timeout_ns
         self.launch(slot, read.server, now_ns)
 
@@ -332,7 +333,7 @@ class Client(Caller):
         """Apply this load until the next `Load`."""
         self.load, self.phase_end_ns = load, 0
         if self.settings.workload.is_open and self.node.monotonic_ns() < self.stop_ns:
-            self.schedule_arrival()  # arrivals have no memory: the next one is drawn anew
+            self.schedule_arrival()  # arrivals are memoryless, so the next one is drawn again
         if load.reconnect:
             self.routes[""].leader = None
             self.ask_all_again()
@@ -355,7 +356,7 @@ class Client(Caller):
                 self.ask_next(slot)
 
     def abandon(self, before_ns: int) -> None:
-        """Abandon arrivals that have waited since before that time."""
+        """Abandon the waiting arrivals that were due before `before_ns`."""
         if not self.backlog or self.backlog[0] >= before_ns:
             return
         late = bisect_left(self.backlog, before_ns)
@@ -369,8 +370,8 @@ class Client(Caller):
         """End the operation that the reply answers."""
         slot = self.slot_of(reply.process, reply.serial)
         if slot is not None:
-            stays = not self.settings.any_server and slot.open is not None and not self.reads_near(slot.open)
-            if reply.error is None and stays:
+            is_from_leader = not self.settings.any_server and slot.open is not None and not self.reads_near(slot.open)
+            if reply.error is None and is_from_leader:
                 self.routes[""].leader = server
             self.end(slot, self.told(slot, reply.error), reply.value)
 
@@ -394,7 +395,10 @@ class Client(Caller):
 
 
 def _invoke(client: Client, slot: Slot, call: Call, key: str, intended_ns: int) -> Command:
-    """Open a call's command in a slot, and record it. No method, since the compiled handlers would skip an override."""
+    """Open a call's command in a slot, and emit its `Invoke`.
+
+    This is not a method, because the compiled handlers would skip an override.
+    """
     slot.serial += 1
     value = client.value_for(slot, call, key)
     slot.open = Command(slot.process, slot.serial, call.function, key, value)

@@ -1,7 +1,7 @@
 """Random draws that are the same on every machine.
 
-`random.Random.random()` is exact everywhere; a logarithm's last bit is not (it is libm's). So the draws here use only
-comparisons and sums.
+`random.Random.random()` gives the same bits everywhere, but the last bit of a logarithm depends on libm. So these draws
+use only comparisons and sums.
 """
 
 import random
@@ -12,7 +12,7 @@ Item = TypeVar("Item")
 
 
 def between(rng: random.Random, least: int, most: int) -> int:
-    """Draw an integer evenly from least..most: the same one as `rng.randint`, in less than half of its time.
+    """Draw an integer uniformly from least..most: the same result as `rng.randint`, in less than half the time.
 
     A Raft server calls this for each message from its leader.
     """
@@ -25,7 +25,7 @@ def between(rng: random.Random, least: int, most: int) -> int:
 
 
 def one_of(rng: random.Random, items: Sequence[Item]) -> Item:
-    """Draw one of these evenly: the same one as `rng.choice`, in half of its time."""
+    """Draw an item uniformly: the same result as `rng.choice`, in half the time."""
     count = len(items)
     bits = count.bit_length()
     drawn = rng.getrandbits(bits)
@@ -40,7 +40,7 @@ def exponential(rng: random.Random) -> float:
     Source: von Neumann, "Various techniques used in connection with random digits", 1951: the length of a descending
     run of uniform draws decides whether its first one is the fractional part of the result. About six draws.
     """
-    whole = 0
+    integer_part = 0
     while True:
         first = last = rng.random()
         accepted = True
@@ -48,5 +48,5 @@ def exponential(rng: random.Random) -> float:
             last = draw
             accepted = not accepted
         if accepted:
-            return whole + first
-        whole += 1
+            return integer_part + first
+        integer_part += 1

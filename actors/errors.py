@@ -1,8 +1,8 @@
 """The errors of operations, and what a client may conclude from each.
 
-After a definite error the operation had no effect: the history gets `fail`. After an indefinite one it may have taken
-effect, or do so later: `info`. A definite answer of the state (a compare-and-set that found another value)
-is an answer in time as far as availability is concerned; the other errors are not.
+After a definite error the operation had no effect: the history records `fail`. After an indefinite one it may have
+taken effect, or may do so later: `info`. For availability, an error that results from the system's state (such as a
+compare-and-set that found another value) counts as an answer; other errors do not.
 """
 
 from typing import NamedTuple
@@ -14,14 +14,14 @@ class ErrorMeaning(NamedTuple):
     """The meaning of an error for the history and for availability."""
 
     outcome: Outcome
-    answered: bool  # counts as an answer in time
+    answered: bool  # whether it counts as an answer for availability
     meaning: str
 
 
 ERRORS: dict[str, ErrorMeaning] = {
     "compare-failed": ErrorMeaning("fail", True, "the value was not the expected one"),
     "wrong-type": ErrorMeaning("fail", True, "the value at this key can't be appended to"),
-    # A server that refused one copy of a request may, once elected, still take a late duplicate of it: not definite.
+    # Indefinite: a server that refused one copy of a request may, once elected, still accept a late duplicate.
     "no-leader": ErrorMeaning("info", False, "every server asked said that it is not the leader"),
     "unavailable": ErrorMeaning("fail", False, "too few replicas were healthy for the level, so nothing was tried"),
     "too-many-siblings": ErrorMeaning("fail", False, "the write would have left more siblings than are allowed"),
@@ -45,7 +45,7 @@ OWN_WORDS: dict[str, ErrorMeaning] = {
     "busy": ErrorMeaning("fail", False, "the service had no room or time for it, and did nothing"),
     "failed": ErrorMeaning("info", False, "the service failed on it; what it had begun may be done"),
 }
-"""The prefixes of a service's own errors, as in `refused: sold out`. They prevent clashes with `ERRORS`."""
+"""The prefixes of errors that a service defines, as in `refused: sold out`. They prevent clashes with `ERRORS`."""
 
 OVERLOADED = "busy: overloaded"
 RATE_LIMITED = "busy: too-many-requests"
@@ -53,11 +53,11 @@ SHED = (OVERLOADED, RATE_LIMITED, "busy: too-late", "busy: no-connection", "busy
 """The errors by which a service sheds load on purpose."""
 
 REJECTIONS = ("too-many-siblings", "bad-context")
-"""Errors for which the request is at fault: the system has looked at it, and nothing hangs."""
+"""Errors that are the request's fault: the system has processed it, so it is not stuck."""
 
 
 def meaning_of(error: str | None) -> ErrorMeaning | None:
-    """The meaning of an error, a service's own errors included; None for an unknown one."""
+    """The meaning of an error, built-in or defined by a service; None for no error or an unknown one."""
     if error is None:
         return None
     kind, colon, _ = error.partition(": ")
@@ -75,7 +75,7 @@ def outcome_of(error: str | None) -> Outcome:
 
 
 def is_answered(operation: Operation | Return) -> bool:
-    """Whether the state answered before the client gave up: ok, or a definite answer such as a failed compare."""
+    """Whether the system answered before the client gave up: with ok, or with an error such as a failed compare."""
     if operation.outcome == "fail":
         meaning = meaning_of(operation.error)
         return meaning is not None and meaning.answered
@@ -83,5 +83,5 @@ def is_answered(operation: Operation | Return) -> bool:
 
 
 def is_progress(operation: Operation) -> bool:
-    """Whether the system gave an answer that a client can act on. `busy`, `no-leader` and time-outs are none."""
+    """Whether the system gave an answer that a client can act on. `busy`, `no-leader` and time-outs don't count."""
     return is_answered(operation) or operation.error in REJECTIONS

@@ -1,12 +1,12 @@
-"""The largest faults that a system claims to survive, beside the names in `Actor.beyond_model`."""
+"""Limits on the size of the faults that a system claims to survive. They complement `Actor.beyond_model`."""
 
 import msgspec
 
 
 class Bound(msgspec.Struct, frozen=True):
-    """A system survives a fault as long as this field of it is within `most` of 0."""
+    """A limit of the fault model: the system survives `fault` while the absolute value of `field` is at most `most`."""
 
-    fault: str  # its name in FAULTS
+    fault: str  # the fault's name in files
     field: str
     most: float
     because: str

@@ -1,6 +1,6 @@
 """The clients' part of a run's final phase: the controller's messages, the reads that are left, and their events.
 
-`chaos/final_phase.py` has the order of the phase.
+`chaos/final_phase.py` describes the steps of the phase.
 """
 
 from collections.abc import Iterable, Sequence
@@ -12,11 +12,11 @@ from splitbrain.actors.workload import Call
 
 
 class StopOperations(Message, frozen=True):
-    """A client pool must start no more operations of its workload."""
+    """Makes a client pool stop starting operations of its workload."""
 
 
 class StartFinalReads(Message, frozen=True):
-    """A client pool must send each of its workload's final calls to each of these servers."""
+    """Makes a client pool send each of its workload's final calls to each of `servers`."""
 
     servers: tuple[NodeId, ...]
 
@@ -51,7 +51,7 @@ class FinalReads(msgspec.Struct):
 
     @classmethod
     def of(cls, calls: Iterable[Call], servers: Sequence[NodeId]) -> "FinalReads":
-        """Each call for each server."""
+        """Queue every call for every server."""
         return cls([FinalRead(*call, server) for call in calls for server in servers][::-1])
 
     @property
@@ -65,7 +65,7 @@ class FinalReads(msgspec.Struct):
         return self.open[process]
 
     def end(self, process: int, *, is_ok: bool) -> None:
-        """End a process's read. One that failed is queued behind all others, so that it holds none of them up."""
+        """End a process's read. A failed read goes to the back of the queue, so that it delays no other."""
         read = self.open.pop(process)
         if not is_ok:
             self.queued.insert(0, read)

@@ -1,10 +1,10 @@
 """Flows: `async def` functions that wait for answers, without an event loop, threads or a clock.
 
 A flow runs inside the handler that woke it, up to its next `await`; its sends and saves are recorded like any
-handler's. No other flow runs between two awaits. Flows resume in the order in which their promises ended.
+handler's. No other flow runs between two awaits. Flows resume in the order in which their promises were resolved.
 
-A promise keeps its failure without the traceback, whose frames refer to the promise again. Such cycles wait for the
-garbage collector, which stops a host for 100 ms when thousands of calls fail.
+A promise stores its exception without the traceback, whose frames refer back to the promise. Only the garbage collector
+could free such cycles, and it stops a host for 100 ms when thousands of calls fail.
 """
 
 from collections import deque
@@ -21,13 +21,15 @@ Steps: TypeAlias = Coroutine["Promise", None, Any]
 
 
 class Failed(Exception):
-    """A call failed, but may have been carried out, or may be later; for example `timed-out`."""
+    """A call failed, but may have taken effect, or may do so later; for example `timed-out`."""
 
     kind: ClassVar = "failed"
 
     def __init__(self, error: str, value: Value = None, *, told: str | None = None) -> None:
-        """Args:
-        told: the error as it came in another service's reply; None if this service raised it.
+        """Create a failure with the name of its error, and an optional value for the reply.
+
+        Args:
+            told: the full error in another service's reply; None if this service raised the exception itself.
         """
         super().__init__(error)
         self.error = error
@@ -50,7 +52,7 @@ class Refused(Failed):
 
 
 class Busy(Refused):
-    """Nothing was done, for lack of capacity or time: `overloaded`. Counts against availability."""
+    """The request was refused for lack of capacity or time, such as `overloaded`. Counts against availability."""
 
     kind = "busy"
 
@@ -59,22 +61,22 @@ def failure(error: str, value: Value) -> Failed:
     """The exception for an error in another service's reply."""
     meaning = meaning_of(error)
     kind = Failed if meaning is None or meaning.outcome == "info" else Refused if meaning.answered else Busy
-    _, colon, word = error.partition(": ")
-    return kind(word if colon else error, value, told=error)
+    _, colon, detail = error.partition(": ")
+    return kind(detail if colon else error, value, told=error)
 
 
 class Promise(msgspec.Struct, eq=False):  # a struct, because it is built in a third of the time
-    """The future result of a call, a sleep or a flow. Any number of flows may await it, before or after it ends."""
+    """The future result of a call, a sleep or a flow. Any number of flows may await it, even after it is resolved."""
 
     flows: "Flows"
     done: bool = False
     value: Any = None
     why: Exception | None = None  # the exception, if it failed
     waiting: list["Flow | First"] = []
-    heard: bool = False  # its failure has been passed on to a waiter
+    heard: bool = False  # whether a waiter has received its result, so that a failure was noticed
 
     def end(self, value: Any = None, why: Exception | None = None) -> None:
-        """Set the result: a value, or a failure. Only the first call counts."""
+        """Resolve the promise with `value`, or fail it with the exception `why`. Only the first call has an effect."""
         if not self.done:
             self.done, self.value, self.why = True, value, why
             if self.waiting:
@@ -103,10 +105,10 @@ class Named(Promise, eq=False):
 class First(Promise, eq=False):
     """The result of the first of several promises to succeed; if none does, the last failure."""
 
-    promises: list[Promise] = []  # those still open
+    promises: list[Promise] = []  # the promises that are still pending
 
     def hear(self, promise: Promise) -> None:
-        """Called when one of the promises has ended. Others may have ended too, and not have reported it yet."""
+        """Called when one of the promises is resolved. Others may be resolved too, with their calls still to come."""
         if self.done:
             return
         self.promises.remove(promise)
@@ -118,20 +120,20 @@ class First(Promise, eq=False):
 
 
 def first_of(flows: "Flows", promises: Sequence[Promise]) -> First:
-    """A promise of the first of these to succeed. Raises ValueError if there is none."""
+    """A promise of the first of `promises` to succeed. Raises ValueError if the sequence is empty."""
     if not promises:
         raise ValueError("there is nothing to wait for")
-    first = First(flows, promises=[one for one in dict.fromkeys(promises) if not one.done])
-    ended = [one for one in promises if one.done]
-    for one in ended:
-        one.heard = True
-    if ended:
-        best = next((one for one in ended if one.why is None), ended[-1])
+    first = First(flows, promises=[promise for promise in dict.fromkeys(promises) if not promise.done])
+    resolved = [promise for promise in promises if promise.done]
+    for promise in resolved:
+        promise.heard = True
+    if resolved:
+        best = next((promise for promise in resolved if promise.why is None), resolved[-1])
         if best.why is None or not first.promises:
             first.end(best.value, best.why)
             return first
-    for one in first.promises:
-        one.waiting.append(first)
+    for promise in first.promises:
+        promise.waiting.append(first)
     return first
 
 
@@ -139,8 +141,8 @@ class Flow(Promise, eq=False, kw_only=True):
     """A running `async def`, and a promise of what it returns."""
 
     steps: Steps
-    request: Any  # the request that it works for; None for a background flow
-    answers: bool  # its return value is the answer to its request
+    request: Any  # the request that it serves; None for a background flow
+    answers: bool  # whether its return value is the reply to its request
 
     @property
     def name(self) -> str:
@@ -158,7 +160,7 @@ class Flows:
         self.alive: dict[Flow, None] = {}  # in order of start
         self.ready: deque[Flow] = deque()
         self.running = False
-        self.request: Any = None  # the request that the running flow works for
+        self.request: Any = None  # the request that the running flow serves
 
     def begin(self, steps: Steps, request: Any, *, answers: bool = False) -> Flow:
         """Start a flow: at once, or after the running one."""
@@ -170,23 +172,23 @@ class Flows:
     def wake(self, promise: Promise) -> None:
         """Resume the waiters of a promise: at once, or after the running flow."""
         waiting = promise.waiting
-        if len(waiting) == 1 and isinstance(only := waiting[0], Flow):  # nearly always
+        if len(waiting) == 1 and isinstance(only := waiting[0], Flow):  # the common case
             waiting.clear()
             self.go_on(only)
             return
         promise.waiting = []
-        before = self.hold()
-        for one in waiting:
-            if isinstance(one, Flow):
-                self.ready.append(one)
+        was_running = self.hold()
+        for waiter in waiting:
+            if isinstance(waiter, Flow):
+                self.ready.append(waiter)
             else:
-                one.hear(promise)
-        self.let_go(before)
+                waiter.hear(promise)
+        self.let_go(was_running)
 
     def hold(self) -> bool:
-        """Hold all flows until `let_go` is called with the result."""
-        before, self.running = self.running, True
-        return before
+        """Keep woken flows from running until `let_go` is called with the returned value."""
+        was_running, self.running = self.running, True
+        return was_running
 
     def let_go(self, before: bool) -> None:
         """Run the flows that were woken since `hold`, unless an outer `hold` is still in force."""
@@ -195,12 +197,12 @@ class Flows:
             self.go_on(self.ready.popleft())
 
     def go_on(self, flow: Flow) -> None:
-        """Run a flow, and all that it wakes, each to its next `await`."""
+        """Run a flow, and every flow that it wakes, each up to its next `await`."""
         ready = self.ready
         if self.running:
             ready.append(flow)
             return
-        before, self.running = self.request, True
+        outer_request, self.running = self.request, True
         try:
             while True:
                 self.request = flow.request
@@ -223,7 +225,7 @@ class Flows:
                     return
                 flow = ready.popleft()
         finally:
-            self.running, self.request = False, before
+            self.running, self.request = False, outer_request
 
     def close(self) -> None:
         """Close all flows after their node has crashed, in order of start. None of them wakes another.
@@ -234,7 +236,7 @@ class Flows:
         while self.alive:
             flow = next(iter(self.alive))
             del self.alive[flow]  # at once, because its `finally` may spawn other flows, which are closed unstarted
-            for _ in range(A_FEW):  # one that awaits in its `finally` is not over yet
+            for _ in range(A_FEW):  # a coroutine that awaits in its `finally` needs another `close`
                 try:
                     flow.steps.close()
                     break
@@ -256,17 +258,17 @@ def shown(value: Any) -> Any:
     if isinstance(value, Promise):
         return shown(value.value) if value.done else "open"
     if isinstance(value, dict):
-        return {_shown_key(key): shown(one) for key, one in value.items()}
+        return {_shown_key(key): shown(item) for key, item in value.items()}
     if isinstance(value, list | tuple | deque):
-        return [shown(one) for one in value]
+        return [shown(item) for item in value]
     if isinstance(value, set | frozenset):
         return sorted(map(shown, value), key=repr)
     if value is None or isinstance(value, int | float | str):
         return value
-    return msgspec.to_builtins(value, str_keys=False, enc_hook=lambda one: type(one).__name__)
+    return msgspec.to_builtins(value, str_keys=False, enc_hook=lambda item: type(item).__name__)
 
 
 def _shown_key(key: Any) -> Any:
-    """A key as plain data, which a list can't be: a tuple becomes the text `(k1, 7)`."""
-    found = shown(key)
-    return f"({', '.join(map(str, found))})" if isinstance(found, list) else found
+    """A dict key as plain data. A list can't be a key, so a tuple becomes a string such as `(k1, 7)`."""
+    plain_key = shown(key)
+    return f"({', '.join(map(str, plain_key))})" if isinstance(plain_key, list) else plain_key

@@ -1,28 +1,28 @@
-"""What a system's settings guarantee, as far as checkers need it to tell a wrong last read from one that came early."""
+"""The guarantees that a system declares, so that checkers can distinguish a wrong last read from an early one."""
 
 from typing import NamedTuple
 
 from splitbrain.actors.settings import SECOND
 
 RETRIED_CALLS = ("do", "undo", "commit", "take")
-"""The functions by which the built-in services hand work on; they repeat such a call until it is answered."""
+"""The functions by which built-in services pass work to others. They retry such a call until it is answered."""
 
 
 class Quorums(NamedTuple):
-    """The fewest replicas that a read asks and that hold an acknowledged write, for one workload of a store."""
+    """The read and write quorums of one workload of a replicated store: the fewest replicas that take part in each."""
 
     r: int
     w: int
-    overlap: bool  # whether every read hears from a replica of every acknowledged write
+    overlap: bool  # whether every read quorum intersects every write quorum
     forgets: bool = False  # whether a replica loses its data in a crash
 
 
 class SettleTimes(NamedTuple):
-    """How long work may go on in the background, although nothing holds it up any more."""
+    """How long a system's background work may continue once nothing delays it any more."""
 
-    after_write_ns: int = SECOND  # without faults no message takes this long
-    after_fault_ns: int = SECOND  # also the longest pause between two attempts of a service's call, by default
+    after_write_ns: int = SECOND  # without faults, no message takes this long
+    after_fault_ns: int = SECOND  # by default also the longest pause between two attempts of a service's call
 
     def at_least(self, other: "SettleTimes") -> "SettleTimes":
-        """The longer of each time."""
+        """The field-by-field maximum of the two."""
         return SettleTimes(*map(max, self, other))

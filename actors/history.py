@@ -1,7 +1,7 @@
 """The history of a run: the operations of clients, with their times and outcomes.
 
-Clients emit an `Invoke` when a request really leaves and a `Return` when its outcome is known; checkers read the
-two joined to an `Operation`. The vocabulary is Jepsen's: `ok` happened, `fail` certainly did not, `info` may have.
+Clients emit an `Invoke` when a request is sent, and a `Return` when its outcome is known; checkers read the
+two joined into an `Operation`. The vocabulary is Jepsen's: `ok` happened, `fail` certainly did not, `info` may have.
 """
 
 from collections.abc import Iterable
@@ -16,7 +16,7 @@ Outcome = Literal["ok", "fail", "info"]
 
 
 class Invoke(Event, frozen=True):
-    """A client process starts an operation. The event's own time is the moment of the real send."""
+    """A client process starts an operation. The event's timestamp is when the request was actually sent."""
 
     process: int
     workload: str
@@ -32,7 +32,7 @@ class Return(Event, frozen=True):
     process: int
     outcome: Outcome
     value: Value = None  # the value read; for other operations the system's answer
-    error: str | None = None  # the name of a row of `splitbrain.actors.errors.ERRORS`
+    error: str | None = None  # a key of `splitbrain.actors.errors.ERRORS`, or a service's error
 
 
 OF_OPERATIONS = (Invoke, Return)
@@ -42,7 +42,7 @@ OF_OPERATIONS = (Invoke, Return)
 class Abandoned(Event, frozen=True):
     """An arrival of an open loop that found no free client process within the workload's time-out.
 
-    Nothing was sent, so it is no operation of the history; it counts as not answered.
+    Nothing was sent, so it is not an operation in the history; it counts as unanswered.
     """
 
     workload: str
@@ -50,10 +50,10 @@ class Abandoned(Event, frozen=True):
 
 
 class Retried(Event, frozen=True):
-    """A client process, or that of a service's call, sends its open operation again."""
+    """A client process, or the process of a service's call, resends its open operation."""
 
     process: int
-    attempt: int  # 2 for the first time
+    attempt: int  # 2 for the first retry
 
 
 class CallBegan(Event, frozen=True):
@@ -84,8 +84,8 @@ class Operation(msgspec.Struct, frozen=True, gc=False, kw_only=True):
     `return_ns` is None while `outcome` is "info": the operation may take effect at any later time.
     """
 
-    process: int  # one operation at a time; a process whose operation ended with info never comes back
-    node: NodeId  # the client node that ran it (its region is the topology's)
+    process: int  # has one operation open at a time, and is never reused after `info`
+    node: NodeId  # the client node that ran it; the topology gives its region
     workload: str
     function: str
     key: str
@@ -100,21 +100,21 @@ class Operation(msgspec.Struct, frozen=True, gc=False, kw_only=True):
 
 
 class Joiner:
-    """Joins invokes and returns, in order of time, to operations, and returns these in order of invocation.
+    """Pairs invokes and returns, given in order of time, into operations, which it returns in order of invocation.
 
-    An operation waits for those that were invoked before it. With more than `most_waiting` waiting, open operations are
-    skipped and returned late, so that one that never ends does not hold up all others.
+    An operation is buffered until all that were invoked before it have ended. If more than `most_waiting` are buffered,
+    open operations are skipped and returned late, so that one that never ends does not block all others.
     """
 
     def __init__(self, most_waiting: int | None = None) -> None:
         self._opened: dict[int, tuple[int, int, NodeId, Invoke]] = {}
-        self._waiting: dict[int, Operation] = {}  # by place in the history
+        self._waiting: dict[int, Operation] = {}  # by index in the history
         self._invoked = 0
-        self._next = 0  # the first place that was not returned yet
+        self._next = 0  # the first index that has not been returned yet
         self._most_waiting = most_waiting
 
     def take(self, time_ns: int, node: NodeId, item: Invoke | Return) -> list[tuple[int, Operation]]:
-        """Take the next event. Returns: the operations that are complete now, each with its place in the history.
+        """Add the next event. Returns: the operations that are ready now, each with its index in the history.
 
         Raises: ValueError if a process invokes while it has an operation open, or returns without one.
         """
@@ -126,40 +126,40 @@ class Joiner:
             return []
         if item.process not in self._opened:
             raise ValueError(f"process {item.process} returns at {time_ns} ns without an invoke")
-        place, invoke_ns, node, invoke = self._opened.pop(item.process)
-        self._waiting[place] = _join(invoke_ns, node, invoke, item, time_ns)
-        if place < self._next:
-            return [(place, self._waiting.pop(place))]
-        if place == self._next:
-            return self._in_turn()
+        index, invoke_ns, node, invoke = self._opened.pop(item.process)
+        self._waiting[index] = _join(invoke_ns, node, invoke, item, time_ns)
+        if index < self._next:
+            return [(index, self._waiting.pop(index))]
+        if index == self._next:
+            return self._pop_in_order()
         if self._most_waiting is not None and len(self._waiting) > self._most_waiting:
-            return self._all_waiting()
+            return self._pop_all()
         return []
 
     def rest(self) -> list[tuple[int, Operation]]:
-        """The remaining operations at the end of the run; open ones may have taken effect or not."""
-        for place, invoke_ns, node, invoke in self._opened.values():
-            lost = Return(invoke.process, "info", error="no-answer")
-            self._waiting[place] = _join(invoke_ns, node, invoke, lost, None)
+        """The remaining operations at the end of the run. Those still open get the outcome `info`."""
+        for index, invoke_ns, node, invoke in self._opened.values():
+            no_answer = Return(invoke.process, "info", error="no-answer")
+            self._waiting[index] = _join(invoke_ns, node, invoke, no_answer, None)
         self._opened.clear()
-        return self._all_waiting()
+        return self._pop_all()
 
-    def _in_turn(self) -> list[tuple[int, Operation]]:
-        given = []
+    def _pop_in_order(self) -> list[tuple[int, Operation]]:
+        ready = []
         while self._next in self._waiting:
-            given.append((self._next, self._waiting.pop(self._next)))
+            ready.append((self._next, self._waiting.pop(self._next)))
             self._next += 1
-        return given
+        return ready
 
-    def _all_waiting(self) -> list[tuple[int, Operation]]:
-        given = sorted(self._waiting.items(), key=lambda pair: pair[0])
+    def _pop_all(self) -> list[tuple[int, Operation]]:
+        ready = sorted(self._waiting.items(), key=lambda pair: pair[0])
         self._waiting.clear()
-        self._next = max(self._next, given[-1][0] + 1 if given else 0)
-        return given
+        self._next = max(self._next, ready[-1][0] + 1 if ready else 0)
+        return ready
 
 
 def operations(entries: Iterable[tuple[int, NodeId, Invoke | Return]]) -> list[Operation]:
-    """Join invokes and returns (in order of time) to operations, in order of invocation.
+    """Join invokes and returns (in order of time) into operations, in order of invocation.
 
     Args:
         entries: (time in ns, client node, Invoke or Return), as recorded.

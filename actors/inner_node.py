@@ -1,4 +1,4 @@
-"""The base of nodes that a server makes for a part of itself, such as the replica of one group."""
+"""The base class of the nodes that a server creates for its parts, such as the replica of one group."""
 
 from collections.abc import Mapping, Sequence
 
@@ -7,7 +7,7 @@ from splitbrain.actors.node import Node
 
 
 class InnerNode:
-    """See `Node`. Calls that concern the whole server are passed on to the server's node."""
+    """A partial `Node` that delegates the calls that concern the whole server to the server's node."""
 
     def __init__(self, node: Node) -> None:
         self.node = node

@@ -1,10 +1,10 @@
-"""The memory layout of instances, for the compiled parts, which read fields without a call.
+"""The memory layout of instances, for the compiled modules, which read fields directly.
 
-CPython puts the slots of a class after those of its base, in the order of their names. Each compiled part is built for
-the order in its `layout.pxi`, and calls `check` when it is loaded to make sure that it still holds.
+CPython puts the slots of a class after those of its base, sorted by name. Each compiled module is built for the order
+in its `layout.pxi`, and calls `check` on import to make sure that the order still holds.
 
-`make layouts` writes those files anew from the classes that they name. To let a compiled part read one more class, add
-the line `cdef extern class path.to.Class` to its file first.
+`make layouts` regenerates those files from the classes that they name. To let a compiled module read one more class,
+first add the line `cdef extern class path.to.Class` to its file.
 """
 
 import re
@@ -28,12 +28,12 @@ _NAMED = re.compile(r"^cdef extern class ([\w.]+)", re.MULTILINE)
 
 
 def fields_of(kind: type) -> tuple[str, ...]:
-    """The slots of a class in the order in which they lie in an instance."""
-    found: list[str] = []
+    """The slots of a class, in their order in memory."""
+    names: list[str] = []
     for base in reversed(kind.__mro__):
         slots = vars(base).get("__slots__", ())
-        found += sorted((slots,) if isinstance(slots, str) else slots)
-    return tuple(found)
+        names += sorted((slots,) if isinstance(slots, str) else slots)
+    return tuple(names)
 
 
 def compiled(path: str) -> Any:
@@ -48,10 +48,10 @@ def compiled(path: str) -> Any:
 
 
 def check(declared: Mapping[str, str]) -> None:
-    """Raise ImportError if an instance of a class, named by its path, has no longer the fields declared."""
+    """Raise ImportError unless each class, named by its dotted path, still has exactly the declared fields."""
     for path, fields in declared.items():
         kind, expected = attribute_at(path), tuple(fields.split())
-        size = object.__basicsize__ + POINTER_BYTES * len(expected)  # nothing else lies in an instance
+        size = object.__basicsize__ + POINTER_BYTES * len(expected)  # the instance holds nothing but these slots
         if fields_of(kind) != expected or kind.__basicsize__ != size:
             raise ImportError(f"{path} has other fields than the compiled parts know: run `make layouts setup`")
 
@@ -63,7 +63,7 @@ def attribute_at(path: str) -> Any:
 
 
 def written_anew(text: str) -> str:
-    """A layout file with the fields that the classes it names have now."""
+    """The text of a layout file, regenerated from the current fields of the classes that it names."""
     paths = _NAMED.findall(text)
     fields = {path: " ".join(fields_of(attribute_at(path))) for path in paths}
     declared = (
@@ -76,7 +76,7 @@ def written_anew(text: str) -> str:
 
 
 def main(files: Iterable[str]) -> None:
-    """Write these files anew."""
+    """Regenerate the given layout files."""
     for name in files:
         path = Path(name)
         path.write_text(written_anew(path.read_text()))

@@ -1,7 +1,7 @@
-"""Numbers of a node's requests (probes, operations, transfers), which the answers carry back.
+"""Per-incarnation numbering of a node's requests (probes, operations, transfers), which replies refer to.
 
-After a restart a node's counters begin again, while answers to its earlier requests are still on their way. So each
-incarnation counts in its own range.
+After a restart a node's counters start over, while replies to its earlier requests may still be in flight. So each
+incarnation counts in a separate range.
 """
 
 from splitbrain.actors.node import Node, Stored
@@ -15,7 +15,7 @@ def first_number(node: Node) -> int:
 
 
 def disk_id(node: Node, stored: Stored) -> int:
-    """The incarnation that found the node's disk empty, which is saved then. A larger one means a new disk."""
+    """The id of the node's disk: the incarnation that found it empty. Saved on first use; a larger id is a new disk."""
     if "disk" not in stored.facts:
         node.save(disk=node.incarnation)
     return int(stored.facts.get("disk", node.incarnation))

@@ -1,7 +1,7 @@
 """The node API: the calls that an actor may make, and the methods that it must have.
 
-A protocol is a state machine. A fabric hands it one `Node` and calls its handlers; the calls that a handler makes
-are recorded and carried out once it has returned. Nothing here depends on where a node runs.
+A protocol is a state machine. A fabric (the simulator, or Ray) gives it a `Node` and calls its handlers. The calls that
+a handler makes are recorded, and executed once it has returned. Nothing here depends on the fabric.
 """
 
 import random
@@ -25,19 +25,19 @@ if TYPE_CHECKING:
 
 
 class Stored(msgspec.Struct):
-    """The disk's content at a start: the last saved facts, the logs, and the last snapshot."""
+    """The contents of a node's disk at start-up: the last saved facts, the logs, and the last snapshot."""
 
     facts: dict[str, Any] = {}
     logs: dict[str, list[Any]] = {}
     snapshot: Any = None
-    rotten: dict[str, int] = {}  # log -> its former length, if a failed checksum in its middle cut it off
+    rotten: dict[str, int] = {}  # log -> its former length, if it was truncated at a bad checksum in its middle
 
 
 class Node(Protocol):
-    """All calls that a protocol may make.
+    """An actor's interface to the outside world: clocks, randomness, network, timers and disk.
 
-    A send or an emitted event leaves only when every save that this node has asked for so far is durable, by any
-    handler: a peer never gets a promise that is not on disk. Timers and random draws don't wait.
+    A sent message or an emitted event leaves the node only once all earlier saves, by any handler, are durable. So a
+    peer never receives a promise that is not on disk. Timers and random draws don't wait for the disk.
     """
 
     @property
@@ -50,7 +50,7 @@ class Node(Protocol):
 
     @property
     def version(self) -> int:
-        """The version of its code that this node runs, if a fault sets one; 0: by its settings."""
+        """The code version that this node runs, if a fault has set one; 0 if its settings decide."""
 
     @property
     def memory_left(self) -> float:
@@ -58,7 +58,7 @@ class Node(Protocol):
 
     @property
     def peers(self) -> Sequence[NodeId]:
-        """All servers of this node's service, with itself; for a client node, those of the service that it asks."""
+        """All servers of this node's service, itself included. For a client node, the servers that it calls."""
 
     @property
     def services(self) -> Mapping[str, Sequence[NodeId]]:
@@ -69,51 +69,51 @@ class Node(Protocol):
         """The region of every node, by id, clients included; shared by all nodes."""
 
     def now_ns(self) -> int:
-        """This node's wall clock in nanoseconds since 1970: it may be off."""
+        """This node's wall clock, in nanoseconds since 1970. It may be wrong, drift and jump."""
 
     def monotonic_ns(self) -> int:
-        """A clock of this node that never jumps, in nanoseconds from an arbitrary moment."""
+        """This node's monotonic clock, in nanoseconds from an arbitrary origin. It never jumps."""
 
     def random(self, name: str) -> random.Random:
         """A separate random stream for each (seed, node, name, incarnation): the only source of randomness."""
 
     def send(self, to: NodeId, message: Message) -> None:
-        """Send and forget. A message to itself arrives once all saves so far are on disk."""
+        """Send a message, which may get lost. A message to itself arrives once all earlier saves are durable."""
 
     def send_unsaved(self, to: NodeId, message: Message) -> None:
         """Send without waiting for the disk: for messages that stay true even if this node loses its unsaved state.
 
-        A leader's entries are such a message, its own vote is not.
+        For example, a Raft leader may send log entries this way, but a voter must not send its vote.
         """
 
     def set_timer(self, name: str, after_ns: int) -> None:
-        """Call the timer's handler once, `after_ns` from now; replaces one of that name.
+        """Call the timer's handler once, `after_ns` from now. Replaces a pending timer of the same name.
 
-        0 means after all that has arrived by now: this batches work.
+        With 0, the timer fires after the messages that have already arrived, which is useful for batching.
         """
 
     def cancel_timer(self, name: str) -> None:
         """Cancel the timer of this name, if one is set."""
 
     def save(self, **facts: Any) -> None:
-        """Make these facts survive a crash. A handler's saves, appends and cuts are one atomic record."""
+        """Write named values to disk, to survive a crash. A handler's saves, appends and cuts are one atomic record."""
 
     def append(self, log: str, items: Sequence[Any]) -> None:
         """Add items to the end of a log on disk."""
 
     def cut(self, log: str, length: int) -> None:
-        """Shorten a log on disk to its first `length` items."""
+        """Truncate a log on disk to its first `length` items."""
 
     def snapshot(self, state: Any, *, log: str, drop: int) -> None:
         """Replace the snapshot on disk, and drop the first `drop` items of a log, which it covers."""
 
     def load(self) -> Stored:
-        """The disk's content; called once, when the actor starts."""
+        """Read the contents of the disk. Call it once, when the actor starts."""
 
     def fails(self, point: str) -> bool:
-        """Whether a named point of the code must fail now, by a fault of the schedule.
+        """Whether the named failure point must fail now, because a `buggify` fault is active.
 
-        Source: FoundationDB's "buggify": rare cases are made common at places that the authors mark.
+        Source: FoundationDB's "buggify", which makes rare cases common at points that the authors mark in the code.
         """
 
     def emit(self, event: Event) -> None:
@@ -124,14 +124,14 @@ Handler = Callable[[Any, NodeId, Any], None]
 TimerHandler = Callable[[Any], None]
 
 Growing: TypeAlias = str | tuple[str | int, ...]
-"""The name of a value that only grows, as one text or several."""
+"""The name of a value that never decreases: a string, or a tuple of parts."""
 
 
 class Actor:
-    """A node's state machine. A subclass fills the tables, and reads its state from `node.load()` in `start`.
+    """A node's state machine. A subclass fills `handlers` and `timers`, and reads `node.load()` in `start`.
 
     A message or a timer that isn't in its table is a bug, and raises KeyError.
-    Volatile state is the attributes named in `volatile`, so that `state` and `restore` are one piece of code.
+    List the attributes that hold in-memory state in `volatile`; `state` and `restore` are both derived from it.
     """
 
     __slots__ = ("node",)  # a subclass without slots has a dict, as usual
@@ -139,38 +139,49 @@ class Actor:
     settings_type: ClassVar[type[Settings]] = Settings
     handlers: ClassVar[Mapping[type[Message], Handler]] = {}
     timers: ClassVar[Mapping[str, TimerHandler]] = {}
-    quick: ClassVar[Mapping[type[Message] | str, Any]] = {}  # compiled (`actors/turn.pyx`), by message or timer
+    quick: ClassVar[Mapping[type[Message] | str, Any]] = {}  # compiled handlers (`turn.pyx`), by message or timer
     quick_check: ClassVar[Any] = None
-    """Compiled: of (actor, peers, the check of its invariants) it makes a check that calls that one only in doubt."""
+    """A compiled filter for invariant checks.
+
+    Given (actor, peers, full check), it returns a faster check that calls the full one only when in doubt.
+    """
     events: ClassVar[tuple[type[Event], ...]] = ()
     logs: ClassVar[Mapping[str, Any]] = {}  # the item type of each log on disk
     beyond_model: ClassVar[tuple[str, ...]] = ("bit_rot", "lost_writes", "misdirected_read", "wipe")
-    """Faults that this system does not claim to survive: named mixes leave them out unless a file asks for them."""
+    """Faults that this system does not claim to survive. Named mixes omit them unless a file requests them."""
     supported_faults: ClassVar[tuple[str, ...] | None] = None
     """The only faults that can be injected into it, by their names in files; None: all. Others are refused."""
     is_repeatable: ClassVar[bool] = True  # whether the seed alone determines what it does on the simulator
     retried_calls: ClassVar[tuple[str, ...]] = ()
-    """Functions of other services that it calls until they answer; meanwhile a last read proves no loss."""
-    client_type: ClassVar["type[Client] | None"] = None  # the class of its clients, if `Client` does not fit
-    leader_names: ClassVar[tuple[str, ...]] = ()  # further names of its leader in schedules, such as coordinator
+    """Functions of other services that it retries until they answer. Meanwhile a last read can't prove a lost write."""
+    client_type: ClassVar["type[Client] | None"] = None  # the class of its clients, if not the default `Client`
+    leader_names: ClassVar[tuple[str, ...]] = ()  # aliases of `leader` in schedules, such as coordinator
     calls_model: ClassVar[str | None] = None  # the model of its functions, for checkers: see `Workload.model`
     any_server: ClassVar[bool] = False  # whether clients may use any server, not just the last that answered
-    only_coordinates: ClassVar[bool] = False  # whether it keeps none of the keys of the services that call it
-    versions: ClassVar[int] = 1  # the latest version of its code and messages, which reads those of all earlier ones
+    only_coordinates: ClassVar[bool] = False  # whether it stores none of the keys of the services that call it
+    versions: ClassVar[int] = 1  # the latest version of its code and messages; it can read all earlier ones
     snapshot_type: ClassVar[Any] = None  # the type of a snapshot on disk, if the actor makes any
     volatile: ClassVar[Mapping[str, Any]] = {}  # attribute -> type, in a fixed order
 
     def __init_subclass__(cls) -> None:
-        """Put handlers that a subclass overrides into the tables, in place of the old ones, compiled or not."""
+        """Make the handler tables use a subclass's overrides, and drop the compiled handlers that would bypass them."""
 
         def latest(handler: Any) -> Any:
             return getattr(cls, getattr(handler, "__name__", ""), handler)
 
         if "quick" not in vars(cls):
-            giver = next(base for base in cls.__mro__ if "quick" in vars(base))
-            own = {name for base in cls.__mro__ if base not in giver.__mro__ for name in vars(base)}  # mixins count
-            needed = {"handlers", "timers", *fields_of(giver)}  # compiled code would read a hidden field's empty slot
-            cls.quick = {what: quick for what, quick in cls.quick.items() if not own & (quick.stands_for | needed)}
+            provider = next(base for base in cls.__mro__ if "quick" in vars(base))
+            redefined = {
+                name for base in cls.__mro__ if base not in provider.__mro__ for name in vars(base)
+            }  # mixins too
+            needed = {
+                "handlers",
+                "timers",
+                *fields_of(provider),
+            }  # compiled code would read a shadowed field's empty slot
+            cls.quick = {
+                trigger: quick for trigger, quick in cls.quick.items() if not redefined & (quick.stands_for | needed)
+            }
         cls.handlers = {message: latest(handler) for message, handler in cls.handlers.items()}
         if Request in cls.handlers:
             cls.handlers.setdefault(TimedRequest, cls.handlers[Request])
@@ -180,7 +191,7 @@ class Actor:
 
     @classmethod
     def deciders(cls, settings: Any, servers: int) -> tuple[NodeId, ...]:
-        """The initial voters, of which a majority must be up; all servers, unless the system has other members."""
+        """The initial voters, a majority of which must be up. By default, all servers."""
         return tuple(range(servers))
 
     def __init__(self, node: Node, settings: Settings) -> None:
@@ -188,12 +199,12 @@ class Actor:
 
     @classmethod
     def made_for(cls, node: Node, settings: Any) -> "Actor":
-        """Create the actor for a node: an instance of this class, unless a system uses another for several servers."""
+        """Create the actor for a node: an instance of this class. Override it to choose a class for each node."""
         return cls(node, settings)
 
     @classmethod
     def needs_services(cls, settings: Any) -> tuple[str, ...]:
-        """The services that it calls by these names: a file must have them."""
+        """The names of the services that it calls, which an experiment file must define."""
         return ()
 
     @classmethod
@@ -205,22 +216,22 @@ class Actor:
 
     @classmethod
     def bounds(cls, settings: Any) -> tuple[Bound, ...]:
-        """The largest faults that it claims to survive with these settings; named mixes are reduced to them."""
+        """The largest faults that it claims to survive with these settings. Named mixes are capped at them."""
         return ()
 
     @classmethod
     def most_down(cls, settings: Any) -> int | None:
-        """How many servers may be down at once, with their disks; None: any number, for the system waits for them."""
+        """How many servers may be down at once, disks included; None for any number, if the system waits for them."""
         return None
 
     @classmethod
     def settle_times(cls, settings: Any, duration_ns: int) -> SettleTimes:
-        """How long its work may go on in the background, in a run of some duration; an earlier read proves no loss."""
+        """How long its background work may continue, in a run of `duration_ns`. An earlier read can't prove a loss."""
         return SettleTimes()
 
     @classmethod
     def quorums_for(cls, settings: Any, workload: Any, regions: Sequence[str]) -> Quorums | None:
-        """The quorums of a workload's requests; None for a system without a choice of them.
+        """The quorums of a workload's requests; None if the system has no configurable quorums.
 
         Args:
             workload: None for the calls of other services.
@@ -229,23 +240,26 @@ class Actor:
         return None
 
     def start(self) -> None:
-        """Begin, or begin again after a crash: read the disk, set the first timers."""
+        """Called at every start, also after a crash: read the disk, and set the first timers."""
 
     def crashed(self) -> None:
-        """Called after a crash, to free what Python would else collect at any time. Node calls have no effect."""
+        """Called after a crash, to release what the garbage collector would free at an unpredictable time.
+
+        Calls to the node have no effect here.
+        """
 
     def check(self) -> None:
-        """Assert the invariants of this node's state; run after each handler if the run checks them."""
+        """Assert the invariants of this node's state. Called after each handler if the run checks invariants."""
 
     def check_with_peers(self, peers: Mapping[NodeId, Any]) -> None:
         """Assert invariants that span servers; run after `check`, on the simulator only.
 
         Args:
-            peers: the actors of this service that run now, this one included. They are to be read, not changed.
+            peers: the running actors of this service, this one included. Read them, but don't change them.
         """
 
     def grows(self) -> Mapping[Growing, int]:
-        """Values that never decrease during an incarnation, by name; checked after each handler if the run does so."""
+        """Values that never decrease during an incarnation, by name. Checked after each handler, like `check`."""
         return {}
 
     def changed_parts(self) -> "Mapping[str, Actor]":
@@ -262,7 +276,7 @@ class Actor:
         return plain
 
     def restore(self, state: Mapping[str, Any]) -> None:
-        """Set the volatile state to a result of `state`; its inverse."""
+        """Set the volatile state from a result of `state`."""
         for name, kind in self.volatile.items():
             setattr(self, name, msgspec.convert(state[name], kind, strict=False))
 
@@ -279,14 +293,14 @@ def hook_of(actor: Actor, name: str) -> Callable[[], Any]:
 def _hook_in(kind: type[Actor], name: str) -> Callable[..., Any]:
     """The function of a class that `hook_of` calls."""
     for base in kind.__mro__:
-        own = vars(base).get(name)
-        if isinstance(own, FunctionType) and own.__code__.co_argcount - len(own.__defaults__ or ()) == 1:
-            return own
+        function = vars(base).get(name)
+        if isinstance(function, FunctionType) and function.__code__.co_argcount - len(function.__defaults__ or ()) == 1:
+            return function
     raise AttributeError(name)
 
 
 def invariant_hooks(kind: type[Actor]) -> dict[str, bool]:
-    """The methods in which a class states invariants -> whether a call runs it: not so with `async` or `yield`."""
+    """The invariant methods that a class overrides -> whether a call runs the body (not with `async` or `yield`)."""
     hooks = {name: _hook_in(kind, name) for name in ("check", "grows")} | {"check_with_peers": kind.check_with_peers}
     return {
         name: not (iscoroutinefunction(hook) or isgeneratorfunction(hook) or isasyncgenfunction(hook))

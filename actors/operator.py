@@ -1,19 +1,19 @@
-"""An operator's commands to any system, and the events that answer them: each command ends as done or refused.
+"""An operator's commands to any system, and the events that report their outcome: done or refused.
 
-A command is sent to several servers, perhaps more than once. All its copies carry the number that it has in the run.
+A command is sent to several servers, perhaps more than once. All its copies carry the same number, unique in the run.
 """
 
 from splitbrain.actors.message import Event, Message, NodeId
 
-ASK_EVERY_NS = 500_000_000  # between the copies of a command that is repeated
-ASKS = 20  # copies after the first
+ASK_EVERY_NS = 500_000_000  # the interval at which a command is resent
+ASKS = 20  # how many times it is resent
 
 ASK_AGAIN = "; ask again"
-"""The end of a reason for which only the copies so far are refused."""
+"""The suffix of a refusal's reason if the refusal is temporary: a later copy may be accepted."""
 
 
 class ChangeMembers(Message, frozen=True):
-    """Let `coming` join and `leaving` leave. Sent to all servers, perhaps more than once; carried out once.
+    """Add the nodes `coming` and remove the nodes `leaving`. Sent to all servers, perhaps repeatedly; executed once.
 
     If as many join as leave, each replaces the one at the same position.
     """
@@ -24,7 +24,7 @@ class ChangeMembers(Message, frozen=True):
 
 
 class CommandSaved(Event, frozen=True):
-    """The emitting node has an operator's command on its disk: the command must end, even if all servers restart."""
+    """The emitting node has saved an operator's command to disk: it must complete, even if all servers restart."""
 
     command: int
 
@@ -36,7 +36,7 @@ class CommandDone(Event, frozen=True):
 
 
 class CommandRefused(Event, frozen=True):
-    """The emitting node will not carry out an operator's command, and why. Another server may still do it."""
+    """The emitting node will not execute an operator's command, for `reason`. Another server may still execute it."""
 
     command: int
     reason: str

@@ -14,13 +14,13 @@ class Command(Message, frozen=True):
 
 
 class Request(Message, frozen=True):
-    """A client asks a server to carry out a command."""
+    """A caller's request that a server execute a command."""
 
     command: Command
 
 
 class TimedRequest(Request, frozen=True):
-    """A request with the time that its caller waits. The handler of `Request` takes it as well."""
+    """A request that says how much longer its caller will wait. The handler of `Request` receives it too."""
 
     left_ns: int
 
@@ -35,7 +35,7 @@ class Reply(Message, frozen=True):
 
 
 class Redirect(Message, frozen=True):
-    """The server did not take the command, which has no effect; `leader` is the one to ask, if known."""
+    """The server did not accept the command, which had no effect. `leader` is the server to try next, if known."""
 
     process: int
     serial: int
@@ -43,9 +43,9 @@ class Redirect(Message, frozen=True):
 
 
 class IncarnationRequest(TimedRequest, frozen=True):
-    """A request that only this incarnation of a service may carry out. A `TimedRequest` is for incarnation 0.
+    """A request that only the given incarnation of a server may execute. A `TimedRequest` is for incarnation 0.
 
-    A server forgets its answers when it restarts, so it must not take a copy of what an earlier incarnation has had.
+    A server forgets its replies when it restarts, so it must reject copies of requests sent to an earlier incarnation.
 
     Source: Birrell and Nelson, "Implementing remote procedure calls", 1984: a restarted server breaks all bindings.
     """
@@ -54,6 +54,6 @@ class IncarnationRequest(TimedRequest, frozen=True):
 
 
 class WrongIncarnation(Redirect, frozen=True):
-    """The request was for another incarnation than this one, which did not take it. The other one may have."""
+    """The request was addressed to another incarnation, which may have executed it. This `incarnation` did not."""
 
     incarnation: int

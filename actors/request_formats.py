@@ -7,12 +7,12 @@ import msgspec
 
 from splitbrain.actors.message import Value
 
-FIRST_BALANCE = 100  # of every account of the workload `transfers`
-CENTS = 100  # in each unit of the amounts that the workload `ledger` moves
+FIRST_BALANCE = 100  # the initial balance of every account in the workload `transfers`
+CENTS = 100  # cents per unit of the amounts that the workload `ledger` transfers
 
 
 class Append(NamedTuple):
-    """A request to append, without the name of the stream."""
+    """The value of a request to append events to a stream. The stream's name is not part of it."""
 
     expected: int | None  # the version that the stream must have; None: any
     name: str  # id of the request that it serves, such as 7.12; "": this request's. Each id appends only once
@@ -48,5 +48,5 @@ class Policy(NamedTuple):
 
 
 def size_of(keys: Sequence[str | None], values: Sequence[Value]) -> int:
-    """The bytes of some records, as they are sent."""
+    """The size of some records on the wire, in bytes."""
     return len(msgspec.msgpack.encode((keys, values)))

@@ -1,4 +1,4 @@
-"""Services: servers that answer requests by their functions, and call other services while they do.
+"""Services: servers that handle each request in a method, which may call other services.
 
     class Greeter(Service):
         async def on_greet(self, key):
@@ -33,9 +33,11 @@ __all__ = ["Busy", "Failed", "Refused", "Service", "ServiceSettings"]
 class Service(Actor):
     """A server whose functions are its methods `on_NAME(self, key)` or `on_NAME(self, key, value)`.
 
-    The return value is the answer. `raise Refused("sold out")` refuses, and promises that nothing was done. If the
-    failure of a call is not caught, the caller gets an indefinite error. The copies of a request get answers
-    that agree, but a retry runs the function again, unless that is listed in `at_most_once`.
+    The return value is the reply. `raise Refused("sold out")` refuses the request, and guarantees that it had no
+    effect.
+    If a function does not catch the failure of a call that it made, its caller gets an indefinite error. All copies of
+    a
+    request get consistent replies, but a retry runs the function again, unless the function is in `at_most_once`.
     """
 
     settings_type = ServiceSettings
@@ -43,7 +45,7 @@ class Service(Actor):
     retried_calls: ClassVar[tuple[str, ...]] = RETRIED_CALLS
     functions: ClassVar[Mapping[str, Function]] = {}
     at_most_once: ClassVar[Collection[str]] = ()  # functions that one incarnation does not run again for a retry
-    any_order: ClassVar[Collection[str]] = ()  # idempotent ones that also run after a later request of the caller
+    any_order: ClassVar[Collection[str]] = ()  # idempotent functions that run even after the caller's next request
     engine_type: ClassVar[type[ServiceEngine]] = ServiceEngine
     quick: ClassVar = compiled("splitbrain.actors.quick_service.QUICK") or {}
 
@@ -58,8 +60,8 @@ class Service(Actor):
             raise TypeError(f"{cls.__name__}: every service has a timer {taken!r} already; give yours another name")
         if iscoroutinefunction(vars(cls).get("start")):
             raise TypeError(f"{cls.__name__}: `start` can't wait; pass the code that waits to `self.spawn`")
-        own_init = vars(cls).get("__init__")
-        if isinstance(own_init, FunctionType) and own_init.__code__.co_argcount == 1:
+        init = vars(cls).get("__init__")
+        if isinstance(init, FunctionType) and init.__code__.co_argcount == 1:
             raise TypeError(f"{cls.__name__}: a service sets its attributes in `start`, not in `__init__`")
         cls.handlers = {**cls.handlers, **Service.handlers}
         cls.timers = {**cls.timers, **Service.timers}
@@ -69,7 +71,7 @@ class Service(Actor):
 
     @classmethod
     def settle_times(cls, settings: Any, duration_ns: int) -> SettleTimes:
-        """See `Actor.settle_times`: a call may be repeated after a pause."""
+        """Allow for a call that is retried after a pause."""
         return SettleTimes(after_fault_ns=2 * settings.retry_pause_ns)
 
     def __init__(self, node: Node, settings: ServiceSettings) -> None:
@@ -80,11 +82,11 @@ class Service(Actor):
 
     @property
     def request(self) -> Asked:
-        """The request that the running flow works for: its `name`, `client`, `command` and `until_ns`."""
-        asked: Asked | None = self._engine.flows.request
-        if asked is None:
+        """The request that the running flow serves, with its `name`, `client`, `command` and `until_ns`."""
+        request: Asked | None = self._engine.flows.request
+        if request is None:
             raise RuntimeError("no request is being answered here")
-        return asked
+        return request
 
     def call(
         self,
@@ -98,11 +100,11 @@ class Service(Actor):
     ) -> Promise:
         """Call another service now, and return a promise of the result, to `await` now or later.
 
-        Awaiting a failed call raises `Refused` if nothing was done, else `Failed`.
+        Awaiting a failed call raises `Refused` if it certainly had no effect, else `Failed`.
 
         Args:
-            to: the only server to ask; None: the leader, if there is one, else any, near ones first.
-            timeout_ns: how long to wait for the answer; 0: as the settings say.
+            to: the only server to call. By default the leader if it is known, else any server, preferably a near one.
+            timeout_ns: how long to wait for the reply; 0 for the `timeout` of the settings.
         """
         return self._engine.call(service, function, key, value, to=to, timeout_ns=timeout_ns)
 
@@ -111,7 +113,7 @@ class Service(Actor):
         return self._engine.spawn(steps)
 
     def sleep(self, time_ns: int, what: str = "time") -> Promise:
-        """Await this to let time pass. `what` labels the wait in traces, such as `disk read`."""
+        """A promise that is resolved after `time_ns`. `what` labels the wait in traces, such as `disk read`."""
         return self._engine.sleep(time_ns, what)
 
     def promise(self, what: str = "another request") -> Promise:
@@ -123,15 +125,15 @@ class Service(Actor):
         return Named(self._engine.flows, what=what)
 
     def first(self, promises: Sequence[Promise]) -> Promise:
-        """A promise of the first of these to succeed; if none does, of the last failure."""
+        """A promise of the first of `promises` to succeed. If all fail, it fails with the last failure."""
         return first_of(self._engine.flows, promises)
 
     def state(self) -> dict[str, Any]:
-        """The service's own attributes. Flows can't be saved, so a service can't be restored from this."""
+        """The attributes that the subclass has set. Flows can't be saved, so a service can't be restored from this."""
         return {name: shown(value) for name, value in vars(self).items() if name not in OWN}
 
     def crashed(self) -> None:
-        """See `Actor.crashed`: closes all flows, which runs their `finally` blocks."""
+        """Close all flows, which runs their `finally` blocks."""
         self._engine.flows.close()
 
     # Lambdas, because `Actor.__init_subclass__` would replace a named handler by a subclass's method of that name.
@@ -153,8 +155,10 @@ class Service(Actor):
 
 def _hides_a_table(kind: type[Service], name: str) -> bool:
     """Whether a method hides a class attribute or class method of `Actor`, such as `bounds`."""
-    every = vars(Actor)
-    return name in every and not isinstance(every[name], FunctionType) and isinstance(vars(kind)[name], FunctionType)
+    members = vars(Actor)
+    return (
+        name in members and not isinstance(members[name], FunctionType) and isinstance(vars(kind)[name], FunctionType)
+    )
 
 
 OWN = frozenset(("request", "call", "spawn", "sleep", "promise", "first", "node", "settings", "functions", "_engine"))

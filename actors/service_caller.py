@@ -18,8 +18,8 @@ from splitbrain.actors.settings import MS, SECOND, DurationNs, Settings
 from splitbrain.actors.workload import Retry
 
 FIRST_PROCESS = 1 << 40  # process numbers from here on belong to services, not to clients
-A_LIFE = 1 << 20  # process numbers in one block of a node's incarnation
-MOST_LIVES = 1 << 20  # incarnations of a node
+A_LIFE = 1 << 20  # process numbers in each block that an incarnation uses
+MOST_LIVES = 1 << 20  # the most incarnations of a node
 ATOMS = frozenset((int, str, type(None), float, bool))
 
 
@@ -34,18 +34,20 @@ class ServiceSettings(Settings, frozen=True):
     queue: int | None = None  # requests that may wait for a worker; one more is refused
 
     def problems(self) -> list[tuple[str, str]]:
-        found = [(name, "it must be above 0") for name in ("timeout_ns", "retry_pause_ns") if getattr(self, name) <= 0]
+        problems = [
+            (name, "it must be above 0") for name in ("timeout_ns", "retry_pause_ns") if getattr(self, name) <= 0
+        ]
         for name in ("connections", "workers"):
             if (getattr(self, name) or 1) < 1 or getattr(self, name) == 0:
-                found.append((name, "there must be 1 at least; leave it out for any number"))
+                problems.append((name, "there must be 1 at least; leave it out for any number"))
         if self.queue is not None and (self.workers is None or self.queue < 0):
-            wrong = "it needs `workers`, or no request waits" if self.workers is None else "it can't be below 0"
-            found.append(("queue", wrong))
-        return found
+            message = "it needs `workers`, or no request waits" if self.workers is None else "it can't be below 0"
+            problems.append(("queue", message))
+        return problems
 
 
 class Asked(msgspec.Struct):
-    """A request that a service is working on."""
+    """A request that a service has received and not yet answered."""
 
     client: NodeId
     command: Command
@@ -65,7 +67,7 @@ class Call(Slot):
     """A process that calls other services, with the promise of its open call."""
 
     promise: Any = None
-    asked: Asked | None = None  # the request that it is made for
+    asked: Asked | None = None  # the request on whose behalf it is made
     began_ns: int = 0  # when the service made the call, before any wait for a connection
 
 
@@ -78,8 +80,10 @@ class ServiceCaller(Caller):
         self.flows = flows
         self.idle: list[Call] = []
         self.connected: Counter[str] = Counter()  # open calls by service, if they are limited
-        self.unconnected: dict[str, deque[tuple[Call, int]]] = defaultdict(deque)  # calls that wait, with their serials
-        self.used = 0  # processes of this incarnation
+        self.unconnected: dict[str, deque[tuple[Call, int]]] = defaultdict(
+            deque
+        )  # (call, serial) awaiting a connection
+        self.used = 0  # process numbers that this incarnation has used
 
     def call(
         self,
@@ -102,10 +106,10 @@ class ServiceCaller(Caller):
         call.service, call.to, call.asked = service, NOBODY if to is None else to, self.flows.request
         call.began_ns = now_ns = self.node.monotonic_ns()
         call.until_ns = now_ns + (timeout_ns or self.settings.timeout_ns)
-        most = self.settings.connections
-        if most is None:
+        max_connections = self.settings.connections
+        if max_connections is None:
             self.leave(call, now_ns)
-        elif self.connected[service] < most:
+        elif self.connected[service] < max_connections:
             self.connected[service] += 1
             self.leave(call, now_ns)
         else:
@@ -115,7 +119,7 @@ class ServiceCaller(Caller):
         return promise
 
     def find(self, service: str) -> None:
-        """Look up the servers of a service that is asked for the first time."""
+        """Look up the servers of a service that is called for the first time."""
         if service not in self.node.services:
             raise LookupError(f"there is no service {service!r}; there are {', '.join(self.node.services)}")
         self.routes[service] = self.route_to(self.node.services[service])
@@ -131,26 +135,26 @@ class ServiceCaller(Caller):
 
     def tell(self, call: Call, waited_ns: int) -> None:
         """Emit `CallBegan` for a call."""
-        command, asked = call.open, call.asked
+        command, request = call.open, call.asked
         assert command is not None
-        cause, serial = (-1, 0) if asked is None else (asked.command.process, asked.command.serial)
+        cause, serial = (-1, 0) if request is None else (request.command.process, request.command.serial)
         began = CallBegan(
             command.process, cause, serial, call.service, command.function, command.key, command.value, waited_ns
         )
         self.node.emit(began)
 
     def new_call(self) -> Call:
-        """A process that has no call open."""
+        """Add a slot with a new process, which has no call open."""
         call = Call(self.new_process(len(self.slots)))
         self.slots.append(call)
         return call
 
     def new_process(self, place: int) -> int:
-        """A process number that no node has used in any incarnation."""
-        block, place_in_life = divmod(self.used, A_LIFE)
+        """A process number that no node has used in any incarnation, registered for the slot at index `place`."""
+        block, offset = divmod(self.used, A_LIFE)
         self.used += 1
-        life = block * MOST_LIVES + self.node.incarnation  # each further block lies above all incarnations' blocks
-        number = life * A_LIFE + place_in_life + 1
+        block_number = block * MOST_LIVES + self.node.incarnation  # above the earlier blocks of all incarnations
+        number = block_number * A_LIFE + offset + 1
         process = FIRST_PROCESS + number * len(self.node.regions) + self.node.id
         self.places[process] = place
         return process
@@ -173,7 +177,7 @@ class ServiceCaller(Caller):
         assert isinstance(slot, Call)
         super().end(slot, error, value)
         command = slot.open
-        if slot.attempts == 0:  # it waited for a connection all the time
+        if slot.attempts == 0:  # it timed out while waiting for a connection
             error = "busy: no-connection"
             self.tell(slot, self.node.monotonic_ns() - slot.began_ns)
         elif self.settings.connections is not None:
@@ -187,11 +191,11 @@ class ServiceCaller(Caller):
         if error == "no-such-function":
             assert isinstance(value, tuple)
             assert command is not None
-            there = ", ".join(map(str, value))
-            wrong = LookupError(f"{slot.service} has no function {command.function!r}; it has {there}")
+            available = ", ".join(map(str, value))
+            lookup_error = LookupError(f"{slot.service} has no function {command.function!r}; it has {available}")
             if not slot.promise.waiting:
-                raise wrong
-            slot.promise.end(why=wrong)  # raised where the call is awaited, which names the line
+                raise lookup_error
+            slot.promise.end(why=lookup_error)  # raised at the `await`, so that the traceback shows that line
         else:
             slot.promise.end(value, None if error is None else failure(error, value))
 
@@ -206,17 +210,17 @@ class ServiceCaller(Caller):
         self.connected[service] -= 1
 
     def due(self, waiting: list[Due], timer: str) -> list[tuple[int, int]]:
-        """See `Caller.due`. Entries of ended commands are dropped, so that no timer is set for them."""
-        now_ns, over, place = self.node.monotonic_ns(), [], 0
+        """Pop the due entries of a queue. Also drop those of ended commands, so that no timer is set for them."""
+        now_ns, expired, count = self.node.monotonic_ns(), [], 0
         for due_ns, process, serial in waiting:
             if self.slot_of(process, serial) is not None:
                 if due_ns > now_ns:
                     self.node.set_timer(timer, due_ns - now_ns)
                     break
-                over.append((process, serial))
-            place += 1
-        del waiting[:place]
-        return over
+                expired.append((process, serial))
+            count += 1
+        del waiting[:count]
+        return expired
 
 
 def plain(value: Any) -> Value:
@@ -225,7 +229,7 @@ def plain(value: Any) -> Value:
     if kind in ATOMS or (kind is tuple and ATOMS.issuperset(map(type, value))):  # such as the values of a batch
         return value  # type: ignore[no-any-return]
     if isinstance(value, list | tuple):
-        return tuple([one if type(one) in ATOMS else plain(one) for one in value])  # type: ignore[misc]
+        return tuple([item if type(item) in ATOMS else plain(item) for item in value])  # type: ignore[misc]
     if isinstance(value, str | int | float):
         return value
     hint = "; await it first" if isinstance(value, Promise) else ""

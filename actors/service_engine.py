@@ -25,7 +25,7 @@ class Function(NamedTuple):
 
     method: Callable[..., Any]
     takes_value: bool
-    waits: bool  # an `async def`
+    waits: bool  # whether it is an `async def`
 
 
 class FlowFailed(Event, frozen=True):
@@ -41,9 +41,9 @@ class Worked(Event, frozen=True):
     process: int
     serial: int
     function: str
-    waited_ns: int  # for the worker
+    waited_ns: int  # time spent waiting for the worker
     worked_ns: int
-    waiting: int = 0  # requests in the server's queue then
+    waiting: int = 0  # requests in the server's queue at that moment
 
 
 class ServiceEngine(ServiceCaller):
@@ -55,14 +55,14 @@ class ServiceEngine(ServiceCaller):
         self.functions = functions
         self.working = 0
         self.queued: deque[Asked] = deque()
-        self.incarnation = service.node.incarnation  # it takes only the requests that name this
+        self.incarnation = service.node.incarnation  # it accepts only requests addressed to this incarnation
         self.at_most_once: Collection[str] = getattr(service, "at_most_once", ())
         self.any_order: Collection[str] = getattr(service, "any_order", ())
         self.heard: dict[int, Copies] = {}  # process -> the copies of its last request
         self.silent = Idle[int, int](OLDEST_COPY_NS)
         self.may_refuse = settings.queue is not None
         self.protected = False  # whether overload protection is on: see `services/overload`
-        self.unheard: deque[tuple[int, Flow]] = deque()  # failed flows, and when to emit `FlowFailed` for them
+        self.unheard: deque[tuple[int, Flow]] = deque()  # (when to emit `FlowFailed`, a failed flow)
         self.sleeps: list[tuple[int, int, Promise]] = []
         self.slept = 0
         self.desk: Any = None  # the state of the compiled handlers: `quick_service.pyx`
@@ -70,23 +70,23 @@ class ServiceEngine(ServiceCaller):
     # requests
 
     def on_request(self, client: NodeId, request: Request) -> None:
-        """Work on a request, or let it wait for a worker."""
+        """Run a request, or queue it for a worker."""
         if self.is_for_another_incarnation(client, request):
             command = request.command
             self.node.send(client, WrongIncarnation(command.process, command.serial, self.node.id, self.incarnation))
             return
         now_ns = self.node.monotonic_ns()
         left_ns = request.left_ns if isinstance(request, TimedRequest) else FOREVER
-        asked = Asked(client, request.command, now_ns, now_ns + left_ns)
-        if not self.takes(asked, room=not self.may_refuse or self.has_room(asked)):
+        incoming = Asked(client, request.command, now_ns, now_ns + left_ns)
+        if not self.takes(incoming, room=not self.may_refuse or self.has_room(incoming)):
             return
         if self.settings.workers is None or self.working < self.settings.workers:
-            self.work(asked, now_ns)
+            self.work(incoming, now_ns)
         else:
-            self.queued.append(asked)
+            self.queued.append(incoming)
 
     def is_for_another_incarnation(self, client: NodeId, request: Request) -> bool:
-        """Whether a request names another incarnation. A server that builds its requests by hand names none."""
+        """Whether a request is addressed to another incarnation. A request that a server built by hand never is."""
         if isinstance(request, IncarnationRequest):
             return request.incarnation != self.incarnation
         if not self.incarnation or not isinstance(request, TimedRequest):
@@ -98,7 +98,7 @@ class ServiceEngine(ServiceCaller):
         return command.process < FIRST_PROCESS and any(client in servers for servers in self.node.services.values())
 
     def has_room(self, asked: Asked) -> bool:
-        """Whether a request may begin, or wait."""
+        """Whether a request can start at once, or fits in the queue."""
         workers, queue = self.settings.workers, self.settings.queue
         return queue is None or self.working < (workers or 0) or len(self.queued) < queue
 
@@ -124,14 +124,14 @@ class ServiceEngine(ServiceCaller):
         return room
 
     def forget_silent(self, now_ns: int) -> None:
-        """Forget the processes that have sent no new request for long."""
+        """Forget the processes that have sent no new request for `OLDEST_COPY_NS`."""
         if self.silent.next_ns is None or now_ns >= self.silent.next_ns:
             serials = {process: copies.command.serial for process, copies in self.heard.items()}
             for process in self.silent.found(serials, now_ns):
                 del self.heard[process]
 
     def shed(self, asked: Asked) -> None:
-        """Give up a pending request without running it. It is answered `busy` unless another copy was accepted."""
+        """Drop a pending request without running it. It is answered `busy` unless another copy was accepted."""
         copies = asked.copies
         assert copies is not None
         if copies.pending == 1 and copies.reply is None and self.heard.get(asked.command.process) is copies:
@@ -148,32 +148,32 @@ class ServiceEngine(ServiceCaller):
             return
         if self.settings.workers is not None:
             asked.began_ns = now_ns
-        given = (command.key, command.value) if function.takes_value else (command.key,)
+        arguments = (command.key, command.value) if function.takes_value else (command.key,)
         if function.waits:
             self.working += 1
-            flows.begin(function.method(service, *given), asked, answers=True)
+            flows.begin(function.method(service, *arguments), asked, answers=True)
             return
         value, error = None, None
-        before, flows.request = flows.request, asked
-        held = flows.hold()  # flows that it wakes resume after it
+        outer_request, flows.request = flows.request, asked
+        was_running = flows.hold()  # flows that it wakes resume after it
         try:
-            value = function.method(service, *given)
+            value = function.method(service, *arguments)
         except Failed as why:
             value, error = why.value, why.answer
-        flows.request = before
+        flows.request = outer_request
         self.answer(asked, value, error)
-        flows.let_go(held)
+        flows.let_go(was_running)
 
     def flow_ended(self, flow: Flow) -> None:
         """Called when a flow ends. If it ran a function, answer the caller and give the worker to the next request."""
-        why = flow.why
+        failure = flow.why
         if not flow.answers:
-            if isinstance(why, Failed) and not flow.waiting:
+            if isinstance(failure, Failed) and not flow.waiting:
                 self.unheard.append((self.node.monotonic_ns() + self.settings.timeout_ns, flow))
                 if len(self.unheard) == 1:
                     self.node.set_timer("unheard", self.settings.timeout_ns)
             return
-        self.answer(flow.request, flow.value, why.answer if isinstance(why, Failed) else None)
+        self.answer(flow.request, flow.value, failure.answer if isinstance(failure, Failed) else None)
         self.free_worker()
 
     def free_worker(self) -> None:
@@ -220,7 +220,7 @@ class ServiceEngine(ServiceCaller):
         self.node.send(asked.client, reply if asked.copies is None else asked.copies.settle(reply))
 
     def sendable(self, value: Any, function: str) -> Value:
-        """An answer as it is sent. Raises Misuse, with the line of the function, if it can't be."""
+        """A function's return value as it is sent. Raises Misuse, with the function's line, if it can't be sent."""
         try:
             return plain(value)
         except TypeError as error:
@@ -229,7 +229,7 @@ class ServiceEngine(ServiceCaller):
     # time
 
     def sleep(self, time_ns: int, what: str = "time") -> Promise:
-        """See `Service.sleep`. Raises TypeError for a float, which was probably meant as seconds."""
+        """A promise that is resolved after `time_ns`. Raises TypeError for a float, which probably means seconds."""
         if isinstance(time_ns, float):
             raise TypeError(f"sleep takes whole nanoseconds, and not {time_ns}: 50 ms are 50_000_000")
         promise, now_ns = Named(self.flows, what=what), self.node.monotonic_ns()
@@ -242,10 +242,10 @@ class ServiceEngine(ServiceCaller):
 
     def on_sleep(self) -> None:
         """End the sleeps that are due."""
-        now_ns, over = self.node.monotonic_ns(), 0
-        while over < len(self.sleeps) and self.sleeps[over][0] <= now_ns:
-            over += 1
-        done, self.sleeps = self.sleeps[:over], self.sleeps[over:]
+        now_ns, count = self.node.monotonic_ns(), 0
+        while count < len(self.sleeps) and self.sleeps[count][0] <= now_ns:
+            count += 1
+        done, self.sleeps = self.sleeps[:count], self.sleeps[count:]
         if self.sleeps:
             self.node.set_timer("sleep", self.sleeps[0][0] - now_ns)
         for _, _, promise in done:
@@ -262,11 +262,14 @@ def flows_of(node: Node, ended: Callable[[Flow], None]) -> Flows:
 
 
 def function_of(method: Callable[..., Any]) -> Function:
-    """The `Function` of a method. One with other arguments may be a timer's handler, so it fails only if called."""
+    """Describe a method as a `Function`.
+
+    A method with an unsuitable signature may be a timer's handler, so it raises an error only if a request calls it.
+    """
     code = method.__code__
-    takes, needs = code.co_argcount, code.co_argcount - len(method.__defaults__ or ())
-    if needs <= 3 and (takes >= 2 or code.co_flags & CO_VARARGS):
-        return Function(method, takes > 2, iscoroutinefunction(method))
+    accepted, required = code.co_argcount, code.co_argcount - len(method.__defaults__ or ())
+    if required <= 3 and (accepted >= 2 or code.co_flags & CO_VARARGS):
+        return Function(method, accepted > 2, iscoroutinefunction(method))
 
     def refuse(*_: Any) -> None:
         raise Misuse(f"a function takes a key, and perhaps a value: {method.__name__}(self, key, value)", method)
@@ -275,7 +278,7 @@ def function_of(method: Callable[..., Any]) -> Function:
 
 
 class Misuse(TypeError):
-    """A mistake in a service's function that shows outside its body; `place` is the function's source position."""
+    """A mistake in a service's function, detected outside its body. `place` is the function's source location."""
 
     def __init__(self, message: str, function: Callable[..., Any]) -> None:
         super().__init__(message)

@@ -1,8 +1,8 @@
 """Settings that an experiment file can name: plain frozen structs whose fields carry their unit.
 
-A system, a workload and a fault each declare one `Settings` subclass. Inside, a time is an integer in nanoseconds
-and its field ends in `_ns`; in a file the key goes without that ending and the value is a text with its unit
-(`election_timeout: 1s..2s` fills `election_timeout_ns`). The markers below select the text that a file must have.
+A system, a workload and a fault each declare one `Settings` subclass. In code, a time is an integer in nanoseconds,
+and its field ends in `_ns`. In a file, the key lacks that suffix and the value is a string with a unit
+(`election_timeout: 1s..2s` fills `election_timeout_ns`). The annotations below select the syntax that a file must use.
 """
 
 import math
@@ -41,7 +41,7 @@ class Most(NamedTuple):
 
 MAX_INT64 = (1 << 63) - 1
 
-Int64: TypeAlias = Annotated[int, Most(MAX_INT64)]  # for what compiled code, `islice` or a message takes
+Int64: TypeAlias = Annotated[int, Most(MAX_INT64)]  # for values passed to compiled code, `islice` or a message
 DurationNs: TypeAlias = Annotated[int, Unit.DURATION]
 """A setting that files write as `150ms` or `2s`; in nanoseconds. The key in files lacks the field's `_ns`."""
 DurationRangeNs: TypeAlias = Annotated[tuple[int, int], Unit.DURATION_RANGE]
@@ -71,11 +71,11 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
     """The base class of settings; a field without a default is required in files."""
 
     def problems(self) -> list[tuple[str, str]]:
-        """The errors in these values together, as (field, sentence with a remedy); empty if there are none."""
+        """Validate the values together. Returns: (field, message with a remedy) for each error."""
         return []
 
     def misfits(self, servers: int) -> list[tuple[str, str]]:
-        """Settings that don't fit this number of servers, in the form of `problems`; the run leaves them out."""
+        """The settings that don't fit this number of servers, in the format of `problems`. The run ignores them."""
         return []
 
 
@@ -83,7 +83,7 @@ Kind = TypeVar("Kind", bound=Settings)
 
 
 def planned_values(settings: Settings) -> dict[str, Any]:
-    """Settings as a plan holds them. JSON has no infinite number and no NaN, so those are texts."""
+    """Settings as a plan stores them. JSON has no infinity and no NaN, so those become strings."""
     values: dict[str, Any] = _mapped(msgspec.to_builtins(settings), float, lambda x: x if math.isfinite(x) else str(x))
     return values
 
@@ -106,7 +106,7 @@ def _mapped(value: Any, leaf: type, change: Callable[[Any], Any]) -> Any:
 
 
 def targets_in(settings: Settings) -> Iterator[tuple[str, str]]:
-    """Each target word in these settings, with its field."""
+    """Yield (field, word) for each word of the targets in these settings, such as `leader`."""
     for field, unit in _target_fields(type(settings)):
         value = getattr(settings, field) or ()
         words = value if unit is Unit.TARGET else (word for side in value for word in side)
@@ -120,7 +120,7 @@ def _target_fields(kind: type[Settings]) -> tuple[tuple[str, Unit], ...]:
 
 
 def _units(annotation: Any) -> tuple[Unit, ...]:
-    """The markers in an annotation, also of an optional field."""
+    """The `Unit` markers in an annotation, also inside an optional type."""
     if get_origin(annotation) is Annotated:
         return tuple(mark for mark in annotation.__metadata__ if isinstance(mark, Unit))
     return tuple(unit for part in get_args(annotation) for unit in _units(part))

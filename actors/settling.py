@@ -1,4 +1,4 @@
-"""Clients that only read during the last stretch of a run, so that work in progress can finish."""
+"""Clients that only read during the last part of a run, so that work in progress can finish."""
 
 from typing import Any, ClassVar
 
@@ -9,12 +9,12 @@ from splitbrain.actors.workload import Call, Workload
 
 
 class SettlingWorkload(Workload, frozen=True):
-    """A workload whose last stretch, `settle`, is reads only."""
+    """A workload that only reads during the last `settle` of the run."""
 
     settle_ns: DurationNs = 0
 
     def settled_call(self, number: int) -> Call:
-        """The read with this number in the last stretch."""
+        """The read with this number in the settling period."""
         raise NotImplementedError
 
     def problems(self) -> list[tuple[str, str]]:
@@ -38,7 +38,7 @@ class SettlingClient(Client):
         return workload.settled_call(self.settled_number())
 
     def settles(self, workload: SettlingWorkload) -> bool:
-        """Whether the last stretch has begun."""
+        """Whether the settling period has begun."""
         return self.node.monotonic_ns() >= self.stop_ns - workload.settle_ns
 
     def settled_number(self) -> int:

@@ -7,11 +7,11 @@ from typing import Any, TypeAlias
 from splitbrain.actors.flow import First, Flow, Flows, Named, Promise, Steps
 
 Waited: TypeAlias = Callable[[int, int, str, str, int], None]
-"""Callback after each wait: the request's process and serial, the wait's label, its place in the code, start in ns."""
+"""Called after each wait with the request's process and serial, the wait's label, its code location and start in ns."""
 
 
 class WatchedFlows(Flows):
-    """Runs the flows of a node whose messages are recorded. The flows behave as without it."""
+    """Runs the flows of a node whose messages are recorded, and reports their waits. Their behaviour is unchanged."""
 
     __slots__ = ("clock", "told")
 
@@ -26,25 +26,25 @@ class WatchedFlows(Flows):
 
 
 class WatchedSteps:
-    """Wraps the coroutine that answers a request, and reports each wait. Calls are left out: they have own events."""
+    """Wraps the coroutine that answers a request, and reports each wait, except for calls, which emit events."""
 
     def __init__(self, steps: Any, request: Any, flows: WatchedFlows) -> None:
         self._steps = steps
         self._command = request.command
         self._flows = flows
         self._since_ns = 0
-        self._what = self._where = ""
+        self._label = self._location = ""
         self.__qualname__: str = steps.__qualname__
         self.close = steps.close
 
     def send(self, value: None) -> Promise:
         """Run up to the next `await`."""
-        if self._what:
-            self._flows.told(self._command.process, self._command.serial, self._what, self._where, self._since_ns)
+        if self._label:
+            self._flows.told(self._command.process, self._command.serial, self._label, self._location, self._since_ns)
         promise: Promise = self._steps.send(value)
-        self._what = what_of(promise)
-        if self._what:
-            self._where, self._since_ns = place_of(self._steps), self._flows.clock()
+        self._label = what_of(promise)
+        if self._label:
+            self._location, self._since_ns = place_of(self._steps), self._flows.clock()
         return promise
 
 
@@ -58,7 +58,7 @@ def what_of(promise: Promise) -> str:
 
 
 def place_of(steps: Any) -> str:
-    """The innermost `async def` that waits, such as `Cores.work`."""
+    """The name of the innermost `async def` that is waiting, such as `Cores.work`."""
     while iscoroutine(inner := steps.cr_await):
         steps = inner
     return str(steps.__qualname__)

@@ -22,18 +22,18 @@ class Call(NamedTuple):
 
 
 class Phase(Settings, frozen=True):
-    """A stretch of a workload with a rate of its own."""
+    """A period of a workload with a constant rate."""
 
     for_ns: DurationNs
     rate: Rate
 
     def problems(self) -> list[tuple[str, str]]:
-        found = []
+        problems = []
         if self.for_ns <= 0:
-            found.append(("for_ns", "a phase's duration must be above 0"))
+            problems.append(("for_ns", "a phase's duration must be above 0"))
         if self.rate <= 0:
-            found.append(("rate", "a rate must be above 0"))
-        return found
+            problems.append(("rate", "a rate must be above 0"))
+        return problems
 
 
 class Retry(Settings, frozen=True):
@@ -46,23 +46,23 @@ class Retry(Settings, frozen=True):
     budget: Share | None = None  # retries earned per successful operation, plus 10 at first; none: no limit
 
     def problems(self) -> list[tuple[str, str]]:
-        found = []
+        problems = []
         if self.budget is not None and self.budget <= 0:
-            found.append(("budget", "it must be above 0; for no retries at all say attempts: 1"))
+            problems.append(("budget", "it must be above 0; for no retries at all say attempts: 1"))
         if not 1 <= self.attempts <= _MAX_ATTEMPTS:
-            found.append(("attempts", f"there are from 1 to {_MAX_ATTEMPTS} attempts"))
+            problems.append(("attempts", f"there are from 1 to {_MAX_ATTEMPTS} attempts"))
         if self.after_ns <= 0:
-            found.append(("after_ns", "a wait must be above 0"))
+            problems.append(("after_ns", "a wait must be above 0"))
         if not 1 <= self.backoff <= _MAX_BACKOFF:
-            found.append(("backoff", f"a backoff lies between 1 and {_MAX_BACKOFF}"))
-        return found
+            problems.append(("backoff", f"a backoff lies between 1 and {_MAX_BACKOFF}"))
+        return problems
 
 
 class Workload(Settings, frozen=True):
     """The base class of workloads, which add their fields and `call`."""
 
     functions: ClassVar[tuple[str, ...]] = ()  # the functions that it may call
-    model: ClassVar[str] = "kv"  # the meaning of these, for checkers that name it in `Checker.models`
+    model: ClassVar[str] = "kv"  # the model of these functions; checkers list it in `Checker.models`
 
     clients: Annotated[int, Most(MAX_CLIENTS)] = 10  # processes in total, spread over the regions in turn
     rate: Rate | None = None  # operations a second of the whole workload; without it the loop is closed
@@ -73,28 +73,31 @@ class Workload(Settings, frozen=True):
     phases: tuple[Phase, ...] = ()  # rates over time, in place of rate; the last one stays
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
-        """The next operation. `unique` is a new number in this run; `seen`: the last value by key."""
+        """Choose the next operation. `unique` is an integer unique in this run; `seen` is the last result by key."""
         raise NotImplementedError
 
     def final_calls(self) -> Iterable[Call]:
-        """The reads that show all that `call` may have written. With `final` in the file, each goes to each server."""
+        """The reads that cover everything that `call` may have written.
+
+        With `final` in the experiment file, each of them is sent to each server at the end of the run.
+        """
         return ()
 
     def problems(self) -> list[tuple[str, str]]:
-        found = []
+        problems = []
         if not 1 <= self.clients <= MAX_CLIENTS:
-            found.append(("clients", f"{self.clients:,} clients; there are from 1 to {MAX_CLIENTS:,}"))
+            problems.append(("clients", f"{self.clients:,} clients; there are from 1 to {MAX_CLIENTS:,}"))
         if self.rate is not None and self.rate <= 0:
-            found.append(("rate", "a rate must be above 0; leave it out for a closed loop"))
+            problems.append(("rate", "a rate must be above 0; leave it out for a closed loop"))
         if self.timeout_ns <= 0:
-            found.append(("timeout_ns", "a time-out must be above 0"))
+            problems.append(("timeout_ns", "a time-out must be above 0"))
         if self.retry_pause_ns <= 0:
-            found.append(("retry_pause_ns", "a pause must be above 0"))
+            problems.append(("retry_pause_ns", "a pause must be above 0"))
         if self.phases and self.rate is not None:
-            found.append(("rate", "the phases set the rate; leave this one out"))
+            problems.append(("rate", "the phases set the rate; leave this one out"))
         if self.retry.attempts > 1 and self.retry.after_ns >= self.timeout_ns:
-            found.append(("retry.after_ns", "it must be below the time-out, at which a client gives up"))
-        return found
+            problems.append(("retry.after_ns", "it must be below the time-out, at which a client gives up"))
+        return problems
 
     @property
     def is_open(self) -> bool:
@@ -103,9 +106,9 @@ class Workload(Settings, frozen=True):
 
     @property
     def takes_turns(self) -> bool:
-        """Whether an open loop spreads its operations evenly over its processes, and does not reuse the first idle one.
+        """Whether an open loop spreads its operations evenly over its processes, instead of reusing the first idle one.
 
-        The holder of a lock is a process, so only calls of different processes test it.
+        A lock is held by a process, so only calls from different processes test it.
         """
         return not LOCKING.isdisjoint((*self.functions, *(getattr(self, "mix", None) or ())))
 

@@ -1,10 +1,10 @@
 """Fault injection: which faults hit a run, and when. Read `schedule.py` first, then `controller.py`.
 
 schedule    the steps of a file's `chaos:`
-controller  carries out the steps, and heals all faults at the end
+controller  executes the steps, and heals all faults at the end
 targets     the words that name nodes in a step
 conditions  the conditions that a step can wait for
 faults/     the table of faults, one file each
 mixes/      named schedules
-zoo/        systems with one mistake each, which checkers must catch
+zoo/        mutants: systems with one bug each, which checkers must catch
 """

@@ -1,7 +1,7 @@
-"""An agenda of tasks: generators that wait for a time, a condition, or another task's end.
+"""A scheduler for tasks: generators that wait for a time, a condition, or another task's end.
 
-A task yields what it waits for, and is sent the moment when that happened: the planned time, or the time of the event
-that made the condition true. So a late wake-up does not delay later steps. At equal times, heals run first.
+A task yields what it waits for, and is resumed with the time at which that happened: the planned time, or the time of
+the event that made the condition true. So a late wake-up does not delay later steps. At equal times, heals run first.
 """
 
 import heapq
@@ -17,11 +17,11 @@ class At(NamedTuple):
 
     time_ns: int
     heals: bool = False  # whether the task heals a fault then
-    late_ns: int = 0  # delay of this entry; later ones wait for it too, and stay after it
+    late_ns: int = 0  # extra delay of this entry; later entries stay behind it
 
 
 class Seen(NamedTuple):
-    """Wait until a test holds, at most up to a time."""
+    """Wait until a condition holds, or until the deadline."""
 
     test: Test
     deadline_ns: int
@@ -34,16 +34,16 @@ class Ended(NamedTuple):
 
 
 class Done(NamedTuple):
-    """Wait until all of these tasks are over."""
+    """Wait until all of these tasks have finished."""
 
     tasks: "tuple[Task, ...]"
 
 
 Wait: TypeAlias = At | Seen | Ended | Done
 Moment = int
-"""When a wait was over, in ns since the start."""
+"""The time at which a wait ended, in ns since the start of the run."""
 TaskSteps: TypeAlias = Generator[Wait, "Moment | None", Moment]
-"""Is sent None if a `Seen` timed out; returns the moment of its end."""
+"""A task's generator. It receives None if a wait for a condition timed out, and returns the time of its end."""
 
 
 class Task:
@@ -52,7 +52,7 @@ class Task:
     def __init__(self, steps: TaskSteps) -> None:
         self.steps = steps
         self.wait: Wait | None = None
-        self.turn = 0  # counts its waits: entries of earlier ones are stale
+        self.turn = 0  # counts its waits; heap entries of earlier waits are stale
         self.over = False
 
 
@@ -79,7 +79,7 @@ class Agenda:
         self._heap: list[Entry] = []
         self._order = 0
         self._watching: list[Task] = []
-        self._waiting: list[Task] = []  # for the end of others
+        self._waiting: list[Task] = []  # tasks that wait for other tasks to end
 
     def due_ns(self) -> int | None:
         """When the next task is due."""
@@ -114,7 +114,7 @@ class Agenda:
                 self._push(task, view.now_ns, no_heal=True)
 
     def ended(self, name: str, time_ns: int) -> None:
-        """Wake the tasks that wait for the end of this one."""
+        """Wake the tasks that wait for the end of the task called `name`."""
         for task in list(self._waiting):
             if isinstance(task.wait, Ended) and task.wait.name == name:
                 self._waiting.remove(task)
@@ -137,7 +137,7 @@ class Agenda:
         if task in self._watching:
             self._watching.remove(task)
         try:
-            # A generator that has not begun can be sent nothing but None.
+            # A generator that has not started accepts only None.
             task.wait = next(task.steps) if task.wait is None else task.steps.send(moment)
         except StopIteration as stop:
             task.over = True

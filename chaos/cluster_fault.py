@@ -1,7 +1,7 @@
-"""The base class of faults that change a cluster's members: without an end in the file, the change stays.
+"""The base class of faults that change a cluster's membership. If the step has no end, the change is permanent.
 
-Like an operator, the fault repeats its request for a while, since servers may be down or without a leader. It repeats
-the request that takes the change back as well.
+Like an operator, the fault resends its request for a while, since servers may be down or without a leader. It also
+resends the request that reverts the change.
 """
 
 from collections.abc import Callable, Iterator
@@ -15,7 +15,7 @@ from splitbrain.cluster.control import Control
 
 
 class ClusterFault(Fault, kw_only=True, frozen=True):
-    """Changes the members while it lasts, or for good without an end. A subclass names those that join and leave."""
+    """Changes the membership until it is healed, if ever. A subclass chooses the nodes that join and leave."""
 
     cuts: ClassVar = False
 
@@ -27,20 +27,20 @@ class ClusterFault(Fault, kw_only=True, frozen=True):
         raise NotImplementedError
 
     def detail(self, control: Control, change: ChangeMembers) -> str:
-        """The fault in words."""
+        """A description of the change, for the fault's record."""
         raise NotImplementedError
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
         change = control.numbered(self.change(control, resolve))
         back = ChangeMembers(change.leaving, change.coming)
-        return_them = control.leave_out(() if change.coming else change.leaving)
+        include_again = control.leave_out(() if change.coming else change.leaving)
         servers = control.topology.fellows((*change.leaving, *change.coming))
         control.deliver(servers, change)
 
         def heal() -> None:
             nonlocal back
-            back = control.numbered(back)  # numbered now: the higher number is the later command
-            return_them()
+            back = control.numbered(back)  # numbered only now, because a higher number means a later command
+            include_again()
             control.deliver(servers, back)
 
         return Injected(
@@ -53,7 +53,7 @@ class ClusterFault(Fault, kw_only=True, frozen=True):
 
 
 def ask_again(control: Control, servers: tuple[NodeId, ...], change: Callable[[], ChangeMembers]) -> Iterator[int]:
-    """Repeat a request for some seconds."""
+    """Resend a request at intervals for some seconds; yields each wait in ns."""
     for _ in range(ASKS):
         yield ASK_EVERY_NS
         control.deliver(servers, change())

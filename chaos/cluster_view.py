@@ -19,25 +19,25 @@ class ClusterView:
         self.topology = topology
         self.now_ns = 0  # the time of the last event
         self.node: NodeId | None = None  # the node that emitted it
-        self.members: tuple[NodeId, ...] = ()  # of a group
+        self.members: tuple[NodeId, ...] = ()  # only in a group's view: its servers
         self.event_counts: dict[str, int] = {}  # number of events, by class name
-        self.leaders: list[NodeId] = []  # nodes that believe they lead, the last elected at the end
+        self.leaders: list[NodeId] = []  # nodes that believe they are leader, most recently elected last
         self.elections = self.changes = 0  # a change: the elected node differs from the previous one
         self.elected: NodeId | None = None  # the last elected leader
-        self.candidacies = self.followings = 0  # a following: a server enters a term that another one began
+        self.candidacies = self.followings = 0  # a following: a server enters a term that another server began
         self._terms: dict[NodeId, int] = {}  # the last term that each server has emitted since its start
         self.term = 0
         self.crashes = self.recoveries = 0
-        self.invoked = self.failed = 0  # operations that began; operations that ended without an answer of the state
+        self.invoked = self.failed = 0  # operations that began; operations that ended unanswered
         self.ended = 0
         self.waiting: dict[NodeId, int] = {}  # arrivals without a free client, by client node
         self.committed: dict[NodeId, int] = {}
-        self.heard: dict[NodeId, int] = {}  # number of events of each server
+        self.heard: dict[NodeId, int] = {}  # number of events by server, without role changes, starts and stops
         self.last: dict[str, Event] = {}  # the last event of each other kind, by class name
-        self._reached: list[tuple[int, int]] = []  # (commit index, when a server was first there), growing
+        self._reached: list[tuple[int, int]] = []  # (commit index, when the first server reached it), ascending
         several = len(topology.services) > 1 and not topology.focus
-        self.groups: dict[int, ClusterView] = {}  # of a service with many groups, each as far as its events show it
-        self._leading: Counter[NodeId] = Counter()  # of how many groups each server is the leader
+        self.groups: dict[int, ClusterView] = {}  # one view per group, for a service with many groups
+        self._leading: Counter[NodeId] = Counter()  # how many groups each server leads
         self._services = {name: ClusterView(topology.only(name)) for name in topology.services} if several else {}
 
     def of(self, service: str) -> "ClusterView":
@@ -90,7 +90,7 @@ class ClusterView:
         return (max(self.heard, key=lambda node: (self.heard[node], -node)),) if self.heard else ()
 
     def field_value(self, kind: str, field: str) -> float:
-        """A field of the last event of a kind that any node emitted; nan if there was none, or it is no number."""
+        """A field of the last event of a kind that any node emitted; nan if there was none, or it is not a number."""
         value = getattr(self.last.get(kind), field, None)
         return value if isinstance(value, int | float) else float("nan")
 

@@ -1,10 +1,10 @@
-"""Conditions that a schedule may wait for: a few sentences, and comparisons of what was observed with a number.
+"""Conditions that a schedule may wait for: fixed phrases, and comparisons of an observed value with a number.
 
 leader changes · leader elected · no leader · node stands · node leads · node follows · node crashes · node recovers
 each MembersChanged
 term > 5 · queue > 1000 · open >= 50 · failed > 10 · commit >= 100 · lag > 2s · Committed.index >= 100
 
-With several services, a condition on one of them is written so: leader changes of db · crashes of db > 2.
+With several services, a condition on one of them is written as: leader changes of db · crashes of db > 2.
 """
 
 import operator
@@ -25,7 +25,9 @@ GAUGES: dict[str, Callable[[ClusterView], float]] = {
     "elections": lambda view: view.elections,
     "lag": lambda view: view.lag_ns(),
 }
-"""What can be compared. `queue`: arrivals that wait for a free client; `open`: operations that are under way;
+"""The values that a condition can compare.
+
+`queue`: arrivals that wait for a free client; `open`: operations that are under way;
 `lag`: for how long the slowest server has lacked an entry that another committed. `Event.field` is the last value
 of that field of an event that any node emitted."""
 
@@ -47,19 +49,22 @@ _COMPARISON = re.compile(r"([A-Za-z_]\w*(?:\.\w+)?)\s*(>=|<=|==|!=|>|<)\s*(\d+(?
 
 
 class MalformedCondition(ValueError):
-    """A text that is no condition. The message names it and the known ones."""
+    """A string that is not a valid condition. The message quotes it, and lists the valid ones."""
 
 
 Test: TypeAlias = Callable[[ClusterView], bool]
 """Called after each event: returns whether the condition has just become true."""
 
 Watch: TypeAlias = Callable[[ClusterView, bool], Test]
-"""Starts a test from the present view. The second argument: whether a state that holds already counts as becoming true.
-It does when a step begins to wait, and does not when the step has just acted on it."""
+"""Creates a test from the current view.
+
+The second argument is whether a state that already holds counts as becoming true: it does when a step begins to wait,
+but not when the step has just acted on that state.
+"""
 
 
 def parse(text: str) -> Watch:
-    """Read a condition. `leader changes`, `node crashes`, `node recovers` and `each ...` are true at each such event.
+    """Parse a condition. `leader changes`, `node crashes`, `node recovers` and `each ...` are true at each such event.
 
     Raises: MalformedCondition.
     """
@@ -69,10 +74,10 @@ def parse(text: str) -> Watch:
 
 
 def parted(text: str) -> tuple[str, str | None]:
-    """A condition without its `of SERVICE`, and that service; None: all of them."""
+    """Split a condition into the part without `of SERVICE`, and that service; None if it names no service."""
     words = " ".join(text.split())
-    found = _OF.fullmatch(words)
-    return (words, None) if found is None else (found[1] + found[3], found[2])
+    match = _OF.fullmatch(words)
+    return (words, None) if match is None else (match[1] + match[3], match[2])
 
 
 def event_of(text: str) -> str | None:
@@ -94,11 +99,11 @@ def _watch(words: str, text: str) -> Watch:
         return WATCHES[words]
     if each := _EACH.fullmatch(words):
         kind = each[1]
-        return _moment(lambda view: view.event_counts.get(kind, 0))
+        return _on_increase(lambda view: view.event_counts.get(kind, 0))
     match = _COMPARISON.fullmatch(words)
     if match is None:
-        known = ", ".join(WATCHES)
-        raise MalformedCondition(f"{text!r} is no condition; write one of {known}, each EVENT, or such as term > 5")
+        phrases = ", ".join(WATCHES)
+        raise MalformedCondition(f"{text!r} is no condition; write one of {phrases}, each EVENT, or such as term > 5")
     name, comparison, number, unit = match.groups()
     gauge = _gauge(name)
     if unit not in UNITS_NS or (unit and name != "lag"):
@@ -106,7 +111,7 @@ def _watch(words: str, text: str) -> Watch:
     if name == "lag" and not unit:
         raise MalformedCondition(f"{text!r}: a lag needs a unit, such as lag > 2s")
     limit, compare = float(number) * UNITS_NS[unit], COMPARISONS[comparison]
-    return _state(lambda view: compare(gauge(view), limit))
+    return _on_transition(lambda view: compare(gauge(view), limit))
 
 
 def subject_of(text: str) -> tuple[str, str] | None:
@@ -137,8 +142,8 @@ def _gauge(name: str) -> Callable[[ClusterView], float]:
     return GAUGES[name]
 
 
-def _state(holds: Callable[[ClusterView], bool]) -> Watch:
-    """A condition on a state: it becomes true when the state begins."""
+def _on_transition(holds: Callable[[ClusterView], bool]) -> Watch:
+    """A condition on a state: it fires when `holds` changes from false to true."""
 
     def watch(start: ClusterView, at_once: bool) -> Test:
         before = not at_once and holds(start)
@@ -153,8 +158,8 @@ def _state(holds: Callable[[ClusterView], bool]) -> Watch:
     return watch
 
 
-def _moment(count: Callable[[ClusterView], int]) -> Watch:
-    """A condition on an event: it becomes true each time that its count grows."""
+def _on_increase(count: Callable[[ClusterView], int]) -> Watch:
+    """A condition on an event: it fires each time that `count` grows."""
 
     def watch(start: ClusterView, _: bool) -> Test:
         known = count(start)
@@ -170,18 +175,17 @@ def _moment(count: Callable[[ClusterView], int]) -> Watch:
 
 
 WATCHES: dict[str, Watch] = {
-    "leader changes": _moment(lambda view: view.changes),
-    "leader elected": _state(lambda view: view.leader is not None),
-    "no leader": _state(lambda view: bool(view.elections) and view.leader is None),
-    "node stands": _moment(lambda view: view.candidacies),
-    "node leads": _moment(lambda view: view.elections),
-    "node follows": _moment(lambda view: view.followings),
-    "node crashes": _moment(lambda view: view.crashes),
-    "node recovers": _moment(lambda view: view.recoveries),
+    "leader changes": _on_increase(lambda view: view.changes),
+    "leader elected": _on_transition(lambda view: view.leader is not None),
+    "no leader": _on_transition(lambda view: bool(view.elections) and view.leader is None),
+    "node stands": _on_increase(lambda view: view.candidacies),
+    "node leads": _on_increase(lambda view: view.elections),
+    "node follows": _on_increase(lambda view: view.followings),
+    "node crashes": _on_increase(lambda view: view.crashes),
+    "node recovers": _on_increase(lambda view: view.recoveries),
 }
-"""Condition -> its watch. `leader changes`: another leader than the last is elected. `node leads`: a node wins an
-election, even if it led before. `node stands`: a node is a candidate. `node follows`: a node enters a term that another
-one began; most often it votes in it."""
+"""Condition -> its watch. `CONDITIONS` describes each of them.
+"""
 
 CONDITIONS: dict[str, str] = {
     "leader changes": "another server is elected than the last time",
@@ -203,7 +207,7 @@ CONDITIONS: dict[str, str] = {
     "failed > 10": "operations that ended without an answer of the state",
     "EVENT.FIELD > 100": "a field of the last event of this kind, such as Committed.index > 100",
 }
-"""Condition -> what it waits for. It becomes true when that begins, or each time that it happens."""
+"""Condition -> its description for users. A condition fires when its state begins, or each time its event happens."""
 
 OF_ROLES = frozenset((*WATCHES, "each RoleChanged", "each NodeStarted", "each NodeStopped"))
 """Conditions that need only the roles, starts and stops of nodes; all others need every event."""

@@ -1,7 +1,7 @@
-"""The chaos controller: carries out a schedule, heals every fault that it injected, and records both.
+"""The chaos controller: executes a schedule, heals every fault that it injected, and records both.
 
-It uses only levers and observed events, so the same controller runs on both fabrics. Each step is a task of the agenda;
-each kind of step has one generator.
+It uses only the fault primitives of `Control` and observed events, so the same controller runs on both fabrics. Each
+step is a task of the agenda; each kind of step has one generator.
 """
 
 from collections.abc import Callable, Iterator
@@ -46,12 +46,12 @@ ANY = "any event"
 class Draw(NamedTuple):
     """One occurrence of a step."""
 
-    name: str  # unique in its step: 2.0.1 is the second repeat in the first of the block's third
+    name: str  # unique within its step, such as 2.0.1: the occurrence, then the repeat at each level of nesting
     teller: NodeId | None = None  # the node that emitted the event that the step waited for
 
 
 class Controller(Director):
-    """Carries out a schedule."""
+    """Executes a schedule."""
 
     over = False  # whether a stop condition was seen, or the final reads are done: the run ends now
 
@@ -66,8 +66,11 @@ class Controller(Director):
         events: tuple[type[Event], ...] = (),
         final: FinalPhase | None = None,
     ) -> None:
-        """Args:
-        events: the event types of the run's nodes, if known; those that no step waits for then need not be observed.
+        """Create the controller for one run.
+
+        Args:
+            events: the event types of the run's nodes, if known; those that no step waits for then need not be
+                observed.
         """
         self._steps = keyed(steps)
         self._seed = seed
@@ -81,7 +84,7 @@ class Controller(Director):
         self._late_ns = 0  # delay of the whole schedule, if the steady state came late
         self._in_force: dict[int, Injected] = {}
         self._staying: set[int] = set()  # injections whose effects outlast the run
-        self._commands: dict[int, CommandGiven] = {}  # injection -> the operator's command that it was
+        self._commands: dict[int, CommandGiven] = {}  # injection -> the operator's command that it sent
 
     @property
     def watches(self) -> tuple[type[Event], ...] | None:
@@ -100,7 +103,7 @@ class Controller(Director):
     # called by a fabric: see `splitbrain.cluster.director.Director`
 
     def begin(self, control: Control, record: Callable[[Event], None]) -> None:
-        """Store the levers, and start the tasks of all steps."""
+        """Store the control, and start the tasks of all steps."""
         self._control = control
         self._record = record
         self._view = ClusterView(control.topology)
@@ -116,20 +119,20 @@ class Controller(Director):
         return self._agenda.due_ns()
 
     def advance(self, now_ns: int) -> None:
-        """Do all that is due."""
+        """Run all tasks that are due."""
         self._agenda.advance(now_ns)
 
     def observe(self, node: NodeId, event: Event, time_ns: int = 0) -> None:
-        """Note an event of a node; steps that waited for it are due now."""
+        """Observe an event of a node, and wake the steps that waited for it."""
         self._view.observe(node, event, time_ns)
         if self._final is not None:
             self._final.observe(node, event)
         self._agenda.look(self._view)
 
     def finish(self, now_ns: int) -> None:
-        """Heal all faults in force, the last injected first, and inject nothing more. A final phase begins.
+        """Heal all active faults in reverse order, stop injecting, and begin the final phase if there is one.
 
-        A command that is given now can't end in time, so none is recorded.
+        An operator's command that is sent now can't complete in time, so none is recorded.
         """
         self._agenda.clear()
         self._commands.clear()
@@ -150,10 +153,10 @@ class Controller(Director):
         self.over = True
         return end_ns
 
-    # when: one task for each step
+    # triggers: one task for each step
 
     def _begin_steps(self, now_ns: int = 0) -> None:
-        """Start the tasks of all steps. If the first was due before now, delay all by the same time."""
+        """Start the tasks of all steps. If the first is already overdue, delay all of them by that much."""
         due = [tuple(occurrences(step, seed=self._seed, duration_ns=self._duration_ns)) for step in self._steps]
         self._late_ns = max(0, now_ns - min((time.at_ns for times in due for time in times), default=now_ns))
         for step, times in zip(self._steps, due, strict=True):
@@ -166,28 +169,28 @@ class Controller(Director):
                 self._agenda.begin(self._carry_out(step, Draw(str(time.number)), at_ns, time.for_ns), at_ns)
 
     def _when(self, step: Step, text: str) -> TaskSteps:
-        """Begin when a condition becomes true; `count` times, by default once."""
+        """Run a step when a condition becomes true; `count` times, by default once."""
         deadline_ns = NEVER_NS if step.timeout_ns is None else step.timeout_ns
         watch, now_ns = parse(text), self._view.now_ns
-        teller: NodeId | None = None
+        emitter: NodeId | None = None
         test: Test
 
         def test_and_note_node(view: ClusterView) -> bool:
-            nonlocal teller
-            teller = view.node
+            nonlocal emitter
+            emitter = view.node
             return test(view)
 
         for number in range(step.count or 1):
-            test, teller = watch(self._view, not number), None
+            test, emitter = watch(self._view, not number), None
             seen_ns = self._view.now_ns if test(self._view) else (yield Seen(test_and_note_node, deadline_ns))
             if seen_ns is None:
                 self._record(FaultSkipped(step.name, deadline_ns, f"not seen in time: {text}"))
                 return deadline_ns
-            now_ns = yield from self._carry_out(step, Draw(str(number), teller), seen_ns, step.for_ns)
+            now_ns = yield from self._carry_out(step, Draw(str(number), emitter), seen_ns, step.for_ns)
         return now_ns
 
     def _after(self, step: Step, name: str) -> TaskSteps:
-        """Begin whenever another step has ended."""
+        """Run a step whenever the step called `name` has ended."""
         for number in count():
             now_ns = yield Ended(name)
             assert now_ns is not None
@@ -210,18 +213,18 @@ class Controller(Director):
         self.over = True
         return seen_ns or 0
 
-    # what: a fault, a block or a wait
+    # actions: a fault, a block or a wait
 
     def _carry_out(self, step: Step, draw: Draw, now_ns: int, for_ns: int | None) -> TaskSteps:
-        """Carry out all repeats of a step in turn, then wake the steps that wait for its end. Returns the end."""
+        """Run all repeats of a step in turn, then wake the steps that wait for its end. Returns the end time."""
         for repeat in range(step.repeat):
-            here = draw._replace(name=f"{draw.name}.{repeat}") if step.repeat > 1 else draw
-            if not self._happens(step, here):
+            repeat_draw = draw._replace(name=f"{draw.name}.{repeat}") if step.repeat > 1 else draw
+            if not self._happens(step, repeat_draw):
                 self._record(FaultSkipped(step.name, now_ns, "it was drawn not to happen"))
             elif fault := fault_of(step):
-                now_ns = yield from self._inject_and_heal(step, fault, here, now_ns, for_ns)
+                now_ns = yield from self._inject_and_heal(step, fault, repeat_draw, now_ns, for_ns)
             else:
-                now_ns = yield from self._block(step, here, now_ns)
+                now_ns = yield from self._block(step, repeat_draw, now_ns)
         if step.label:
             self._agenda.ended(step.label, now_ns)
         return now_ns
@@ -232,7 +235,7 @@ class Controller(Director):
         return stream(self._seed, "chaos", step.key, "happens", draw.name).random() < step.probability
 
     def _block(self, step: Step, draw: Draw, now_ns: int) -> TaskSteps:
-        """Carry out a block: steps one after another, steps at once, or a wait."""
+        """Run a block: steps in sequence, steps in parallel, or a wait."""
         if step.wait_ns is not None:
             now_ns += step.wait_ns
             yield At(now_ns)
@@ -251,7 +254,7 @@ class Controller(Director):
         injection = self._inject(step, fault, draw, planned_ns)
         if injection is None:
             return now_ns
-        # On real machines levers take a while: a fault's duration counts from when it is in force.
+        # On real machines an injection takes a while: a fault's duration counts from when it is in effect.
         late_ns = max(0, self._control.now_ns - now_ns)
         now_ns += late_ns
         if fault.is_momentary:
@@ -267,7 +270,7 @@ class Controller(Director):
         return end_ns
 
     def _until_end(self, step: Step, now_ns: int, for_ns: int | None, *, late_ns: int) -> TaskSteps:
-        """Wait for a fault's end by the schedule; the fault began `late_ns` too late."""
+        """Wait until the schedule ends a fault, which began `late_ns` late."""
         if step.until is not None:
             limit_ns = NEVER_NS if for_ns is None else now_ns + for_ns
             seen_ns = yield Seen(parse(step.until)(self._view, False), limit_ns)
@@ -280,25 +283,25 @@ class Controller(Director):
         return end_ns
 
     def _until_all_are_up(self, now_ns: int) -> TaskSteps:
-        """Wait for servers whose processes are still starting: else too many would be down."""
+        """Wait for servers whose processes are still starting; otherwise too many would be down at once."""
         for after_ns in until_up(self._control, tuple(self._control.topology.servers)):
             now_ns += after_ns
             yield At(now_ns)
         return now_ns
 
     def _inject(self, step: Step, fault: Fault, draw: Draw, planned_ns: int) -> int | None:
-        """Start a fault now. Returns the number of the injection; None if it had no target."""
-        # Named by step and occurrence: removing another fault changes no draw of this one.
+        """Inject a fault now. Returns the number of the injection; None if the fault was skipped."""
+        # The stream is named by step and occurrence, so removing another fault changes no draw of this one.
         rng = stream(self._seed, "chaos", step.key, draw.name)
-        takes_down, most, teller = fault.takes_down, step.max_affected, draw.teller
-        aim = Aim(self._control, self._view, rng, takes_down=takes_down, max_affected=most, teller=teller)
+        takes_down, max_affected, emitter = fault.takes_down, step.max_affected, draw.teller
+        resolver = Aim(self._control, self._view, rng, takes_down=takes_down, max_affected=max_affected, teller=emitter)
         injection = self._injections
         try:
             with self._control.injecting(injection):
-                injected: object = fault.inject(self._control, aim, rng)
+                injected: object = fault.inject(self._control, resolver, rng)
         except NotInjected as reason:
-            empty = isinstance(reason, NobodyToHit) and not step.allow_empty
-            self._record(FaultSkipped(step.name, planned_ns, str(reason), error=empty))
+            is_error = isinstance(reason, NobodyToHit) and not step.allow_empty
+            self._record(FaultSkipped(step.name, planned_ns, str(reason), error=is_error))
             return None
         if not isinstance(injected, Injected):
             raise WrongFault(place_of(type(fault)) or step.name)
@@ -312,7 +315,7 @@ class Controller(Director):
         return injection
 
     def _course(self, injection: int, fault: Fault, now_ns: int) -> TaskSteps:
-        """Carry out a fault's moves, until it is healed or has made them all."""
+        """Run the actions of a multi-step fault (`Injected.moves`), until it is healed or they are exhausted."""
         injected = self._in_force.get(injection)
         if injected is None or injected.moves is None:
             return now_ns
@@ -323,7 +326,7 @@ class Controller(Director):
         return now_ns
 
     def _move(self, injection: int, moves: Iterator[int], now_ns: int, going_on: Callable[[], bool]) -> TaskSteps:
-        """Make the moves one by one, while `going_on` returns True."""
+        """Run the actions of `moves` one by one, with the waits that it yields, while `going_on` returns True."""
         while going_on():
             with self._control.injecting(injection):
                 after_ns = next(moves, None)
@@ -348,15 +351,15 @@ class Controller(Director):
 
 
 def _waits_for(step: Step) -> set[str]:
-    """The events that a step, or one inside it, needs beside those on roles; ANY if it may be all of them."""
-    found = set().union(*map(_waits_for, (*step.sequence, *step.together)))
+    """The events that a step or its children need besides role changes; ANY if they may need all."""
+    events = set().union(*map(_waits_for, (*step.sequence, *step.together)))
     for text in (step.when, step.until):
         if text and parted(text)[0] not in OF_ROLES:
-            found.add(event_of(text) or ANY)
+            events.add(event_of(text) or ANY)
     fault = fault_of(step)
     if fault is not None and any(HOTTEST in word.split() for _, word in targets_in(fault)):
-        found.add(ANY)
-    return found
+        events.add(ANY)
+    return events
 
 
 def _stops(step: Step) -> bool:

@@ -1,4 +1,4 @@
-"""The base class of faults: settings from a file, and an injection that returns its cure."""
+"""The base class of faults: settings from a file, and an `inject` method that returns the call that heals."""
 
 from collections.abc import Iterator
 from random import Random
@@ -13,11 +13,11 @@ from splitbrain.cluster.control import Control, Heal
 
 
 class NotInjected(Exception):
-    """A fault can't be injected at this moment; the controller records the reason and goes on."""
+    """Raised if a fault can't be injected at this moment; the controller records the reason and continues."""
 
 
 class NobodyToHit(NotInjected):
-    """A target word has no node at this moment, such as `leader` during an election."""
+    """A target matches no node at this moment, such as `leader` during an election."""
 
 
 class TooManyDown(NotInjected):
@@ -25,54 +25,59 @@ class TooManyDown(NotInjected):
 
 
 class WrongFault(TypeError):
-    """`inject` of a user's own fault class returned something else than `Injected`."""
+    """The `inject` method of a user-defined fault returned something other than `Injected`."""
 
     def __str__(self) -> str:
         return f"{self.args[0]}: inject returns no splitbrain.faults.Injected"
 
 
 class Injected(msgspec.Struct, frozen=True):
-    """A fault in force: the nodes that it hit, a description, and the call that ends it.
+    """An active fault: the nodes that it affects, a description, and the function that heals it.
 
-    A fault in several steps has `moves`: an iterator that makes a step and returns the time in ns to wait for the next.
-    Healing ends the moves wherever they are.
+    A multi-step fault also has `moves`: an iterator that performs one action on each `next`, and yields the time in ns
+    to
+    wait before the following one. Once the fault is healed, the iterator is not advanced any more.
     """
 
     nodes: tuple[int, ...]
     detail: str
     heal: Heal
     moves: Iterator[int] | None = None
-    mending: Iterator[int] | None = None  # moves that go on after the heal, while the run does
+    mending: Iterator[int] | None = None  # like `moves`, but runs after the heal, until the run ends
 
 
 class Resolve(Protocol):
-    """Resolves a fault's targets, by what the controller has observed so far."""
+    """Resolves a fault's targets to nodes, from what the controller has observed so far."""
 
     def __call__(self, words: tuple[str, ...], /) -> tuple[int, ...]:
-        """Target words -> node ids. Raises NotInjected."""
+        """The ids of the nodes that a `Target` selects now. Raises NotInjected if there are none, or too many."""
 
     def may_fall(self, nodes: tuple[int, ...], /) -> bool:
-        """Whether these may go down now, besides those that are down: for faults that take nodes down one by one."""
+        """Whether these nodes may go down now, in addition to those that are down; for faults that go node by node."""
 
 
 class Fault(Settings, frozen=True):
-    """One kind of fault. A subclass adds its fields and `inject`; its file's name is its name in FAULTS."""
+    """One kind of fault. A subclass adds its settings as fields, and implements `inject`.
+
+    A built-in fault has the same name in experiment files as its module.
+    """
 
     takes_down: ClassVar[bool] = False  # whether its nodes send no answers while it lasts
-    stops: ClassVar[bool] = False  # whether it stops nodes, which start anew: on Ray a process is kept ready for them
+    stops: ClassVar[bool] = False  # whether it stops and restarts nodes; Ray then keeps a spare process ready
     is_momentary: ClassVar[bool] = False  # whether it is over as soon as it is injected
-    ends_with_its_moves: ClassVar[bool] = False  # whether it is over after its last move
+    ends_with_its_moves: ClassVar[bool] = False  # whether it is over once `Injected.moves` is exhausted
     stays: ClassVar[bool] = False  # whether its effect stays if the schedule names no end
     cuts: ClassVar[bool] = True  # whether it cuts off messages, operations or nodes
-    asks: ClassVar[tuple[type[Message], ...]] = ()  # its messages to servers; the system must have handlers for them
+    asks: ClassVar[tuple[type[Message], ...]] = ()  # the messages that it sends; the system must handle them
 
-    # For checkers and metrics. The defaults excuse most; a subclass of a built-in fault starts from them again.
+    # For checkers and metrics. The defaults are lenient about late and lost requests. A subclass of a built-in fault
+    # does not inherit that fault's values: it starts from these defaults.
     delays_work: ClassVar[bool] = True  # whether work may be late while it lasts, so that a read then proves no loss
     loses_requests: ClassVar[bool] = True  # whether a request or its reply may never arrive
     repeats_messages: ClassVar[bool] = False  # whether a message may arrive twice
     loses_saved_data: ClassVar[bool] = False  # whether its nodes may lose what they had synced to disk
 
-    # As above, but read only from the rows of FAULTS.
+    # Also for checkers and metrics, but read only from the faults listed in FAULTS.
     is_on_links: ClassVar[bool] = False  # whether it impairs only links, so that its nodes may still answer
     is_intermittent: ClassVar[bool] = False  # whether some messages of its nodes get lost, and others arrive
     is_plain_outage: ClassVar[bool] = False  # whether its nodes, and no others, are silent exactly until the heal
@@ -84,13 +89,13 @@ class Fault(Settings, frozen=True):
     stretches_work: ClassVar[bool] = False  # whether it changes the working times that its nodes measure
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
-        """Start the fault now. Raises NotInjected, such as if it has no target now."""
+        """Start the fault now. Raises NotInjected if that is impossible, for example because it has no target."""
         raise NotImplementedError
 
     def moves_ns(self, hit: int) -> int:
-        """How long all its moves take on `hit` servers, if it ends with them; for the timeline of a plan."""
+        """How long `Injected.moves` takes on `hit` servers, if `ends_with_its_moves`; for the timeline of a plan."""
         return 0
 
     def lacks(self, system: type[Actor]) -> str | None:
-        """Why this fault can't hit a system, as the end of a sentence after the system's name; None if it can."""
+        """Why a system doesn't support this fault, as a phrase that follows the system's name; None if it does."""
         return None if set(self.asks) <= set(system.handlers) else "obeys no such request"

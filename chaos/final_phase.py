@@ -1,8 +1,8 @@
 """The final phase of a run: heal, wait, read.
 
-It follows `duration`. The controller heals all faults, and clients start no more operations. Their open ones end within
-the longest time-out. Then the system gets the wait, and then clients make their workloads' final calls at each server.
-The run ends when all of these have succeeded, or after the phase's time-out.
+It follows `duration`. The controller heals all faults, and clients start no more operations. Open operations end within
+the longest time-out. Then the system has `wait` to settle, and clients make their workloads' final calls at each
+server. The run ends when all of these have succeeded, or after the phase's time-out.
 
 Source: the final generator of Jepsen's tests (github.com/jepsen-io/jepsen), as Maelstrom uses it.
 """
@@ -21,7 +21,7 @@ from splitbrain.cluster.journal import FinalPhaseEntered
 
 
 class FinalSettings(msgspec.Struct, frozen=True, kw_only=True):
-    """The key `final` of a file, as a plan has it."""
+    """The key `final` of an experiment file, as a plan stores it."""
 
     wait_ns: int
     timeout_ns: int  # of all final reads together
@@ -33,7 +33,7 @@ class FinalSettings(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class FinalPhase:
-    """Leads the clients through the phase, for the controller."""
+    """Runs the final phase on behalf of the controller."""
 
     watches = (FinalPhaseEntered, FinalReadsLeft)
 
@@ -56,7 +56,7 @@ class FinalPhase:
 
     def begin(self, control: Control, record: Callable[[Event], None]) -> None:
         """Stop the workloads. All faults that have an end must be healed already."""
-        control.release_nodes()  # a fault that stays, such as an upgrade, may be in the middle of a restart
+        control.release_nodes()  # a permanent fault, such as an upgrade, may be in the middle of a restart
         control.deliver(tuple(self._readers), StopOperations())
         record(FinalPhaseEntered("heal"))
 

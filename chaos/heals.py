@@ -1,4 +1,7 @@
-"""Building blocks for faults with several steps: ending the fault undoes every step that it began."""
+"""Building blocks for multi-step faults: healing the fault undoes every step that it began.
+
+The generators here are parts of an `Injected.moves`: they yield the times to wait, in ns.
+"""
 
 from collections.abc import Callable, Iterable, Iterator
 
@@ -7,38 +10,38 @@ from splitbrain.actors.settings import MS
 from splitbrain.chaos.fault import Resolve
 from splitbrain.cluster.control import Control, Heal
 
-LOOK_EVERY_NS = 20 * MS  # whether a node is up, or may go down
+LOOK_EVERY_NS = 20 * MS  # how often to check whether a node is up, or may go down
 
 
 class Heals:
-    """Keeps the cure (the undo call) of each step. Each may also be called earlier; a second call does nothing."""
+    """Collects the heal function of each step. Each may also be called earlier; a second call does nothing."""
 
     def __init__(self) -> None:
-        self._cures: list[Heal] = []
+        self._heals: list[Heal] = []
         self._over = False
 
     def begin(self, cure: Heal) -> Heal:
-        """Add the cure of a step that has begun."""
+        """Add the heal function of a step that has begun, and return it. After `end` it is called at once."""
         if self._over:
             cure()
-        self._cures.append(cure)
+        self._heals.append(cure)
         return cure
 
     def end(self) -> None:
-        """Undo all steps, the last first."""
+        """Undo all steps, in reverse order."""
         self._over = True
-        while self._cures:
-            self._cures.pop()()
+        while self._heals:
+            self._heals.pop()()
 
 
 def until_may_fall(resolve: Resolve, nodes: tuple[NodeId, ...]) -> Iterator[int]:
-    """Moves that wait while too many servers would be down, with those of other faults."""
+    """Wait until `nodes` may go down without exceeding the limit, counting servers that other faults took down."""
     while not resolve.may_fall(nodes):
         yield LOOK_EVERY_NS
 
 
 def until_up(control: Control, nodes: tuple[NodeId, ...]) -> Iterator[int]:
-    """Moves that wait until nodes have started: a process takes a while."""
+    """Wait until `nodes` have started: on Ray a process takes a while."""
     while any(map(control.is_starting, nodes)):
         yield LOOK_EVERY_NS
 
@@ -52,10 +55,10 @@ def restart_in_turn(
     down_ns: int,
     pause_ns: int,
 ) -> Iterator[int]:
-    """Moves that restart one node after another: each once it may be down and the one before is up.
+    """Restart nodes one after another, each once it may go down and the previous one is up.
 
     Args:
-        stop: takes a node down; its cure brings it back.
+        stop: takes a node down, and returns the function that restarts it.
     """
     for node in nodes:
         yield from until_may_fall(resolve, (node,))

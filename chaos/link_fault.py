@@ -15,7 +15,7 @@ ONE_WAY = {"both": "", "in": ", incoming", "out": ", outgoing"}
 class LinkFault(Fault, frozen=True):
     """A fault on the links between `nodes` and all other nodes, servers and clients, or only `peers`.
 
-    `direction` is seen from the nodes: out affects what they send, in what they receive.
+    `direction` is relative to `nodes`: `out` affects what they send, `in` what they receive.
     """
 
     is_on_links: ClassVar = True
@@ -25,11 +25,11 @@ class LinkFault(Fault, frozen=True):
     peers: Target | None = None
 
     def rule(self, sources: tuple[int, ...], targets: tuple[int, ...]) -> LinkRule:
-        """What happens on a link from one of the sources to one of the targets."""
+        """The rule for the links from `sources` to `targets`."""
         raise NotImplementedError
 
     def detail(self) -> str:
-        """The fault in words, without its nodes."""
+        """A description of the fault, without its nodes."""
         raise NotImplementedError
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
@@ -37,14 +37,14 @@ class LinkFault(Fault, frozen=True):
         peers = (*control.topology.servers, *control.topology.clients)
         if self.peers is not None:
             peers = resolve(self.peers)
-        rules = [self.rule(*ways) for ways in self._ways(nodes, peers)]
+        rules = [self.rule(*ways) for ways in self._directions(nodes, peers)]
         return Injected(
             nodes,
-            f"{control.topology.names(nodes)} {self.detail()}{ONE_WAY[self.direction]}{self._with(peers, control)}",
+            f"{control.topology.names(nodes)} {self.detail()}{ONE_WAY[self.direction]}{self._suffix(peers, control)}",
             control.lay(tuple(rules)),
         )
 
-    def _ways(self, nodes: Nodes, peers: Nodes) -> Iterator[tuple[Nodes, Nodes]]:
+    def _directions(self, nodes: Nodes, peers: Nodes) -> Iterator[tuple[Nodes, Nodes]]:
         """(sources, targets) of the links, each link only once: two rules on a link would both apply."""
         if self.direction != "in":
             yield nodes, peers
@@ -55,6 +55,6 @@ class LinkFault(Fault, frozen=True):
             if rest := tuple(node for node in nodes if node not in peers):
                 yield tuple(node for node in peers if node in nodes), rest
 
-    def _with(self, peers: tuple[int, ...], control: Control) -> str:
+    def _suffix(self, peers: tuple[int, ...], control: Control) -> str:
         """The end of the description that names the peers, if the fault has any."""
         return "" if self.peers is None else f" with {control.topology.names(peers)}"

@@ -14,11 +14,11 @@ class LoadFault(Fault, kw_only=True, frozen=True):
     cuts: ClassVar = False
 
     def load(self) -> Load:
-        """The load that clients must make."""
+        """The change to the clients' load."""
         raise NotImplementedError
 
     def detail(self) -> str:
-        """The fault in words."""
+        """A description of the fault."""
         raise NotImplementedError
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:

@@ -1,6 +1,6 @@
-"""A controller that takes further steps while the run goes on, and lists what it is going to do.
+"""A controller that accepts further steps during the run, and lists its upcoming actions.
 
-A step that is added at a moment when nothing else is due is carried out as if the schedule had always had it.
+A step that is added at a moment when nothing else is due runs as if it had always been in the schedule.
 """
 
 from collections.abc import Callable, Iterator
@@ -14,7 +14,7 @@ from splitbrain.chaos.schedule import NEVER_NS, Steady, Step, keyed
 
 
 class Upcoming(NamedTuple):
-    """Something that the controller is going to do."""
+    """An upcoming action of the controller."""
 
     time_ns: int | None  # None: when a condition holds, or another step has ended
     action: Literal["inject", "heal", "continue"]
@@ -22,15 +22,15 @@ class Upcoming(NamedTuple):
 
 
 class Purpose(NamedTuple):
-    """What a task is for."""
+    """The step that a task belongs to, and the task's role in it."""
 
     step: Step
     kind: Literal["timed", "conditional", "moves"]
-    injection: int | None = None  # moves end when this is healed
+    injection: int | None = None  # the task ends when this injection is healed
 
 
 class OpenAgenda(Agenda):
-    """An agenda that shows its tasks, and can cancel one."""
+    """An agenda that exposes its tasks, and can cancel one."""
 
     running: Task  # the task that was resumed last
 
@@ -54,7 +54,7 @@ class OpenAgenda(Agenda):
 
 
 class ManualController(Controller):
-    """Carries out a schedule, and the steps and heals that its caller adds."""
+    """Executes a schedule, and the steps and heals that its caller adds."""
 
     _agenda: OpenAgenda
 
@@ -70,7 +70,7 @@ class ManualController(Controller):
 
     @property
     def late_ns(self) -> int:
-        """How much later than its time in the schedule a step is carried out, because the steady state came late."""
+        """How much later than scheduled the steps run, because the steady state came late."""
         return self._late_ns
 
     @property
@@ -79,7 +79,7 @@ class ManualController(Controller):
         return self._view.leader
 
     def due_ns(self) -> int:
-        """As a controller's, but never None: each moment at which a call is scheduled must leave one in the heap."""
+        """When the next task is due; NEVER_NS instead of None, so that the simulator always has a call scheduled."""
         due_ns = super().due_ns()
         return NEVER_NS if due_ns is None else due_ns
 
@@ -103,7 +103,7 @@ class ManualController(Controller):
         self._agenda.begin(heal(), now_ns)
 
     def upcoming(self) -> list[Upcoming]:
-        """The injections, moves and heals to come, in order; those without a time last."""
+        """The upcoming injections, actions of multi-step faults and heals, in order; those without a time last."""
         entries, end_ns = self._agenda.entries(), self._duration_ns
         ending = {self._origins[injection][1]: injection for injection in self._in_force if injection in self._ending}
         listed = [upcoming for entry in entries for upcoming in self._of_entry(entry, ending.get(entry.task))]
@@ -115,7 +115,7 @@ class ManualController(Controller):
         return sorted(listed, key=lambda upcoming: NEVER_NS if upcoming.time_ns is None else upcoming.time_ns)
 
     def _of_entry(self, entry: Entry, heals: int | None) -> Iterator[Upcoming]:
-        """What a wake-up is for, if that happens before the workload's end; `heals`: the injection that it ends."""
+        """The action of a wake-up, if it is due before the workload ends. `heals` is the injection that it ends."""
         task, purpose, is_in_time = entry.task, self._purposes.get(entry.task.steps), entry.due_ns < self._duration_ns
         if heals is not None:
             at_the_end_ns = None if entry.timed_out else self._duration_ns
@@ -136,7 +136,7 @@ class ManualController(Controller):
             return purpose.injection is None or purpose.injection in self._in_force
         return purpose.step.fault is None or purpose.step.repeat > 1
 
-    # the controller's tasks, each noted with its purpose
+    # the controller's tasks, each registered with its purpose
 
     def _noted(self, steps: TaskSteps, purpose: Purpose) -> TaskSteps:
         self._purposes[steps] = purpose

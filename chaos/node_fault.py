@@ -20,11 +20,11 @@ class NodeFault(Fault, kw_only=True, frozen=True):
         return self.ailment()
 
     def ailment(self) -> NodeImpairments:
-        """`impairments`, by its name in faults written for release 0.1."""
+        """An alias of `impairments`, which faults written for release 0.1 override."""
         return self.impairments()
 
     def detail(self) -> str:
-        """The fault in words, without its nodes."""
+        """A description of the fault, without its nodes."""
         raise NotImplementedError
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
@@ -35,7 +35,7 @@ class NodeFault(Fault, kw_only=True, frozen=True):
 
 
 def _then_revive(lift: Heal, control: Control, nodes: tuple[int, ...]) -> Heal:
-    """Stop what still runs before the fault is lifted: nothing is written in between."""
+    """A heal that crashes the nodes, lifts the impairment and restarts them, so that nothing is written in between."""
 
     def heal() -> None:
         start = control.crash(nodes)

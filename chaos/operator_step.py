@@ -1,6 +1,6 @@
 """The base class of an operator's commands: messages to the servers, without a heal.
 
-The message goes to all servers of the service that it names, and those that don't lead pass it on. Its effect stays
+The message goes to all servers of the service that it names, and followers forward it to the leader. Its effect stays
 when the step is over.
 """
 
@@ -15,7 +15,7 @@ from splitbrain.chaos.fault import Fault, Injected, Resolve
 from splitbrain.cluster.control import Control
 
 Meaning: TypeAlias = Callable[[tuple[str, ...]], tuple[NodeId, ...]]
-"""Target words -> node ids; within one step the same words always mean the same servers."""
+"""Resolves a target to node ids, with a cache: within one step the same target always selects the same servers."""
 
 
 class OperatorStep(Fault, kw_only=True, frozen=True):
@@ -30,7 +30,7 @@ class OperatorStep(Fault, kw_only=True, frozen=True):
         raise NotImplementedError
 
     def detail(self, control: Control, meaning: Meaning) -> str:
-        """The step in words."""
+        """A description of the step."""
         raise NotImplementedError
 
     def told(self, control: Control, meaning: Meaning) -> tuple[NodeId, ...]:

@@ -18,19 +18,19 @@ def roll_out(
     pause_ns: DurationNs,
     detail: str,
 ) -> Injected:
-    """Restart nodes in turn with a change that lasts through restarts; the heal takes it back in the same way."""
-    cures = Heals()
+    """Restart nodes in turn with a change that survives restarts; the heal reverts it in the same way."""
+    heals = Heals()
     changed: list[NodeId] = []
 
-    def there(node: NodeId) -> Heal:
-        start = cures.begin(control.crash((node,)))
-        cures.begin(control.impair((node,), change))
+    def apply(node: NodeId) -> Heal:
+        start = heals.begin(control.crash((node,)))
+        heals.begin(control.impair((node,), change))
         changed.append(node)
         return start
 
-    def back(node: NodeId) -> Heal:
+    def revert(node: NodeId) -> Heal:
         return control.crash((node,))
 
-    moves = restart_in_turn(control, resolve, nodes, there, down_ns=down_ns, pause_ns=pause_ns)
-    mending = restart_in_turn(control, resolve, changed, back, down_ns=0, pause_ns=pause_ns)
-    return Injected(nodes, f"{control.topology.names(nodes)} {detail}", cures.end, moves=moves, mending=mending)
+    moves = restart_in_turn(control, resolve, nodes, apply, down_ns=down_ns, pause_ns=pause_ns)
+    mending = restart_in_turn(control, resolve, changed, revert, down_ns=0, pause_ns=pause_ns)
+    return Injected(nodes, f"{control.topology.names(nodes)} {detail}", heals.end, moves=moves, mending=mending)

@@ -1,8 +1,9 @@
-"""A schedule: steps, each with a time, an action and a duration.
+"""A schedule: steps, each with a trigger, an action and a duration.
 
-What: one fault, or steps one after another (`sequence`) or at once (`together`), or nothing for a while (`wait`).
-When, on the top level: at a time, at intervals, at random, when a condition is observed, or after another step. A
-step inside a block begins when its turn comes. How long: `for` a time, `until` a time or a condition; else to the end.
+The action is one fault, several steps in `sequence` or `together`, or a `wait`.
+A top-level step starts at a time, at intervals, at random, when a condition is observed, or after another step. A step
+inside a block starts when its turn comes.
+A fault lasts `for` a time, `until` a time or a condition, or else to the end of the run.
 """
 
 from collections.abc import Iterable, Iterator
@@ -22,7 +23,7 @@ NEVER_NS = 1 << 62
 
 
 class Step(msgspec.Struct, frozen=True, omit_defaults=True):
-    """One step, as a plan holds it and the controller carries it out.
+    """One step, as a plan stores it and the controller executes it.
 
     Most fields are keys of the file: documents take a key's description from the comment behind its field, and its
     values from the field's type. `splitbrain.experiments.spec.schedule` has the keys that differ.
@@ -33,13 +34,13 @@ class Step(msgspec.Struct, frozen=True, omit_defaults=True):
     """
 
     fault: str | None = None  # its name in FAULTS, or path/to/file.py:ClassName; None: a block or a wait
-    settings: Any = {}  # the fault's by name, as in a plan; or the fault itself
+    settings: Any = {}  # the fault's settings as a dict, as in a plan; or the `Fault` itself
     at_ns: DurationNs | None = None  # inject it once, at this time
     every_ns: DurationNs | None = None  # inject it at this time and its multiples
     for_ns: DurationNs | None = None  # heal it this long after it began; else at the end
     label: str = ""  # its name in the file
-    key: str = ""  # names its random draws, so that removing another step changes none; else its place
-    jitter_ns: int = 0  # each time of `every` is delayed by a drawn part of this
+    key: str = ""  # names its random streams, so that removing another step changes none; by default its index
+    jitter_ns: int = 0  # each time of `every` is delayed by a random part of this
     count: Annotated[int, Meta(ge=1)] | None = None  # how often at most; with when: once by default
     between_ns: int | None = None  # random: the mean time from the last heal to the next injection
     heal_ns: int | None = None  # random: the mean time to the heal
@@ -49,9 +50,9 @@ class Step(msgspec.Struct, frozen=True, omit_defaults=True):
     until_ns: int | None = None  # heal it at this time of the run
     until: str | None = None  # heal it when this condition becomes true
     probability: Share = msgspec.field(default_factory=lambda: 1.0)  # the chance that it happens, drawn each time
-    repeat: Annotated[int, Meta(ge=1, le=100_000)] = 1  # how often the step is carried out in a row
+    repeat: Annotated[int, Meta(ge=1, le=100_000)] = 1  # how many times in a row the step runs
     max_affected: int | None = None  # servers that may be down together with those that this step hits
-    allow_empty: bool = False  # whether it may have no target, or not be carried out; else that is an error
+    allow_empty: bool = False  # whether it may have no target, or be refused; otherwise that is an error
     sequence: tuple["Step", ...] = ()
     together: tuple["Step", ...] = ()
     wait_ns: DurationNs | None = None  # do nothing for this long
@@ -74,7 +75,7 @@ def every_step(steps: Iterable[Step]) -> Iterator[Step]:
 def fault_of(step: Step) -> Fault | None:
     """The fault of a step, made from its settings; None for a block or a wait.
 
-    Raises: KeyError for an unknown fault, NoSuchClass for a place that holds none, msgspec.ValidationError for
+    Raises: KeyError for an unknown fault, NoSuchClass for a bad path or class, msgspec.ValidationError for
     settings that it doesn't have.
     """
     if step.fault is None:
@@ -141,11 +142,11 @@ def _whole_ms(time_ns: float) -> int:
 
 
 def keyed(steps: tuple[Step, ...], prefix: str = "") -> tuple[Step, ...]:
-    """The same steps, ready to be carried out: each with a key, its own or its place in the schedule, and its fault.
+    """The steps, ready to run: each with its `Fault` object, and with a key, by default its index in the schedule.
 
-    Raises: as `fault_of`.
+    Raises: the same errors as `fault_of`.
     """
-    return tuple(_keyed(step, step.key or f"{prefix}{place}") for place, step in enumerate(steps))
+    return tuple(_keyed(step, step.key or f"{prefix}{index}") for index, step in enumerate(steps))
 
 
 def _keyed(step: Step, key: str) -> Step:

@@ -1,4 +1,4 @@
-"""Targets: the words that name nodes in a schedule, resolved when a fault is injected."""
+"""Targets: the words that select nodes in a schedule, resolved when a fault is injected."""
 
 import re
 from collections.abc import Sequence
@@ -13,7 +13,7 @@ from splitbrain.cluster.control import Control
 from splitbrain.cluster.topology import Topology
 
 LEADER_WORDS = ("leader", "coordinator", "primary")
-"""These words have no target in a system that elects no leader. Each word of an `Actor.leader_names` is one of them."""
+"""These words select no node in a system without a leader. `Actor.leader_names` may only contain these."""
 
 TARGET_WORDS: dict[str, str] = {
     "all": "every server",
@@ -29,7 +29,9 @@ TARGET_WORDS: dict[str, str] = {
     "random region": "all servers of one region, drawn at random",
     "random majority": "the smallest majority of the servers, drawn at random",
 }
-"""Besides these: a node's name (n1), a region's name, `random 3`, `not X` (all servers but X), or a list.
+"""Word -> its description.
+
+A target may also be a node's name (n1), a region's name, `random 3`, `not X` (all servers but X), or a list.
 
 With several services, a service's name means its servers, and `X of SERVICE` applies X to them alone. A minority or a
 majority without `of` is one of each service.
@@ -48,11 +50,11 @@ _OF_GROUP = re.compile(r"(.+) of group (\d{1,6})")
 
 
 class Aim(msgspec.Struct, frozen=True):
-    """The data for resolving targets at one injection."""
+    """Resolves the targets of one injection; implements `Resolve`."""
 
     control: Control
     view: ClusterView
-    rng: Random  # the fault's own stream
+    rng: Random  # the fault's random stream
     takes_down: bool = False
     max_affected: int | None = None
     teller: NodeId | None = None  # the node that emitted the event that the step waited for
@@ -73,7 +75,7 @@ class Aim(msgspec.Struct, frozen=True):
 
 
 def resolve(words: tuple[str, ...], aim: Aim) -> tuple[NodeId, ...]:
-    """The servers that these words mean now, in order of id.
+    """The servers that these words select now, in order of id.
 
     Args:
         words: at least one of TARGET_WORDS, node names, regions, `random k`, `not X`.
@@ -83,26 +85,26 @@ def resolve(words: tuple[str, ...], aim: Aim) -> tuple[NodeId, ...]:
         TooManyDown if the fault takes nodes down, and more would be down together than `max_affected` allows; without
             that, more than a minority, unless the words themselves name so many.
     """
-    found: set[NodeId] = set()
+    nodes: set[NodeId] = set()
     for word in words:
         hit = _resolve_word(word, aim, aim.view)
         if not hit:
             raise NobodyToHit(f"{word}: nobody is that now")
-        found.update(hit)
+        nodes.update(hit)
     if aim.takes_down:
-        _check_limit(found, aim)
-    return tuple(sorted(found))
+        _check_limit(nodes, aim)
+    return tuple(sorted(nodes))
 
 
 def _check_limit(nodes: set[NodeId], aim: Aim) -> None:
-    """Raise TooManyDown if too many servers would be down: of all if the schedule gives a limit, else of a service."""
+    """Raise TooManyDown if too many servers would be down: in total if the schedule sets a limit, else per service."""
     topology = aim.topology
     groups = topology.services.values() if aim.max_affected is None else (topology.servers,)
     for servers in groups:
         hit, down = nodes.intersection(servers), set(filter(aim.control.is_away, servers))
         limit = aim.max_affected
         if limit is None:
-            limit = max(_fewer(servers), len(hit))
+            limit = max(_minority_size(servers), len(hit))
         together = len(down | hit)
         if hit - down and together > limit:
             names = topology.names(hit)
@@ -110,21 +112,21 @@ def _check_limit(nodes: set[NodeId], aim: Aim) -> None:
 
 
 def _resolve_word(word: str, aim: Aim, view: ClusterView) -> tuple[NodeId, ...]:
-    what, service = _parted(word, aim.topology)
-    return _resolve_in(what, aim, view if service is None else aim.view.of(service))
+    target, service = _split_service(word, aim.topology)
+    return _resolve_in(target, aim, view if service is None else aim.view.of(service))
 
 
 def service_named(word: str, topology: Topology) -> str | None:
     """The service to whose servers a word always refers; None if it names none."""
     server = _server_named(word, topology)
-    return topology.service_of(server) if server in topology.servers else _parted(word, topology)[1]
+    return topology.service_of(server) if server in topology.servers else _split_service(word, topology)[1]
 
 
-def _parted(word: str, topology: Topology) -> tuple[str, str | None]:
+def _split_service(word: str, topology: Topology) -> tuple[str, str | None]:
     """Split a word into target and service: `leader of db`, or `db` alone. None: all services."""
-    what, _, service = word.rpartition(_OF)
-    if what and service in topology.services:
-        return what, service
+    target, _, service = word.rpartition(_OF)
+    if target and service in topology.services:
+        return target, service
     if word in topology.services:
         return "all", word
     return word, None
@@ -132,9 +134,9 @@ def _parted(word: str, topology: Topology) -> tuple[str, str | None]:
 
 def _resolve_in(word: str, aim: Aim, view: ClusterView) -> tuple[NodeId, ...]:
     """Resolve a word among the servers of a view."""
-    if one := _OF_GROUP.fullmatch(word):
-        group = view.groups.get(int(one[2]))
-        return _resolve_in(one[1], aim, group) if group is not None else ()
+    if in_group := _OF_GROUP.fullmatch(word):
+        group = view.groups.get(int(in_group[2]))
+        return _resolve_in(in_group[1], aim, group) if group is not None else ()
     topology, rng = view.topology, aim.rng
     servers, leader = view.servers, view.leader
     groups = (servers,) if view.members else _groups(topology)
@@ -148,21 +150,21 @@ def _resolve_in(word: str, aim: Aim, view: ClusterView) -> tuple[NodeId, ...]:
         case "follower":
             return (rng.choice([node for node in servers if node != leader] or [servers[0]]),)
         case "minority":
-            return tuple(node for group in groups for node in group[: _fewer(group)])
+            return tuple(node for group in groups for node in group[: _minority_size(group)])
         case "majority":
-            return tuple(node for group in groups for node in group[: _more(group)])
+            return tuple(node for group in groups for node in group[: _majority_size(group)])
         case "random":
             return (rng.choice(servers),)
         case "random minority":
-            return tuple(node for group in groups for node in rng.sample(group, _fewer(group)))
+            return tuple(node for group in groups for node in rng.sample(group, _minority_size(group)))
         case "random majority":
-            return tuple(node for group in groups for node in rng.sample(group, _more(group)))
+            return tuple(node for group in groups for node in rng.sample(group, _majority_size(group)))
         case "random region":
             return topology.servers_in(rng.choice(sorted({topology.regions[node] for node in servers})))
     if word in LEADER_WORDS:
         return () if leader is None else (leader,)
-    if some := _RANDOM_K.fullmatch(word):
-        count = min(int(some[1]), len(servers))
+    if random_k := _RANDOM_K.fullmatch(word):
+        count = min(int(random_k[1]), len(servers))
         return tuple(rng.sample(servers, count)) if len(groups) == 1 else _spread(count, groups, rng)
     if word.startswith(_NOT):
         spared = _resolve_word(word.removeprefix(_NOT), aim, view)
@@ -172,71 +174,71 @@ def _resolve_in(word: str, aim: Aim, view: ClusterView) -> tuple[NodeId, ...]:
 
 
 def _groups(topology: Topology) -> tuple[tuple[NodeId, ...], ...]:
-    """The servers of each service that counts."""
+    """The servers of each service, or only of the one in focus."""
     every = tuple(topology.services.values())
     return (tuple(topology.servers),) if topology.focus or len(every) == 1 else every
 
 
-def _fewer(group: Sequence[NodeId]) -> int:
-    """How many of a service can be missing from a majority."""
+def _minority_size(group: Sequence[NodeId]) -> int:
+    """The size of the largest minority of these servers."""
     return (len(group) - 1) // 2 if group else 0
 
 
-def _more(group: Sequence[NodeId]) -> int:
-    """The size of a service's smallest majority."""
+def _majority_size(group: Sequence[NodeId]) -> int:
+    """The size of the smallest majority of these servers."""
     return len(group) // 2 + 1 if group else 0
 
 
 def _spread(count: int, groups: Sequence[Sequence[NodeId]], rng: Random) -> tuple[NodeId, ...]:
     """Draw `count` servers at random, avoiding a majority of any service as long as other servers are left."""
     shuffled = [rng.sample(group, len(group)) for group in groups]
-    first = [node for group in shuffled for node in group[: max(1, _fewer(group))]]
-    others = [node for group in shuffled for node in group[max(1, _fewer(group)) :]]
+    first = [node for group in shuffled for node in group[: max(1, _minority_size(group))]]
+    others = [node for group in shuffled for node in group[max(1, _minority_size(group)) :]]
     drawn = rng.sample(first, min(count, len(first)))
     return (*drawn, *rng.sample(others, min(count - len(drawn), len(others))))
 
 
 def is_known(word: str, topology: Topology) -> bool:
-    """Whether a word can ever mean a server of this topology."""
-    word, service = _parted(word, topology)
+    """Whether a word can ever select a server of this topology."""
+    word, service = _split_service(word, topology)
     if service is not None:
         return is_known(word, topology.only(service))
-    if one := _OF_GROUP.fullmatch(word):
-        return is_known(one[1], topology)
-    if some := _RANDOM_K.fullmatch(word):
-        return 1 <= int(some[1]) <= len(topology.servers)
+    if in_group := _OF_GROUP.fullmatch(word):
+        return is_known(in_group[1], topology)
+    if random_k := _RANDOM_K.fullmatch(word):
+        return 1 <= int(random_k[1]) <= len(topology.servers)
     if word.startswith(_NOT):
         return word != "not all" and is_known(word.removeprefix(_NOT), topology)
-    fits = word in TARGET_WORDS and not (word.endswith("minority") and not any(map(_fewer, _groups(topology))))
+    fits = word in TARGET_WORDS and not (word.endswith("minority") and not any(map(_minority_size, _groups(topology))))
     servers = topology.servers
     return fits or _server_named(word, topology) in servers or word in topology.regions[servers.start : servers.stop]
 
 
 def _server_named(word: str, topology: Topology) -> NodeId:
-    """The server of this name, or -1. It does not go through all servers: a file may have thousands of targets."""
-    found = _SERVER.fullmatch(word)
-    nodes = topology.services.get(found[1], ()) if found else ()
-    return nodes[int(found[2]) - 1] if found and int(found[2]) <= len(nodes) else -1
+    """The server of this name, or -1. Avoids a scan of all servers, because a file may have thousands of targets."""
+    match = _SERVER.fullmatch(word)
+    nodes = topology.services.get(match[1], ()) if match else ()
+    return nodes[int(match[2]) - 1] if match and int(match[2]) <= len(nodes) else -1
 
 
 def how_many(words: tuple[str, ...], topology: Topology) -> int:
-    """How many servers these words mean, as far as known before a run: a role counts as one."""
+    """How many servers these words select, as far as known before a run: a role counts as one."""
     return min(len(topology.servers), sum(_count(word, topology) for word in words))
 
 
 def _count(word: str, topology: Topology) -> int:
-    word, service = _parted(word, topology)
+    word, service = _split_service(word, topology)
     if service is not None:
         return _count(word, topology.only(service))
     servers = len(topology.servers)
-    if one := _OF_GROUP.fullmatch(word):
-        return _count(one[1], topology)
-    if some := _RANDOM_K.fullmatch(word):
-        return int(some[1])
+    if in_group := _OF_GROUP.fullmatch(word):
+        return _count(in_group[1], topology)
+    if random_k := _RANDOM_K.fullmatch(word):
+        return int(random_k[1])
     if word.startswith(_NOT):
         return servers - _count(word.removeprefix(_NOT), topology)
     groups = _groups(topology)
-    sizes = {"all": servers, "majority": sum(map(_more, groups)), "minority": sum(map(_fewer, groups))}
+    sizes = {"all": servers, "majority": sum(map(_majority_size, groups)), "minority": sum(map(_minority_size, groups))}
     return sizes.get(word.removeprefix("random "), 0) or len(topology.servers_in(word)) or 1
 
 

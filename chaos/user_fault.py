@@ -1,4 +1,4 @@
-"""A fault of the user's own, from a file outside the tree: `fault: path/to/file.py:ClassName`."""
+"""Loads a user-defined fault from a file: `fault: path/to/file.py:ClassName`."""
 
 from splitbrain.chaos.fault import Fault
 from splitbrain.cluster.own_class import load_subclass

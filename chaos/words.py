@@ -6,17 +6,17 @@ HOUR = 3600 * SECOND
 
 
 def share_words(share: float) -> str:
-    """0.02 is 2%."""
+    """Format a share as a percentage: 0.02 is 2%."""
     return f"{100 * share:g}%"
 
 
 def time_words(time_ns: int) -> str:
-    """In ms below a second, and in hours from one on."""
+    """Format a time in ms below a second, in s below an hour, else in hours."""
     if abs(time_ns) < SECOND:
         return f"{time_ns / MS:g} ms"
     return f"{time_ns / SECOND:g} s" if abs(time_ns) < HOUR else f"{time_ns / HOUR:g} h"
 
 
 def rate_words(bytes_s: float) -> str:
-    """In kB a second below a MB."""
+    """Format a bandwidth in kB/s below 1 MB/s, else in MB/s."""
     return f"{bytes_s / 1e3:g} kB/s" if bytes_s < 1e6 else f"{bytes_s / 1e6:g} MB/s"

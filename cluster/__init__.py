@@ -1,10 +1,10 @@
 """Runs nodes, on one of two fabrics: the simulator (`sim/`) or real processes on Ray (`live/`). Read `fabric.py` first.
 
 fabric    the input and the result of a fabric
-control   the operations ("levers") that faults use, on either fabric
+control   the primitives that faults use, on either fabric
 topology  the nodes and their regions
 journal   the events that each host records
-whole_files  writes a file so that it appears whole or not at all
-engine/   code that both fabrics share: run a handler, carry out its calls, queue messages
+whole_files  writes files atomically
+engine/   code that both fabrics share: run a handler, execute its calls, queue messages
 models/   links, disks, CPUs and clocks, and their impairments
 """

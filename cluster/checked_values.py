@@ -1,7 +1,7 @@
-"""Keeps the user's actors from sharing values that can change: the simulator passes values by reference.
+"""Keeps user-defined actors from sharing mutable values, which the simulator would pass by reference.
 
-Where a field's type says too little, as `object` does, such a value is refused, because on Ray a tuple there arrives as
-a list. A list in a field that is declared a tuple is copied, as on Ray. splitbrain's own actors keep their plain node.
+If a field's type is vague, as `object` is, a mutable value in it is rejected, because on Ray a tuple there arrives as a
+list. A list in a field that is declared a tuple is copied, as on Ray. Built-in actors get an unchecked node.
 """
 
 from collections.abc import Sequence
@@ -17,15 +17,17 @@ from splitbrain.actors.unchanging import changing_part, is_vague, vague_fields, 
 
 
 class CheckingNode:
-    """See `Node`. Raises TypeError for a value that is refused; a run reports it with the user's line."""
+    """A `Node` that checks what is sent or saved. Raises TypeError, which a run reports with the user's line."""
 
     def __init__(self, node: Node, logs: frozenset[str]) -> None:
-        """Args:
-        logs: those with a vague type of items.
+        """Wrap a node.
+
+        Args:
+            logs: the names of the logs whose item type is vague.
         """
         self._node = node
         self._logs = logs
-        # what handlers use most, because `__getattr__` is slow
+        # Bind the most used members directly, because `__getattr__` is slow.
         self.id, self.peers, self.now_ns, self.monotonic_ns = node.id, node.peers, node.now_ns, node.monotonic_ns
         self.set_timer, self.cancel_timer, self.fails = node.set_timer, node.cancel_timer, node.fails
 
@@ -56,44 +58,44 @@ class CheckingNode:
 
 
 def _unshared(passed: Any) -> Any:
-    """A message, an event or a log's item itself, or a copy if it holds a list, a set or a dict at any depth."""
-    for field in _own_vague_fields(passed.__class__):
+    """A message, an event or a log item itself, or a copy if it holds a list, a set or a dict at any depth."""
+    for field in _user_vague_fields(passed.__class__):
         if part := changing_part(getattr(passed, field)):
             raise TypeError(f"{type(passed).__name__}.{field} holds {part}")
     try:
-        hash(passed)  # the quickest search for them; the number is not used
+        hash(passed)  # the fastest way to find a mutable part; the hash is not used
     except TypeError:
         # The user's receivers may count on getting a list; clients and checkers count on tuples.
-        return deepcopy(passed) if _is_own(type(passed)) else with_tuples(passed)
+        return deepcopy(passed) if _is_user_defined(type(passed)) else with_tuples(passed)
     return passed
 
 
 def _copied(value: Any) -> Any:
-    """A value for the disk, which copies all but instances of frozen classes."""
-    if _own_vague_fields(value.__class__):
+    """A value that is safe to save. The disk copies everything itself, except instances of frozen classes."""
+    if _user_vague_fields(value.__class__):
         return deepcopy(value)
     return _unshared(value) if isinstance(value, Struct) and value.__struct_config__.frozen else value
 
 
 @cache
-def _own_vague_fields(kind: type) -> tuple[str, ...]:
-    return vague_fields(kind) if _is_own(kind) else ()
+def _user_vague_fields(kind: type) -> tuple[str, ...]:
+    return vague_fields(kind) if _is_user_defined(kind) else ()
 
 
-def _is_own(kind: type) -> bool:
+def _is_user_defined(kind: type) -> bool:
     return kind.__module__.partition(".")[0] != "splitbrain"
 
 
 def _vague_logs(kind: type[Actor]) -> frozenset[str]:
     """The logs with a vague type of items, except those that a class inherits from splitbrain's."""
-    inherited = next(base.logs for base in kind.__mro__ if issubclass(base, Actor) and not _is_own(base))
+    inherited = next(base.logs for base in kind.__mro__ if issubclass(base, Actor) and not _is_user_defined(base))
     return frozenset(name for name, item in kind.logs.items() if item != inherited.get(name) and is_vague(item))
 
 
 def with_checked_values(kind: type[Actor]) -> type[Actor]:
-    """The class itself or, if it is the user's, one that gives its actors a `CheckingNode`."""
-    own: Any = kind  # mypy takes no class of actors as the key of a cache
-    return _checking(own) if _is_own(kind) else kind
+    """The class itself if it is built in; else a subclass that gives its actors a `CheckingNode`."""
+    key: Any = kind  # mypy rejects an actor class as the key of a cache
+    return _checking(key) if _is_user_defined(kind) else kind
 
 
 @cache

@@ -1,8 +1,8 @@
-"""The levers that a fault may pull, on either fabric.
+"""The fault primitives: what a fault can do to links, nodes, disks and clients, on either fabric.
 
-The state in force is kept here as data (rules on links, nodes that are down or paused, nodes' impairments); a fabric
-carries out each change. Each lever returns its cure, and overlapping faults add up: a node comes back when the
-last fault that holds it is over.
+The current state is kept here as data (rules on links, nodes that are down or paused, nodes' impairments); a fabric
+applies each change. Each primitive returns a function that heals it. Overlapping faults add up: a node comes back when
+the last fault that affects it is healed.
 """
 
 from abc import ABC, abstractmethod
@@ -23,17 +23,17 @@ from splitbrain.cluster.models.node_impairments import NodeImpairments, combined
 from splitbrain.cluster.topology import Topology
 
 Heal: TypeAlias = Callable[[], None]
-"""Ends the fault whose primitive returned it."""
+"""A function that undoes the fault primitive that returned it."""
 Asked = TypeVar("Asked", bound=Message)
 
 
 class Control(ABC):
-    """The levers. A fabric implements the abstract methods; a fault calls the others."""
+    """The fault primitives. A fault calls the concrete methods; a fabric implements the abstract ones."""
 
     def __init__(self, topology: Topology, density: int = 1) -> None:
         self.topology = topology
         self._hosts = tuple(pack_hosts(topology, density).values())
-        self._laid: dict[int, tuple[LinkRule, ...]] = {}
+        self._rule_sets: dict[int, tuple[LinkRule, ...]] = {}
         self._numbers = 0
         self._commands = 0
         self._fresh_commands: list[int] = []
@@ -55,13 +55,13 @@ class Control(ABC):
             self._injection = before
 
     def rules(self) -> tuple[LinkRule, ...]:
-        """All rules in force, in the order in which they were added."""
-        return tuple(rule for rules in self._laid.values() for rule in rules)
+        """All active rules, in the order in which they were added."""
+        return tuple(rule for rules in self._rule_sets.values() for rule in rules)
 
     def host_mates(self, nodes: Iterable[NodeId]) -> tuple[NodeId, ...]:
-        """All nodes of these nodes' hosts, in order of id."""
-        asked = set(nodes)
-        return tuple(sorted(mate for host in self._hosts if asked & set(host) for mate in host))
+        """All nodes that share a host with any of `nodes`, these included, in order of id."""
+        given = set(nodes)
+        return tuple(sorted(mate for host in self._hosts if given & set(host) for mate in host))
 
     def is_down(self, node: NodeId) -> bool:
         """Whether a fault has crashed this node, and is not healed yet."""
@@ -72,30 +72,30 @@ class Control(ABC):
         return self._paused[node] > 0
 
     def is_away(self, node: NodeId) -> bool:
-        """Whether a node is no use to a quorum: it is down, paused or no member, or its disk is about to stop it."""
+        """Whether a node can't serve in a quorum: it is down, paused, removed, or its disk is about to stop it."""
         impairments = self.impairments(node)
         failing = impairments.fsync_fails or impairments.tears_write
         return failing or self.is_down(node) or self.is_paused(node) or self.is_left_out(node)
 
     def lay(self, rules: tuple[LinkRule, ...]) -> Heal:
-        """Add rules to the links; the cure removes them."""
+        """Add rules to the links. Returns the function that removes them."""
         number = self._numbers
         self._numbers += 1
-        self._laid[number] = tuple(msgspec.structs.replace(rule, injection=self._injection) for rule in rules)
+        self._rule_sets[number] = tuple(msgspec.structs.replace(rule, injection=self._injection) for rule in rules)
         self.apply_rules(self.rules())
 
         def heal() -> None:
-            if self._laid.pop(number, None) is not None:
+            if self._rule_sets.pop(number, None) is not None:
                 self.apply_rules(self.rules())
 
         return heal
 
     def crash(self, nodes: Iterable[NodeId]) -> Heal:
-        """Stop nodes at once: volatile state and what their disks had not synced is lost. The cure restarts them."""
+        """Crash nodes: they lose their volatile state and unsynced writes. Returns the function that restarts them."""
         return self._hold(self._down, tuple(nodes), self.stop_nodes, self.start_nodes)
 
     def pause(self, nodes: Iterable[NodeId]) -> Heal:
-        """Pause nodes: messages wait, timers fire late. The cure lets them go on."""
+        """Pause nodes: their messages wait, and timers fire late. Returns the function that resumes them."""
         return self._hold(self._paused, tuple(nodes), self.pause_nodes, self.resume_nodes)
 
     def release_nodes(self) -> None:
@@ -107,14 +107,14 @@ class Control(ABC):
                 release(nodes)
 
     def leave_out(self, nodes: Iterable[NodeId]) -> Heal:
-        """Note that a fault keeps these nodes out of the cluster: they run, but count for no quorum."""
+        """Mark nodes as removed from the cluster until the heal: they run, but count for no quorum."""
         return self._hold(self._left_out, tuple(nodes), lambda _: None, lambda _: None)
 
     def is_left_out(self, node: NodeId) -> bool:
         return self._left_out[node] > 0
 
     def slow_fsync(self, nodes: Iterable[NodeId], extra_ns: int) -> Heal:
-        """Let every fsync that begins from now on take longer."""
+        """Make every fsync of these nodes take `extra_ns` longer, until the heal."""
         return self.impair(nodes, NodeImpairments(fsync_extra_ns=extra_ns))
 
     def fsync_extra_ns(self, node: NodeId) -> int:
@@ -122,19 +122,19 @@ class Control(ABC):
         return self.impairments(node).fsync_extra_ns
 
     def impair(self, nodes: Iterable[NodeId], impairments: NodeImpairments) -> Heal:
-        """Impair nodes, through restarts too; the cure ends it."""
-        number, sick = self._numbers, tuple(nodes)
+        """Impair nodes, also across restarts. Returns the function that lifts the impairments."""
+        number, impaired = self._numbers, tuple(nodes)
         self._numbers += 1
         if impairments.inbox:
             impairments = msgspec.structs.replace(impairments, injection=self._injection)
-        for node in sick:
+        for node in impaired:
             self._impairments.setdefault(node, {})[number] = impairments
-        self.apply_impairments({node: self.impairments(node) for node in sick})
+        self.apply_impairments({node: self.impairments(node) for node in impaired})
 
         def heal() -> None:
-            for node in sick:
+            for node in impaired:
                 self._impairments[node].pop(number, None)
-            self.apply_impairments({node: self.impairments(node) for node in sick})
+            self.apply_impairments({node: self.impairments(node) for node in impaired})
 
         return _once(heal)
 
@@ -143,11 +143,11 @@ class Control(ABC):
         return combined(self._impairments.get(node, {}).values())
 
     def ail(self, nodes: Iterable[NodeId], ailment: NodeImpairments) -> Heal:
-        """`impair`, by its name in release 0.1."""
+        """An alias of `impair`, for faults written for release 0.1."""
         return self.impair(nodes, ailment)
 
     def ailment(self, node: NodeId) -> NodeImpairments:
-        """`impairments`, by its name in release 0.1."""
+        """An alias of `impairments`, for faults written for release 0.1."""
         return self.impairments(node)
 
     def is_starting(self, node: NodeId) -> bool:
@@ -155,11 +155,11 @@ class Control(ABC):
         return False
 
     def traffic(self) -> Traffic | None:
-        """The messages of the run so far; None if hosts journal their own counts from time to time."""
+        """The message counts of the run so far; None if hosts journal their counts periodically."""
         return None
 
     def damage(self, nodes: Iterable[NodeId], damage: Damage) -> None:
-        """Damage the disks of nodes that are down; they notice it at their start. An empty disk stays empty."""
+        """Damage the disks of nodes that are down; they notice when they restart. A wiped disk stays wiped."""
         self._damages.update({node: damage for node in nodes if self._damages.get(node) != "wiped"})
 
     def take_damage(self, node: NodeId) -> Damage | None:
@@ -167,7 +167,7 @@ class Control(ABC):
         return self._damages.pop(node, None)
 
     def load(self, load: Load) -> Heal:
-        """Add a load to all clients, besides the present ones; the cure removes it."""
+        """Add a load to all clients, on top of the active ones. Returns the function that removes it."""
         number, clients = self._numbers, tuple(self.topology.clients)
         self._numbers += 1
         self._loads[number] = msgspec.structs.replace(load, reconnect=False)
@@ -189,18 +189,18 @@ class Control(ABC):
         return msgspec.structs.replace(command, command=number)
 
     def fresh_commands(self) -> list[int]:
-        """The numbers given since the last call."""
+        """The command numbers that were assigned since the last call."""
         fresh, self._fresh_commands = self._fresh_commands, []
         return fresh
 
     def loads(self) -> Load:
-        """All loads on the clients at present, together."""
+        """All active loads on the clients, combined."""
         return loads_together(self._loads.values())
 
     @property
     @abstractmethod
     def now_ns(self) -> int:
-        """The time since the run's start; all earlier calls of levers have taken effect."""
+        """The time since the run's start. All earlier calls of primitives have taken effect by then."""
 
     @abstractmethod
     def deliver(self, nodes: tuple[NodeId, ...], message: Message) -> None:
@@ -244,7 +244,7 @@ class Control(ABC):
 
     @abstractmethod
     def apply_impairments(self, impairments: dict[NodeId, NodeImpairments]) -> None:
-        """Replace the impairments of these nodes by these."""
+        """Set the impairments of each of the given nodes, replacing its previous ones."""
 
 
 def _once(action: Heal) -> Heal:

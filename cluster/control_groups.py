@@ -10,10 +10,10 @@ UNLIMITED = 1 << 60  # version 1 writes a huge number where there is no limit
 
 
 def memory_left_bytes(root: Path = Path("/")) -> int | None:
-    """The free memory of the group with the smallest rest; None if none has a limit.
+    """The free memory of the control group that has the least left; None if none has a limit.
 
     Args:
-        root: above `proc` and `sys`.
+        root: the folder that holds `proc` and `sys`.
     """
     left = []
     for folder in _groups("memory", root):
@@ -44,7 +44,7 @@ def _groups(controller: str, root: Path) -> Iterator[Path]:
             continue
         base = top / controller if names else top
         folder = base / path.strip("/")
-        yield from (one for one in (folder, *folder.parents) if one.is_relative_to(base) and one.is_dir())
+        yield from (group for group in (folder, *folder.parents) if group.is_relative_to(base) and group.is_dir())
 
 
 def _cache_bytes(folder: Path) -> int:

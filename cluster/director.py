@@ -31,24 +31,24 @@ class Director:
 
     @property
     def stops_nodes(self) -> bool:
-        """Whether it may stop nodes and start them anew: then the Ray fabric keeps a process ready for them."""
+        """Whether it may stop and restart nodes; if so, the Ray fabric keeps a spare process ready."""
         return False
 
     def begin(self, control: Control, record: Callable[[Event], None]) -> None:
-        """Store the levers, and the function that records an event in the journal."""
+        """Called before the run with the fault primitives, and the function that records an event in the journal."""
 
     def due_ns(self) -> int | None:
         """When to call `advance` next; None: never."""
         return None
 
     def advance(self, now_ns: int) -> None:
-        """Do all that is due."""
+        """Perform all actions that are due."""
 
     def observe(self, node: NodeId, event: Event, time_ns: int) -> None:
-        """Note an event that a node emitted."""
+        """Called for an event that a node emitted."""
 
     def finish(self, now_ns: int) -> None:
-        """Heal everything, and begin nothing more."""
+        """Heal all faults, and inject no more."""
 
     def tell(self, now_ns: int) -> Any:
         """Extra data for the run's progress, returned in `Progress.told`. Must have no side effects."""

@@ -34,7 +34,7 @@ class DiskModel(msgspec.Struct, frozen=True, kw_only=True):
     """How every disk behaves without faults."""
 
     fsync_ns: int  # from the start of a sync until its records are durable
-    throughput_bytes_s: int | None = None  # a sync takes longer by what it writes; None: it does not
+    throughput_bytes_s: int | None = None  # a sync also takes the time to write its bytes; None: no limit
     real: bool = True  # on the Ray fabric: call fdatasync as well
 
 
@@ -51,40 +51,40 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     cpus: dict[str, CpuModel] = {}  # of each server of these services, in place of `cpu`
     nic: NicModel | None = None  # of each server; None: sending takes no time
     machine: MachineModel | None = None  # on the simulator: cores that all hosts share, in place of `cpu`
-    actors: tuple[ActorSpec, ...]  # one a node, by id
+    actors: tuple[ActorSpec, ...]  # one per node, by id
     duration_ns: int  # the workload's end, when the controller heals everything
     drain_ns: int  # how long the run may go on after that: for open operations, and a final phase
-    warm_up_ns: int = 0  # what happens before this is not measured
+    warm_up_ns: int = 0  # the time at the start that is not measured
     density: int = 1
-    host_loss: HostLoss = "fail"  # on Ray: what to do when a host ends unasked
+    host_loss: HostLoss = "fail"  # on Ray: what to do when a host is lost without a fault
     record: str = "events"  # a level of `splitbrain.cluster.journal.KEPT`
     script: tuple[Turn, ...] | None = None  # on Ray: the order of steps that hosts follow; None: any order
     checked: bool = False  # check the actor's invariants after each handler; not on unsteered hosts
 
 
 class Progress(msgspec.Struct, frozen=True):
-    """How far a run is, for its callers to show."""
+    """The progress of a run, for display."""
 
     now_ns: int
     duration_ns: int
-    answered: int  # operations that ended well so far
+    answered: int  # operations that have succeeded so far
     failed: int
     leader: str | None
-    faults: tuple[str, ...]  # in words, those in force
-    p50_ns: int | None = None  # of the operations that ended well so far, to within 1.6%
+    faults: tuple[str, ...]  # descriptions of the active faults
+    p50_ns: int | None = None  # latency of the successful operations so far, to within 1.6%
     p99_ns: int | None = None
-    recent_p50_ns: int | None = None  # of those since the last progress
+    recent_p50_ns: int | None = None  # the same since the previous report
     recent_p99_ns: int | None = None
     told: Any = None  # what `Director.tell` returned
 
 
 def with_word(progress: Progress, director: Director) -> Progress:
-    """Progress with the director's own addition."""
+    """A copy of `progress` with the director's extra data in `told`."""
     return msgspec.structs.replace(progress, told=director.tell(progress.now_ns))
 
 
 class FabricResult(msgspec.Struct, frozen=True, kw_only=True):
-    """What a fabric returns of a run; the rest is in the journals."""
+    """A fabric's summary of a run; everything else is in the journals."""
 
     digest: str | None
     messages: int
@@ -92,7 +92,7 @@ class FabricResult(msgspec.Struct, frozen=True, kw_only=True):
     virtual_s: float | None
     interrupted: bool = False
     notes: tuple[str, ...] = ()
-    too_small: bool = False  # the machine could not keep up: the run's latencies mean nothing
+    too_small: bool = False  # the machine could not keep up, so the run's latencies are meaningless
     start_s: float | None = None  # until all nodes ran, on Ray
     memory_mb: float | None = None  # of the hosts' processes at the end, on Ray
 
@@ -139,6 +139,6 @@ def map_function(
     return tasks
 
 
-def _imported(place: str) -> Any:
-    module, _, name = place.partition(":")
+def _imported(path: str) -> Any:
+    module, _, name = path.partition(":")
     return getattr(import_module(module), name)

@@ -1,4 +1,4 @@
-"""The table of fabrics, and what each declares. To add one: a file with its `Fabric` function, and its row here.
+"""The table of fabrics, and what each declares. To add one, write its `Fabric` function and add a row here.
 
 Readers of runs import this module, so it names the functions as strings and imports none of them.
 """

@@ -6,4 +6,4 @@ class FabricError(Exception):
 
 
 class NodeFailed(Exception):
-    """The code of a node failed, which ended the run. The message has the error, the node, the time and the place."""
+    """A node's code raised an exception, which ended the run. The message has the error, node, time and location."""

@@ -26,12 +26,12 @@ from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.operator import CommandDone, CommandRefused, CommandSaved
 
 FORMAT = 1
-NOBODY: NodeId = -1  # the "node" of what the controller and the fabric record
+NOBODY: NodeId = -1  # the "node" of events that the controller and the fabric record
 FLUSH_AT = 128  # entries
 
 
 class NodeStarted(Event, frozen=True):
-    """The node began to run, after this many starts before."""
+    """The node started; `incarnation` counts its earlier starts."""
 
     incarnation: int
     host: str
@@ -40,32 +40,32 @@ class NodeStarted(Event, frozen=True):
 class NodeStopped(Event, frozen=True):
     """The node crashed: its volatile state and its unsynced disk are gone."""
 
-    killed_process: bool = False  # how: its host's process was killed, or it was dropped in the loop
+    killed_process: bool = False  # whether its host's process was killed, or only the node was dropped
 
 
 class DiskFailed(Event, frozen=True):
-    """The node's disk failed, and it stops: a node that can't know what is durable must not send."""
+    """The node's disk failed, so the node stops: a node that can't know what is durable must not send."""
 
     reason: str
 
 
 class NodePaused(Event, frozen=True):
-    """The node handles nothing from now on."""
+    """The node was paused: it handles nothing until it is resumed."""
 
 
 class NodeResumed(Event, frozen=True):
-    """The node handles what has waited, and goes on."""
+    """The node was resumed: it handles its queued messages and timers, and continues."""
 
 
 class FaultInjected(Event, frozen=True):
-    """The controller injected a fault: its planned time, the nodes that it hit, and what it did, in words."""
+    """The controller injected a fault: its planned time, the nodes that it affects, and a description."""
 
     number: int  # counts the injections of a run
     fault: str
     planned_ns: int
     nodes: tuple[NodeId, ...]
     detail: str
-    step: str = ""  # what the schedule calls the step, if anything
+    step: str = ""  # the step's name in the schedule, if it has one
 
 
 class FaultHealed(Event, frozen=True):
@@ -97,13 +97,13 @@ class RunStopped(Event, frozen=True):
     """The controller saw a stop condition: everything is healed and the run ends early."""
 
     condition: str
-    seen_ns: int  # when what made it true happened
+    seen_ns: int  # the time of the event that made it true
 
 
 class FaultTouched(Event, frozen=True):
     """How many messages a fault dropped, delayed, duplicated or corrupted on this host since its last such event.
 
-    Emitted when the fault is healed; on Ray every second as well, so that a kill hides little.
+    Emitted when the fault is healed; on Ray every second as well, so that little is lost if the host is killed.
     """
 
     number: int
@@ -120,59 +120,59 @@ class MessageRefused(Event, frozen=True):
 class Traffic(Event, frozen=True):
     """What a host's nodes sent since its last such event (or the run's start), and how late its loop was.
 
-    Emitted at the end; on Ray every second as well, so that a kill hides little.
+    Emitted at the end; on Ray every second as well, so that little is lost if the host is killed.
     """
 
     sent: int  # messages given to the link model
     dropped: int  # by partitions and loss, or because the receiver was down
     delivered: int
     bytes: int  # on the wire; 0 on the simulator
-    malformed: int = 0  # frames that were no messages of this run
+    malformed: int = 0  # frames that were not valid messages of this run
     lag_p99_ns: int = 0  # how late handlers ran, over the whole run; 0 until its end
     cpu_ns: int = 0  # processor time of the host's process, all its threads; 0 on the simulator
 
 
 class MessageSent(Event, frozen=True):
-    """The node gave this message to a link, at the level of recording that keeps messages."""
+    """The node sent a message. Recorded only at the levels that keep messages."""
 
     target: NodeId
     kind: str  # the message's type
     bytes: int  # encoded, without the frame around it
     due_ns: tuple[int, ...]  # when it arrives, since the start: never (), once, or twice
-    step: int = -1  # number of the handler run that asked for it; -1: unknown
-    asked_ns: int = -1  # when the handler asked for it; from then to this event's time it waited for the disk
+    step: int = -1  # the number of the handler run that sent it; -1: unknown
+    asked_ns: int = -1  # when the handler called `send`; until this event's time it waited for the disk
     process: int = -1  # the client process whose operation it belongs to, if the message names it
 
 
 class ToldItself(Event, frozen=True):
-    """The node sent itself a message, due at this event's time, at the level of recording that keeps messages."""
+    """The node sent itself a message, due at this event's time. Recorded only at the levels that keep messages."""
 
     kind: str
     step: int
-    asked_ns: int  # from then to this event's time it waited for the disk
+    asked_ns: int  # when the handler called `send`; until this event's time it waited for the disk
 
 
 class Handled(Event, frozen=True):
-    """The node's handler ran, at the level of recording that keeps messages."""
+    """A handler of the node ran. Recorded only at the levels that keep messages."""
 
     step: int  # counts the handler runs of a host
     source: NodeId  # of the message; -1: a timer, a start, or a message that no node sent
     kind: str  # the message's type, `timer NAME` or `start`
     due_ns: int  # when the message was due, as its sender recorded it
-    arrived_ns: int  # when the loop took it up
-    served_ns: int  # when the node's CPU began with it
+    arrived_ns: int  # when the host's loop picked it up
+    served_ns: int  # when the node's CPU began to process it
     cause: int  # of a timer: the step that set it last; -1: unknown, or no timer
     took_ns: int = 0  # on the real clock
 
 
 class DiskSynced(Event, frozen=True):
-    """A sync of the node's disk ended, at the level of recording that keeps messages."""
+    """A sync of the node's disk ended. Recorded only at the levels that keep messages."""
 
     began_ns: int
 
 
 class OperationSeen(Event, frozen=True):
-    """In this step a client process began its operation, or ended it, at the level of recording that keeps messages."""
+    """A client process began or ended its operation in this step. Recorded only at the levels that keep messages."""
 
     process: int
     step: int
@@ -180,27 +180,27 @@ class OperationSeen(Event, frozen=True):
 
 
 class Waited(Event, frozen=True):
-    """A request has waited inside its service, at the level of recording that keeps messages."""
+    """A request waited inside its service. Recorded only at the levels that keep messages."""
 
-    process: int  # whose request it is
+    process: int  # the process that sent the request
     serial: int
-    what: str  # was waited for: `time`, `lock`, `cpu`, ...
+    what: str  # what it waited for: `time`, `lock`, `cpu`, ...
     where: str  # the function that waited
     waited_ns: int  # by the node's clock
 
 
 class Deployed(Event, frozen=True):
-    """The node has started as another version, or with other settings, than its file says; kept with the messages."""
+    """The node started with another version or other settings than in its file. Recorded with the messages."""
 
     version: int  # 0: the default
     settings: tuple[tuple[str, int], ...]
 
 
 class ServerLoad(Event, frozen=True):
-    """What the node's modelled CPU did since the last of these."""
+    """The load of the node's modelled CPU since the previous such event."""
 
     busy_ns: int
-    queue_max: int  # largest number of messages that waited for it, with the one in work
+    queue_max: int  # the most messages that waited for it, including the one being processed
 
 
 class InvariantBroken(Event, frozen=True):
@@ -210,7 +210,7 @@ class InvariantBroken(Event, frozen=True):
     """
 
     invariant: str
-    after: str = ""  # what the handler was given, in words
+    after: str = ""  # a description of the handler's input
 
 
 class Steered(Event, frozen=True):
@@ -219,9 +219,9 @@ class Steered(Event, frozen=True):
     host: str
     turns: int  # of this host, in the script
     kept: int  # turns that happened, in their order
-    messages: int  # handed to nodes
+    messages: int  # messages delivered to nodes
     alike: int  # messages with exactly the content that the script has
-    missed: tuple[tuple[int, str], ...]  # the first turns that did not happen: time and words
+    missed: tuple[tuple[int, str], ...]  # the first turns that did not happen, as (time, description)
 
 
 class HostClock(Event, frozen=True):
@@ -265,17 +265,20 @@ FABRIC_EVENTS: tuple[type[Event], ...] = (
     Steered,
     CommandGiven,
     FinalPhaseEntered,
-    FinalReadSent,  # of clients, whose classes need not list these two
+    FinalReadSent,  # this and the next come from clients, whose classes need not list them
     FinalReadsLeft,
 )
 
 
 WITNESSED: tuple[type[Event], ...] = (MessageSent, ToldItself, Handled, DiskSynced, OperationSeen, Waited, Deployed)
-"""The events of the journal of messages."""
+"""The events that go into the separate journal of messages."""
 
 RecordLevel = Literal["history", "events", "messages", "inputs"]
-""""history": operations, faults, roles and members; "events": all that nodes emit too; "messages": these too; "inputs":
-on Ray also what each node was given, so that `replay` can repeat a real run."""
+"""How much a run records. Each level includes the previous one.
+
+"history": operations, faults, roles and members. "events": everything that nodes emit. "messages": every message.
+"inputs": on Ray, each node's inputs, so that `replay` can repeat a real run.
+"""
 
 OF_RINGS = (PlaceChanged, Configured, Owned, RemovalAccepted, RefusalWithdrawn)
 OF_COMMANDS = (CommandSaved, CommandDone, CommandRefused, MembersChanged, QuorumForced, *OF_RINGS)
@@ -285,7 +288,7 @@ KEPT: dict[str, frozenset[type[Event]] | None] = {
     "history": frozenset((Invoke, Return, Abandoned, Retried, RoleChanged, RoleInGroup, *OF_COMMANDS, *FABRIC_EVENTS)),
     "events": None,
     "messages": None,  # and a journal of messages beside it
-    "inputs": None,  # these too, and on Ray the flight recorder's; the simulator repeats a run from its plan
+    "inputs": None,  # messages too, and on Ray the flight recorder; the simulator replays from the plan
 }
 """Level of recording -> the events that it keeps; None keeps all."""
 
@@ -302,13 +305,13 @@ class Entry(NamedTuple):
 
 
 _entry = partial(tuple.__new__, Entry)
-"""`Entry._make` without a call of Python for each entry."""
+"""Like `Entry._make`, but without a Python-level call for each entry."""
 
 Written: TypeAlias = tuple[int, NodeId, Event]
-"""The same as a plain tuple, where there are too many to name their fields."""
+"""An `Entry` as a plain tuple, for code that handles too many to build named tuples."""
 
 Follow: TypeAlias = Callable[[list[Written]], None]
-"""Is given the entries that a journal keeps, as they are flushed."""
+"""A callback that receives the entries that a journal keeps, as they are flushed."""
 
 
 class Header(msgspec.Struct, frozen=True, kw_only=True):
@@ -325,17 +328,17 @@ NEXT = Struct(">II")
 
 
 def write_whole(file: BinaryIO, data: bytes) -> None:
-    """Write all of it, or raise OSError: a disk that fills up takes a part, and nothing may be written after that."""
+    """Write all of `data`, or raise OSError. A full disk may accept only a part, and nothing may follow that part."""
     written = file.write(data)
     if written < len(data):
         raise OSError(errno.ENOSPC, f"no space left on the disk of {file.name}")
 
 
 class Journal:
-    """An append-only journal of one host. Without a path it keeps its entries in memory only, their times as they are.
+    """An append-only journal of one host. Without a path it keeps its entries in memory, with their raw times.
 
-    It flushes by itself every `flush_at` entries; a host that must write before it sends flushes each turn.
-    What its level of recording does not keep is passed to `copy_to`, but not written.
+    It flushes by itself every `flush_at` entries; a host that must write before it sends flushes on each turn.
+    Events that its recording level doesn't keep are passed to `copy_to`, but not written.
     """
 
     def __init__(
@@ -346,7 +349,7 @@ class Journal:
         self.holds_entries = path is None
         self.copy_to: Callable[[bytes], None] | None = None  # gets all that is flushed, whatever is kept
         self.mirror: Callable[[bytes], None] | None = None  # gets what is appended to the file
-        self.follow: Follow | None = None  # gets what was kept, so that nobody reads it again
+        self.follow: Follow | None = None  # gets the kept entries, to avoid reading the file back
         self.pending: list[tuple[int, NodeId, Event]] = []  # always the same list: fast loops append to it directly
         self._path = path
         self._file: BinaryIO | None = None
@@ -370,7 +373,7 @@ class Journal:
             self.flush()
 
     def flush(self) -> bytes:
-        """Hand what is pending to the operating system: it survives this process.
+        """Write the pending entries to the operating system, so that they survive this process.
 
         Returns: all entries, encoded, whatever the level of recording keeps; b"" if there were none.
         """

@@ -1,4 +1,4 @@
-"""Reads journals, at any moment of a run. What a killed process left half-written at the end is cut off."""
+"""Reads journals, even while they are written. A partial value that a killed process left at the end is ignored."""
 
 import struct
 import zlib
@@ -13,7 +13,7 @@ from splitbrain.actors.message import Event, NodeId
 from splitbrain.cluster.journal import FABRIC_EVENTS, NEXT, Entry, Header, Written
 
 MAX_VALUE_BYTES = 64 * 1024 * 1024
-A_MAP = 0x80  # how a small map begins in MessagePack; entries are an array
+A_MAP = 0x80  # the high bits of a small map in MessagePack: a header is a map, entries are an array
 HEADER_BYTES = 128  # at most
 
 
@@ -22,7 +22,7 @@ class DamagedJournal(msgspec.DecodeError):
 
 
 def event_union(events: Iterable[type[Event]]) -> Any:
-    """One type for all that a journal can hold: these events and the fabric's own."""
+    """The union of all event types that a journal can hold: `events` and FABRIC_EVENTS."""
     union: Any = None
     for kind in dict.fromkeys((*events, *FABRIC_EVENTS)):
         union = kind if union is None else union | kind
@@ -30,21 +30,21 @@ def event_union(events: Iterable[type[Event]]) -> Any:
 
 
 def read_journal(path: Path, events: tuple[type[Event], ...]) -> Iterator[Entry]:
-    """The entries of one journal file, in the order of writing, as far as it is whole.
+    """The entries of one journal file, in the order of writing, up to the last complete flush.
 
     Args:
-        events: the types that the run's actors emit; the fabric's own are known.
+        events: the types that the run's actors emit; FABRIC_EVENTS are always included.
 
     Raises: DamagedJournal; msgspec.DecodeError if it holds an event of an unknown type.
     """
-    new = tuple.__new__  # as Entry(...) does, but for a call in Python: there are millions
+    new = tuple.__new__  # faster than Entry(...), and there are millions of entries
     return (new(Entry, entry) for written in read_flushes(path, events) for entry in written)
 
 
 def read_flushes(
     path: Path, events: tuple[type[Event], ...], *, may_grow: Callable[[], bool] = lambda: False
 ) -> Iterator[list[Written]]:
-    """The same, as many entries at a time as were written at once.
+    """Like `read_journal`, but yields one list of entries per flush.
 
     Args:
         may_grow: called at the end of the file. Waits a moment, and returns False once all has been written.
@@ -71,7 +71,7 @@ def _lists(path: Path, may_grow: Callable[[], bool]) -> Iterator[tuple[int, byte
                 size = 0
                 yield header.origin_ns, value
                 continue
-            try:  # a host that Ray started twice has begun anew, with another origin
+            try:  # a host that Ray restarted begins again, with another origin
                 header = decode_header(value)
                 has_sizes = has_sizes or header.next is not None
                 if header.next:

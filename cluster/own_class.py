@@ -1,8 +1,8 @@
-"""A class of the user's own, from a file outside the tree: `path/to/file.py:ClassName`.
+"""Loads a user-defined class from a file, given as `path/to/file.py:ClassName`.
 
-Its module is named after the file's path and text: an edited file is loaded again, and two files of the same name
-don't clash. Another process needs the module before it can unpickle such a class; see `live/payload.py`.
-It uses the file as it was sent, whatever is at the same path on its own machine.
+Its module is named after the file's path and text, so an edited file is loaded again, and two files of the same name
+don't clash. Another process needs the module before it can unpickle such a class; see `live/payload.py`. That process
+uses the text that it was sent, even if its machine has another file at the same path.
 """
 
 import linecache
@@ -33,7 +33,7 @@ PASSED_ON = (Message, Event, Settings)
 
 
 class NoSuchClass(ValueError):
-    """A place without a class. The message has the reason."""
+    """A `path/to/file.py:ClassName` does not lead to a usable class. The message has the reason."""
 
 
 class Source(NamedTuple):
@@ -43,14 +43,14 @@ class Source(NamedTuple):
     text: str
 
 
-added_folders: set[str] = set()  # those that `load_source` has added to `sys.path`
-_sent: dict[str, str] = {}  # files that another process sent, or that a repeated run kept: path -> text
-_copies: dict[str, str] = {}  # files that runs have kept: path -> text, for when there is no file any more
+added_folders: set[str] = set()  # the folders that `load_source` has added to `sys.path`
+_sent: dict[str, str] = {}  # path -> text of files that another process sent, or that a replayed run stored
+_copies: dict[str, str] = {}  # path -> text of files stored with runs, used if the original is gone
 _announcers: list[Callable[[str], None]] = []  # each gets the path of a file before a class is loaded from it
 
 
 def load_class(place: str) -> type:
-    """The class at `path/to/file.py:ClassName`. Raises NoSuchClass, also if its messages can change."""
+    """Load the class at `path/to/file.py:ClassName`. Raises NoSuchClass, also if its messages are mutable."""
     path_text, _, name = place.rpartition(":")
     if not path_text.endswith(".py") or not name.isidentifier():
         raise NoSuchClass(f"{place!r} is no place; write path/to/file.py:ClassName")
@@ -66,28 +66,28 @@ def load_class(place: str) -> type:
     for announce in _announcers:
         announce(str(path))
     module = load_source(Source(str(path), text))
-    found = getattr(module, name, None)
-    if not isinstance(found, type):
-        there = [key for key, value in vars(module).items() if getattr(value, "__module__", None) == module.__name__]
-        raise NoSuchClass(f"{path} has no class {name}; it has {', '.join(there) or 'none'}")
-    _check(found, module)
-    return found
+    loaded = getattr(module, name, None)
+    if not isinstance(loaded, type):
+        defined = [key for key, value in vars(module).items() if getattr(value, "__module__", None) == module.__name__]
+        raise NoSuchClass(f"{path} has no class {name}; it has {', '.join(defined) or 'none'}")
+    _check(loaded, module)
+    return loaded
 
 
 def _path_of(named: str) -> Path:
-    """The file that a name means. A relative one, as in a run's experiment file, means a sent file that ends so."""
+    """Resolve a file name. A relative one, as in a run's experiment file, may match the end of a sent file's path."""
     return Path(named if named in _sent else file_ending_in(named, _sent) or Path(named).resolve())
 
 
 def file_ending_in(named: str, paths: Iterable[str]) -> str | None:
-    """The one among some paths that a name stands for, from whichever folder; None if there is not exactly one."""
+    """The path among `paths` that ends in the relative path `named`; None unless there is exactly one."""
     end = tuple(part for part in Path(named).parts if part != "..")
-    found = [path for path in paths if Path(path).parts[-len(end) :] == end]
-    return found[0] if len(found) == 1 else None
+    matches = [path for path in paths if Path(path).parts[-len(end) :] == end]
+    return matches[0] if len(matches) == 1 else None
 
 
 def text_in(path: str) -> str | None:
-    """The text of the file at a path now; None if there is none that can be read."""
+    """The current text of a file; None if it is missing or unreadable."""
     try:
         return Path(path).read_text("utf-8") if Path(path).is_file() else None
     except (OSError, ValueError):
@@ -96,7 +96,7 @@ def text_in(path: str) -> str | None:
 
 @contextmanager
 def announcing(announce: Callable[[str], None]) -> Iterator[None]:
-    """Inside this, `announce` gets the path of a file before a class is loaded from it."""
+    """Within this context, `announce` is called with the path of a file before a class is loaded from it."""
     _announcers.append(announce)
     try:
         yield
@@ -106,7 +106,7 @@ def announcing(announce: Callable[[str], None]) -> Iterator[None]:
 
 @contextmanager
 def with_texts(sources: Iterable[Source]) -> Iterator[None]:
-    """Inside this, classes are loaded from these texts, whatever is at their paths."""
+    """Within this context, classes are loaded from these sources instead of the files at their paths."""
     before = dict(_sent)
     for source in sources:
         _replace_file(source)
@@ -120,7 +120,7 @@ def with_texts(sources: Iterable[Source]) -> Iterator[None]:
 
 
 def _text_at(path: Path) -> str | None:
-    """A file's text: as it was sent, else as it is, else as a run has kept it."""
+    """A file's text: the one that was sent, else the one on disk, else the copy stored with a run."""
     if str(path) in _sent:
         return _sent[str(path)]
     return path.read_text("utf-8") if path.is_file() else _copies.get(str(path))
@@ -136,7 +136,7 @@ def is_current(source: Source) -> bool:
 
 @cache
 def _check(kind: type, module: ModuleType) -> None:
-    """Raise NoSuchClass for a mistake in a class or its file. Once is enough: another text is another module."""
+    """Raise NoSuchClass for a mistake in a class or its file. Cached, because an edited file is a new module."""
     path, text = module.__source__
     if problem := next(_changing(kind, module), None):
         raise NoSuchClass(f"{path}: {problem}")
@@ -145,21 +145,27 @@ def _check(kind: type, module: ModuleType) -> None:
 
 
 def load_subclass(place: str, base: type[Kind]) -> type[Kind]:
-    """The same, of a class that is to be of a certain kind."""
-    found = load_class(place)
-    if not issubclass(found, base):
-        raise NoSuchClass(f"{place}: {found.__name__} is no {public_name(base)}")
-    return found
+    """Like `load_class`, but also raises NoSuchClass if the class is not a subclass of `base`."""
+    loaded = load_class(place)
+    if not issubclass(loaded, base):
+        raise NoSuchClass(f"{place}: {loaded.__name__} is no {public_name(base)}")
+    return loaded
 
 
 def _changing(kind: type, module: ModuleType) -> Iterator[str]:
-    """The fields that can change, of all messages and log entries of a class or its file."""
-    passed = [one for one in vars(module).values() if isinstance(one, type) and issubclass(one, PASSED_ON)]
-    passed = [one for one in passed if not issubclass(one, Workload)]  # no server gets one, and its mix is a dict
+    """Yield an error for each mutable field in the messages, events, settings and log items of a class or its file."""
+    passed = [
+        value_type
+        for value_type in vars(module).values()
+        if isinstance(value_type, type) and issubclass(value_type, PASSED_ON)
+    ]
+    passed = [
+        value_type for value_type in passed if not issubclass(value_type, Workload)
+    ]  # servers get none; its mix is a dict
     if issubclass(kind, Actor):
         passed += [*kind.handlers, *kind.events, kind.settings_type]
-    for one in dict.fromkeys(passed):
-        yield from changing(one)
+    for value_type in dict.fromkeys(passed):
+        yield from changing(value_type)
     if issubclass(kind, Actor):
         for name, item in kind.logs.items():
             yield from changing_value(item, f'logs["{name}"]')
@@ -207,30 +213,30 @@ def load_source(source: Source) -> ModuleType:
 
 def loaded_sources() -> tuple[Source, ...]:
     """All files that this process has loaded by `load_source`."""
-    own = [module for name, module in sys.modules.items() if name.startswith(PREFIX)]
-    found = (getattr(module, "__source__", None) for module in own)
-    return tuple(source for source in found if isinstance(source, Source))
+    modules = [module for name, module in sys.modules.items() if name.startswith(PREFIX)]
+    sources = (getattr(module, "__source__", None) for module in modules)
+    return tuple(source for source in sources if isinstance(source, Source))
 
 
 def frame_in_own(error: BaseException) -> FrameSummary | None:
-    """The frame of the user's own file in which an error was raised; None if it was in splitbrain's code."""
-    own = {source.path for source in loaded_sources()}
-    if isinstance(error, Misuse) and error.place[0] in own:
+    """The innermost frame of an error's traceback that is in a user's file; None if there is none."""
+    user_paths = {source.path for source in loaded_sources()}
+    if isinstance(error, Misuse) and error.place[0] in user_paths:
         return FrameSummary(*error.place)
-    return next((frame for frame in reversed(extract_tb(error.__traceback__)) if frame.filename in own), None)
+    return next((frame for frame in reversed(extract_tb(error.__traceback__)) if frame.filename in user_paths), None)
 
 
 def place_of(kind: type) -> str | None:
-    """The place from which a class was loaded; None if it is no class of the user's own."""
+    """The `path/to/file.py:ClassName` from which a class was loaded; None if it was not loaded from a user's file."""
     source = getattr(sys.modules.get(kind.__module__), "__source__", None)
     return f"{source.path}:{kind.__name__}" if isinstance(source, Source) else None
 
 
 def written_at(kind: type) -> tuple[str, str]:
-    """The file and the name of a class, by which one is known again that was loaded under two names."""
+    """The file and the name of a class, which identify it even if its module was loaded under two names."""
     return getattr(sys.modules[kind.__module__], "__file__", None) or kind.__module__, kind.__qualname__
 
 
 def short_name(name: str) -> str:
-    """A system's or a fault's name for people: for a user's own class without its file."""
+    """The display name of a system or fault: for a user-defined one, the class name without the path."""
     return name.rpartition(":")[2]

@@ -25,9 +25,9 @@ class _Before:
 
 
 class OwnImports:
-    """A context that takes back what loading users' files inside it has added to the import system.
+    """A context that undoes the changes to the import system from loading users' files inside it.
 
-    Entering the same object again puts that back first. Contexts may overlap, also in threads: the last cleans up.
+    Entering the same object again first restores them. Contexts may overlap, also in threads: the last one cleans up.
     """
 
     def __init__(self) -> None:

@@ -13,14 +13,16 @@ HASH = "hash(...) of a text differs from process to process; use splitbrain.node
 
 
 def mistakes(text: str, module: ModuleType) -> Iterator[tuple[int, str]]:
-    """Each mistake with its line."""
+    """Yield (line, message) for each mistake in a module's source text."""
     for node in ast.walk(ast.parse(text)):
         if isinstance(node, ast.ClassDef):
             kind = getattr(module, node.name, None)
-            waiting = {name for name in dir(kind) if iscoroutinefunction(getattr(kind, name, None))}
-            yield from _dropped(node, waiting)
+            async_methods = {name for name in dir(kind) if iscoroutinefunction(getattr(kind, name, None))}
+            yield from _unawaited_calls(node, async_methods)
             if isinstance(kind, type):
-                yield from _undeclared(node, {log for one in _heirs(kind, module) for log in getattr(one, "logs", ())})
+                yield from _undeclared_logs(
+                    node, {log for subclass in _subclasses(kind, module) for log in getattr(subclass, "logs", ())}
+                )
         elif isinstance(node, ast.Call) and _is_hash(node.func) and not hasattr(module, "hash"):
             yield node.lineno, HASH
 
@@ -29,7 +31,7 @@ def _is_hash(called: ast.expr) -> bool:
     return isinstance(called, ast.Name) and called.id == "hash"
 
 
-def _dropped(kind: ast.ClassDef, waiting: set[str]) -> Iterator[tuple[int, str]]:
+def _unawaited_calls(kind: ast.ClassDef, waiting: set[str]) -> Iterator[tuple[int, str]]:
     """Calls of a class's own `async def`s without an await, a spawn or an assignment."""
     for node in ast.walk(kind):
         if not isinstance(node, ast.Expr) or not isinstance(node.value, ast.Call):
@@ -42,12 +44,12 @@ def _dropped(kind: ast.ClassDef, waiting: set[str]) -> Iterator[tuple[int, str]]
             yield node.lineno, f"nothing of {name} runs: write `await {name}`, or `self.spawn({name})`"
 
 
-def _heirs(kind: type, module: ModuleType) -> Iterator[type]:
-    """A class, and those of its module that inherit from it."""
-    return (one for one in vars(module).values() if isinstance(one, type) and issubclass(one, kind))
+def _subclasses(kind: type, module: ModuleType) -> Iterator[type]:
+    """A class, and its subclasses in the same module."""
+    return (member for member in vars(module).values() if isinstance(member, type) and issubclass(member, kind))
 
 
-def _undeclared(kind: ast.ClassDef, logs: set[str]) -> Iterator[tuple[int, str]]:
+def _undeclared_logs(kind: ast.ClassDef, logs: set[str]) -> Iterator[tuple[int, str]]:
     """Calls of `self.node.append` for a log that `logs` does not name."""
     for node in ast.walk(kind):
         match node:

@@ -1,4 +1,4 @@
-"""Modules that a file of the user's own has imported from its folder, for processes that can't read that folder."""
+"""The modules that a user's file has imported from its folder, for processes that can't read that folder."""
 
 import os
 import sys
@@ -18,24 +18,24 @@ _first_seen: dict[str, tuple[object, Source]] = {}  # a module's name -> its spe
 
 
 def imported_beside() -> dict[str, Source]:
-    """Name -> file, for all modules that were imported from the folders of the user's own files, here or elsewhere."""
+    """Name -> source of each module that was imported from the folder of a user's file, here or in another process."""
     folders = {os.path.dirname(source.path) for source in loaded_sources()}
-    found = {}
+    sources = {}
     for name, module in list(sys.modules.items()):
         if isinstance(loader := getattr(module, "__loader__", None), SentModules) and name in loader.sources:
-            found[name] = loader.sources[name]
-        file, way = getattr(module, "__file__", None), os.sep + name.replace(".", os.sep)
+            sources[name] = loader.sources[name]
+        file, relative = getattr(module, "__file__", None), os.sep + name.replace(".", os.sep)
         if not isinstance(file, str) or name.partition(".")[0] == "splitbrain":
             continue
-        ends = (end for end in (f"{way}.py", f"{way}{os.sep}{PACKAGE}") if file.endswith(end))
+        ends = (end for end in (f"{relative}.py", f"{relative}{os.sep}{PACKAGE}") if file.endswith(end))
         is_beside = any(os.path.normpath(file.removesuffix(end) or os.sep) in folders for end in ends)
         if is_beside and (source := _source_of(name, module)) is not None:
-            found[name] = source
-    return found
+            sources[name] = source
+    return sources
 
 
 def _source_of(name: str, module: ModuleType) -> Source | None:
-    """An imported module's file as it was when first asked for: a later edit does not change the module."""
+    """An imported module's source as of the first call, because a later edit does not change the loaded module."""
     if isinstance(loader := getattr(module, "__loader__", None), SentModules):
         return loader.sources.get(name)
     spec, file = getattr(module, "__spec__", None), getattr(module, "__file__", None) or ""
@@ -47,13 +47,13 @@ def _source_of(name: str, module: ModuleType) -> Source | None:
 
 
 def is_imported_from(name: str, source: Source) -> bool:
-    """Whether importing a module gives this text: as this process has it already, else as its file is now."""
+    """Whether importing `name` gives this source: the loaded module if there is one, else the file on disk."""
     module = sys.modules.get(name)
     return text_in(source.path) == source.text if module is None else _source_of(name, module) == source
 
 
 class SentModules(MetaPathFinder, InspectLoader):
-    """Finds modules whose texts it was given."""
+    """An import finder and loader for modules whose sources are in memory."""
 
     def __init__(self) -> None:
         self.sources: dict[str, Source] = {}
@@ -70,7 +70,7 @@ class SentModules(MetaPathFinder, InspectLoader):
         return self.sources[fullname].text
 
     def get_code(self, fullname: str) -> CodeType:
-        """See `importlib.abc.InspectLoader.get_code`: tracebacks name the file."""
+        """Compile a module under its original path, so that tracebacks name the file."""
         return self.source_to_code(self.get_source(fullname), self.sources[fullname].path)
 
 
@@ -78,7 +78,7 @@ _SENT, _COPIES = SentModules(), SentModules()
 
 
 def take_in_modules(sources: dict[str, Source]) -> None:
-    """Import these modules, which another process has sent, before local ones of the same names."""
+    """Make modules that another process has sent importable, ahead of local ones of the same names."""
     _SENT.sources.update(sources)
     if _SENT not in sys.meta_path:
         sys.meta_path.insert(0, _SENT)
@@ -86,16 +86,16 @@ def take_in_modules(sources: dict[str, Source]) -> None:
 
 @contextmanager
 def in_place_of_files(files: Sequence[Source], modules: dict[str, Source]) -> Iterator[None]:
-    """Inside this, classes are loaded and modules are imported from these texts, whatever is at their paths.
+    """Within this context, classes and modules are loaded from these sources instead of the files at their paths.
 
-    If there are any modules, what this process has loaded of them and of the files is set aside meanwhile.
+    If `modules` is not empty, the already loaded versions of them and of `files` are set aside meanwhile.
     """
     paths, finder = {source.path for source in files}, SentModules()
     finder.sources.update(modules)
 
     def unload() -> dict[str, ModuleType]:
         loaded = list(sys.modules.items()) if modules else []
-        names = [name for name, one in loaded if name in modules or _path_of(one) in paths]
+        names = [name for name, module in loaded if name in modules or _path_of(module) in paths]
         return {name: sys.modules.pop(name) for name in names}
 
     aside = unload()
@@ -110,13 +110,13 @@ def in_place_of_files(files: Sequence[Source], modules: dict[str, Source]) -> It
 
 
 def _path_of(module: object) -> str | None:
-    """The path of a file of the user's own, given its module."""
+    """The path of the user's file from which a module was loaded; None for other modules."""
     source = getattr(module, "__dict__", {}).get("__source__")
     return source.path if isinstance(source, Source) else None
 
 
 def keep_modules(sources: dict[str, Source]) -> None:
-    """Import these modules, which a run has kept, where there are none of these names."""
+    """Make modules that were stored with a run importable, as a fallback if none of that name is found."""
     _COPIES.sources.update(sources)
     if _COPIES not in sys.meta_path:
         sys.meta_path.append(_COPIES)

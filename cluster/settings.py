@@ -20,7 +20,7 @@ class ClusterSettings(msgspec.Struct, frozen=True, kw_only=True):
     """
 
     regions: tuple[str, ...]  # the region of each server, in order of id
-    latency: str | Profile  # a profile's name, or the file's own profile
+    latency: str | Profile  # a built-in profile's name, or a profile defined in the file
     inside_region_rtt_ns: int | None = None  # None: the profile's
     fsync_ns: DurationNs = MS  # how long a disk takes to make a write durable
     disk_throughput_bytes_s: int | None = None

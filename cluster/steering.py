@@ -2,7 +2,7 @@
 
 A node is a state machine. Its inputs are messages, timers and ends of syncs, its clock, and random streams, which
 follow from the seed. A host that gives its nodes the same inputs in the same order, at the simulator's times, repeats
-the run. It only waits until each input has really come: a message through its socket, a sync from its disk.
+the run. It only waits until each input has actually arrived: a message through its socket, a sync from its disk.
 """
 
 from hashlib import blake2b
@@ -21,13 +21,11 @@ class Turn(msgspec.Struct, frozen=True):
     """A node's next input, or a fault's next action on it."""
 
     time_ns: int
-    kind: (
-        str  # of `splitbrain.cluster.engine.turns.KINDS`; LEVER: what a fault does; EMIT: an event of the controller's
-    )
+    kind: str  # one of `splitbrain.cluster.engine.turns.KINDS`, a fault primitive, or an event of the controller (EMIT)
     node: NodeId  # -1: all
-    sender: int = -1  # of a message; of a timer the time it was set for
-    name: str = ""  # the message's type, the timer, the lever
-    what: Any = None  # identifies a sync or a service; a lever's argument
+    sender: int = -1  # a message's sender; for a timer, the time that it was set for
+    name: str = ""  # the name of the message's type, the timer or the fault primitive
+    what: Any = None  # identifies a sync or a service; or a fault primitive's argument
     content: bytes = b""  # a message's fingerprint
 
 

@@ -1,4 +1,4 @@
-"""Seeded random streams by name: another draw in one place changes none elsewhere."""
+"""Named, seeded random streams: an extra draw from one stream changes no other."""
 
 from hashlib import blake2b
 from random import Random

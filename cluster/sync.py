@@ -7,8 +7,8 @@ import os
 def sync_data(descriptor: int) -> None:
     """Return once the file's data is durable. Raises OSError.
 
-    Linux can leave out metadata such as times. On macOS `fsync` leaves data in the disk's own memory, which a
-    power cut empties; F_FULLFSYNC does not.
+    Linux can leave out metadata such as times. On macOS `fsync` leaves data in the disk's cache, which a power cut
+    empties; F_FULLFSYNC does not.
     """
     if hasattr(os, "fdatasync"):
         os.fdatasync(descriptor)

@@ -19,8 +19,8 @@ class Topology(msgspec.Struct, frozen=True):
     regions: tuple[str, ...]
     server_count: int
     services: dict[str, tuple[NodeId, ...]] = {}  # in order of ids; by default all servers are one service, n
-    asked: tuple[str, ...] = ()  # the service of each client node; by default the first
-    focus: str = ""  # the only service that counts, for a judge or a target; by default all
+    asked: tuple[str, ...] = ()  # the service that each client node calls; by default the first
+    focus: str = ""  # the only service that a checker or a target considers; by default all
 
     def __post_init__(self) -> None:
         if not self.services:
@@ -32,19 +32,19 @@ class Topology(msgspec.Struct, frozen=True):
 
         Args:
             services: name -> the region of each of its servers.
-            clients: for each client node its region and the service that it asks.
+            clients: for each client node its region and the service that it calls.
         """
         regions: list[str] = []
-        named = {}
+        ids = {}
         for name, placed in services.items():
-            named[name] = tuple(range(len(regions), len(regions) + len(placed)))
+            ids[name] = tuple(range(len(regions), len(regions) + len(placed)))
             regions += placed
         return cls(
-            (*regions, *(region for region, _ in clients)), len(regions), named, tuple(asked for _, asked in clients)
+            (*regions, *(region for region, _ in clients)), len(regions), ids, tuple(service for _, service in clients)
         )
 
     def only(self, service: str) -> "Topology":
-        """The same nodes, with the servers of one service as the only ones that count."""
+        """The same topology, with `servers` restricted to one service."""
         return msgspec.structs.replace(self, focus=service)
 
     @property
@@ -61,17 +61,17 @@ class Topology(msgspec.Struct, frozen=True):
         return range(self.server_count, len(self.regions))
 
     def service_of(self, node: NodeId) -> str:
-        """The service that a server belongs to, or that a client node asks."""
+        """The service that a server belongs to, or that a client node calls."""
         if node >= self.server_count:
             return self.asked[node - self.server_count] if self.asked else next(iter(self.services))
         return next(name for name, nodes in self.services.items() if nodes and node <= nodes[-1])
 
     def peers(self, node: NodeId) -> Sequence[NodeId]:
-        """The servers of a node's service, itself among them; for a client node, those that it asks."""
+        """The servers of a node's service, itself included; for a client node, the servers that it calls."""
         return self.servers if len(self.services) == 1 else self.services[self.service_of(node)]
 
     def fellows(self, servers: Iterable[NodeId]) -> tuple[NodeId, ...]:
-        """All servers of the services that some servers belong to."""
+        """All servers of the services to which any of `servers` belongs."""
         return tuple(sorted({fellow for server in servers for fellow in self.peers(server)}))
 
     def name(self, node: NodeId) -> str:
@@ -82,16 +82,17 @@ class Topology(msgspec.Struct, frozen=True):
         return f"{service}{node - self.services[service][0] + 1}"
 
     def names(self, nodes: Iterable[NodeId]) -> str:
-        """Several names as one text, "nobody" if there are none."""
+        """The nodes' names in order of id, separated by commas; "nobody" if there are none."""
         return ",".join(self.name(node) for node in sorted(nodes)) or "nobody"
 
     def servers_in(self, region: str) -> tuple[NodeId, ...]:
         return tuple(node for node in self.servers if self.regions[node] == region)
 
     def with_clients(self, side: Sequence[NodeId], other: Sequence[NodeId]) -> tuple[NodeId, ...]:
-        """A side of a split with the client nodes that belong to it.
+        """The servers of one side of a partition, plus the client nodes that belong to it.
 
-        A client belongs to the side that holds more of its region's servers; to the first of two equal ones.
+        A client belongs to the side with more of its region's servers; on a tie, to the side with the first server, if
+        any.
         """
         joined = tuple(client for client in self.clients if self._weight(client, side) > self._weight(client, other))
         return (*side, *joined)

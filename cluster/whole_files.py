@@ -1,7 +1,7 @@
-"""Writes files so that each appears whole or not at all: a draft beside the file is renamed when it is complete.
+"""Writes files atomically: a temporary file (the draft) beside the target is renamed when it is complete.
 
-Each writer has its own draft, so of two at once both succeed and the later one wins. An error or an interrupt removes
-the draft and leaves the old file. All functions raise OSError.
+Each writer has its own draft, so two concurrent ones both succeed and the later one wins. An error or an interrupt
+removes the draft and leaves the old file. All functions raise OSError.
 
 `write_atomically` and `draft_of` are for paths that splitbrain chooses. They replace whatever has that name, because a
 link that came with a copied run must not direct a write elsewhere. `write_output` and `draft_of_output` are for paths
@@ -57,7 +57,7 @@ def draft_of_folder(path: Path) -> Iterator[Path]:
 
 
 def write_output(path: Path, parts: Iterable[bytes]) -> int:
-    """Write to a path that the user named. A pipe or a device gets the parts as they come. Returns their bytes."""
+    """Write to a path that the user named, and return the number of bytes. A pipe or a device is streamed to."""
     with ExitStack() as stack:
         file = stack.enter_context(_stream(path) or stack.enter_context(draft_of_output(path)).open("wb"))
         return sum(map(file.write, parts))
@@ -106,24 +106,24 @@ def _empty_file(folder: Path, *, private: bool) -> Iterator[Path]:
         draft.touch(0o600 if private else 0o666, exist_ok=False)
         yield draft
     finally:
-        with suppress(OSError):  # a read-only file system refuses to remove even what isn't there
+        with suppress(OSError):  # on a read-only file system, unlinking fails even for a missing file
             draft.unlink()
 
 
 @contextmanager
 def _temporary_file() -> Iterator[Path]:
-    import tempfile  # here: few commands need it
+    import tempfile  # imported here, because few commands need it
 
     with _empty_file(Path(tempfile.gettempdir()), private=True) as draft:
         yield draft
 
 
 def _rename(draft: Path, path: Path, *, durable: bool) -> None:
-    """Replace a file. It keeps its mode, and its group and owner as far as this user may give files away."""
+    """Replace a file, keeping its mode, and its group and owner if this user may change them."""
     if durable:
-        _sync(draft)  # some file systems report a full disk no earlier
+        _sync(draft)  # some file systems report a full disk only now
     if (old := _regular(path)) is not None:
-        with suppress(OSError):  # also of a file system without modes
+        with suppress(OSError):  # a file system may not support modes either
             draft.chmod(old.st_mode & 0o777)
             os.chown(draft, -1, old.st_gid)
             os.chown(draft, old.st_uid, -1)
@@ -150,7 +150,7 @@ def _has_replaced(draft: Path, path: Path) -> bool:
 
 
 def _overwrite(draft: Path, path: Path) -> None:
-    """Copy a draft into a file. What lies beyond the old end goes first, so that a full disk leaves the old content."""
+    """Copy a draft into a file. The part beyond the old end is written first, so a full disk keeps the old content."""
     with draft.open("rb") as new, open(os.open(path, os.O_WRONLY), "wb") as file:
         old_bytes = new.seek(file.seek(0, os.SEEK_END))
         try:
@@ -172,7 +172,7 @@ def _copy(draft: Path, file: BinaryIO) -> None:
 def _stream(path: Path) -> BinaryIO | None:
     """Open a pipe, a device, or a descriptor such as /dev/stdout. None for a regular file, and if there is none."""
     try:
-        is_file = stat.S_ISREG(path.stat().st_mode)  # this raises for links in a circle, so the loop below ends
+        is_file = stat.S_ISREG(path.stat().st_mode)  # raises for a symlink cycle, so the loop below ends
     except FileNotFoundError:
         return None
     link, descriptors = path, os.path.realpath("/dev/fd")

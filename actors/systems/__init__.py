@@ -1,4 +1,4 @@
-"""The systems that a file can name under `system:`. To add one: its file, and its line in SYSTEMS.
+"""The systems that a file can name under `system:`. To add one, write its file and add a line to SYSTEMS.
 
 The class declares the rest: see `Actor` for its settings, events, clients and names for its leader. `splitbrain
 explain` prints the docstring of its file. Read `actors/protocols/gossip.py` first for a protocol, and

@@ -7,7 +7,7 @@ from splitbrain.cluster.control import LinkRule
 
 
 class Bandwidth(LinkFault, kw_only=True, frozen=True):
-    """Let each link from or to `nodes` carry no more than `rate`. Messages wait in a `buffer`; a full one loses them.
+    """Limit each link from or to `nodes` to `rate`. Messages wait in a `buffer`, and are dropped if it is full.
 
     Messages that are queued when the fault heals keep their arrival times.
     """

@@ -1,4 +1,4 @@
-"""Bounded inbox: nodes that are slow keep few messages waiting, and drop the rest."""
+"""Bounded inbox: slow nodes queue only a few messages, and drop the rest."""
 
 from splitbrain.actors.settings import DurationNs
 from splitbrain.chaos.node_fault import NodeFault
@@ -7,7 +7,7 @@ from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
 class BoundedInbox(NodeFault, kw_only=True, frozen=True):
-    """Let at most `messages` wait for each of `nodes`, which needs `time` for each; drop the excess."""
+    """Queue at most `messages` at each of `nodes`, which takes `time` per message; drop the excess."""
 
     messages: int
     time_ns: DurationNs

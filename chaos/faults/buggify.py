@@ -7,7 +7,7 @@ from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
 class Buggify(NodeFault, kw_only=True, frozen=True):
-    """Let the `point` fail with a chance of `share` each time that `nodes` pass it.
+    """Make the failure `point` fail with probability `share` each time that `nodes` reach it.
 
     Source: FoundationDB. A protocol names its points by `node.fails("name")`.
     """

@@ -9,7 +9,7 @@ from splitbrain.cluster.control import LinkRule
 class BurstyLoss(LinkFault, kw_only=True, frozen=True):
     """Lose a `share` of the messages from or to `nodes`, in bursts of `length` messages on average.
 
-    Source: Gilbert, "Capacity of a burst-noise channel", 1960: a state that passes all, and one that loses all.
+    Source: Gilbert, "Capacity of a burst-noise channel", 1960: one state delivers all, the other drops all.
     """
 
     share: Share

@@ -10,7 +10,7 @@ _MAX_PPM = 10_000_000
 
 
 class ClockDrift(NodeFault, kw_only=True, frozen=True):
-    """Let the clocks of `nodes` gain `ppm` microseconds a second; below 0 they lose. Quartz is within 100."""
+    """Make the clocks of `nodes` gain `ppm` microseconds a second, or lose if negative. Quartz is within 100 ppm."""
 
     drifts_clocks: ClassVar = True
     stretches_work: ClassVar = True

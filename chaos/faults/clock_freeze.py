@@ -1,4 +1,4 @@
-"""Clock freeze: the wall clock of nodes stands still, and is right again when it heals."""
+"""Clock freeze: the wall clock of nodes stops, and is correct again after the heal."""
 
 from typing import ClassVar
 
@@ -7,7 +7,7 @@ from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
 class ClockFreeze(NodeFault, kw_only=True, frozen=True):
-    """Stop the wall clock of `nodes`. The monotonic clock and timers go on."""
+    """Stop the wall clock of `nodes`. The monotonic clock and timers are unaffected."""
 
     delays_work: ClassVar = False
 

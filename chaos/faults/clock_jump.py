@@ -1,4 +1,4 @@
-"""Clock jump: the wall clock is suddenly wrong, and right again when it heals."""
+"""Clock jump: the wall clock is suddenly wrong, and correct again after the heal."""
 
 from typing import ClassVar, Literal
 
@@ -9,7 +9,7 @@ from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
 class ClockJump(NodeFault, kw_only=True, frozen=True):
-    """Set the wall clock of `nodes` off by `by`, forward or back. The monotonic clock and timers go on."""
+    """Shift the wall clock of `nodes` forward or back by `by`. The monotonic clock and timers are unaffected."""
 
     delays_work: ClassVar = False
 

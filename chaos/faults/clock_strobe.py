@@ -13,7 +13,7 @@ from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
 class ClockStrobe(Fault, frozen=True):
-    """Set the wall clock of `nodes` forward by `by`, and right again, every `time`. Source: Jepsen's clock nemesis."""
+    """Shift the wall clock of `nodes` forward by `by` and back again, every `time`. Source: Jepsen's clock nemesis."""
 
     delays_work: ClassVar = False
 
@@ -25,14 +25,14 @@ class ClockStrobe(Fault, frozen=True):
         return [] if self.time_ns > 0 else [("time_ns", "one jump must come some time after another")]
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
-        nodes, cures = resolve(self.nodes), Heals()
+        nodes, heals = resolve(self.nodes), Heals()
         detail = f"{control.topology.names(nodes)} {time_words(self.by_ns)} off and on"
-        return Injected(nodes, detail, cures.end, moves=self.moves(control, nodes, cures))
+        return Injected(nodes, detail, heals.end, moves=self.moves(control, nodes, heals))
 
     def moves(self, control: Control, nodes: tuple[int, ...], cures: Heals) -> Iterator[int]:
-        """Set the clocks off, and right again, in turn."""
+        """Shift the clocks and reset them, in turn."""
         while True:
-            right = cures.begin(control.impair(nodes, NodeImpairments(clock_offset_ns=self.by_ns)))
+            reset = cures.begin(control.impair(nodes, NodeImpairments(clock_offset_ns=self.by_ns)))
             yield self.time_ns
-            right()
+            reset()
             yield self.time_ns

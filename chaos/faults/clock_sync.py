@@ -1,4 +1,4 @@
-"""Clock sync: nodes are synchronised with a server whose time is wrong; their clocks are steered there slowly."""
+"""Clock sync: nodes synchronise with a server whose time is wrong, so their clocks slowly slew to it."""
 
 from collections.abc import Iterator
 from random import Random
@@ -15,9 +15,9 @@ STEPS = 20
 
 
 class ClockSync(Fault, frozen=True):
-    """Steer the wall clock of `nodes` off by `by` within `over`, in small steps, and hold it there.
+    """Slew the wall clock of `nodes` by `by` within `over`, in small steps, and hold it there.
 
-    An asymmetric path to the server does the same, by half of its asymmetry.
+    An asymmetric network path to the time server has the same effect, by half of the asymmetry.
     """
 
     delays_work: ClassVar = False
@@ -28,12 +28,12 @@ class ClockSync(Fault, frozen=True):
     direction: Literal["forward", "back"] = "forward"
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
-        nodes, cures = resolve(self.nodes), Heals()
+        nodes, heals = resolve(self.nodes), Heals()
         detail = f"{control.topology.names(nodes)} to {time_words(self.by_ns)} {self.direction}"
-        return Injected(nodes, detail, cures.end, moves=self.moves(control, nodes, cures))
+        return Injected(nodes, detail, heals.end, moves=self.moves(control, nodes, heals))
 
     def moves(self, control: Control, nodes: tuple[int, ...], cures: Heals) -> Iterator[int]:
-        """One small step after another; they add up."""
+        """Shift the clocks in small steps, which add up."""
         sign = 1 if self.direction == "forward" else -1
         for _ in range(STEPS):
             cures.begin(control.impair(nodes, NodeImpairments(clock_offset_ns=sign * self.by_ns // STEPS)))

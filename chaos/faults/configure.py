@@ -24,7 +24,7 @@ class Configure(Fault, kw_only=True, frozen=True):
     stays: ClassVar = True
 
     nodes: Target
-    setting: str  # the name of the setting that changes, as the file has it
+    setting: str  # the name of the setting that changes, as written in the file
     to: int  # the setting's value from then on
     down_ns: DurationNs = 200 * MS
     pause_ns: DurationNs = 500 * MS
@@ -32,8 +32,12 @@ class Configure(Fault, kw_only=True, frozen=True):
     def lacks(self, system: type[Actor]) -> str | None:
         fields = msgspec.structs.fields(system.settings_type)
         numbers = [field.name for field in fields if _without_limits(field.type) in NUMBERS]
-        there = ", ".join(map(file_key, numbers)) or "none"
-        return None if self.setting in numbers else f"has no number {self.setting!r} among its settings; it has {there}"
+        available = ", ".join(map(file_key, numbers)) or "none"
+        return (
+            None
+            if self.setting in numbers
+            else f"has no number {self.setting!r} among its settings; it has {available}"
+        )
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
         change, detail = NodeImpairments(settings=((self.setting, self.to),)), f"with {self.setting}: {self.to}"
@@ -49,5 +53,7 @@ def _without_limits(annotation: Any) -> Any:
     """A field's type without its `Most`, also if it is optional."""
     if get_origin(annotation) is Union:
         return Union[tuple(map(_without_limits, get_args(annotation)))]  # noqa: UP007 - built at run time
-    is_limited = get_origin(annotation) is Annotated and all(isinstance(one, Most) for one in annotation.__metadata__)
+    is_limited = get_origin(annotation) is Annotated and all(
+        isinstance(marker, Most) for marker in annotation.__metadata__
+    )
     return annotation.__origin__ if is_limited else annotation

@@ -1,4 +1,4 @@
-"""Corrupt: some messages arrive with a bit flipped; the receiver's checksum shows it, and it refuses them."""
+"""Corrupt: some messages arrive with a bit flipped; the receiver detects the bad checksum and drops them."""
 
 from splitbrain.actors.settings import Share
 from splitbrain.chaos.link_fault import LinkFault

@@ -9,7 +9,7 @@ from splitbrain.cluster.control import LinkRule
 
 
 class Delay(LinkFault, kw_only=True, frozen=True):
-    """Add `time` to the trip of every message from or to `nodes`."""
+    """Add `time` to the latency of every message from or to `nodes`."""
 
     loses_requests: ClassVar = False
 

@@ -7,7 +7,7 @@ from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
 class FailedFsync(NodeFault, kw_only=True, frozen=True):
-    """Let the next fsync of `nodes` fail, which stops them; when it heals they restart from what was durable.
+    """Make the next fsync of `nodes` fail, which stops them; when it heals they restart from what was durable.
 
     Source: Rebello and others, "Can applications recover from fsync failures?", 2020: retrying is wrong.
     """

@@ -1,4 +1,4 @@
-"""Force quorum: an operator lets servers go on without a majority that is gone for good. Unsafe."""
+"""Force quorum: an operator makes servers continue without a majority that is permanently lost. Unsafe."""
 
 from typing import ClassVar
 
@@ -10,7 +10,7 @@ from splitbrain.cluster.control import Control
 
 
 class ForceQuorum(OperatorStep, kw_only=True, frozen=True):
-    """UNSAFE: let `nodes` alone decide. Data that only the others held is lost, even if it was acknowledged."""
+    """UNSAFE: make `nodes` the only voters. Data that only the others held is lost, even if it was acknowledged."""
 
     asks: ClassVar = (ForceQuorumMessage,)
 

@@ -9,7 +9,7 @@ from splitbrain.cluster.control import Control, LinkRule
 
 
 class HalfOpen(Fault, frozen=True):
-    """Let `nodes` receive everything, and lose all that they send, to servers and clients."""
+    """Drop every message that `nodes` send, to servers and clients; they still receive everything."""
 
     mutes_nodes: ClassVar = True
 

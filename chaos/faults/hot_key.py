@@ -7,7 +7,7 @@ from splitbrain.chaos.words import share_words
 
 
 class HotKey(LoadFault, kw_only=True, frozen=True):
-    """Let a `share` of the operations go to the first key of the workload."""
+    """Send a `share` of the operations to the first key of the workload."""
 
     share: Share
 

@@ -9,7 +9,7 @@ from splitbrain.cluster.control import LinkRule
 
 
 class Jitter(LinkFault, kw_only=True, frozen=True):
-    """Add a random part of `time` to the trip of every message from or to `nodes`; their order stays."""
+    """Add a random part of `time` to the latency of every message from or to `nodes`; their order is kept."""
 
     loses_requests: ClassVar = False
 

@@ -30,15 +30,17 @@ class LeapSecond(Fault, frozen=True):
         return [] if self.over_ns > SECOND else [("over_ns", "a smear takes longer than the second that it inserts")]
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
-        nodes, cures = resolve(self.nodes), Heals()
+        nodes, heals = resolve(self.nodes), Heals()
         detail = f"{control.topology.names(nodes)} by {self.by}"
-        return Injected(nodes, detail, cures.end, moves=self.moves(control, nodes, cures))
+        return Injected(nodes, detail, heals.end, moves=self.moves(control, nodes, heals))
 
     def moves(self, control: Control, nodes: tuple[int, ...], cures: Heals) -> Iterator[int]:
-        """Lose a second, at once or little by little; it stays lost until the clocks are set right at the heal."""
+        """Lose a second, at once or gradually; the heal corrects the clocks."""
         if self.by == "smear":
-            slow = cures.begin(control.impair(nodes, NodeImpairments(clock_ppm=-(SECOND * MILLION // self.over_ns))))
+            end_smear = cures.begin(
+                control.impair(nodes, NodeImpairments(clock_ppm=-(SECOND * MILLION // self.over_ns)))
+            )
             yield self.over_ns
-            slow()
+            end_smear()
         cures.begin(control.impair(nodes, NodeImpairments(clock_offset_ns=-SECOND)))
         yield 0

@@ -9,7 +9,7 @@ from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
 class LessMemory(NodeFault, kw_only=True, frozen=True):
-    """Take a `share` of the memory of `nodes`. A system that keeps data in memory, such as `relational`, reads more."""
+    """Take away a `share` of the memory of `nodes`. A system with a cache, such as `relational`, reads more."""
 
     cuts: ClassVar = False
 

@@ -1,4 +1,4 @@
-"""Members: an operator names the new members of the cluster; its leader finds the steps."""
+"""Members: an operator names the new members of the cluster; the leader works out the steps of the change."""
 
 from typing import ClassVar
 
@@ -10,7 +10,7 @@ from splitbrain.cluster.control import Control
 
 
 class Members(OperatorStep, kw_only=True, frozen=True):
-    """Let `voters` vote from now on, and `learners` get the log without a vote; all others leave."""
+    """Make `voters` the voting members, and `learners` replicas without a vote; all other servers leave."""
 
     asks: ClassVar = (Reconfigure,)
 

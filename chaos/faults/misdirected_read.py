@@ -1,4 +1,4 @@
-"""Misdirected read: a disk returns another item than the requested one, and no checksum shows it."""
+"""Misdirected read: a disk returns the wrong item, and no checksum detects it."""
 
 from random import Random
 from typing import ClassVar
@@ -9,7 +9,7 @@ from splitbrain.cluster.control import Control
 
 
 class MisdirectedRead(Fault, frozen=True):
-    """Crash `nodes`; when they restart they read one drawn item of a log twice, in place of its neighbour."""
+    """Crash `nodes`; when they restart they read one random item of a log twice, in place of its neighbour."""
 
     stops: ClassVar = True
     takes_down: ClassVar = True

@@ -8,7 +8,7 @@ from splitbrain.chaos.fault import Fault, Injected, NobodyToHit, Resolve
 from splitbrain.chaos.targets import split_halves
 from splitbrain.cluster.control import Control, LinkRule
 
-DRAWN = ("random", "follower")  # words that may mean another server each time
+DRAWN = ("random", "follower")  # targets that may select a different server each time
 SHAPES = ("isolate", "halves", "between", "ring", "bridge")
 
 
@@ -18,8 +18,8 @@ class Partition(Fault, frozen=True):
     `ring: majorities` lets each server reach a majority, and no two the same one. `bridge` makes those nodes the only
     ones that both halves reach.
 
-    Servers are cut from servers; clients reach both sides unless `clients` is true: then each client node is cut off
-    from all servers but those on the side of its region's servers.
+    Only links between servers are cut, so clients reach both sides. With `clients: true`, each client node joins the
+    side that has its region's servers, and is cut off from the other.
     """
 
     splits_network: ClassVar = True
@@ -29,15 +29,15 @@ class Partition(Fault, frozen=True):
     between: TargetPair | None = None
     ring: Literal["majorities"] | None = None
     bridge: Target | None = None
-    direction: Literal["both", "in", "out"] = "both"  # the direction as the first side sees it; out drops what it sends
+    direction: Literal["both", "in", "out"] = "both"  # relative to the first side: out drops what it sends
     clients: bool = False
 
     def problems(self) -> list[tuple[str, str]]:
         given = [name for name in SHAPES if getattr(self, name) is not None]
         if self.isolate == ("all",):
             return [("isolate", "nobody is left to be cut off from")]
-        one, other = map(set, self.between or ((), ("",)))
-        if one == other and not any(word.startswith(DRAWN) for word in one):
+        first, second = map(set, self.between or ((), ("",)))
+        if first == second and not any(word.startswith(DRAWN) for word in first):
             return [("between", "both sides are the same")]
         if len(given) == 1:
             return []
@@ -51,9 +51,9 @@ class Partition(Fault, frozen=True):
             first = resolve(self.isolate)
             second = tuple(node for node in topology.servers if node not in first)
         elif self.bridge is not None:
-            held = resolve(self.bridge)
+            bridge = resolve(self.bridge)
             halves = split_halves(topology, "random", rng)
-            first, second = (tuple(node for node in half if node not in held) for half in halves)
+            first, second = (tuple(node for node in half if node not in bridge) for half in halves)
         elif self.between is not None:
             first, second = resolve(self.between[0]), resolve(self.between[1])
             second = tuple(node for node in second if node not in first)
@@ -79,15 +79,15 @@ def _ring(control: Control) -> Injected:
     for servers in control.topology.services.values():  # services still reach one another
         count, reach = len(servers), len(servers) // 2 + 1
         near = reach // 2  # neighbours on each side
-        for one in servers:
-            far = tuple(other for other in servers if _apart(one, other, count) > near)
+        for server in servers:
+            far = tuple(other for other in servers if _apart(server, other, count) > near)
             if far:
-                rules.append(LinkRule(sources=(one,), targets=far, drop=True))
+                rules.append(LinkRule(sources=(server,), targets=far, drop=True))
     if not rules:
         raise NobodyToHit("a ring needs more servers than one majority joins")
     return Injected(tuple(control.topology.servers), "each talks to a majority of its own", control.lay(tuple(rules)))
 
 
-def _apart(one: int, other: int, count: int) -> int:
+def _apart(server: int, other: int, count: int) -> int:
     """How far two servers are apart on the ring."""
-    return min((one - other) % count, (other - one) % count)
+    return min((server - other) % count, (other - server) % count)

@@ -7,7 +7,7 @@ from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
 class ReadOnly(NodeFault, kw_only=True, frozen=True):
-    """Let the disks of `nodes` take no writes, as when a file system is remounted after an error."""
+    """Make the disks of `nodes` accept no writes, as when a file system is remounted read-only after an error."""
 
     cuts: ClassVar = False
 

@@ -7,7 +7,7 @@ from splitbrain.chaos.load_fault import LoadFault
 
 
 class Reconnect(LoadFault, kw_only=True, frozen=True):
-    """Let every client forget its server, and send all open operations to any server, all at once."""
+    """Make every client forget its server, and resend all open operations to any server, all at once."""
 
     is_momentary: ClassVar = True
 

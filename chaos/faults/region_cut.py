@@ -23,6 +23,6 @@ class RegionCut(Fault, frozen=True):
         outside = tuple(node for node in everyone if topology.regions[node] not in regions)
         if not outside:
             raise NobodyToHit("there is no other region")
-        there = LinkRule(sources=inside, targets=outside, drop=True)
-        back = LinkRule(sources=outside, targets=inside, drop=True)
-        return Injected(inside, f"{' and '.join(sorted(regions))} alone", control.lay((there, back)))
+        outgoing = LinkRule(sources=inside, targets=outside, drop=True)
+        incoming = LinkRule(sources=outside, targets=inside, drop=True)
+        return Injected(inside, f"{' and '.join(sorted(regions))} alone", control.lay((outgoing, incoming)))

@@ -8,13 +8,13 @@ from splitbrain.cluster.control import Control
 
 
 class ReplaceNode(ClusterFault, kw_only=True, frozen=True):
-    """Let `by` replace `nodes`, as many servers. If the step has an end, they change back then."""
+    """Replace `nodes` with the same number of servers, `by`. If the step has an end, they change back then."""
 
     nodes: Target
     by: Target
 
     def change(self, control: Control, resolve: Resolve) -> ChangeMembers:
-        """See `ClusterFault.change`. Raises NobodyToHit unless as many come as go, and none of them does both."""
+        """The replacement. Raises NobodyToHit unless `nodes` and `by` are disjoint and of equal size."""
         leaving, coming = resolve(self.nodes), resolve(self.by)
         if len(leaving) != len(coming) or set(leaving) & set(coming):
             names = control.topology.names

@@ -26,9 +26,9 @@ class RestartLoop(Fault, frozen=True):
         return [] if self.up_ns + self.down_ns > 0 else [("up_ns", "a loop must take some time")]
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
-        nodes, cures = resolve(self.nodes), Heals()
+        nodes, heals = resolve(self.nodes), Heals()
         detail = f"{control.topology.names(nodes)} {time_words(self.down_ns)} down, {time_words(self.up_ns)} up"
-        return Injected(nodes, detail, cures.end, moves=self.moves(control, resolve, nodes, cures))
+        return Injected(nodes, detail, heals.end, moves=self.moves(control, resolve, nodes, heals))
 
     def moves(self, control: Control, resolve: Resolve, nodes: tuple[int, ...], cures: Heals) -> Iterator[int]:
         """Crash and restart in turn. A crash waits while too many servers would be down."""

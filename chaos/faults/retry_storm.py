@@ -7,7 +7,7 @@ from splitbrain.chaos.words import time_words
 
 
 class RetryStorm(LoadFault, kw_only=True, frozen=True):
-    """Let clients send each open operation again every `time`, for as long as it is open."""
+    """Make clients resend each open operation every `time`, for as long as it is open."""
 
     time_ns: DurationNs
 

@@ -24,13 +24,13 @@ class RollingRestart(Fault, frozen=True):
     pause_ns: DurationNs = 2 * SECOND
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
-        nodes, cures = resolve(self.nodes), Heals()
+        nodes, heals = resolve(self.nodes), Heals()
 
         def stop(node: NodeId) -> Heal:
-            return cures.begin(control.crash((node,)))
+            return heals.begin(control.crash((node,)))
 
         moves = restart_in_turn(control, resolve, nodes, stop, down_ns=self.down_ns, pause_ns=self.pause_ns)
-        return Injected(nodes, f"{control.topology.names(nodes)} one by one", cures.end, moves=moves)
+        return Injected(nodes, f"{control.topology.names(nodes)} one by one", heals.end, moves=moves)
 
     def moves_ns(self, hit: int) -> int:
         return hit * (self.down_ns + self.pause_ns)

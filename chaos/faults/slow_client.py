@@ -7,7 +7,7 @@ from splitbrain.chaos.words import time_words
 
 
 class SlowClient(LoadFault, kw_only=True, frozen=True):
-    """Let each client process wait for `time` after each operation."""
+    """Make each client process wait for `time` after each operation."""
 
     time_ns: DurationNs
 

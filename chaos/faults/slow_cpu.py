@@ -1,4 +1,4 @@
-"""Slow CPU: nodes need longer for everything; their messages wait in line."""
+"""Slow CPU: nodes take longer to handle each message, so messages queue up."""
 
 from typing import ClassVar
 
@@ -9,7 +9,7 @@ from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
 class SlowCpu(NodeFault, kw_only=True, frozen=True):
-    """Let each message keep `nodes` busy for `time` before it is handled; timers wait behind it."""
+    """Keep `nodes` busy for `time` before they handle each message; timers queue behind it."""
 
     cuts: ClassVar = False
     loses_requests: ClassVar = False

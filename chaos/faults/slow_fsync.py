@@ -10,7 +10,7 @@ from splitbrain.cluster.control import Control
 
 
 class SlowFsync(Fault, frozen=True):
-    """Let every fsync of `nodes` take `time` longer."""
+    """Make every fsync of `nodes` take `time` longer."""
 
     cuts: ClassVar = False
     loses_requests: ClassVar = False

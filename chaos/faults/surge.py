@@ -1,4 +1,4 @@
-"""Surge: operations come many times as often."""
+"""Surge: the arrival rate of operations is multiplied."""
 
 from typing import Annotated
 
@@ -10,7 +10,7 @@ _MAX_FACTOR = 1000
 
 
 class Surge(LoadFault, kw_only=True, frozen=True):
-    """Let arrivals of open-loop workloads come `factor` times as often."""
+    """Multiply the arrival rate of open-loop workloads by `factor`."""
 
     factor: Annotated[float, Most(_MAX_FACTOR)]
 

@@ -22,21 +22,21 @@ class SwizzleClog(Fault, frozen=True):
         return [] if self.time_ns > 0 else [("time_ns", "one cut must come some time after another")]
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
-        nodes, cures = resolve(self.nodes), Heals()
+        nodes, heals = resolve(self.nodes), Heals()
         detail = f"{control.topology.names(nodes)} clogged one by one"
-        return Injected(nodes, detail, cures.end, moves=self.moves(control, nodes, cures, rng))
+        return Injected(nodes, detail, heals.end, moves=self.moves(control, nodes, heals, rng))
 
     def moves(self, control: Control, nodes: tuple[int, ...], cures: Heals, rng: Random) -> Iterator[int]:
-        """One cut after another, then one heal after another."""
+        """Cut the nodes off one by one, then reconnect them one by one, forever."""
         everyone = range(len(control.topology.regions))
         while True:
-            lifts = {}
+            reconnect = {}
             for node in rng.sample(nodes, len(nodes)):
                 others = tuple(other for other in everyone if other != node)
-                out = LinkRule(sources=(node,), targets=others, drop=True)
-                back = LinkRule(sources=others, targets=(node,), drop=True)
-                lifts[node] = cures.begin(control.lay((out, back)))
+                outgoing = LinkRule(sources=(node,), targets=others, drop=True)
+                incoming = LinkRule(sources=others, targets=(node,), drop=True)
+                reconnect[node] = cures.begin(control.lay((outgoing, incoming)))
                 yield self.time_ns
             for node in rng.sample(nodes, len(nodes)):
-                lifts[node]()
+                reconnect[node]()
                 yield self.time_ns

@@ -7,7 +7,7 @@ from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
 class TornWrite(NodeFault, kw_only=True, frozen=True):
-    """Cut the next write of `nodes` off after half of its record, and stop them; they restart from that."""
+    """Tear the next write of `nodes` after half of its record, and stop them; they restart from that disk."""
 
     stops: ClassVar = True
     takes_down: ClassVar = True

@@ -18,7 +18,7 @@ class Transfer(OperatorStep, kw_only=True, frozen=True):
     to: Target
 
     def message(self, meaning: Meaning) -> Message:
-        """See `OperatorStep.message`. Raises NobodyToHit if the target means more than one server."""
+        """The transfer request. Raises NobodyToHit if the target selects more than one server."""
         servers = meaning(self.to)
         if len(servers) != 1:
             raise NobodyToHit(f"{', '.join(self.to)}: the lead is handed over to one server, not to {len(servers)}")
