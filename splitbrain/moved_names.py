@@ -227,6 +227,7 @@ PARTED: dict[str, tuple[str, ...]] = {
         "experiments.checkers.internal.waits",
         "old_tables",
     ),
+    "experiments.checkers.internal.raft_safety": ("experiments.checkers.internal.raft_replay",),
     "experiments.checkers.internal.ring_membership": ("experiments.checkers.internal.released",),
     "experiments.checkers.messages.kafka": ("experiments.checkers.messages.dependencies",),
     "experiments.checkers.final_state.siblings": (

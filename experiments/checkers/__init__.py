@@ -22,7 +22,7 @@ __all__ = ["CHECKERS", "Checker"]
 
 
 def __getattr__(name: str) -> Any:
-    """The table."""
+    """Import `CHECKERS` on first access."""
     if name != "CHECKERS":
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
     from splitbrain.experiments.checkers.table import CHECKERS

@@ -8,7 +8,7 @@ from splitbrain.actors.message import NodeId
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.checkers.violation import Indexed, Violation
 
-LISTED = 20  # of each kind
+LISTED = 20  # the most cases of each kind that a verdict lists
 
 
 def verdict_of(
@@ -31,10 +31,10 @@ def verdict_of(
         history: the operations that the cases refer to; without it the verdict has no violations.
         suspected: what `unknown` describes, if the last reads came too soon to judge it.
     """
-    found = {kind: list(map(as_evidence, cases[:LISTED])) for kind, cases in anomalies.items() if cases}
+    listed = {kind: list(map(as_evidence, cases[:LISTED])) for kind, cases in anomalies.items() if cases}
     counts = {kind: len(cases) for kind, cases in anomalies.items() if cases}
-    broken = [kind for kind in found if kind not in harmless]
-    reason = "; ".join(f"{kind.replace('-', ' ')}: {first_case(found[kind], counts[kind])}" for kind in broken)
+    broken = [kind for kind in listed if kind not in harmless]
+    reason = "; ".join(f"{kind.replace('-', ' ')}: {first_case(listed[kind], counts[kind])}" for kind in broken)
     violations = [
         violation_of(kind, case, history, in_reason=not number)
         for kind in broken
@@ -46,7 +46,7 @@ def verdict_of(
         checked=checked,
         method=method,
         reason=reason or unknown,
-        evidence={**evidence, "anomalies": found, "counts": counts},
+        evidence={**evidence, "anomalies": listed, "counts": counts},
         violations=tuple(violations),
         suspected=None if broken else suspected,
     )
@@ -64,7 +64,7 @@ def violation_of(kind: str, case: Any, history: Indexed, *, in_reason: bool = Tr
     indexes = [*facts.get("operations", ()), *([facts["operation"]] if "operation" in facts else ())]
     fields = {"operations": indexes, **facts.get("about", {})}
     return Violation.of(
-        history, *fields.pop("operations"), property=kind, text=_words(case), in_reason=in_reason, **fields
+        history, *fields.pop("operations"), property=kind, text=_case_text(case), in_reason=in_reason, **fields
     )
 
 
@@ -74,11 +74,11 @@ def as_evidence(case: Any) -> Any:
 
 
 def first_case(cases: Sequence[Any], count: int) -> str:
-    """The first case of a kind in words, with the number of the others."""
-    return _words(cases[0]) + (f" (and {count - 1:,} more)" if count > 1 else "")
+    """The text of the first case, followed by the number of further cases."""
+    return _case_text(cases[0]) + (f" (and {count - 1:,} more)" if count > 1 else "")
 
 
-def _words(case: Any) -> str:
+def _case_text(case: Any) -> str:
     return str(case["what"]) if isinstance(case, Mapping) and "what" in case else str(case)
 
 
@@ -88,7 +88,7 @@ def named(
     """An operation in a sentence, by the number that a counterexample gives it: "operation 17 (read by process 4)".
 
     Args:
-        name: of a client's node, if the history has one: "operation 17 (read by c1/4)".
+        name: gives the name of a client's node, if known: "operation 17 (read by c1/4)".
         what: replaces the function, such as "write of 7".
         when: its interval, which follows the process.
     """

@@ -5,13 +5,17 @@ from pathlib import Path
 
 from splitbrain.cluster.control_groups import memory_left_bytes
 
-SHARE = 0.5  # of what the machine has left
+SHARE = 0.5  # the share of free memory that a checker may use
 UNKNOWN_MB = 1_000  # if the machine's free memory is unknown
 
 
 def may_take_mb() -> int:
     """Half of the free memory of the machine, the container or this process's own limit, whichever is smallest."""
-    left = [one for one in (_left_on_the_machine(), memory_left_bytes(), _left_to_the_process()) if one is not None]
+    left = [
+        free_bytes
+        for free_bytes in (_left_on_the_machine(), memory_left_bytes(), _left_to_the_process())
+        if free_bytes is not None
+    ]
     return int(min(left) / 1_000_000 * SHARE) if left else UNKNOWN_MB
 
 
@@ -24,7 +28,7 @@ def _left_on_the_machine() -> int | None:
 
 
 def _left_to_the_process() -> int | None:
-    """By `ulimit -v`; None if there is no limit."""
+    """The bytes left under `ulimit -v`; None if there is no limit."""
     limit, _ = resource.getrlimit(resource.RLIMIT_AS)
     if limit == resource.RLIM_INFINITY:
         return None

@@ -40,13 +40,13 @@ class Checker(NamedTuple):
     models: tuple[str, ...] = ()  # the `Workload.model`s that it understands; (): any
     events: tuple[type[Event], ...] = ()  # the events that it reads; a system must emit at least one of them
     within_ns: int | None = None  # the default time bound, which `within` in the file overrides
-    bytes_an_operation: int = 5_000  # most memory per operation, if it loads a whole long history; 0: it does not
-    reads_files: bool = False  # whether the function judges files although `of_run` is set; without `of_run` it does
+    bytes_an_operation: int = 5_000  # peak memory per operation; 0 if it does not load a long history whole
+    reads_files: bool = False  # whether it can check history files although `of_run` is set
     reads_the_end: bool = False  # whether it judges the last reads, which must come after all writes have ended
     finds: tuple[str, ...] = ()  # anomalies, by their names in ANOMALIES
-    follower: Callable[[Topology], Follower] | None = None  # judges the run of one system without its recording
-    properties: tuple[str, ...] = ()  # those whose violation it detects, named as in `breaks` of `chaos/zoo`
-    fits_bound: bool = False  # whether it chooses its bound by the run, if the file gives none
+    follower: Callable[[Topology], Follower] | None = None  # judges a single system while the run is recorded
+    properties: tuple[str, ...] = ()  # the properties that it checks, named as in `breaks` of `chaos/zoo`
+    fits_bound: bool = False  # whether it derives its bound from the run, if the file gives none
     applies: Callable[[Recording], bool] | None = None  # whether it can judge a service; None: if that emits `events`
     bounds_convergence: bool = False  # whether `within_ns` is the time to converge; a shorter final wait replaces it
 

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 Ints: TypeAlias = "NDArray[np.int64]"
 
 NEVER_NS = (1 << 63) - 1
-"""The return of an operation that never returned."""
+"""The return time of an operation that never returned."""
 NIL = -1 << 63
 """None, in a column of plain integers."""
 OUTCOMES: tuple[Outcome, ...] = ("ok", "fail", "info")
@@ -24,7 +24,7 @@ OK, FAIL, INFO = range(3)
 
 
 class Values:
-    """A column of values: the integers themselves where all are integers or None, else places in a table."""
+    """A column of values: the integers themselves if all are integers or None, else indexes into a table."""
 
     def __init__(self, codes: Ints, table: Sequence[Any] | None) -> None:
         self.codes = codes
@@ -54,7 +54,7 @@ class Values:
         """The code that stands for a value; None if it is not in the column."""
         if self.table is None:
             return NIL if value is None else value if _is_plain(value) else None
-        return next((code for code, known in enumerate(self.table) if known == value), None)
+        return next((code for code, candidate in enumerate(self.table) if candidate == value), None)
 
 
 def _is_plain(value: Any) -> bool:
@@ -78,7 +78,7 @@ class ValueBuilder:
         self._columns: dict[str, list[Ints]] = {}
 
     def extend(self, column: str, values: Sequence[Any]) -> None:
-        """Add values, hashable each."""
+        """Append values to a column. They must be hashable."""
         chunks = self._columns.setdefault(column, [])
         if self._codes is None:
             plain = _plain_codes(values) if self._transactions is None else self._transactions.add(values)
@@ -145,7 +145,7 @@ class Names:
         self._codes = Numbering()
 
     def codes(self, names: Iterable[Any]) -> NDArray[np.int32]:
-        """The number of each; new ones get the next."""
+        """The number of each name; a new name gets the next free number."""
         return np.fromiter(map(self._codes.__getitem__, names), np.int32)
 
     def listed(self) -> tuple[Any, ...]:
@@ -165,17 +165,17 @@ class Columns(Sequence[Operation]):
     result: Values  # shares its table with `value`
     invoke_ns: Ints
     return_ns: Ints  # NEVER_NS where None
-    outcome: NDArray[np.int8]  # a place in OUTCOMES
+    outcome: NDArray[np.int8]  # an index into OUTCOMES
     errors: tuple[str | None, ...]
     error: NDArray[np.int32]
-    node: NDArray[np.int32] | None = None  # None: 0 each
+    node: NDArray[np.int32] | None = None  # None: node 0 for all rows
     workload: str = ""
     timed: bool = True  # False: the history had no times, so these are event numbers
-    place: Ints | None = None  # in the whole history, of which this is a part; None: the row
-    final: NDArray[np.bool_] | None = None  # which operations a file marks as final, as Maelstrom does; None: none
+    place: Ints | None = None  # each row's index in the whole history; None: its row number
+    final: NDArray[np.bool_] | None = None  # marks final operations, as in Maelstrom's files; None: there are none
 
     def places(self, rows: Ints) -> list[int]:
-        """The places of some rows in the whole history."""
+        """The indexes of these rows in the whole history."""
         places = rows if self.place is None else self.place[rows]
         return [int(place) for place in places]
 
@@ -264,11 +264,11 @@ def columns_of(history: Sequence[Operation], *, places: Sequence[int] | None = N
     """Any history as columns. Values must be hashable.
 
     Args:
-        places: of the operations in the whole history, if this is a part of it.
+        places: the indexes of the operations in the whole history, if this is a part of it.
     """
     if isinstance(history, Columns):
         return history
-    return columns_from({name: [getattr(one, name) for one in history] for name in FIELDS}, places=places)
+    return columns_from({name: [getattr(operation, name) for operation in history] for name in FIELDS}, places=places)
 
 
 def columns_from(fields: Mapping[str, Sequence[Any]], *, places: Sequence[int] | None = None) -> Columns:

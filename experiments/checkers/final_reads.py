@@ -1,4 +1,4 @@
-"""How a checker of last reads judges a run with a final phase: by the reads of every server, and with no allowance."""
+"""Applies a checker of last reads to a run with a final phase, using the final reads at every server."""
 
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
@@ -55,7 +55,7 @@ def _are_last(reads: Sequence[Placed], history: Sequence[Operation]) -> bool:
 
 
 def _later_reads(reads: Sequence[Placed]) -> Iterator[set[int]]:
-    """Sets of indexes of final reads. With each set left out in turn, every answer to a call is once its last."""
+    """Sets of final reads (by index) to leave out in turn, so that each distinct answer is the last one once."""
     by_call: dict[tuple[str, str, str], list[Placed]] = {}
     for index, read in reversed(reads):
         if read.outcome == "ok":

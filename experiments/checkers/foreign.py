@@ -41,12 +41,12 @@ OF_LOGS = "kafka"  # the model whose transactions send records and poll them
 OF_KEYS = "linearizable"  # the model `kv`, for which transactions are split into their steps
 OF_LEVELS = ("list-append", "rw-register", "predicate")  # models that are judged by a level of isolation
 RUNGS = ("consistency", "keeps", "breaks", "ladder", "broken_by", "counts")  # the fields on levels in `--json`
-SHOWN = 40  # most characters of a suggested value
+SHOWN = 40  # the longest `--initial` value that a note suggests, in characters
 UNSAID: Any = object()
 """No initial value was given."""
 
 Invariant = Callable[..., Verdict]
-"""history, and `initial` if a value was named -> verdict"""
+"""A checker that takes a history, and `initial` if one was given."""
 
 INVARIANTS: Mapping[str, Invariant] = {name: row.function for name, row in CHECKERS.items() if row.judges_files}
 NAMES = (*MODELS, *INVARIANTS, OF_KEYS)
@@ -54,14 +54,14 @@ NAMES = (*MODELS, *INVARIANTS, OF_KEYS)
 
 
 class Options(NamedTuple):
-    """The options of the command line beside the model."""
+    """The command-line options of `splitbrain check`, apart from the model."""
 
     initial: Any = UNSAID
     timeout_s: float = 60.0
     clock_bound_ns: int = 0
     name: Callable[[int], str] | None = None
-    consistency: str | None = None  # the level that transactions must keep; None: as the model says
-    within_ns: int | None = None  # the time bound of a checker that has one; None: its own
+    consistency: str | None = None  # the level that transactions must keep; None: the model's default
+    within_ns: int | None = None  # the time bound of a checker that has one; None: its default
 
 
 def judge(history: Columns, model: str, options: Options) -> Verdict:
@@ -70,7 +70,7 @@ def judge(history: Columns, model: str, options: Options) -> Verdict:
     Args:
         model: in `MODELS` (linearizability), in `INVARIANTS`, `OF_KEYS`, or `path/to/file.py:ClassName`.
 
-    Raises: UnusableModel and its like (ValueError) if there is no such model, or it does not understand an operation.
+    Raises: ValueError, such as UnusableModel, if there is no such model or it does not understand an operation.
     """
     if options.consistency is not None and model not in OF_LEVELS:
         raise UnusableModel(f"--consistency goes with {' and '.join(OF_LEVELS)}; {model} has no levels")
@@ -96,7 +96,7 @@ def _linearizable(history: Columns, model: str, options: Options) -> Verdict:
     if model == OF_KEYS and any(map(is_transaction, history.value.table or ())):
         numbers, steps = numbered_steps(history)
         history = replace(columns_of(steps), timed=history.timed)
-        initial = UNSAID if initial in (None, ()) else initial  # a list that is empty has no appends yet
+        initial = UNSAID if initial in (None, ()) else initial  # an empty list means no appends yet
     if model == OF_KEYS:
         _refuse_initial_by_key(history, model, initial)
     try:
@@ -114,7 +114,7 @@ def _linearizable(history: Columns, model: str, options: Options) -> Verdict:
 
 
 def _refuse_initial_by_key(history: Columns, model: str, initial: Any) -> None:
-    """Raises UnusableModel for a map of the history's keys, which would be taken for the value of each."""
+    """Raise UnusableModel if `initial` is a map by key, which would be mistaken for the initial value of every key."""
     names = by_key(initial)
     if names and names.keys() <= set(history.keys):
         raise UnusableModel(f"{model} takes one --initial value for all keys; begin the history with a write of each")
@@ -175,14 +175,16 @@ def _is_micro_operation(item: Any) -> bool:
 
 
 def in_plain_words(history: Columns) -> Columns:
-    """The history with functions as checkers write them: `READ` as read, `compareAndSet` as compare-and-set."""
+    """The history with normalised function names: `READ` becomes read, `compareAndSet` compare-and-set."""
     return replace(history, functions=tuple(map(plain, history.functions)))
 
 
 def document(verdict: Verdict, model: str, *, operations: int, wall_s: float) -> dict[str, Any]:
     """The flat object that `--json` prints."""
-    found = verdict.evidence.get("anomalies", {})
-    rungs = {name: verdict.evidence[name] for name in RUNGS if "keeps" in verdict.evidence and name in verdict.evidence}
+    anomalies = verdict.evidence.get("anomalies", {})
+    levels = {
+        name: verdict.evidence[name] for name in RUNGS if "keeps" in verdict.evidence and name in verdict.evidence
+    }
     return {
         "valid": verdict.valid,
         "model": model,
@@ -190,10 +192,10 @@ def document(verdict: Verdict, model: str, *, operations: int, wall_s: float) ->
         "ops": operations,
         "keys": verdict.evidence.get("keys", 1),
         "wall_s": wall_s,
-        "anomalies": {"not-linearizable": found} if isinstance(found, list) else found,
+        "anomalies": {"not-linearizable": anomalies} if isinstance(anomalies, list) else anomalies,
         "explanation": verdict.reason,
         "violations": msgspec.to_builtins(verdict.violations),
-        **rungs,
+        **levels,
     }
 
 
@@ -210,15 +212,15 @@ def assumed(history: Columns, verdict: Verdict, model: str, options: Options) ->
     if verdict.suspected is not None and model in with_bound():
         notes.append("--within TIME sets the bound; --within 0s judges the last reads as they are")
     if verdict.valid is False:
-        notes += _of_time_outs(history)
+        notes += _timeout_notes(history)
     if verdict.valid is False and history.final is not None and model in ("counter", "linearizable-counter"):
         notes.append(f"{model} judges every read; --model pn-counter judges only the final ones, as Maelstrom does")
     if verdict.valid is False and options.initial is UNSAID:
-        notes += _of_initial(history, verdict, model)
+        notes += _initial_value_notes(history, verdict, model)
     return [*notes, *verdict.evidence.get("assumed", ())]
 
 
-def _of_time_outs(history: Columns) -> list[str]:
+def _timeout_notes(history: Columns) -> list[str]:
     """A note if operations that may change something are recorded as failed, although they only timed out."""
     reads = [code for code, name in enumerate(history.functions) if plain(name) in (*READS, "r")]
     errors = [code for code, error in enumerate(history.errors) if error == "timed-out"]
@@ -234,20 +236,24 @@ def _of_time_outs(history: Columns) -> list[str]:
     ]
 
 
-def _of_initial(history: Columns, verdict: Verdict, model: str) -> list[str]:
+def _initial_value_notes(history: Columns, verdict: Verdict, model: str) -> list[str]:
     """A note if a value that was read but never written may be the initial one."""
-    found = verdict.evidence.get("anomalies", {})
-    if not isinstance(found, list):
-        is_unwritten = "never-written" in found or "never-written" in found.get("causal", ())
+    anomalies = verdict.evidence.get("anomalies", {})
+    if not isinstance(anomalies, list):
+        is_unwritten = "never-written" in anomalies or "never-written" in anomalies.get("causal", ())
         return ["if objects do not start empty, give the initial value with --initial VALUE"] if is_unwritten else []
-    if not found or not isinstance(_rules(model), KeyValue):
+    if not anomalies or not isinstance(_rules(model), KeyValue):
         return []
-    read = found[0]["operation"]
+    read = anomalies[0]["operation"]
     if plain(read["function"]) not in READS or read["result"] is None:
         return []
     operations = numbered_steps(history)[1] if model == OF_KEYS else _of_key(history, read["operation"])
-    changes = [one for one in operations if one.key == found[0]["key"] and plain(one.function) not in READS]
-    if any(_may_have_written(one, read["result"]) for one in changes):
+    changes = [
+        operation
+        for operation in operations
+        if operation.key == anomalies[0]["key"] and plain(operation.function) not in READS
+    ]
+    if any(_may_have_written(operation, read["result"]) for operation in changes):
         return []
     value = _as_option(read["result"])
     if len(value) > SHOWN or value != one_line(value):
@@ -260,15 +266,17 @@ def _of_key(history: Columns, row: int) -> Columns:
     return history.take(np.flatnonzero(history.key == history.key[row]))
 
 
-def _may_have_written(one: Operation, value: Any) -> bool:
+def _may_have_written(operation: Operation, value: Any) -> bool:
     """Whether an operation, failed or not, is meant to leave this value or a part of it."""
-    if plain(one.function) in COMPARES:
-        return isinstance(one.value, tuple) and one.value[-1:] == (value,)
-    return one.value == value or (one.function == "append" and isinstance(value, tuple) and one.value in value)
+    if plain(operation.function) in COMPARES:
+        return isinstance(operation.value, tuple) and operation.value[-1:] == (value,)
+    return operation.value == value or (
+        operation.function == "append" and isinstance(value, tuple) and operation.value in value
+    )
 
 
 def _as_option(value: Any) -> str:
-    """A value as --initial takes it: a text as it is, unless that reads as another value, such as 7 or nil."""
+    """A value as --initial takes it: a string unquoted, unless it would parse as another value, such as 7 or nil."""
     if isinstance(value, str) and value != "nil":
         try:
             json.loads(value)

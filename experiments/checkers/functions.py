@@ -26,23 +26,26 @@ def refuse_unknown(
         known: the names of each function, the main name first.
         instead: a model that may know the function, if there is one.
     """
-    found = _first_unknown(history, {name for names in known for name in names})
-    if found is not None:
-        place, function = found
+    unknown = _first_unknown(history, {name for names in known for name in names})
+    if unknown is not None:
+        index, function = unknown
         words = ", ".join(names[0] for names in known)
         more = f"; {instead} may know it" if instead else ""
-        raise UnknownFunction(f"{checker} knows {words}, but no {function!r}{more}", place=place)
+        raise UnknownFunction(f"{checker} knows {words}, but no {function!r}{more}", place=index)
 
 
 def _first_unknown(history: Sequence[Operation], known: Collection[str]) -> tuple[int, str] | None:
     if isinstance(history, LongHistory):
-        asked = history.ask("SELECT min(place) AS first, function FROM history GROUP BY function ORDER BY first")
-        return next(((int(place), str(function)) for place, function in asked if function not in known), None)
+        first_uses = history.ask("SELECT min(place) AS first, function FROM history GROUP BY function ORDER BY first")
+        return next(((int(index), str(function)) for index, function in first_uses if function not in known), None)
     if isinstance(history, Columns):
         codes = [code for code, function in enumerate(history.functions) if function not in known]
         rows = np.flatnonzero(np.isin(history.function, codes))
         return (int(rows[0]), history.functions[history.function[rows[0]]]) if len(rows) else None
-    return next(((place, one.function) for place, one in enumerate(history) if one.function not in known), None)
+    return next(
+        ((index, operation.function) for index, operation in enumerate(history) if operation.function not in known),
+        None,
+    )
 
 
 def is_number(value: Any) -> bool:
@@ -52,9 +55,9 @@ def is_number(value: Any) -> bool:
 
 @lru_cache(maxsize=1024)  # called for each event of a history, which has few functions
 def plain(function: str) -> str:
-    """A function as checkers write it: `Compare_And_Set` is `compare-and-set`, `compareAndSet` too."""
-    apart = "".join(
-        f"-{mark}" if mark.isupper() and place and function[place - 1].islower() else mark
-        for place, mark in enumerate(function)
+    """Normalise a function name: `Compare_And_Set` and `compareAndSet` both become `compare-and-set`."""
+    hyphenated = "".join(
+        f"-{char}" if char.isupper() and index and function[index - 1].islower() else char
+        for index, char in enumerate(function)
     )
-    return apart.lower().replace("_", "-").replace(" ", "-")
+    return hyphenated.lower().replace("_", "-").replace(" ", "-")

@@ -22,7 +22,7 @@ HELD_BYTES = 600
 
 
 def verdict_of(name: str, run: Recording) -> Verdict:
-    """A checker's verdict on a run; unknown if the run lacks what it needs, or it does not know all functions."""
+    """A checker's verdict; unknown if the run lacks what the checker needs, or has a function that it does not know."""
     checker = CHECKERS[name]
     if checker.within_ns is not None and not checker.bounds_convergence:
         run = before_final_wait(run)  # progress is judged while clients and operators send their requests

@@ -14,7 +14,7 @@ from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.checkers.violation import OperationRef, Violation
 
 Select = Callable[..., Sequence[tuple[int, Operation]]]
-"""(SQL condition on a history, its parameters) -> (index, operation) of those that meet it."""
+"""(SQL condition on a history, its parameters) -> (index, operation) for each matching operation."""
 
 MS = 1_000_000  # ns
 
@@ -29,7 +29,7 @@ MESSAGE = re.compile(r"\bmessage (\d+)")
 ELECTION = re.compile(r"\belect|\bvot(?:e|es|ed)\b|Vote\(|\bbecame leader\b")
 VOTE_TERM = re.compile(r"Vote\(term=(\d+)")  # of the message whose handler violated an invariant
 TRANSACTION = re.compile(r"\btxn (\d+)")
-SPAN = re.compile(r"\b(\d+\.\d+)(?:-|\.\.)[\d.]* (m?s)\b")  # of an operation, from its invoke on
+SPAN = re.compile(r"\b(\d+\.\d+)(?:-|\.\.)[\d.]* (m?s)\b")  # an operation's interval; captures its start
 
 
 class Mentions(NamedTuple):
@@ -41,17 +41,17 @@ class Mentions(NamedTuple):
     processes: frozenset[int]
     commands: frozenset[tuple[int, int]]  # (process, serial)
     starts_ns: tuple[tuple[int, int], ...]  # (start of an operation, largest rounding error)
-    places: frozenset[tuple[int, int]] = frozenset()  # (an operation's number in the history, its process)
-    transactions: frozenset[int] = frozenset()  # their numbers in the history
-    message: int | None = None  # the first one, of a workload that sends messages
-    elections: frozenset[int] | None = None  # their terms; empty if it names none; None if it is not about elections
+    places: frozenset[tuple[int, int]] = frozenset()  # (an operation's index in the history, its process)
+    transactions: frozenset[int] = frozenset()  # their indexes in the history
+    message: int | None = None  # the first message that it mentions
+    elections: frozenset[int] | None = None  # terms of elections; None if the reason is not about elections
 
     def names(self, operation: Operation, serial: int, place: int | None = None) -> bool:
         """Whether the reason mentions this operation.
 
         Args:
             serial: its number within its process, from 1.
-            place: its number in the history, from 0.
+            place: its index in the history, from 0.
         """
         if (operation.process, serial) in self.commands or (place, operation.process) in self.places:
             return True
@@ -69,11 +69,11 @@ def mentions(reason: str) -> Mentions:
     return Mentions(
         indices=frozenset(map(int, INDEX.findall(reason))),
         terms=terms,
-        keys=frozenset(key for found in KEY.findall(reason) for key in found if key),
+        keys=frozenset(key for groups in KEY.findall(reason) for key in groups if key),
         processes=frozenset(processes | {process for process, _ in commands}),
         commands=commands,
         starts_ns=tuple(_start(began, 1e6 if unit == "ms" else 1e9) for began, unit in SPAN.findall(reason)),
-        places=frozenset((int(place), int(process)) for place, process in PLACE.findall(reason)),
+        places=frozenset((int(index), int(process)) for index, process in PLACE.findall(reason)),
         transactions=frozenset(map(int, TRANSACTION.findall(reason))),
         message=int(message[1]) if message else None,
         elections=terms.union(map(int, VOTE_TERM.findall(reason))) if ELECTION.search(reason) else None,
@@ -202,7 +202,7 @@ def _names_operations(words: str) -> bool:
 
 
 def _are_others(operations: Mapping[int, Operation], words: str) -> bool:
-    """Whether a sentence means other operations by these indexes, such as the calls between services."""
+    """Whether these indexes in a sentence refer to another history, such as that of the calls between services."""
     named = ((int(index), int(process)) for index, _, process, _ in NAMED.findall(words))
     return any(index in operations and operations[index].process != process for index, process in named)
 

@@ -36,10 +36,12 @@ REMEDY = "use more clients and a higher rate, or leave the rate out"
 def is_of_one_client(history: Iterable[Operation]) -> bool:
     """Whether there are operations, all by one client. After an unknown outcome a client takes a new process number."""
     last = None
-    for one in history:
-        if last is not None and (one.node != last.node or (one.process != last.process and last.outcome != "info")):
+    for operation in history:
+        if last is not None and (
+            operation.node != last.node or (operation.process != last.process and last.outcome != "info")
+        ):
             return False
-        last = one
+        last = operation
     return last is not None
 
 
@@ -49,7 +51,7 @@ def is_of_one_process(history: Columns) -> bool:
 
 
 def without_contention(verdict: Verdict, name: str, remedy: str = REMEDY) -> Verdict:
-    """The verdict of a checker of several clients on the history of one: a violation stands, a pass does not."""
+    """Turn a valid verdict into unknown, because one client alone cannot test the property. A violation stands."""
     if verdict.valid is not True:
         return verdict
     reason = f"one client made every call, and {name} is a property of several; {remedy}"

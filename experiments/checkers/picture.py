@@ -1,6 +1,6 @@
-"""A few operations as a picture: a line each, time from left to right, as text or as SVG.
+"""Draws a few operations as a timeline, in text or SVG: one line each, with time from left to right.
 
-Times are not to scale: what is drawn is their order. An operation that never returned is open on the right.
+Only the order of the times is shown, not their scale. An operation that never returned is open on the right.
 """
 
 from collections.abc import Mapping, Sequence
@@ -30,7 +30,7 @@ def text_picture(operations: Sequence[Mapping[str, Any]], stuck: int | None = No
     Args:
         operations: as `facts_of` gives them: process, function, value, result, outcome, invoke_ns, return_ns,
             operation.
-        stuck: the number of the one that can't be ordered, which is marked.
+        stuck: the index of the operation that cannot be ordered; it is marked.
     """
     bars = laid_out(operations, stuck)
     width = max((len(bar.owner) for bar in bars), default=0)
@@ -44,7 +44,7 @@ def text_picture(operations: Sequence[Mapping[str, Any]], stuck: int | None = No
 
 
 def svg_picture(operations: Sequence[Mapping[str, Any]], stuck: int | None = None, *, title: str = "") -> str:
-    """The same as an SVG document."""
+    """Like `text_picture`, as an SVG document."""
     bars = laid_out(operations, stuck)
     left = MARGIN_PX + UNIT_PX * (max((len(bar.owner) for bar in bars), default=0) + 2)
     width = left + UNIT_PX * (max((bar.end for bar in bars), default=0) + 4) + MARGIN_PX
@@ -73,35 +73,37 @@ def _bar(bar: Bar, left: int, top: int) -> list[str]:
 
 
 def laid_out(operations: Sequence[Mapping[str, Any]], stuck: int | None) -> list[Bar]:
-    """A bar each, in order of invocation, wide enough for their labels and with ends in the order of their times."""
-    ordered = sorted(operations, key=lambda one: one["invoke_ns"])
-    last_ns = max((time for one in ordered for time in (one["invoke_ns"], one["return_ns"] or 0)), default=0)
-    # At one moment operations begin before others end: intervals that touch are concurrent.
-    marks = {(one["invoke_ns"], 0) for one in ordered} | {_end(one, last_ns) for one in ordered}
-    labels = [label(one) for one in ordered]
-    place: dict[tuple[int, int], int] = {}
-    at = 0
+    """One bar per operation, in order of invocation. Each fits its label, and their ends keep the order of time."""
+    ordered = sorted(operations, key=lambda operation: operation["invoke_ns"])
+    last_ns = max(
+        (time for operation in ordered for time in (operation["invoke_ns"], operation["return_ns"] or 0)), default=0
+    )
+    # At equal times, invocations sort before returns: intervals that touch are concurrent.
+    marks = {(operation["invoke_ns"], 0) for operation in ordered} | {_end(operation, last_ns) for operation in ordered}
+    labels = [label(operation) for operation in ordered]
+    column_of: dict[tuple[int, int], int] = {}
+    column = 0
     for mark in sorted(marks):
-        for one, text in zip(ordered, labels, strict=True):
-            if _end(one, last_ns) == mark and (one["invoke_ns"], 0) in place:
-                at = max(at, place[one["invoke_ns"], 0] + len(text) + 5)
-        place[mark] = at
-        at += 2
+        for operation, text in zip(ordered, labels, strict=True):
+            if _end(operation, last_ns) == mark and (operation["invoke_ns"], 0) in column_of:
+                column = max(column, column_of[operation["invoke_ns"], 0] + len(text) + 5)
+        column_of[mark] = column
+        column += 2
     return [
         Bar(
-            owner=f"process {one['process']}",
+            owner=f"process {operation['process']}",
             label=text,
-            begin=place[one["invoke_ns"], 0],
-            end=place[_end(one, last_ns)],
-            open=one["return_ns"] is None,
-            marked=one["operation"] == stuck,
+            begin=column_of[operation["invoke_ns"], 0],
+            end=column_of[_end(operation, last_ns)],
+            open=operation["return_ns"] is None,
+            marked=operation["operation"] == stuck,
         )
-        for one, text in zip(ordered, labels, strict=True)
+        for operation, text in zip(ordered, labels, strict=True)
     ]
 
 
-def _end(one: Mapping[str, Any], last_ns: int) -> tuple[int, int]:
-    return (last_ns + 1, 1) if one["return_ns"] is None else (one["return_ns"], 1)
+def _end(operation: Mapping[str, Any], last_ns: int) -> tuple[int, int]:
+    return (last_ns + 1, 1) if operation["return_ns"] is None else (operation["return_ns"], 1)
 
 
 def label(one: Mapping[str, Any]) -> str:

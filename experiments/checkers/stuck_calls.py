@@ -1,7 +1,7 @@
-"""Calls that have failed for long without a fault, and still do at a run's end: no longer run would finish their work.
+"""Finds calls that keep failing without a fault until the end of a run, so that a longer run would not help.
 
-A checker of last reads says "too soon to tell" while work may be under way. Such a call is always under way, and such
-a read keeps an early one the last. So the verdict is invalid in place of unknown.
+A checker of last reads returns unknown ("too soon to tell") while work may be in progress. A stuck call is in progress
+for ever, and a stuck read leaves an earlier read as the last one. In both cases the verdict becomes invalid.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
@@ -23,8 +23,8 @@ from splitbrain.experiments.recording.pending_work import (
     settle_times_in,
 )
 
-WITHIN_NS = 10_000_000_000  # the shortest time for which a stuck call has failed
-FEWEST = 3  # failed attempts that show it
+WITHIN_NS = 10_000_000_000  # how long a call must have failed to count as stuck
+FEWEST = 3  # how many failed attempts it must have had
 
 
 @dataclass(slots=True)
@@ -38,7 +38,7 @@ class Failing:
 
 
 def unless_stuck(verdict: Verdict, run: Recording) -> Verdict:
-    """Invalid in place of a verdict that says "too soon to tell", if `stuck_in` finds a call."""
+    """Turn a "too soon to tell" verdict into invalid if `stuck_in` finds a stuck call."""
     suspected = suspected_in(verdict)
     if suspected is None or (stuck := stuck_in(run)) is None:
         return verdict
@@ -50,50 +50,53 @@ def unless_stuck(verdict: Verdict, run: Recording) -> Verdict:
 
 
 def stuck_in(run: Recording) -> str | None:
-    """In words, the call or read that has failed longest without a fault and was never answered again; None if none.
+    """Describe the call or read that failed longest without a fault and never recovered; None if there is none.
 
     It must have failed for 10 s, and for three times the longest time-out and settle time of the services.
     """
     whole = run.whole or run
-    timeouts_ns = (known.longest_timeout_ns for known in whole.known_of.values())
+    timeouts_ns = (facts.longest_timeout_ns for facts in whole.known_of.values())
     within_ns = max(WITHIN_NS, 3 * max(*settle_times_in(whole), *timeouts_ns))
     faults = sorted(faults_in(whole))
     stuck = [
-        (calm_ns, call, one)
+        (fault_free_ns, call, failing)
         for attempts in (attempts_in(whole), _reads(run))
-        for call, one in _failing(attempts, within_ns).items()
-        if one.until_ns + within_ns >= run.asked_until_ns and (one.count >= FEWEST or one.error == OPEN)
-        if (calm_ns := _longest_calm_ns(Span(one.since_ns, one.until_ns), faults)) >= within_ns
+        for call, failing in _failing(attempts, within_ns).items()
+        if failing.until_ns + within_ns >= run.asked_until_ns and (failing.count >= FEWEST or failing.error == OPEN)
+        if (fault_free_ns := _longest_fault_free_ns(Span(failing.since_ns, failing.until_ns), faults)) >= within_ns
     ]
     if not stuck:
         return None
-    calm_ns, (service, function, key), one = max(stuck, key=lambda found: found[0])
+    fault_free_ns, (service, function, key), failing = max(stuck, key=lambda candidate: candidate[0])
     call = f"{function} {key!r}" + (f" at {service}" if len(whole.topology.services) > 1 else "")
-    return f"{call} has failed for {calm_ns / 1e9:.1f} s without any fault ({one.count} attempts, last: {one.error})"
+    tried = f"{failing.count} attempts, last: {failing.error}"
+    return f"{call} has failed for {fault_free_ns / 1e9:.1f} s without any fault ({tried})"
 
 
 def _failing(attempts: Iterable[Attempt], pause_ns: int) -> dict[Call, Failing]:
     """The calls whose last attempts failed, with pauses shorter than `pause_ns` between them."""
     failing: dict[Call, Failing] = {}
     for call, span, error in attempts:
-        one = failing.pop(call, None)
+        streak = failing.pop(call, None)
         if error is None:
             continue
-        if one is None or span.begin_ns - one.until_ns >= pause_ns:
-            one = Failing(*span, error)
-        failing[call] = Failing(one.since_ns, max(one.until_ns, span.end_ns), error, one.count + 1)
+        if streak is None or span.begin_ns - streak.until_ns >= pause_ns:
+            streak = Failing(*span, error)
+        failing[call] = Failing(streak.since_ns, max(streak.until_ns, span.end_ns), error, streak.count + 1)
     return failing
 
 
 def _reads(run: Recording) -> Iterator[Attempt]:
-    """The reads of clients that ended."""
-    for one in run.history:
-        if one.function == "read" and one.ended_ns is not None and one.node in run.topology.clients:
-            call = run.topology.service_of(one.node), one.function, one.key
-            yield Attempt(call, Span(one.invoke_ns, one.ended_ns), None if is_progress(one) else one.error)
+    """The completed reads of clients, as attempts."""
+    for operation in run.history:
+        if operation.function == "read" and operation.ended_ns is not None and operation.node in run.topology.clients:
+            call = run.topology.service_of(operation.node), operation.function, operation.key
+            yield Attempt(
+                call, Span(operation.invoke_ns, operation.ended_ns), None if is_progress(operation) else operation.error
+            )
 
 
-def _longest_calm_ns(span: Span, faults: Sequence[Span]) -> int:
+def _longest_fault_free_ns(span: Span, faults: Sequence[Span]) -> int:
     """The longest part of a span without a fault; `faults` are in order of their beginnings."""
     longest_ns, since_ns = 0, span.begin_ns
     for begin_ns, end_ns in faults:

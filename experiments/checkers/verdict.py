@@ -30,7 +30,7 @@ class Verdict(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def worst_of(verdicts: Iterable[Verdict]) -> Verdict:
-    """The first invalid one; else the first that is unknown; else the first."""
+    """The first invalid verdict, or else the first unknown one, or else the first."""
     return min(verdicts, key=lambda verdict: (False, "unknown", True).index(verdict.valid))
 
 

@@ -36,14 +36,14 @@ class Violation(msgspec.Struct, frozen=True, kw_only=True):
     property: str = ""  # the broken property or the kind of anomaly: "election safety", "G1c"
     text: str = ""  # this case in a sentence, for people
     operations: tuple[OperationRef, ...] = ()  # those that contradict each other; the last one shows the violation
-    window: tuple[OperationRef, ...] = ()  # others that any order of these would have to include
+    window: tuple[OperationRef, ...] = ()  # other operations that any order of `operations` would have to include
     keys: tuple[str, ...] = ()  # or a log's partitions
     values: tuple[Any, ...] = ()  # the values, elements or messages that are lost, duplicated or unexpected
     nodes: tuple[str, ...] = ()  # by name: "n1"
     terms: tuple[int, ...] = ()
     log_indexes: tuple[int, ...] = ()  # of a replicated log, from 1
-    commands: tuple[tuple[int, int], ...] = ()  # in the entries there: (process, its n-th operation from 1)
-    time_ns: int | None = None  # when it showed, since the start of the run; of a stall, when that began
+    commands: tuple[tuple[int, int], ...] = ()  # the commands in those entries: (process, serial from 1)
+    time_ns: int | None = None  # when it occurred or a stall began, since the start of the run
     services: tuple[str, ...] = ()  # those that were judged, if the run's services were judged separately
     group: int | None = None  # in a system with many groups
     in_reason: bool = True  # False: a further case, which the verdict's reason does not describe
@@ -64,7 +64,7 @@ class Violation(msgspec.Struct, frozen=True, kw_only=True):
         `keys` are those of the operations and `time_ns` is the end of the last one, unless `fields` has them.
         """
         operations = {index: history[index] for index in indexes}
-        defaults: dict[str, Any] = {"keys": tuple(dict.fromkeys(one.key for one in operations.values() if one.key))}
+        defaults: dict[str, Any] = {"keys": tuple(dict.fromkeys(op.key for op in operations.values() if op.key))}
         if indexes:
             last = operations[indexes[-1]] = operations.pop(indexes[-1])
             defaults["time_ns"] = last.return_ns or last.ended_ns or last.invoke_ns
@@ -76,7 +76,7 @@ _FIELDS = dict(Violation.__annotations__)
 
 
 def located(references: Iterable[OperationRef], history: Iterable[tuple[int, Operation]]) -> dict[OperationRef, int]:
-    """Each reference's index among these (index, operation); it is left out if they lack its operation.
+    """Map each reference to its index in `history`. References to operations that are not in it are left out.
 
     A process may invoke several operations at one instant, if all but the last fail at once. Then the one with the
     reference's own index is taken, or else the last.

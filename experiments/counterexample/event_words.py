@@ -12,7 +12,7 @@ from splitbrain.actors.message import NodeId
 from splitbrain.actors.state.configuration import Configuration
 from splitbrain.cluster.journal import DiskFailed, InvariantBroken, NodePaused, NodeResumed, NodeStarted, NodeStopped
 from splitbrain.cluster.named import who_is
-from splitbrain.experiments.checkers.internal.raft_safety import entry_named
+from splitbrain.experiments.checkers.internal.raft_replay import entry_named
 from splitbrain.experiments.counterexample.focus import Focus
 from splitbrain.experiments.counterexample.message_capture import CapturedMessage, voters
 from splitbrain.experiments.plurals import plural

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from typing import Any, NamedTuple
 
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.checkers.internal.raft_safety import LOG_MATCHING
+from splitbrain.experiments.checkers.internal.raft_replay import LOG_MATCHING
 from splitbrain.experiments.checkers.violation import Violation, located
 from splitbrain.experiments.recording import Recording
 

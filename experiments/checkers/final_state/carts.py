@@ -1,4 +1,4 @@
-"""Carts that are changed in several regions: what was added is there in the end, and what was removed is not."""
+"""Checks shopping carts that are changed in several regions: added items stay, and removed items stay removed."""
 
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Sequence
@@ -17,72 +17,94 @@ from splitbrain.experiments.recording.pending_work import Span, faults_in, settl
 class Fates(NamedTuple):
     """The final state of all cart items, by the last read of each cart. Each item is (cart, item)."""
 
-    certain: int  # items whose add was acknowledged, and that no client tried to remove
+    certain: int  # the number of items with an acknowledged add and no attempt to remove them
     lost: list[tuple[str, Any]]
     returned: list[tuple[str, Any]]  # their removal was acknowledged
     doubled: list[tuple[str, Any]]  # a version of the cart has them twice
     phantom: list[tuple[str, Any]]  # no client added them
-    versions: int  # most versions of one cart
+    versions: int  # the largest number of versions of one cart
 
 
 def fates_of(history: Iterable[Operation]) -> Fates | None:
     """The final state of the items; None if no cart was read."""
     last: dict[str, Operation] = {}
     changes: dict[str, list[Operation]] = defaultdict(list)
-    for one in history:
-        if one.function != "read":
-            changes[one.key].append(one)
-        elif _shows_cart(one) and (one.key not in last or one.invoke_ns >= last[one.key].invoke_ns):
-            last[one.key] = one
+    for operation in history:
+        if operation.function != "read":
+            changes[operation.key].append(operation)
+        elif _shows_cart(operation) and (
+            operation.key not in last or operation.invoke_ns >= last[operation.key].invoke_ns
+        ):
+            last[operation.key] = operation
     if not last:
         return None
-    found = Fates(0, [], [], [], [], 0)
+    outcomes = Fates(0, [], [], [], [], 0)
     for key, read in last.items():
         versions: Any = read.result
-        there = _items(read)
-        before = [one for one in changes[key] if (one.ended_ns or 0) < read.invoke_ns]
-        added: set[Any] = {one.value for one in before if one.function == "add" and one.outcome == "ok"}
-        begun = [one for one in changes[key] if one.invoke_ns <= (read.return_ns or 0)]
-        attempted = {one.value for one in begun if one.function == "add" and one.outcome != "fail"}
-        kept = added - {one.value for one in changes[key] if one.function == "remove" and one.outcome != "fail"}
-        removed: set[Any] = {one.value for one in before if one.function == "remove" and one.result is True}
-        found = found._replace(certain=found.certain + len(kept), versions=max(found.versions, len(versions)))
-        found.lost.extend((key, item) for item in sorted(kept - there))
-        found.returned.extend((key, item) for item in sorted(removed & there))
-        found.phantom.extend((key, item) for item in sorted(there - attempted))
+        present = _items(read)
+        before = [operation for operation in changes[key] if (operation.ended_ns or 0) < read.invoke_ns]
+        added: set[Any] = {
+            operation.value for operation in before if operation.function == "add" and operation.outcome == "ok"
+        }
+        begun = [operation for operation in changes[key] if operation.invoke_ns <= (read.return_ns or 0)]
+        attempted = {
+            operation.value for operation in begun if operation.function == "add" and operation.outcome != "fail"
+        }
+        kept = added - {
+            operation.value
+            for operation in changes[key]
+            if operation.function == "remove" and operation.outcome != "fail"
+        }
+        removed: set[Any] = {
+            operation.value for operation in before if operation.function == "remove" and operation.result is True
+        }
+        outcomes = outcomes._replace(
+            certain=outcomes.certain + len(kept), versions=max(outcomes.versions, len(versions))
+        )
+        outcomes.lost.extend((key, item) for item in sorted(kept - present))
+        outcomes.returned.extend((key, item) for item in sorted(removed & present))
+        outcomes.phantom.extend((key, item) for item in sorted(present - attempted))
         twice = {item for cart in versions for item, times in Counter(cart).items() if times > 1}
-        found.doubled.extend((key, item) for item in sorted(twice))
-    return found
+        outcomes.doubled.extend((key, item) for item in sorted(twice))
+    return outcomes
 
 
 def missing_in(history: Sequence[Operation]) -> list[int]:
-    """For each read of a cart: how many items it misses that were added before it began, and are there in the end."""
+    """For each read of a cart, the number of items that it lacks although they were added before it and survive."""
     final = {key: _items(read) for key, read in _last_reads(history).items()}
     kept: dict[str, list[Operation]] = defaultdict(list)
-    for one in history:
-        if one.function == "add" and one.outcome == "ok" and one.value in final.get(one.key, ()):
-            kept[one.key].append(one)
-    reads = [one for one in history if one.function == "read" and _shows_cart(one)]
-    found = []
+    for operation in history:
+        if (
+            operation.function == "add"
+            and operation.outcome == "ok"
+            and operation.value in final.get(operation.key, ())
+        ):
+            kept[operation.key].append(operation)
+    reads = [operation for operation in history if operation.function == "read" and _shows_cart(operation)]
+    missing = []
     for read in reads:
-        there = _items(read)
-        before = (one.value for one in kept[read.key] if (one.return_ns or 0) < read.invoke_ns)
-        found.append(sum(item not in there for item in before))
-    return found
+        present = _items(read)
+        before = (operation.value for operation in kept[read.key] if (operation.return_ns or 0) < read.invoke_ns)
+        missing.append(sum(item not in present for item in before))
+    return missing
 
 
 def read_too_soon(history: Sequence[Operation], held_up: Sequence[Span], settle: SettleTimes) -> set[tuple[str, Any]]:
     """Each (cart, item) whose add or remove could still be on its way at the cart's last read; see `carts_kept`."""
     reads = _last_reads(history)
-    held = {key for key, read in reads.items() if is_held_up(read, held_up, settle.after_fault_ns)}
-    changes = (one for one in history if one.function != "read" and one.key in reads)
-    return {(one.key, one.value) for one in changes if one.key in held or is_early(reads[one.key], [one], settle)}
+    delayed = {key for key, read in reads.items() if is_held_up(read, held_up, settle.after_fault_ns)}
+    changes = (change for change in history if change.function != "read" and change.key in reads)
+    return {
+        (change.key, change.value)
+        for change in changes
+        if change.key in delayed or is_early(reads[change.key], [change], settle)
+    }
 
 
 def _last_reads(history: Iterable[Operation]) -> dict[str, Operation]:
     """The last read of each cart."""
-    reads = (one for one in history if one.function == "read" and _shows_cart(one))
-    return {one.key: one for one in sorted(reads, key=lambda one: one.invoke_ns)}
+    reads = (read for read in history if read.function == "read" and _shows_cart(read))
+    return {read.key: read for read in sorted(reads, key=lambda read: read.invoke_ns)}
 
 
 def _shows_cart(read: Operation) -> bool:
@@ -110,56 +132,63 @@ def carts_kept(
 
     Args:
         held_up: the times of faults.
-        settle: how long work may go on after a write, and after one of those times.
+        settle: how long work may continue after a write, and after a fault.
     """
     refuse_unknown(history, (("add",), ("remove",), ("read",)), "carts-kept")
-    fates = fates_of(history)
-    if fates is None:
+    outcomes = fates_of(history)
+    if outcomes is None:
         return verdict_of({}, checked=0, method="the last read of each cart", unknown="nobody read a cart")
-    found = {
-        "item-lost": _cases("item {} was added to {}, but the last read lacks it", fates.lost, history, "add"),
+    anomalies = {
+        "item-lost": _cases("item {} was added to {}, but the last read lacks it", outcomes.lost, history, "add"),
         "item-returned": _cases(
-            "item {} was removed from {}, but the last read shows it again", fates.returned, history, "remove"
+            "item {} was removed from {}, but the last read shows it again", outcomes.returned, history, "remove"
         ),
-        "item-doubled": _cases("item {} is in {} twice", fates.doubled, history, "add"),
-        "item-phantom": _cases("item {} is in {}, but no client added it", fates.phantom, history, "add"),
+        "item-doubled": _cases("item {} is in {} twice", outcomes.doubled, history, "add"),
+        "item-phantom": _cases("item {} is in {}, but no client added it", outcomes.phantom, history, "add"),
     }
-    soon = []
-    if fates.lost or fates.returned:
+    premature = []
+    if outcomes.lost or outcomes.returned:
         early = read_too_soon(history, held_up, settle)
         for kind in ("item-lost", "item-returned"):
-            soon += [(kind, case) for case in found[kind] if (case["cart"], case["item"]) in early]
-            found[kind] = [case for case in found[kind] if (case["cart"], case["item"]) not in early]
+            premature += [(kind, case) for case in anomalies[kind] if (case["cart"], case["item"]) in early]
+            anomalies[kind] = [case for case in anomalies[kind] if (case["cart"], case["item"]) not in early]
     ends_ns = {key: read.return_ns or 0 for key, read in _last_reads(history).items()}
-    is_tested = any(one.function == "add" and one.invoke_ns <= ends_ns.get(one.key, -1) for one in history)
+    is_tested = any(
+        operation.function == "add" and operation.invoke_ns <= ends_ns.get(operation.key, -1) for operation in history
+    )
     untested = "" if is_tested else "no cart was read after a client had begun to add an item to it"
-    suspected = violation_of(*soon[0], history) if soon else None
+    suspected = violation_of(*premature[0], history) if premature else None
     unknown = too_soon(suspected.text, max(settle)) if suspected else untested
     return verdict_of(
-        found,
+        anomalies,
         history=history,
         suspected=suspected,
-        checked=fates.certain,
+        checked=outcomes.certain,
         method="the last read of each cart",
         unknown=unknown,
     )
 
 
 def _cases(
-    what: str, items: Sequence[tuple[str, Any]], history: Sequence[Operation], function: str
+    template: str, items: Sequence[tuple[str, Any]], history: Sequence[Operation], function: str
 ) -> list[dict[str, Any]]:
     """A case for each (cart, item), with the cart's last read and the item's last change by this function."""
     if not items:
         return []
     last = _last_reads(history)
-    read_at = {one.key: index for index, one in enumerate(history) if one == last.get(one.key)}
-    changed_at = {(one.key, one.value): index for index, one in enumerate(history) if one.function == function}
+    read_at = {operation.key: index for index, operation in enumerate(history) if operation == last.get(operation.key)}
+    changed_at = {
+        (operation.key, operation.value): index
+        for index, operation in enumerate(history)
+        if operation.function == function
+    }
 
     def about(key: str, item: Any) -> dict[str, Any]:
         return {"operations": (changed_at.get((key, item), read_at[key]), read_at[key]), "values": (item,)}
 
     return [
-        {"cart": key, "item": item, "what": what.format(item, key), "about": about(key, item)} for key, item in items
+        {"cart": key, "item": item, "what": template.format(item, key), "about": about(key, item)}
+        for key, item in items
     ]
 
 

@@ -1,4 +1,4 @@
-"""Counters that are changed in several regions: in the end they have the sum of all changes."""
+"""Checks counters that are changed in several regions: each must end at the sum of all its changes."""
 
 from collections import defaultdict
 from collections.abc import Sequence
@@ -26,40 +26,48 @@ def counts_kept(
 
     Args:
         held_up: the times of faults.
-        settle: how long work may go on after a write, and after one of those times.
+        settle: how long work may continue after a write, and after a fault.
     """
     refuse_unknown(history, (("change",), ("read",)), "counts-kept")
     last: dict[str, tuple[int, Operation]] = {}
     added: dict[str, list[Operation]] = defaultdict(list)
-    others = set()  # keys that hold another type
-    for place, one in enumerate(history):
-        if one.function == "change":
-            added[one.key].append(one)
-            if not _is_count(one.value):
-                others.add(one.key)
-        elif one.outcome == "ok" and (one.key not in last or one.invoke_ns >= last[one.key][1].invoke_ns):
-            last[one.key] = place, one
+    other_types = set()  # keys that hold another type
+    for index, operation in enumerate(history):
+        if operation.function == "change":
+            added[operation.key].append(operation)
+            if not _is_count(operation.value):
+                other_types.add(operation.key)
+        elif operation.outcome == "ok" and (
+            operation.key not in last or operation.invoke_ns >= last[operation.key][1].invoke_ns
+        ):
+            last[operation.key] = index, operation
     # A key without changes may hold another type too.
     last = {
-        key: read for key, read in last.items() if key not in others and (key in added or is_number(read[1].result))
+        key: read
+        for key, read in last.items()
+        if key not in other_types and (key in added or is_number(read[1].result))
     }
     tested = any(key in added for key in last)
-    wrong, soon = [], []
-    for key, (place, read) in last.items():
-        begun = [one for one in added[key] if one.invoke_ns <= (read.return_ns or 0)]
+    wrong, premature = [], []
+    for key, (index, read) in last.items():
+        begun = [operation for operation in added[key] if operation.invoke_ns <= (read.return_ns or 0)]
         least, most = _bounds(begun, read.invoke_ns)
         value: Any = read.result or 0
         if not is_number(value) or not least <= value <= most:
-            what = (
-                f"{named(read, place)} shows {value} in {key}, but the increments add up to between {least} and {most}"
+            text = (
+                f"{named(read, index)} shows {value} in {key}, but the increments add up to between {least} and {most}"
             )
-            before = (one for one in added[key] if one.outcome == "ok" and (one.ended_ns or 0) < read.invoke_ns)
+            before = (
+                operation
+                for operation in added[key]
+                if operation.outcome == "ok" and (operation.ended_ns or 0) < read.invoke_ns
+            )
             early = is_held_up(read, held_up, settle.after_fault_ns) or is_early(read, before, settle)
             if early and is_number(value) and _may_lack_changes(begun, value):
-                soon.append({"operation": place, "what": what})
+                premature.append({"operation": index, "what": text})
             else:
-                wrong.append({"operation": place, "what": what})
-    suspected = violation_of("wrong-sum", soon[0], history) if soon else None
+                wrong.append({"operation": index, "what": text})
+    suspected = violation_of("wrong-sum", premature[0], history) if premature else None
     unknown = (
         too_soon(suspected.text, max(settle))
         if suspected
@@ -91,11 +99,11 @@ def _may_lack_changes(changes: Sequence[Operation], value: int) -> bool:
 def _bounds(changes: Sequence[Operation], read_ns: int) -> tuple[int, int]:
     """The smallest and largest sum that these changes can have at the time of the read."""
     least = most = 0
-    for one in changes:
-        value: Any = one.value
-        if one.outcome == "ok" and (one.ended_ns or one.return_ns or 0) < read_ns:
+    for change in changes:
+        value: Any = change.value
+        if change.outcome == "ok" and (change.ended_ns or change.return_ns or 0) < read_ns:
             least, most = least + value[1], most + value[1]
-        elif one.outcome != "fail":
+        elif change.outcome != "fail":
             least, most = least + min(0, value[1]), most + max(0, value[1])
     return least, most
 

@@ -1,4 +1,4 @@
-"""The times in which work may be held up, so that a last read then or soon after does not show the final state."""
+"""The time spans in which work may be delayed. A last read in or soon after one need not show the final state."""
 
 from collections.abc import Iterable, Iterator
 
@@ -12,12 +12,12 @@ from splitbrain.experiments.recording.pending_work import SETTLE, Call, Span, at
 SETTLE_NS = SETTLE.after_fault_ns
 
 REGIONS_SETTLE_NS = 3_000_000_000
-"""The time in which a region gets what it has missed, with the default `ask_every` and `timeout`."""
+"""The time that a region needs to catch up, with the default `ask_every` and `timeout`."""
 REGIONS_SETTLE = SettleTimes(0, REGIONS_SETTLE_NS)
-"""For a history alone, which does not say that its store replicates in the background."""
+"""The default for a bare history, which does not show whether its store replicates in the background."""
 
 UNSEEN_CALLS_NS = 2_000_000_000
-"""How long calls that are not recorded may go on after a fault, with the default `timeout` and the longest pause."""
+"""How long unrecorded calls may continue after a fault, with the default `timeout` and the longest backoff."""
 
 
 def is_held_up(read: Operation | LastRead, spans: Iterable[Span], settle_ns: int = SETTLE_NS) -> bool:
@@ -26,7 +26,7 @@ def is_held_up(read: Operation | LastRead, spans: Iterable[Span], settle_ns: int
 
 
 def too_soon(what: str, settle_ns: int = SETTLE_NS) -> str:
-    """The reason of an unknown verdict, for a finding that work which was held up may explain."""
+    """The reason of an unknown verdict, for a finding that delayed work may explain."""
     return (
         f"{what}. But the work may still have been under way, too soon to tell: end all faults earlier, or make the "
         f"run and the workload's settle time longer, so that the last reads come more than {settle_ns / 1e9:g} s after "
@@ -35,8 +35,8 @@ def too_soon(what: str, settle_ns: int = SETTLE_NS) -> str:
 
 
 def is_early(read: Operation | LastRead, writes: Iterable[Operation], settle: SettleTimes) -> bool:
-    """Whether a read began before the work of all these writes had to be done, even without faults."""
-    ends_ns = (one.ended_ns or one.invoke_ns for one in writes if one.outcome != "fail")
+    """Whether a read began within the settle time of one of these writes."""
+    ends_ns = (write.ended_ns or write.invoke_ns for write in writes if write.outcome != "fail")
     return any(read.invoke_ns < end_ns + settle.after_write_ns for end_ns in ends_ns)
 
 
@@ -61,5 +61,5 @@ def _repeated_calls(run: Recording) -> Iterator[Span]:
 
 
 def _retried_by(caller: NodeId, run: Recording) -> tuple[str, ...]:
-    known = run.known_of.get(run.topology.service_of(caller))
-    return RETRIED_CALLS if known is None else known.retried_calls
+    facts = run.known_of.get(run.topology.service_of(caller))
+    return RETRIED_CALLS if facts is None else facts.retried_calls

@@ -1,4 +1,4 @@
-"""Every message that was sent has exactly one effect."""
+"""Checks exactly-once delivery: every message that was sent has exactly one effect."""
 
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
@@ -38,15 +38,15 @@ class Effects(NamedTuple):
     lost: list[Any]
     doubled: list[Any]
     phantom: list[Any]
-    is_too_soon: bool = False  # messages are missing, but consumers were not through, so they may yet come
+    is_too_soon: bool = False  # messages are missing, but consumers had not finished, so they may still arrive
     read_index: int = -1  # of that read in the history
 
 
 class Readers(NamedTuple):
-    """The consumers of a run. A service that attends no group counts as a group of its own."""
+    """The consumers of a run. A service outside any consumer group counts as a group of its own."""
 
-    groups: dict[str, str]  # by service
-    of_log: dict[str, set[str]]  # the groups that are to read all its partitions
+    groups: dict[str, str]  # service -> its group
+    of_log: dict[str, set[str]]  # log -> the groups that must read all its partitions
 
 
 def effects_in(
@@ -55,73 +55,75 @@ def effects_in(
     """The effects of the messages in a history; None if there was no read.
 
     Args:
-        events: of the same run; they show only whether an inbox was still at work after the last read.
-        run: that of the history, in place of `events`; it shows whether consumers were through at the last read.
+        events: the run's events; they show only whether an inbox was still busy after the last read.
+        run: the whole run, instead of `events`; it shows whether consumers had finished at the last read.
     """
-    seen = last_read(history, *SENDS)
-    if seen is None:
+    last = last_read(history, *SENDS)
+    if last is None:
         return None
-    effects = Counter(seen.result)
-    possible = {one.value for one in seen.asked if one.outcome != "fail" and one.invoke_ns <= seen.return_ns}
-    lost = [one for one in seen.acknowledged if not effects[one]]
+    effects = Counter(last.result)
+    possible = {
+        message.value for message in last.asked if message.outcome != "fail" and message.invoke_ns <= last.return_ns
+    }
+    lost = [message for message in last.acknowledged if not effects[message]]
     is_too_soon = (
         bool(lost)
         and not (run and run.is_settled)
-        and (_is_taking(events, seen.invoke_ns) if run is None else _may_yet_come(run.whole or run, seen))
+        and (_is_taking(events, last.invoke_ns) if run is None else _may_yet_come(run.whole or run, last))
     )
     return Effects(
-        certain=len(seen.acknowledged),
+        certain=len(last.acknowledged),
         lost=lost,
-        doubled=[one for one, times in effects.items() if times > 1],
-        phantom=[one for one in effects if one not in possible],
+        doubled=[message for message, times in effects.items() if times > 1],
+        phantom=[message for message in effects if message not in possible],
         is_too_soon=is_too_soon,
-        read_index=seen.read_index,
+        read_index=last.read_index,
     )
 
 
-def _may_yet_come(run: Recording, seen: LastRead) -> bool:
+def _may_yet_come(run: Recording, last: LastRead) -> bool:
     """Whether messages may still have been on their way at the read; always if the services' calls are not recorded."""
-    is_unseen = len(run.topology.services) > 1 and not any(of_kinds(run.events, CallBegan))
-    read_ns = seen.invoke_ns
-    return is_unseen or _is_taking(run.events, read_ns) or _has_backlog(run, read_ns) or _is_queued(run, seen)
+    is_unrecorded = len(run.topology.services) > 1 and not any(of_kinds(run.events, CallBegan))
+    read_ns = last.invoke_ns
+    return is_unrecorded or _is_taking(run.events, read_ns) or _has_backlog(run, read_ns) or _is_queued(run, last)
 
 
 def _is_taking(events: Iterable[Observed], read_ns: int) -> bool:
-    """Whether an inbox took a message after the read, or was offered one: copies hold up a backlog too."""
-    later = (one.event for one in of_kinds(events, EventTaken, CallBegan) if one.time_ns > read_ns)
+    """Whether an inbox took or was offered a message after the read. Duplicates count: they delay a backlog too."""
+    later = (observed.event for observed in of_kinds(events, EventTaken, CallBegan) if observed.time_ns > read_ns)
     return any(not isinstance(event, CallBegan) or event.function == TAKE for event in later)
 
 
-def _is_queued(run: Recording, seen: LastRead) -> bool:
-    """Whether a queue had not been empty between its last message and the read: one may wait out `visibility`."""
+def _is_queued(run: Recording, last: LastRead) -> bool:
+    """Whether a queue did not drain between its last message and the read; one may be waiting out `visibility`."""
     service_of = run.topology.service_of
-    queues = {name for name, known in run.known_of.items() if Drained in known.system_events}
+    queues = {name for name, facts in run.known_of.items() if Drained in facts.system_events}
     if not queues:
         return False
     sent_ns: dict[str, int] = defaultdict(int)  # by service: when it last acknowledged a message
-    for sent in seen.asked:
-        if sent.outcome == "ok" and sent.return_ns is not None and sent.return_ns < seen.invoke_ns:
+    for sent in last.asked:
+        if sent.outcome == "ok" and sent.return_ns is not None and sent.return_ns < last.invoke_ns:
             sent_ns[service_of(sent.node)] = max(sent_ns[service_of(sent.node)], sent.return_ns)
     drained_ns: dict[str, int] = {}
     leaders: dict[str, NodeId] = {}  # a leader that was replaced lacks the later messages
-    sends: dict[int, str] = {}  # by process: to which service
-    for one in _until(run, seen.invoke_ns, CallBegan, CallEnded, RoleChanged, Drained):
-        match one.event:
+    sends: dict[int, str] = {}  # process -> the service that it sends to
+    for observed in _until(run, last.invoke_ns, CallBegan, CallEnded, RoleChanged, Drained):
+        match observed.event:
             case CallBegan(process, function="send" | "send_once", service=service):
                 sends[process] = service
             case CallEnded(process, outcome) if process in sends:
                 service = sends.pop(process)
                 if outcome == "ok":
-                    sent_ns[service] = max(sent_ns[service], one.time_ns)
+                    sent_ns[service] = max(sent_ns[service], observed.time_ns)
             case RoleChanged(role="leader"):
-                leaders[service_of(one.node)] = one.node
-            case Drained() if leaders.get(service_of(one.node), one.node) == one.node:
-                drained_ns[service_of(one.node)] = one.time_ns
+                leaders[service_of(observed.node)] = observed.node
+            case Drained() if leaders.get(service_of(observed.node), observed.node) == observed.node:
+                drained_ns[service_of(observed.node)] = observed.time_ns
     return any(drained_ns.get(queue, -1) < sent_ns[queue] for queue in queues & sent_ns.keys())
 
 
 def _has_backlog(run: Recording, read_ns: int) -> bool:
-    """Whether a log had acknowledged records at the read that a group of consumers had not worked through.
+    """Whether a log had acknowledged records at the read that a consumer group had not processed.
 
     A consumer fetches from an offset only when it is done with all records before it, whenever it commits them.
     """
@@ -136,69 +138,69 @@ def _has_backlog(run: Recording, read_ns: int) -> bool:
 def _ends(run: Recording, read_ns: int) -> dict[Place, int]:
     """The offset after the last acknowledged record of each partition. Answers need not come in order of offsets."""
     offsets: dict[Place, set[int]] = defaultdict(set)
-    appends: dict[int, tuple[Place, int]] = {}  # by process: where to, and how many records
-    for one in _until(run, read_ns, CallBegan, CallEnded):
-        match one.event:
+    appends: dict[int, tuple[Place, int]] = {}  # process -> (partition, number of records)
+    for observed in _until(run, read_ns, CallBegan, CallEnded):
+        match observed.event:
             case CallBegan(process, function="append", service=log, key=key, value=(*_, tuple(), tuple(records))):
                 appends[process] = (log, key), len(records)
             case CallEnded(process, outcome, first) if process in appends:
-                place, count = appends.pop(process)
+                partition, count = appends.pop(process)
                 if outcome == "ok" and isinstance(first, int):
-                    given = range(first, first + count)
-                    if not offsets[place].isdisjoint(given):  # given twice: the log has lost its end
-                        offsets[place] = {offset for offset in offsets[place] if offset < first}
-                    offsets[place].update(given)
-    return {place: max(known, default=-1) + 1 for place, known in offsets.items()}
+                    assigned = range(first, first + count)
+                    if not offsets[partition].isdisjoint(assigned):  # assigned twice: the log has lost its tail
+                        offsets[partition] = {offset for offset in offsets[partition] if offset < first}
+                    offsets[partition].update(assigned)
+    return {partition: max(taken, default=-1) + 1 for partition, taken in offsets.items()}
 
 
 def _fetched(run: Recording, read_ns: int, groups: dict[str, str]) -> dict[Place, dict[str, int]]:
-    """Where the last fetch of each group began. A member may go on fetching what the keeper has given to another."""
+    """The offset of each group's last fetch, by partition. Fetches by a member that lost the partition are ignored."""
     fetched: dict[Place, dict[str, int]] = defaultdict(dict)
     holders: dict[tuple[str, str], tuple[int, NodeId]] = {}  # (group, partition) -> (since which generation, member)
-    attends: dict[int, str] = {}  # by process: which group
-    for one in _until(run, read_ns, CallBegan, CallEnded):
-        match one.event:
+    attends: dict[int, str] = {}  # process -> its group
+    for observed in _until(run, read_ns, CallBegan, CallEnded):
+        match observed.event:
             case CallBegan(function="read", service=log, key=key, value=(int(offset), int(), bool(), *_)):
-                service = run.topology.service_of(one.node)
+                service = run.topology.service_of(observed.node)
                 group = groups.get(service, service)
-                if holders.get((group, key), (0, one.node))[1] == one.node:
+                if holders.get((group, key), (0, observed.node))[1] == observed.node:
                     fetched[log, key][group] = offset
             case CallBegan(process, function="attend", key=name):
                 attends[process] = f"group {name}"
-            case CallEnded(process, _, given) if process in attends:
+            case CallEnded(process, _, assignment) if process in attends:
                 group = attends.pop(process)
-                for share in given if isinstance(given, tuple) else ():
+                for share in assignment if isinstance(assignment, tuple) else ():
                     match share:
                         case (int(number), int(since), *_):
-                            held = (since, one.node)
+                            held = (since, observed.node)
                             holders[group, str(number)] = max(held, holders.get((group, str(number)), held))
     return fetched
 
 
 def _readers(run: Recording) -> Readers:
-    """Who is to read each log, by the calls of the whole run: a group may never have come to its first fetch."""
+    """Which groups must read each log. It uses the calls of the whole run, since a group may never get to fetch."""
     groups: dict[str, str] = {}
     logs: dict[tuple[str, str], set[str]] = defaultdict(set)  # (service, function) -> the services that it called
-    for one in of_kinds(run.events, CallBegan):
-        if isinstance(call := one.event, CallBegan):
-            service = run.topology.service_of(one.node)
+    for observed in of_kinds(run.events, CallBegan):
+        if isinstance(call := observed.event, CallBegan):
+            service = run.topology.service_of(observed.node)
             logs[service, call.function].add(call.service)
             if call.function == "attend":
                 groups.setdefault(service, f"group {call.key}")
     of_log: dict[str, set[str]] = defaultdict(set)
     callers = {service for service, _ in logs}
     written = set[str]().union(*(logs[service, "append"] for service in callers))
-    for service, known in run.known_of.items():
+    for service, facts in run.known_of.items():
         read = logs[service, "read"]
-        found = logs[service, "leads"] - logs[service, "append"]  # it looked for the leaders, and not to write
-        is_silent = service not in callers and Lagged in known.system_events  # then its log is not known
-        for log in written if is_silent else found | read if service in groups else found - read:
+        looked_up = logs[service, "leads"] - logs[service, "append"]  # it looked up leaders, but not to append
+        is_silent = service not in callers and Lagged in facts.system_events  # then its log is not known
+        for log in written if is_silent else looked_up | read if service in groups else looked_up - read:
             of_log[log].add(groups.get(service, service))
     return Readers(groups, of_log)
 
 
 def _until(run: Recording, end_ns: int, *kinds: type[Event]) -> Iterator[Observed]:
-    return takewhile(lambda one: one.time_ns <= end_ns, of_kinds(run.events, *kinds))
+    return takewhile(lambda observed: observed.time_ns <= end_ns, of_kinds(run.events, *kinds))
 
 
 def delivered(
@@ -215,26 +217,34 @@ def delivered(
     effects = effects_in(history, events, run=run)
     if effects is None:
         return verdict_of({}, checked=0, method="the last read", unknown="no client read the effects of the messages")
-    found = {
-        "message-lost": [_case("{} was acknowledged, and had no effect", one) for one in effects.lost],
-        "message-doubled": [_case("{} had its effect twice", one) for one in effects.doubled],
-        "message-phantom": [_case("{} had an effect, but was refused or not sent", one) for one in effects.phantom],
+    anomalies = {
+        "message-lost": [_case("{} was acknowledged, and had no effect", message) for message in effects.lost],
+        "message-doubled": [_case("{} had its effect twice", message) for message in effects.doubled],
+        "message-phantom": [
+            _case("{} had an effect, but was refused or not sent", message) for message in effects.phantom
+        ],
     }
-    found = {
-        kind: with_operations(cases, "message", history, "send", effects.read_index) for kind, cases in found.items()
+    anomalies = {
+        kind: with_operations(cases, "message", history, "send", effects.read_index)
+        for kind, cases in anomalies.items()
     }
     suspected = None
     if effects.is_too_soon:
-        first = found.pop("message-lost")[0] | {"what": LACKING.format(len(effects.lost))}
+        first = anomalies.pop("message-lost")[0] | {"what": LACKING.format(len(effects.lost))}
         suspected = violation_of("message-lost", first, history)
     unknown = TOO_SOON.format(len(effects.lost)) if effects.is_too_soon else "" if effects.certain else NO_MESSAGE
     return verdict_of(
-        found, history=history, suspected=suspected, checked=effects.certain, method="the last read", unknown=unknown
+        anomalies,
+        history=history,
+        suspected=suspected,
+        checked=effects.certain,
+        method="the last read",
+        unknown=unknown,
     )
 
 
-def _case(what: str, message: Any) -> dict[str, Any]:
-    return {"message": message, "what": what.format(f"message {message}")}
+def _case(template: str, message: Any) -> dict[str, Any]:
+    return {"message": message, "what": template.format(f"message {message}")}
 
 
 DELIVERED = Checker(

@@ -10,7 +10,7 @@ class LastRead(NamedTuple):
     """The result of the last read, and the operations that it should reflect."""
 
     result: Any
-    asked: list[Operation]
+    asked: list[Operation]  # all operations whose effects the reads show, whatever their outcome
     acknowledged: list[Any]  # values whose answers came before this read began
     invoke_ns: int = 0  # when it began
     return_ns: int = 0  # when it ended
@@ -23,17 +23,21 @@ def last_read(history: Iterable[Operation], asks: str) -> LastRead | None:
     Args:
         asks: the function whose effects the reads show.
     """
-    asked, last, last_index = list[Operation](), None, -1
-    for index, one in enumerate(history):
-        if one.function == asks:
-            asked.append(one)
-        elif one.function == "read" and one.outcome == "ok" and isinstance(one.result, tuple):
-            is_later = last is None or one.invoke_ns >= last.invoke_ns
-            last, last_index = (one, index) if is_later else (last, last_index)
+    writes, last, last_index = list[Operation](), None, -1
+    for index, operation in enumerate(history):
+        if operation.function == asks:
+            writes.append(operation)
+        elif operation.function == "read" and operation.outcome == "ok" and isinstance(operation.result, tuple):
+            is_later = last is None or operation.invoke_ns >= last.invoke_ns
+            last, last_index = (operation, index) if is_later else (last, last_index)
     if last is None:
         return None
-    acknowledged = [one.value for one in asked if one.outcome == "ok" and (one.return_ns or 0) < last.invoke_ns]
-    return LastRead(last.result, asked, acknowledged, last.invoke_ns, last.return_ns or 0, last_index)
+    acknowledged = [
+        operation.value
+        for operation in writes
+        if operation.outcome == "ok" and (operation.return_ns or 0) < last.invoke_ns
+    ]
+    return LastRead(last.result, writes, acknowledged, last.invoke_ns, last.return_ns or 0, last_index)
 
 
 def with_operations(
@@ -42,10 +46,12 @@ def with_operations(
     """Cases of values that the last read lacks or shows wrongly, each with the operation that sent it and that read.
 
     Args:
-        field: where a case has its value.
+        field: the key under which a case holds its value.
         asks: the function that sends values.
     """
-    sent_at = {one.value: index for index, one in enumerate(history if cases else ()) if one.function == asks}
+    sent_at = {
+        operation.value: index for index, operation in enumerate(history if cases else ()) if operation.function == asks
+    }
 
     def about(value: Any) -> dict[str, Any]:
         return {"operations": (sent_at.get(value, read_index), read_index), "values": (value,), "keys": ()}

@@ -20,7 +20,7 @@ READS, ADDS = ("read",), ("add",)
 def events_told(history: Sequence[Operation], *, held_up: Sequence[Span] = (), settle: SettleTimes = SETTLE) -> Verdict:
     """In the last read each acknowledged order is there, each order has its event, once, and no event lacks its order.
 
-    No order is there twice, or although it was refused.
+    No order is stored twice, and no refused order is stored.
 
     Sound and complete for that read, if all orders and events in flight have been handled by then.
 
@@ -29,25 +29,25 @@ def events_told(history: Sequence[Operation], *, held_up: Sequence[Span] = (), s
 
     Args:
         held_up: the times of faults, and of calls between services that got no answer.
-        settle: how long work may go on after a write, and after one of those times.
+        settle: how long work may continue after a write, and after a span in `held_up`.
     """
     refuse_unknown(history, (READS, ADDS), "events-told")
-    seen = last_read(history, *ADDS)
-    if seen is None or len(seen.result) != 2:
+    last = last_read(history, *ADDS)
+    if last is None or len(last.result) != 2:
         return verdict_of({}, checked=0, method="the last read", unknown="nobody read the orders")
-    found = {
-        kind: with_operations(cases, "order", history, "add", seen.read_index)
-        for kind, cases in _anomalies(seen).items()
+    anomalies = {
+        kind: with_operations(cases, "order", history, "add", last.read_index)
+        for kind, cases in _anomalies(last).items()
     }
-    checked = len(set(seen.result[0]))
-    missing = found["event-lost"]
-    if not missing or not may_still_come(seen, held_up, settle):
+    checked = len(set(last.result[0]))
+    missing = anomalies["event-lost"]
+    if not missing or not may_still_come(last, held_up, settle):
         unknown = "" if checked else "the last read shows no order"
-        return verdict_of(found, history=history, checked=checked, method="the last read", unknown=unknown)
-    what = f"the last read lacks the event of order {missing[0]['order']}"
-    unknown, suspected = too_soon(what, max(settle)), violation_of("event-lost", missing[0] | {"what": what}, history)
+        return verdict_of(anomalies, history=history, checked=checked, method="the last read", unknown=unknown)
+    text = f"the last read lacks the event of order {missing[0]['order']}"
+    unknown, suspected = too_soon(text, max(settle)), violation_of("event-lost", missing[0] | {"what": text}, history)
     return verdict_of(
-        found,
+        anomalies,
         history=history,
         suspected=suspected,
         checked=checked,
@@ -57,33 +57,37 @@ def events_told(history: Sequence[Operation], *, held_up: Sequence[Span] = (), s
     )
 
 
-def _anomalies(seen: LastRead) -> dict[str, list[dict[str, Any]]]:
-    orders: Counter[Any] = Counter(seen.result[0])
-    events: Counter[Any] = Counter(seen.result[1])
-    possible = Counter(one.value for one in seen.asked if one.outcome != "fail" and one.invoke_ns <= seen.return_ns)
+def _anomalies(last: LastRead) -> dict[str, list[dict[str, Any]]]:
+    orders: Counter[Any] = Counter(last.result[0])
+    events: Counter[Any] = Counter(last.result[1])
+    possible = Counter(
+        order.value for order in last.asked if order.outcome != "fail" and order.invoke_ns <= last.return_ns
+    )
     return {
         "order-lost": _each(
-            "order {} was acknowledged, but the last read lacks it", seen.acknowledged, lambda one: not orders[one]
+            "order {} was acknowledged, but the last read lacks it", last.acknowledged, lambda order: not orders[order]
         ),
-        "order-phantom": _each("order {} exists, but was refused or not sent", orders, lambda one: not possible[one]),
-        "order-doubled": _each("order {} is stored twice", orders, lambda one: orders[one] > possible[one] > 0),
-        "event-lost": _each("the event of order {} never took effect", orders, lambda one: not events[one]),
+        "order-phantom": _each(
+            "order {} exists, but was refused or not sent", orders, lambda order: not possible[order]
+        ),
+        "order-doubled": _each("order {} is stored twice", orders, lambda order: orders[order] > possible[order] > 0),
+        "event-lost": _each("the event of order {} never took effect", orders, lambda order: not events[order]),
         "event-phantom": _each(
-            "there is an event for order {}, which does not exist", events, lambda one: not orders[one]
+            "there is an event for order {}, which does not exist", events, lambda order: not orders[order]
         ),
-        "event-doubled": _each("the event of order {} took effect twice", events, lambda one: events[one] > 1),
+        "event-doubled": _each("the event of order {} took effect twice", events, lambda order: events[order] > 1),
     }
 
 
 def may_still_come(seen: LastRead, held_up: Sequence[Span], settle: SettleTimes) -> bool:
     """Whether all events that the last read of the orders lacks may still be on their way."""
     orders, events = seen.result
-    latest = {one.value for one in seen.asked if is_early(seen, [one], settle)}
+    latest = {add.value for add in seen.asked if is_early(seen, [add], settle)}
     return is_held_up(seen, held_up, settle.after_fault_ns) or set(orders) - set(events) <= latest
 
 
-def _each(what: str, orders: Iterable[Any], is_wrong: Callable[[Any], bool]) -> list[dict[str, Any]]:
-    return [{"order": one, "what": what.format(one)} for one in orders if is_wrong(one)]
+def _each(template: str, orders: Iterable[Any], is_wrong: Callable[[Any], bool]) -> list[dict[str, Any]]:
+    return [{"order": order, "what": template.format(order)} for order in orders if is_wrong(order)]
 
 
 EVENTS_TOLD = Checker(

@@ -1,4 +1,4 @@
-"""Which writes of one key have replaced which values: those that they had seen, and all that those had replaced."""
+"""Tracks which writes of a key replace which values: a write replaces the values that it saw, transitively."""
 
 from collections.abc import Collection, Sequence
 from math import inf
@@ -8,7 +8,7 @@ from splitbrain.actors.message import Value
 
 
 def value_of(write: Operation) -> Value:
-    """What a put writes, without what its process had seen."""
+    """The value that a put writes, without its context (the values that its process had seen)."""
     return write.value[0] if isinstance(write.value, tuple) else write.value
 
 
@@ -30,23 +30,23 @@ class Replacements:
     """
 
     def __init__(self, writes: Sequence[Operation]) -> None:
-        self.direct: dict[Value, list[Operation]] = {}  # the writes that had seen a value
-        self.deleted_by: dict[Value, Operation] = {}  # the first delete to be acknowledged, directly or not
-        self.due_until_ns: dict[Value, float] = {}  # when a delete of it began, or a put over it was acknowledged
-        for write in sorted(writes, key=lambda one: one.invoke_ns, reverse=True):
+        self.direct: dict[Value, list[Operation]] = {}  # value -> the writes that had seen it
+        self.deleted_by: dict[Value, Operation] = {}  # value -> the first acknowledged delete that covers it
+        self.due_until_ns: dict[Value, float] = {}  # value -> when a delete began, or a newer put was acknowledged
+        for write in sorted(writes, key=lambda write: write.invoke_ns, reverse=True):
             if seen := seen_by(write):
                 self._add(write, seen)
 
     def _add(self, write: Operation, seen: tuple[Value, ...]) -> None:
-        """Add a write, after all that began later."""
+        """Add a write. Writes must be added from the latest to the earliest."""
         is_ok = write.outcome == "ok"
         if write.function == "delete":
             until_ns: float = write.invoke_ns
             delete = write if is_ok else None
         else:
-            own = value_of(write)
-            until_ns = min(self.due_until_ns.get(own, inf), (write.return_ns or 0) if is_ok else inf)
-            delete = self.deleted_by.get(own)
+            written = value_of(write)
+            until_ns = min(self.due_until_ns.get(written, inf), (write.return_ns or 0) if is_ok else inf)
+            delete = self.deleted_by.get(written)
         for value in seen:
             self.direct.setdefault(value, []).append(write)
             if until_ns < self.due_until_ns.get(value, inf):
@@ -55,10 +55,11 @@ class Replacements:
                 self.deleted_by[value] = delete
 
     def explains(self, value: Value, read: Operation, *, due_from_ns: float) -> bool:
-        """Whether a read may lack a value: it shows one that has replaced it, or a delete may have removed it.
+        """Whether a read may lack a value, because it shows a replacement or a delete may have removed the value.
 
         Args:
-            due_from_ns: a replacing put that was acknowledged before this time will do too, as it is judged by itself.
+            due_from_ns: a replacing put acknowledged before this time also counts, since that put is checked
+                separately.
         """
         shown, end_ns = shown_by(read), read.return_ns or 0
         pending, visited = [value], {value}

@@ -7,7 +7,7 @@ is enough to judge a history of gets, for any protocol:
 - a read that begins after a put was acknowledged shows its value, or one that has replaced it, unless a delete may have
   removed it. Else the read is stale; if it is the key's last read, the value is lost;
 - if the last read shows a value that an acknowledged put has replaced, or shows it beside its replacement, that is a
-  false sibling. If an acknowledged delete has replaced it, it is a resurrection. Where read quorums meet write quorums,
+  false sibling. If an acknowledged delete has replaced it, it is a resurrection. Where read and write quorums overlap,
   no read at all that begins after such a delete may show it.
 
 A put that its client sent more than once may have been carried out twice, by two servers independently: its value then
@@ -18,7 +18,7 @@ A last read right after the last write does not prove a loss: the missing value 
 another continent. So it gives unknown, not invalid. So does a last read while replicas are cut off from each other, if
 read quorums need not meet write quorums. Writes that follow a key's last read are not judged.
 
-Sound: each finding names operations that no store with this guarantee could have answered so.
+Sound: each finding names operations that no store with this guarantee could have answered that way.
 """
 
 from collections import defaultdict
@@ -81,19 +81,21 @@ def acknowledged_kept(
     """No confirmed write is lost: the last read of its key shows it, or a write that had read it and replaced it.
 
     Args:
-        events: the run's; the store's configuration and stops of nodes are read from them.
+        events: the run's events; the store's configuration and stops of nodes are read from them.
         held_up: the times in which a read may miss the replicas that hold a write.
-        settle: how long work may go on after a write, and after one of those times.
-        quorums: those of each workload; by default as in the store's configuration.
+        settle: how long work may continue after a write, and after a span in `held_up`.
+        quorums: the quorums of each workload; by default those in the store's configuration.
 
     Returns: unknown if no key has a read after its last write, or if the read that misses a value came too soon.
     """
     judged = judge_siblings(history)
-    found = _but_forgotten(judged.lost, events, quorums or {})
-    return _last_verdict(history, judged, found, LOST, name, held_up, settle)
+    findings = _except_forgotten(judged.lost, events, quorums or {})
+    return _last_verdict(history, judged, findings, LOST, name, held_up, settle)
 
 
-def _but_forgotten(found: list[Finding], events: Iterable[Observed], quorums: Mapping[str, Quorums]) -> list[Finding]:
+def _except_forgotten(
+    findings: list[Finding], events: Iterable[Observed], quorums: Mapping[str, Quorums]
+) -> list[Finding]:
     """The findings about writes that at least one of their first W replicas must still hold.
 
     A store whose replicas lose their data in a crash keeps a write, also a delete or a replacement, only as long as
@@ -101,11 +103,11 @@ def _but_forgotten(found: list[Finding], events: Iterable[Observed], quorums: Ma
     """
     configured: Configured | None = None
     stops: list[tuple[int, int]] = []  # (time, node)
-    for one in of_kinds(events if found else (), Configured, NodeStopped):
-        if isinstance(one.event, Configured):
-            configured = one.event
-        elif isinstance(one.event, NodeStopped):
-            stops.append((one.time_ns, one.node))
+    for observed in of_kinds(events if findings else (), Configured, NodeStopped):
+        if isinstance(observed.event, Configured):
+            configured = observed.event
+        elif isinstance(observed.event, NodeStopped):
+            stops.append((observed.time_ns, observed.node))
 
     def is_forgotten(write: Operation) -> bool:
         store = quorums.get(write.workload, configured)
@@ -113,7 +115,7 @@ def _but_forgotten(found: list[Finding], events: Iterable[Observed], quorums: Ma
             return False
         return len({node for at_ns, node in stops if at_ns >= write.invoke_ns}) >= store.w
 
-    return [one for one in found if not is_forgotten(one.write)]
+    return [finding for finding in findings if not is_forgotten(finding.write)]
 
 
 def no_resurrection(
@@ -127,8 +129,8 @@ def no_resurrection(
 ) -> Verdict:
     """A deleted value does not come back: the last read of its key does not show it."""
     judged = judge_siblings(history, events)
-    found = _but_forgotten(judged.resurrected, events, quorums or {})
-    return _last_verdict(history, judged, found, BACK, name, held_up, settle)
+    findings = _except_forgotten(judged.resurrected, events, quorums or {})
+    return _last_verdict(history, judged, findings, BACK, name, held_up, settle)
 
 
 def deletes_visible(
@@ -155,8 +157,8 @@ def no_false_siblings(
 ) -> Verdict:
     """The last read of a key shows no value that a confirmed write had replaced."""
     judged = judge_siblings(history, events)
-    found = _but_forgotten(judged.false_siblings, events, quorums or {})
-    return _last_verdict(history, judged, found, REPLACED, name, held_up, settle)
+    findings = _except_forgotten(judged.false_siblings, events, quorums or {})
+    return _last_verdict(history, judged, findings, REPLACED, name, held_up, settle)
 
 
 def acknowledged_visible(history: Sequence[Operation], name: Callable[[int], str]) -> Verdict:
@@ -188,26 +190,28 @@ def context_sessions(
     """
     resent, checked = resends_in(events), 0
     missed: list[Finding] = []
-    back: list[Finding] = []
-    for _, placed in by_key(history):
-        operations = [one for _, one in placed if one.function in JUDGED]
+    resurrected: list[Finding] = []
+    for _, indexed in by_key(history):
+        operations = [operation for _, operation in indexed if operation.function in JUDGED]
         key = KeyHistory(operations, resent)
-        stale = {(one.read.process, one.read.invoke_ns) for one in key.stale()}
+        stale = {(finding.read.process, finding.read.invoke_ns) for finding in key.stale()}
         sessions: dict[int, list[Operation]] = defaultdict(list)
-        for one in sorted(operations, key=lambda one: one.invoke_ns):
-            if one.outcome == "ok":
-                sessions[one.process].append(one)
-        checked += sum(_judge_session(session, key, stale, missed=missed, back=back) for session in sessions.values())
+        for operation in sorted(operations, key=lambda operation: operation.invoke_ns):
+            if operation.outcome == "ok":
+                sessions[operation.process].append(operation)
+        checked += sum(
+            _judge_session(session, key, stale, missed=missed, back=resurrected) for session in sessions.values()
+        )
     if not checked:
         return Verdict(valid="unknown", checked=0, reason="no process read a key that it had read or written before")
-    first = min(missed or back, key=lambda one: (one.read.process, one.key), default=None)
+    first = min(missed or resurrected, key=lambda finding: (finding.read.process, finding.key), default=None)
     violations = _violations(history, [first] if first else [], MISSED if missed else RETURNED, name)
     return Verdict(
         valid=first is None,
         checked=checked,
         method="what each process knew",
         reason=violations[0].text if violations else "",
-        evidence={"found": len(missed) + len(back)},
+        evidence={"found": len(missed) + len(resurrected)},
         violations=violations,
     )
 
@@ -223,33 +227,36 @@ def _judge_session(
     """Add the findings of one process's operations on a key. Returns the number of reads that could have had one.
 
     Args:
-        stale: (process, start in ns) of the reads that miss an acknowledged write. Any other read shows what has
-            replaced such a write, which saves following the later ones.
+        stale: (process, start in ns) of the reads that miss an acknowledged write. Every other read shows such a write
+        or a replacement, so later replacements need not be followed.
     """
     seen: dict[Value, Operation] = {}
     gone: dict[Value, Operation] = {}
     checked = 0
-    for one in session:
-        if one.function == "put":
-            seen[value_of(one)] = one
-        elif one.function == "delete":
-            gone |= dict.fromkeys(seen_by(one), one)
+    for operation in session:
+        if operation.function == "put":
+            seen[value_of(operation)] = operation
+        elif operation.function == "delete":
+            gone |= dict.fromkeys(seen_by(operation), operation)
         else:
             checked += bool(seen or gone)
-            shown, due_from_ns = shown_by(one), 0 if (one.process, one.invoke_ns) in stale else one.invoke_ns
+            shown, due_from_ns = (
+                shown_by(operation),
+                0 if (operation.process, operation.invoke_ns) in stale else operation.invoke_ns,
+            )
             wrong = None
             for value, source in seen.items():
                 if value in shown:
                     continue
-                if key.replacements.explains(value, one, due_from_ns=due_from_ns):
-                    gone.setdefault(value, one)
+                if key.replacements.explains(value, operation, due_from_ns=due_from_ns):
+                    gone.setdefault(value, operation)
                 else:
-                    wrong = wrong or Finding(one.key, value, source, one)
+                    wrong = wrong or Finding(operation.key, value, source, operation)
             missed += [wrong] if wrong else ()
             if not gone.keys().isdisjoint(shown):
                 again = [value for value in shown if value in gone and value not in key.several]
-                back += [Finding(one.key, value, gone.pop(value), one) for value in again[:1]]
-            seen = dict.fromkeys(shown, one)
+                back += [Finding(operation.key, value, gone.pop(value), operation) for value in again[:1]]
+            seen = dict.fromkeys(shown, operation)
     return checked
 
 
@@ -257,47 +264,47 @@ def conclusive(
     judged: Judged, found: list[Finding], held_up: Sequence[Span] = (), settle: SettleTimes = SETTLE
 ) -> list[Finding]:
     """The findings whose last read began late enough after the key's last write, and after each of the spans."""
-    settled = (one for one in found if judged.settled_ns[one.key] >= settle.after_write_ns)
-    return [one for one in settled if not is_held_up(one.read, held_up, settle.after_fault_ns)]
+    settled = (finding for finding in found if judged.settled_ns[finding.key] >= settle.after_write_ns)
+    return [finding for finding in settled if not is_held_up(finding.read, held_up, settle.after_fault_ns)]
 
 
 def _by_last_reads(check: Callable[..., Verdict], run: Recording) -> Verdict:
-    """The verdict of a checker of last reads, with what the run and its plan say of the store."""
+    """Call a checker of last reads with the run's quorums, settle times and spans of unreachable replicas."""
     run = of_judged_stores(run)
-    quorums = {name: one for known in run.known_of.values() for name, one in known.quorums.items()}
-    apart, settle = replicas_apart_in(run), settle_times_in(run)
-    return check(run.history, run.topology.name, run.events, held_up=apart, settle=settle, quorums=quorums)
+    quorums = {name: quorum for facts in run.known_of.values() for name, quorum in facts.quorums.items()}
+    held_up, settle = replicas_apart_in(run), settle_times_in(run)
+    return check(run.history, run.topology.name, run.events, held_up=held_up, settle=settle, quorums=quorums)
 
 
 def _last_verdict(
     history: Sequence[Operation],
     judged: Judged,
-    found: list[Finding],
+    findings: list[Finding],
     text: str,
     name: Callable[[int], str],
     held_up: Sequence[Span],
     settle: SettleTimes,
 ) -> Verdict:
-    """The verdict by last reads; those that came too soon give unknown, not invalid."""
-    wrong = conclusive(judged, found, held_up, settle)
+    """The verdict from last reads. Findings of reads that came too soon give unknown, not invalid."""
+    wrong = conclusive(judged, findings, held_up, settle)
     verdict = _verdict(history, judged, wrong, text, name)
-    if wrong or not found:
+    if wrong or not findings:
         return verdict
-    after = f"that read came {judged.settled_ns[found[0].key] / 1e9:.3f} s after the key's last write"
+    after = f"that read came {judged.settled_ns[findings[0].key] / 1e9:.3f} s after the key's last write"
     remedy = f"give the workload a settle time above {settle.after_write_ns / 1e9:g} s, in which it only reads"
-    (suspected,) = _violations(history, found[:1], text, name)
+    (suspected,) = _violations(history, findings[:1], text, name)
     reason = f"{suspected.text}. But {after}, too soon to tell: {remedy}"
-    if is_held_up(found[0].read, held_up, settle.after_fault_ns):
+    if is_held_up(findings[0].read, held_up, settle.after_fault_ns):
         reason = too_soon(suspected.text, settle.after_fault_ns)
     return msgspec.structs.replace(
-        verdict, valid="unknown", reason=reason, evidence={"too_soon": len(found)}, suspected=suspected
+        verdict, valid="unknown", reason=reason, evidence={"too_soon": len(findings)}, suspected=suspected
     )
 
 
 def _verdict(
     history: Sequence[Operation],
     judged: Judged,
-    found: list[Finding],
+    findings: list[Finding],
     text: str,
     name: Callable[[int], str],
     *,
@@ -308,30 +315,33 @@ def _verdict(
         return Verdict(
             valid="unknown", checked=0, reason="no key was read after its last write; give the workload a settle time"
         )
-    violations = _violations(history, found[:5], text, name)
+    violations = _violations(history, findings[:5], text, name)
     sentences = [violation.text for violation in violations]
     return Verdict(
-        valid=not found,
+        valid=not findings,
         checked=checked,
         method="what each write had seen",
-        reason=sentences[0] if found else "",
-        evidence={"found": len(found), "writes": judged.writes, "first": sentences},
+        reason=sentences[0] if findings else "",
+        evidence={"found": len(findings), "writes": judged.writes, "first": sentences},
         violations=violations,
     )
 
 
 def _violations(
-    history: Sequence[Operation], found: list[Finding], text: str, name: Callable[[int], str]
+    history: Sequence[Operation], findings: list[Finding], text: str, name: Callable[[int], str]
 ) -> tuple[Violation, ...]:
     """A few findings as violations. The history supplies the indexes of their operations."""
-    if not found:
+    if not findings:
         return ()
-    wanted = [operation for one in found for operation in (one.write, one.read)]
-    keys = {one.key for one in found}
-    numbered = [pair for key, placed in by_key(history) if key in keys for pair in placed if pair[1] in wanted]
+    wanted = [operation for case in findings for operation in (case.write, case.read)]
+    keys = {case.key for case in findings}
+    numbered = [pair for key, indexed in by_key(history) if key in keys for pair in indexed if pair[1] in wanted]
 
     def violation(finding: Finding) -> Violation:
-        write, read = (next(index for index, one in numbered if one == own) for own in (finding.write, finding.read))
+        write, read = (
+            next(index for index, candidate in numbered if candidate == target)
+            for target in (finding.write, finding.read)
+        )
         sentence = text.replace("{why}", UNSHOWN if finding.was_seen else UNSEEN).format(
             value=finding.value,
             key=finding.key,
@@ -341,7 +351,7 @@ def _violations(
         operations = {write: finding.write, read: finding.read}
         return Violation.of(operations, write, read, property=ANOMALY_OF[text], text=sentence, values=(finding.value,))
 
-    return first_in_reason(map(violation, found))
+    return first_in_reason(map(violation, findings))
 
 
 CONTEXT_SESSIONS = Checker(

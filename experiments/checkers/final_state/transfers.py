@@ -16,7 +16,7 @@ from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording.pending_work import SETTLE, Span, settle_times_in
 
 READS, MOVES = ("read",), ("transfer",)
-MOST_OUTCOMES = 100_000  # of the transfers of one customer that were not answered
+MOST_OUTCOMES = 100_000  # the most possible balances to enumerate for one customer's unanswered transfers
 UNREAD = "nobody read the accounts"
 TOO_SOON = "every last read overlaps a transfer; give the workload a settle time, in which it only reads"
 
@@ -25,9 +25,9 @@ Accounts: TypeAlias = tuple[str, ...]
 
 
 class Read(NamedTuple):
-    """What a read has shown."""
+    """A successful read of accounts."""
 
-    place: int  # in the history
+    place: int  # its index in the history
     operation: Operation
     balances: Mapping[str, int]
 
@@ -37,7 +37,7 @@ class Read(NamedTuple):
 
     @property
     def is_partial(self) -> bool:
-        """Whether it shows a part of a transfer: then the total is not the one that there was at first."""
+        """Whether it shows part of a transfer, that is, its total differs from the initial total."""
         return sum(self.balances.values()) != FIRST_BALANCE * len(self.balances)
 
     def finding(self, what: str = "") -> dict[str, Any]:
@@ -74,7 +74,7 @@ def transfers_kept(
 
     A transfer without an answer may have been carried out, as a whole. No account is ever below 0. A last read does not
     count if a transfer of that customer was under way, or was given up less than a second before. Sound, unless an
-    abandoned transfer takes longer to end although nothing holds it up.
+    abandoned transfer takes longer to end although nothing delays it.
 
     Unknown if a last read shows a part of an abandoned transfer, during a fault or a retry between services or soon
     after.
@@ -82,26 +82,30 @@ def transfers_kept(
     Args:
         heals_ns: the ends of faults whose beginnings are not known.
         held_up: the times of faults, and of calls between services that got no answer.
-        settle: how long work may go on after one of those times.
+        settle: how long work may continue after a span in `held_up`.
     """
     refuse_unknown(history, (READS, MOVES), "transfers-kept")
     reads = reads_of(history)
     last: dict[Accounts, Read] = {}
     for read in sorted(reads, key=lambda read: read.operation.invoke_ns):
         last[tuple(sorted(read.balances))] = read
-    moves: dict[Accounts, list[Operation]] = defaultdict(list)
-    for one in history:
-        if one.function in MOVES and (accounts := tuple(sorted(changes_of(one)))) in last:
-            moves[accounts].append(one)
-    quiet = {accounts: read for accounts, read in last.items() if not any(_meets(one, read) for one in moves[accounts])}
-    possible = {accounts: outcomes(accounts, moves[accounts], read) for accounts, read in quiet.items()}
+    transfers: dict[Accounts, list[Operation]] = defaultdict(list)
+    for operation in history:
+        if operation.function in MOVES and (accounts := tuple(sorted(changes_of(operation)))) in last:
+            transfers[accounts].append(operation)
+    quiet = {
+        accounts: read
+        for accounts, read in last.items()
+        if not any(_may_overlap(operation, read) for operation in transfers[accounts])
+    }
+    possible = {accounts: outcomes(accounts, transfers[accounts], read) for accounts, read in quiet.items()}
     spans = [*held_up, *(Span(at_ns, at_ns) for at_ns in heals_ns)]
     unexplained, unfinished = [], []
     for accounts, read in quiet.items():
-        known, shown = possible[accounts], tuple(read.balances[one] for one in accounts)
-        if known is None or shown in known:
+        allowed, shown = possible[accounts], tuple(read.balances[account] for account in accounts)
+        if allowed is None or shown in allowed:
             continue
-        if _has_parts_of(known, shown) and is_held_up(read.operation, spans, settle.after_fault_ns):
+        if _has_parts_of(allowed, shown) and is_held_up(read.operation, spans, settle.after_fault_ns):
             unfinished.append(read.finding(", a part of a transfer that had no answer"))
         else:
             unexplained.append(read.finding(", which no combination of whole transfers explains"))
@@ -124,11 +128,11 @@ def transfers_kept(
 
 
 def _has_parts_of(possible: set[tuple[int, ...]], shown: tuple[int, ...]) -> bool:
-    """Whether each balance by itself is possible: then unfinished transfers may explain that together they are not."""
+    """Whether each balance is possible by itself. If so, unfinished transfers may explain an impossible combination."""
     return all(balance in column for balance, column in zip(shown, zip(*possible, strict=True), strict=True))
 
 
-def _meets(transfer: Operation, read: Read) -> bool:
+def _may_overlap(transfer: Operation, read: Read) -> bool:
     """Whether a read may show a transfer half done, or before a part of it is undone."""
     end_ns = transfer.invoke_ns if transfer.return_ns is None else transfer.return_ns
     if transfer.outcome == "info":
@@ -139,38 +143,38 @@ def _meets(transfer: Operation, read: Read) -> bool:
 def reads_of(history: Iterable[Operation]) -> list[Read]:
     """The reads that returned accounts. A system without accounts returns something else."""
     return [
-        Read(place, one, _mapping(one.result))
-        for place, one in enumerate(history)
-        if one.function in READS and one.outcome == "ok" and _has_accounts(one.result)
+        Read(index, operation, _mapping(operation.result))
+        for index, operation in enumerate(history)
+        if operation.function in READS and operation.outcome == "ok" and _has_accounts(operation.result)
     ]
 
 
 def changes_of(transfer: Operation) -> Mapping[str, int]:
-    """Account -> the money that it gets."""
+    """Account -> the change of its balance."""
     return _mapping(transfer.value)
 
 
 def outcomes(accounts: Accounts, moves: Iterable[Operation], read: Read) -> set[tuple[int, ...]] | None:
     """All balances that a last read may show; None if they are too many."""
     certain = (FIRST_BALANCE,) * len(accounts)
-    open_ones = []
-    for one in moves:
-        if one.outcome != "fail" and one.invoke_ns <= read.operation.invoke_ns:
-            changes = tuple(map(changes_of(one).__getitem__, accounts))
-            if one.outcome == "ok":
+    indefinite = []
+    for transfer in moves:
+        if transfer.outcome != "fail" and transfer.invoke_ns <= read.operation.invoke_ns:
+            changes = tuple(map(changes_of(transfer).__getitem__, accounts))
+            if transfer.outcome == "ok":
                 certain = tuple(map(add, certain, changes))
             else:
-                open_ones.append(changes)
+                indefinite.append(changes)
     possible = {certain}
-    for changes in open_ones:  # last, because each may double the set
+    for changes in indefinite:  # last, because each may double the set
         possible |= {tuple(map(add, balances, changes)) for balances in possible}
         if len(possible) > MOST_OUTCOMES:
             return None
     return possible
 
 
-def _has_accounts(found: Any) -> bool:
-    pairs = found if isinstance(found, list | tuple) else ()
+def _has_accounts(result: Any) -> bool:
+    pairs = result if isinstance(result, list | tuple) else ()
     return bool(pairs) and all(isinstance(pair, list | tuple) and len(pair) == 2 for pair in pairs)
 
 

@@ -19,7 +19,7 @@ from splitbrain.experiments.recording.long_history import by_key
 
 WRITES = ("put", "delete")
 JUDGED = ("get", *WRITES)
-YOUNG_NS = SettleTimes().after_write_ns  # a write may still be on its way to the replicas for so long
+YOUNG_NS = SettleTimes().after_write_ns  # how long a write may take to reach its replicas
 
 
 class Finding(NamedTuple):
@@ -27,7 +27,7 @@ class Finding(NamedTuple):
 
     key: str
     value: Value
-    write: Operation  # that wrote it, or that replaced it
+    write: Operation  # the write that wrote or replaced the value
     read: Operation
     was_seen: bool = False  # whether a write had seen the value; only in the findings of last reads
 
@@ -43,7 +43,7 @@ class Judged(msgspec.Struct, frozen=True, kw_only=True):
     lost: list[Finding]
     false_siblings: list[Finding]
     resurrected: list[Finding]
-    undeleted: list[Finding]  # by reads at any time
+    undeleted: list[Finding]  # deleted values shown by any read, not only the last
     siblings_max: int
     settled_ns: dict[str, int]  # by key: from its last write's end to its last read
     writes_read: int = 0  # keys with a read that began after an acknowledged put
@@ -55,39 +55,39 @@ def judge_siblings(history: Sequence[Operation], events: Iterable[Observed] = ()
     """Judge every key of a history of get, put and delete. Values must be unique by key.
 
     Args:
-        events: the run's; operations that were sent again are read from them.
+        events: the run's events, which show the operations that were resent.
     """
     resent = resends_in(events)
     judged: dict[str, Judged] = {}
-    for key, placed in by_key(history):
-        operations = [one for _, one in placed if one.function in JUDGED]
+    for key, indexed in by_key(history):
+        operations = [operation for _, operation in indexed if operation.function in JUDGED]
         if operations:
             judged[key] = _judge_key(operations, resent)
-    found = [judged[key] for key in sorted(judged)]
+    parts = [judged[key] for key in sorted(judged)]
     return Judged(
-        reads=sum(part.reads for part in found),
-        last_reads=sum(part.last_reads for part in found),
-        writes=sum(part.writes for part in found),
-        deletes=sum(part.deletes for part in found),
-        stale=[finding for part in found for finding in part.stale],
-        lost=[finding for part in found for finding in part.lost],
-        false_siblings=[finding for part in found for finding in part.false_siblings],
-        resurrected=[finding for part in found for finding in part.resurrected],
-        undeleted=[finding for part in found for finding in part.undeleted],
-        siblings_max=max((part.siblings_max for part in found), default=0),
-        settled_ns={key: waited_ns for part in found for key, waited_ns in part.settled_ns.items()},
-        writes_read=sum(part.writes_read for part in found),
-        deletes_read=sum(part.deletes_read for part in found),
-        repeated=next((part.repeated for part in found if part.repeated), ""),
+        reads=sum(part.reads for part in parts),
+        last_reads=sum(part.last_reads for part in parts),
+        writes=sum(part.writes for part in parts),
+        deletes=sum(part.deletes for part in parts),
+        stale=[finding for part in parts for finding in part.stale],
+        lost=[finding for part in parts for finding in part.lost],
+        false_siblings=[finding for part in parts for finding in part.false_siblings],
+        resurrected=[finding for part in parts for finding in part.resurrected],
+        undeleted=[finding for part in parts for finding in part.undeleted],
+        siblings_max=max((part.siblings_max for part in parts), default=0),
+        settled_ns={key: waited_ns for part in parts for key, waited_ns in part.settled_ns.items()},
+        writes_read=sum(part.writes_read for part in parts),
+        deletes_read=sum(part.deletes_read for part in parts),
+        repeated=next((part.repeated for part in parts if part.repeated), ""),
     )
 
 
 def resends_in(events: Iterable[Observed]) -> dict[int, list[int]]:
     """Process -> the times in ns at which it sent an open operation again, in order."""
     resent: dict[int, list[int]] = defaultdict(list)
-    for one in of_kinds(events, Retried):
-        if isinstance(one.event, Retried):
-            resent[one.event.process].append(one.time_ns)
+    for observed in of_kinds(events, Retried):
+        if isinstance(observed.event, Retried):
+            resent[observed.event.process].append(observed.time_ns)
     return resent
 
 
@@ -99,12 +99,22 @@ class KeyHistory:
     """
 
     def __init__(self, operations: list[Operation], resent: dict[int, list[int]]) -> None:
-        self.writes = [one for one in operations if one.function in WRITES and one.outcome != "fail"]
-        reads = (one for one in operations if one.function == "get" and one.outcome == "ok")
-        self.reads = sorted(reads, key=lambda one: one.invoke_ns)
-        self.written = {value_of(one): one for one in self.writes if one.function == "put" and one.outcome == "ok"}
-        doubled = (one for one in self.writes if one.process in resent and _is_resent(one, resent))
-        self.several = {value_of(one) for one in doubled if one.function == "put"}  # may stand for several events
+        self.writes = [
+            operation for operation in operations if operation.function in WRITES and operation.outcome != "fail"
+        ]
+        reads = (operation for operation in operations if operation.function == "get" and operation.outcome == "ok")
+        self.reads = sorted(reads, key=lambda operation: operation.invoke_ns)
+        self.written = {
+            value_of(operation): operation
+            for operation in self.writes
+            if operation.function == "put" and operation.outcome == "ok"
+        }
+        repeated = (
+            operation for operation in self.writes if operation.process in resent and _is_resent(operation, resent)
+        )
+        self.several = {
+            value_of(operation) for operation in repeated if operation.function == "put"
+        }  # may stand for several events
         self.replacements = Replacements(self.writes)
 
     def stale(self) -> list[Finding]:
@@ -112,7 +122,7 @@ class KeyHistory:
         by_return = sorted(self.written.items(), key=lambda item: item[1].return_ns or 0)
         until_ns, explains = self.replacements.due_until_ns, self.replacements.explains
         due: deque[tuple[Value, Operation]] = deque()
-        found, index = [], 0
+        findings, index = [], 0
         for read in self.reads:
             began_ns, shown = read.invoke_ns, shown_by(read)
             while index < len(by_return) and (by_return[index][1].return_ns or 0) < began_ns:
@@ -125,32 +135,32 @@ class KeyHistory:
                     continue
                 kept.append((value, write))
                 if value not in shown and not explains(value, read, due_from_ns=began_ns):
-                    found.append(Finding(read.key, value, write, read))
+                    findings.append(Finding(read.key, value, write, read))
                     break
             due.extendleft(reversed(kept))
-        return found
+        return findings
 
     def undeleted(self) -> list[Finding]:
         """Reads that show a value though a delete of it was acknowledged before they began."""
-        deleted_by, found = self.replacements.deleted_by, []
+        deleted_by, findings = self.replacements.deleted_by, []
         for read in self.reads if deleted_by else ():
             for value in shown_by(read):
                 delete = deleted_by.get(value)
                 if delete is not None and (delete.return_ns or 0) < read.invoke_ns and value not in self.several:
-                    found.append(Finding(read.key, value, delete, read))
+                    findings.append(Finding(read.key, value, delete, read))
                     break
-        return found
+        return findings
 
     def is_read_after(self, writes: Iterable[Operation]) -> bool:
         """Whether a read began after one of these writes was acknowledged."""
         last_ns = self.reads[-1].invoke_ns if self.reads else 0
-        return any(one.outcome == "ok" and (one.return_ns or 0) < last_ns for one in writes)
+        return any(write.outcome == "ok" and (write.return_ns or 0) < last_ns for write in writes)
 
 
 def _judge_key(operations: list[Operation], resent: dict[int, list[int]]) -> Judged:
     key = KeyHistory(operations, resent)
-    deletes = [one for one in key.writes if one.function == "delete" and one.outcome == "ok"]
-    puts = sum(one.function == "put" and one.outcome == "ok" for one in key.writes)
+    deletes = [write for write in key.writes if write.function == "delete" and write.outcome == "ok"]
+    puts = sum(write.function == "put" and write.outcome == "ok" for write in key.writes)
     judged = Judged(
         reads=len(key.reads),
         last_reads=0,
@@ -174,7 +184,7 @@ def _with_last_read(judged: Judged, key: KeyHistory) -> Judged:
     """Add the findings of a key's last read. If a write had not ended before it, only those about older writes."""
     last, replacements = key.reads[-1], key.replacements
     shown, until_ns = shown_by(last), replacements.due_until_ns
-    is_final = all(one.ended_ns is not None and one.ended_ns < last.invoke_ns for one in key.writes)
+    is_final = all(other.ended_ns is not None and other.ended_ns < last.invoke_ns for other in key.writes)
     before_ns = last.invoke_ns if is_final else last.invoke_ns - YOUNG_NS
 
     def add(findings: list[Finding], value: Value, write: Operation | None) -> None:
@@ -191,13 +201,13 @@ def _with_last_read(judged: Judged, key: KeyHistory) -> Judged:
             add(judged.false_siblings, value, replacements.overwriter(value, shown))
     if not (is_final or judged.lost or judged.resurrected or judged.false_siblings):
         return judged
-    earlier = (one for one in key.writes if one.invoke_ns <= (last.return_ns or 0))
-    ended_ns = max((one.ended_ns or one.invoke_ns for one in earlier), default=0)
+    earlier = (other for other in key.writes if other.invoke_ns <= (last.return_ns or 0))
+    ended_ns = max((other.ended_ns or other.invoke_ns for other in earlier), default=0)
     return msgspec.structs.replace(judged, last_reads=1, settled_ns={last.key: max(0, last.invoke_ns - ended_ns)})
 
 
 def _is_resent(write: Operation, resent: dict[int, list[int]]) -> bool:
-    """Whether it was sent more than once while it was open."""
+    """Whether a write was sent more than once while it was open."""
     times_ns = resent.get(write.process, ())
     first = bisect_left(times_ns, write.invoke_ns)
     return first < len(times_ns) and (write.ended_ns is None or times_ns[first] <= write.ended_ns)

@@ -11,7 +11,7 @@ from splitbrain.experiments.checkers.verdict import Verdict, first_in_reason
 from splitbrain.experiments.checkers.violation import Violation
 from splitbrain.experiments.recording.long_history import by_key
 
-LISTED = 5  # findings that are described in words
+LISTED = 5  # the most findings that a verdict lists
 
 
 def values_written(history: Sequence[Operation], name: Callable[[int], str]) -> Verdict:
@@ -22,14 +22,14 @@ def values_written(history: Sequence[Operation], name: Callable[[int], str]) -> 
     Returns: unknown if no get showed a value.
     """
     checked, foreign = 0, []
-    for _, placed in by_key(history):
-        puts = {value_of(one): (place, one) for place, one in placed if one.function == "put"}
-        for place, read in placed:
+    for _, indexed in by_key(history):
+        puts = {value_of(operation): (index, operation) for index, operation in indexed if operation.function == "put"}
+        for index, read in indexed:
             for value in _shown(read):
                 checked += 1
-                why = _fault(puts.get(value), read, name)
+                why = _why_impossible(puts.get(value), read, name)
                 if why:
-                    foreign.append(((place, read), puts.get(value), value, why))
+                    foreign.append(((index, read), puts.get(value), value, why))
     if not checked:
         return Verdict(valid="unknown", checked=0, reason="no get returned a value")
     violations = first_in_reason(_violation(history, *case, name) for case in foreign[:LISTED])
@@ -44,12 +44,12 @@ def values_written(history: Sequence[Operation], name: Callable[[int], str]) -> 
     )
 
 
-def _fault(placed: tuple[int, Operation] | None, read: Operation, name: Callable[[int], str]) -> str:
+def _why_impossible(indexed_put: tuple[int, Operation] | None, read: Operation, name: Callable[[int], str]) -> str:
     """Why a read can't show the value of this put; empty if it can."""
-    if placed is None:
+    if indexed_put is None:
         return "which no put wrote"
-    place, put = placed
-    who = named(put, place, name, when=span(put))
+    index, put = indexed_put
+    who = named(put, index, name, when=span(put))
     if put.outcome == "fail":
         return f"but {who}, which would have written it, failed ({put.error})"
     if read.return_ns is not None and put.invoke_ns > read.return_ns:
@@ -66,12 +66,15 @@ def _violation(
     name: Callable[[int], str],
 ) -> Violation:
     """A read of a value that it can't have seen. If the value was put to another key, the sentence says which."""
-    place, read = indexed_read
-    homes = (one.key for one in history if one.function == "put" and one.key != read.key and value_of(one) == value)
-    home = next(homes, None)
-    reader = named(read, place, name, when=span(read))
-    text = f"{read.key}: {reader} returned {value}, {why if home is None else f'which was written to key {home}'}"
-    operations = dict([indexed_put, indexed_read] if indexed_put and home is None else [indexed_read])
+    index, read = indexed_read
+    other_keys = (
+        put.key for put in history if put.function == "put" and put.key != read.key and value_of(put) == value
+    )
+    other_key = next(other_keys, None)
+    reader = named(read, index, name, when=span(read))
+    origin = why if other_key is None else f"which was written to key {other_key}"
+    text = f"{read.key}: {reader} returned {value}, {origin}"
+    operations = dict([indexed_put, indexed_read] if indexed_put and other_key is None else [indexed_read])
     return Violation.of(operations, *operations, property="foreign-value", text=text, values=(value,))
 
 

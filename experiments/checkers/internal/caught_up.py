@@ -1,4 +1,4 @@
-"""A server that returns to its region gets the changes that it missed before users are sent to it."""
+"""Checks that a server which returns to its region gets the changes that it missed before it serves users."""
 
 from collections.abc import Iterable
 
@@ -17,23 +17,23 @@ def caught_up(events: Iterable[Observed], topology: Topology) -> Verdict:
     This applies after a crash or a partition. One other server is enough, because a server that is cut off itself can't
     report what it has. Sound in that sense.
     """
-    known: dict[NodeId, dict[NodeId, int]] = {}  # server -> origin -> how many of its changes it has
+    held: dict[NodeId, dict[NodeId, int]] = {}  # server -> origin -> how many of its changes it has
     missed: dict[NodeId, dict[NodeId, dict[NodeId, int]]] = {}  # returned server -> what each other one had then
     early, checked = [], 0
-    for seen in of_kinds(events, ChangeHeld, CaughtUp):
-        server, event = seen.node, seen.event
+    for observed in of_kinds(events, ChangeHeld, CaughtUp):
+        server, event = observed.node, observed.event
         if isinstance(event, ChangeHeld):
-            known.setdefault(server, {})[event.origin] = event.number
+            held.setdefault(server, {})[event.origin] = event.number
         elif isinstance(event, CaughtUp) and not event.yes:
-            missed[server] = {other: dict(known.get(other, {})) for other in topology.servers if other != server}
+            missed[server] = {other: dict(held.get(other, {})) for other in topology.servers if other != server}
         elif server in missed:
             checked += 1
-            mine, others = known.get(server, {}), missed.pop(server)
+            mine, others = held.get(server, {}), missed.pop(server)
             lacking = [_lacking(mine, theirs) for theirs in others.values()]
             if lacking and min(lacking) > 0:
-                what = f"{topology.name(server)} claimed to be caught up but lacked at least {min(lacking)} changes"
-                about = {"nodes": (topology.name(server),), "time_ns": seen.time_ns}
-                early.append({"node": server, "what": f"{what}, at {seen.time_ns / 1e9:.3f} s", "about": about})
+                text = f"{topology.name(server)} claimed to be caught up but lacked at least {min(lacking)} changes"
+                about = {"nodes": (topology.name(server),), "time_ns": observed.time_ns}
+                early.append({"node": server, "what": f"{text}, at {observed.time_ns / 1e9:.3f} s", "about": about})
     unknown = "" if checked else "no server recovered from an outage"
     return verdict_of(
         {"back-too-early": early}, history=(), checked=checked, method="changes held, server by server", unknown=unknown

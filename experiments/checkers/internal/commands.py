@@ -1,4 +1,4 @@
-"""An operator's commands to the servers are done in the end, or refused; see `actors/operator.py`."""
+"""Checks that every operator command is eventually done or refused; see `actors/operator.py`."""
 
 from collections import defaultdict
 from collections.abc import Iterator
@@ -30,7 +30,7 @@ from splitbrain.experiments.recording import Recording, of_kinds
 
 WITHIN_NS = 30_000_000_000  # after the command, and after the last fault
 
-HEARD_NS = 1_000_000_000  # a server that runs for so long after a command has passed it on or refused it
+HEARD_NS = 1_000_000_000  # a server that stays up this long after a command has forwarded or refused it
 
 SENT_ONCE = ("members", "transfer")  # other steps repeat their command, and a later copy may well be carried out
 
@@ -57,8 +57,8 @@ def commands(recording: Recording, *, within_ns: int = WITHIN_NS) -> Verdict:
     A refusal that says "ask again" does not end a command that its step sends again. A command may get lost if all
     servers crash within a second of it, unless one has reported that it saved the command. A forced quorum is not done
     before the named servers have become the voters. Once the last command that names a server of a ring is reported as
-    done, that server does not end in the opposite place. Once all servers have run without a fault for the
-    bound, it no longer gets there even for a while, and a command that it has refused is no longer done.
+    done, that server does not end in the opposite membership state. Once all servers have run without a fault for the
+    bound, it does not enter that state even briefly, and a command that it has refused is no longer done.
     By then the ring has a member, and no removal that a running server has accepted stays refused on the ground that
     it is dead. A command whose refusal was withdrawn is open again.
 
@@ -69,17 +69,19 @@ def commands(recording: Recording, *, within_ns: int = WITHIN_NS) -> Verdict:
     given = sum(1 for _ in of_kinds(recording.events, CommandGiven)) if tells_of_commands(recording) else 0
     if not given:
         return Verdict(valid="unknown", checked=0, reason="no command was given whose outcome a server would report")
-    reports = chain(_revived(recording), _done_but_not_forced(recording), _not_kept(recording, within_ns))
-    if (untrue := next(reports, None)) is not None:
-        return Verdict(valid=False, checked=given, reason=untrue.text, violations=(untrue,))
-    whole, recording = recording, _without_the_removed(recording)
-    gone = () if recording is whole else whole.faults[-1].nodes
-    ignored = [one for one in undone_commands(recording) if one.ignored]
-    calm_ns = _calm_since_ns(recording)
-    late = [one for one in ignored if recording.end_ns - max(one.given_ns, calm_ns) >= within_ns]
+    reports = chain(
+        _done_after_refusal(recording), _done_but_not_forced(recording), _ring_violations(recording, within_ns)
+    )
+    if (violation := next(reports, None)) is not None:
+        return Verdict(valid=False, checked=given, reason=violation.text, violations=(violation,))
+    original, recording = recording, _without_the_removed(recording)
+    gone = () if recording is original else original.faults[-1].nodes
+    ignored = [command for command in undone_commands(recording) if command.ignored]
+    fault_free_ns = _fault_free_since_ns(recording)
+    late = [command for command in ignored if recording.end_ns - max(command.given_ns, fault_free_ns) >= within_ns]
     saved = _saved(recording)
-    late = [one for one in late if one.command in saved or _was_heard(recording, one.given_ns, gone)]
-    late += _asked_in_vain(recording, calm_ns, within_ns)
+    late = [command for command in late if command.command in saved or _was_received(recording, command.given_ns, gone)]
+    late += _unanswered_retries(recording, fault_free_ns, within_ns)
     if late and _nobody_leads(recording):
         reason = f"{late[0].text}; but nobody leads, which is a matter of liveness"
         return Verdict(valid="unknown", checked=given, reason=reason)
@@ -89,60 +91,60 @@ def commands(recording: Recording, *, within_ns: int = WITHIN_NS) -> Verdict:
         checked=given,
         reason=first.text if first is not None else "",
         evidence={"ignored": len(ignored or late)},
-        violations=first_in_reason(one.violation("every command ends once") for one in late),
+        violations=first_in_reason(command.violation("every command ends once") for command in late),
     )
 
 
-def _revived(recording: Recording) -> Iterator[Violation]:
+def _done_after_refusal(recording: Recording) -> Iterator[Violation]:
     """The commands that were sent once, refused by every server, and then done."""
     given: dict[int, str] = {}
     refused: dict[int, set[NodeId]] = defaultdict(set)
-    for seen in of_kinds(recording.events, CommandGiven, CommandDone, CommandRefused):
-        match seen.event:
+    for observed in of_kinds(recording.events, CommandGiven, CommandDone, CommandRefused):
+        match observed.event:
             case CommandGiven(command, fault, detail) if fault in SENT_ONCE:
-                given[command] = f"{fault} at {seen.time_ns / 1e9:.3g} s ({detail})"
+                given[command] = f"{fault} at {observed.time_ns / 1e9:.3g} s ({detail})"
             case CommandRefused(command):
-                refused[command].add(seen.node)
+                refused[command].add(observed.node)
             case CommandDone(command) if command in given:
-                text, server = given.pop(command), recording.topology.name(seen.node)
-                if refused[command].issuperset(recording.topology.fellows((seen.node,))):
-                    text += f" was refused by all servers, and done by {server} at {seen.time_ns / 1e9:.3g} s"
-                    yield disobeyed(text, recording, seen.time_ns, seen.node)
+                text, server = given.pop(command), recording.topology.name(observed.node)
+                if refused[command].issuperset(recording.topology.fellows((observed.node,))):
+                    text += f" was refused by all servers, and done by {server} at {observed.time_ns / 1e9:.3g} s"
+                    yield disobeyed(text, recording, observed.time_ns, observed.node)
 
 
 def _done_but_not_forced(recording: Recording) -> Iterator[Violation]:
     """The forced quorums that were reported as done before their servers had ever been the voters.
 
-    A server reports new members before it tells another server of them, and so before they are committed.
+    A server reports new members before it sends them to another server, and so before they are committed.
     """
     if recording.deciders is None or not any(of_kinds(recording.events, QuorumForced)):
-        return  # the first voters or their changes were not recorded
-    named = {one.detail: frozenset(one.nodes) for one in recording.faults if one.fault == "force_quorum"}
+        return  # the initial voters or their changes were not recorded
+    named = {fault.detail: frozenset(fault.nodes) for fault in recording.faults if fault.fault == "force_quorum"}
     since_ns = {frozenset(recording.deciders).intersection(ids): 0 for ids in recording.topology.services.values()}
-    for seen in of_kinds(recording.events, MembersChanged):
-        if isinstance(seen.event, MembersChanged) and not seen.event.configuration.is_joint:
-            since_ns.setdefault(frozenset(seen.event.configuration.voters), seen.time_ns)
+    for observed in of_kinds(recording.events, MembersChanged):
+        if isinstance(observed.event, MembersChanged) and not observed.event.configuration.is_joint:
+            since_ns.setdefault(frozenset(observed.event.configuration.voters), observed.time_ns)
     given: dict[int, tuple[int, frozenset[NodeId]]] = {}
-    for seen in of_kinds(recording.events, CommandGiven, CommandDone):
-        match seen.event:
+    for observed in of_kinds(recording.events, CommandGiven, CommandDone):
+        match observed.event:
             case CommandGiven(command, "force_quorum", detail) if detail in named:
-                given[command] = (seen.time_ns, named[detail])
+                given[command] = (observed.time_ns, named[detail])
             case CommandDone(command) if command in given:
                 at_ns, nodes = given.pop(command)
-                if nodes not in since_ns or since_ns[nodes] > seen.time_ns + recording.clock_bound_ns:
-                    server, names = recording.topology.name(seen.node), recording.topology.names(nodes)
+                if nodes not in since_ns or since_ns[nodes] > observed.time_ns + recording.clock_bound_ns:
+                    server, names = recording.topology.name(observed.node), recording.topology.names(nodes)
                     text = (
                         f"force_quorum at {at_ns / 1e9:.3g} s was reported as done by {server} "
-                        f"at {seen.time_ns / 1e9:.3g} s, but {names} had not become the voters"
+                        f"at {observed.time_ns / 1e9:.3g} s, but {names} had not become the voters"
                     )
-                    yield disobeyed(text, recording, seen.time_ns, seen.node, *sorted(nodes))
+                    yield disobeyed(text, recording, observed.time_ns, observed.node, *sorted(nodes))
 
 
-def _not_kept(recording: Recording, within_ns: int) -> Iterator[Violation]:
-    """The outcomes that the servers of a ring have acted against, later than the bound allows."""
-    if _forgetful(recording):
+def _ring_violations(recording: Recording, within_ns: int) -> Iterator[Violation]:
+    """The command outcomes that servers of a ring contradicted later than the bound allows."""
+    if _servers_losing_data(recording):
         return
-    if _calm_since_ns(recording) <= (until_ns := recording.end_ns - within_ns):
+    if _fault_free_since_ns(recording) <= (until_ns := recording.end_ns - within_ns):
         yield from empty_rings(recording, until_ns)
         yield from reversed_for_good(recording, until_ns)
         yield from refused_as_dead(recording, until_ns)
@@ -150,75 +152,79 @@ def _not_kept(recording: Recording, within_ns: int) -> Iterator[Violation]:
     yield from done_despite_refusal(recording, within_ns)
 
 
-def _asked_in_vain(recording: Recording, calm_ns: int, within_ns: int) -> Iterator[Undone]:
-    """The commands that were sent again without faults after their last "ask again", and got no answer in time."""
+def _unanswered_retries(recording: Recording, fault_free_ns: int, within_ns: int) -> Iterator[Undone]:
+    """The commands that were resent without faults after their last "ask again", and got no answer in time."""
     given: dict[int, tuple[int, CommandGiven]] = {}
     refused_ns: dict[int, int] = {}
     ended: set[int] = set()
-    for seen in of_kinds(recording.events, CommandGiven, CommandDone, CommandRefused):
-        match seen.event:
-            case CommandGiven() as one if one.takes_back >= 0:
-                ended.add(one.takes_back)
-            case CommandGiven() as one if one.fault in REPEATED:
-                given[one.command] = (seen.time_ns, one)
+    for observed in of_kinds(recording.events, CommandGiven, CommandDone, CommandRefused):
+        match observed.event:
+            case CommandGiven() as event if event.takes_back >= 0:
+                ended.add(event.takes_back)
+            case CommandGiven() as event if event.fault in REPEATED:
+                given[event.command] = (observed.time_ns, event)
             case CommandRefused(command, is_final=False):
-                refused_ns[command] = seen.time_ns
+                refused_ns[command] = observed.time_ns
             case CommandDone(command) | CommandRefused(command):
                 ended.add(command)
     for number in sorted(given.keys() & refused_ns.keys() - ended):
-        at_ns, one = given[number]
-        again_ns = max(refused_ns[number], calm_ns) + ASK_EVERY_NS  # the next copy has come by then
+        at_ns, event = given[number]
+        again_ns = max(refused_ns[number], fault_free_ns) + ASK_EVERY_NS  # the next copy has come by then
         if again_ns <= min(at_ns + ASKS * ASK_EVERY_NS, recording.asked_until_ns, recording.end_ns - within_ns):
-            text = f"{command_text(one, at_ns)} was sent again as asked, and got no answer"
-            yield Undone(text, at_ns, True, one.may_fail, number)
+            text = f"{command_text(event, at_ns)} was sent again as asked, and got no answer"
+            yield Undone(text, at_ns, True, event.may_fail, number)
 
 
-def _forgetful(recording: Recording) -> set[NodeId]:
-    """The servers that lose what they have saved at some time."""
-    return {node for one in recording.faults if one.traits.loses_saved_data for node in one.nodes}
+def _servers_losing_data(recording: Recording) -> set[NodeId]:
+    """The servers that lose their saved data at some time in the run."""
+    return {node for fault in recording.faults if fault.traits.loses_saved_data for node in fault.nodes}
 
 
 def _saved(recording: Recording) -> set[int]:
     """The commands that some server has saved on a disk that loses nothing."""
-    forgetful = _forgetful(recording)
-    reports = (one for one in of_kinds(recording.events, CommandSaved) if one.node not in forgetful)
-    return {one.event.command for one in reports if isinstance(one.event, CommandSaved)}
+    forgetful = _servers_losing_data(recording)
+    reports = (report for report in of_kinds(recording.events, CommandSaved) if report.node not in forgetful)
+    return {report.event.command for report in reports if isinstance(report.event, CommandSaved)}
 
 
-def _was_heard(recording: Recording, given_ns: int, gone: tuple[NodeId, ...]) -> bool:
+def _was_received(recording: Recording, given_ns: int, gone: tuple[NodeId, ...]) -> bool:
     """Whether some server was up when a command was given, and stayed up long enough to forward or refuse it.
 
     Servers that are `gone` for good or lose their disks don't count: the others may have been down for longer.
     """
-    deaf: set[NodeId] = set()
-    for seen in of_kinds(recording.events, NodeStopped, NodeStarted):
-        if seen.time_ns > given_ns + HEARD_NS:
+    down: set[NodeId] = set()
+    for observed in of_kinds(recording.events, NodeStopped, NodeStarted):
+        if observed.time_ns > given_ns + HEARD_NS:
             break
-        if isinstance(seen.event, NodeStopped):
-            deaf.add(seen.node)
-        elif seen.time_ns <= given_ns:
-            deaf.discard(seen.node)
-    return not deaf.union(gone, _forgetful(recording)).issuperset(recording.topology.servers)
+        if isinstance(observed.event, NodeStopped):
+            down.add(observed.node)
+        elif observed.time_ns <= given_ns:
+            down.discard(observed.node)
+    return not down.union(gone, _servers_losing_data(recording)).issuperset(recording.topology.servers)
 
 
 def _nobody_leads(recording: Recording) -> bool:
     """Whether a system that elects leaders has none at the end: its remaining voters may not be a majority."""
     led, leading = False, set[NodeId]()
-    for seen in of_kinds(recording.events, RoleChanged, NodeStopped):
-        leads = isinstance(seen.event, RoleChanged) and seen.event.role == "leader"
-        (leading.add if leads else leading.discard)(seen.node)
+    for observed in of_kinds(recording.events, RoleChanged, NodeStopped):
+        leads = isinstance(observed.event, RoleChanged) and observed.event.role == "leader"
+        (leading.add if leads else leading.discard)(observed.node)
         led = led or leads
     return led and not leading
 
 
-def _calm_since_ns(recording: Recording) -> int:
+def _fault_free_since_ns(recording: Recording) -> int:
     """The time since which all servers run without faults, ignoring operator commands; else the run's end."""
-    asked = {one.event.fault for one in of_kinds(recording.events, CommandGiven) if isinstance(one.event, CommandGiven)}
-    faults = (fault for fault in recording.faults if fault.fault not in asked)
+    command_kinds = {
+        observed.event.fault
+        for observed in of_kinds(recording.events, CommandGiven)
+        if isinstance(observed.event, CommandGiven)
+    }
+    faults = (fault for fault in recording.faults if fault.fault not in command_kinds)
     since_ns = max(map(recording.fault_end_ns, faults), default=0)
     down: set[NodeId] = set()
-    for seen in of_kinds(recording.events, NodeStopped, NodeStarted):
-        (down.add if isinstance(seen.event, NodeStopped) else down.discard)(seen.node)
+    for change in of_kinds(recording.events, NodeStopped, NodeStarted):
+        (down.add if isinstance(change.event, NodeStopped) else down.discard)(change.node)
     return recording.end_ns if down else since_ns
 
 
@@ -229,17 +235,23 @@ def _without_the_removed(recording: Recording) -> Recording:
     are returned unchanged: they may lack the quorum to remove a server.
     """
     end_ns = recording.asked_until_ns
-    lasting = [one for one in recording.faults if one.healed_ns is None or one.healed_ns >= end_ns]
+    lasting = [fault for fault in recording.faults if fault.healed_ns is None or fault.healed_ns >= end_ns]
     if not lasting or lasting[-1] != recording.faults[-1] or any(of_kinds(recording.events, RoleChanged)):
         return recording
     removal = lasting[-1]
-    crashes = [one for one in lasting if one.fault == "crash" and one.nodes == removal.nodes]
+    crashes = [fault for fault in lasting if fault.fault == "crash" and fault.nodes == removal.nodes]
     if removal.fault != "remove_node" or len(removal.nodes) > 1 or not crashes:
         return recording
     judged = (CommandGiven, CommandSaved, CommandDone, CommandRefused, RefusalWithdrawn, NodeStopped, NodeStarted)
-    events = [one for one in of_kinds(recording.events, *judged) if one.time_ns < end_ns]
-    events = [one for one in events if one.node not in removal.nodes or not isinstance(one.event, NodeStopped)]
-    faults = [replace(one, healed_ns=removal.injected_ns) if one in crashes else one for one in recording.faults]
+    events = [observed for observed in of_kinds(recording.events, *judged) if observed.time_ns < end_ns]
+    events = [
+        observed
+        for observed in events
+        if observed.node not in removal.nodes or not isinstance(observed.event, NodeStopped)
+    ]
+    faults = [
+        replace(fault, healed_ns=removal.injected_ns) if fault in crashes else fault for fault in recording.faults
+    ]
     return replace(recording, end_ns=end_ns, events=events, faults=faults)
 
 
@@ -261,16 +273,16 @@ def undone_commands(recording: Recording) -> Iterator[Undone]:
     refusals: dict[int, dict[str, NodeId]] = defaultdict(dict)  # command -> reason -> the first server that gave it
     for observed in of_kinds(recording.events, CommandGiven, CommandDone, CommandRefused, RefusalWithdrawn):
         match observed.event:
-            case CommandGiven() as one:
-                given[one.command] = (observed.time_ns, one)
+            case CommandGiven() as event:
+                given[event.command] = (observed.time_ns, event)
             case CommandDone(command):
                 done.add(command)
             case CommandRefused(command, reason):
                 refusals[command].setdefault(reason, observed.node)
             case RefusalWithdrawn(command):
                 refusals[command].clear()
-    taken_back = {one.takes_back: at_ns for at_ns, one in given.values()}
-    for number, (at_ns, one) in sorted(given.items()):
+    taken_back = {event.takes_back: at_ns for at_ns, event in given.values()}
+    for number, (at_ns, event) in sorted(given.items()):
         if number in done:
             continue
         end, ignored = "was not done by the end of the run", False
@@ -281,7 +293,7 @@ def undone_commands(recording: Recording) -> Iterator[Undone]:
             end = f"was refused by {recording.topology.name(node)}: {reason}"
         else:
             ignored = True
-        yield Undone(f"{command_text(one, at_ns)} {end}", at_ns, ignored, one.may_fail, number)
+        yield Undone(f"{command_text(event, at_ns)} {end}", at_ns, ignored, event.may_fail, number)
 
 
 COMMANDS = Checker(

@@ -1,4 +1,4 @@
-"""At most one leader a term, for every system that elects."""
+"""Checks that each term has at most one leader, in any system that elects leaders."""
 
 from collections import defaultdict
 from collections.abc import Iterable

@@ -1,6 +1,6 @@
 """A failure detector is accurate and complete within a bound, all through a run.
 
-`membership` asks what servers believe in the end; this checker also sees a wrong belief that was soon corrected.
+`membership` checks what servers believe at the end; this checker also sees a wrong belief that was soon corrected.
 
 Source of the two properties: Chandra and Toueg, "Unreliable failure detectors for reliable distributed systems", 1996.
 """
@@ -29,7 +29,7 @@ PARTITION = "partition"
 """The fault whose detail names both sides, so that a single cut link can be judged."""
 
 DOWNTIME = "downtime"
-"""The name of the record for a time in which a server was down, with or without a fault of the schedule."""
+"""The name of the synthetic fault record for a server's downtime, whether or not a scheduled fault caused it."""
 
 _DOWNTIME_TRAITS = FaultTraits(is_plain_outage=True)
 
@@ -45,7 +45,7 @@ class Belief(NamedTuple):
 
 
 class Episode(NamedTuple):
-    """Faults with no more than the bound between them: rumours of each may go round until the episode ends."""
+    """Faults that are at most the bound apart. Suspicions caused by any of them may spread until the episode ends."""
 
     end_ns: int  # the bound after the last heal
     faults: list[FaultRecord]
@@ -55,7 +55,7 @@ def failure_detector(recording: Recording, *, within_ns: int = WITHIN_NS) -> Ver
     """No server is suspected without a cause, and all others notice a crash within the bound.
 
     A crash or a pause is a cause to suspect the servers that it hits. One cut link is a cause for its two ends to
-    suspect each other, and for nobody else: SWIM keeps to that only if its probes by helpers work. A cause lasts until
+    suspect each other, and for nobody else: SWIM meets that only if its indirect probes work. A cause lasts until
     all servers have run without a fault for the bound; the suspicion must be over by then. Suspicions after any other
     fault, or after a cut link beside another fault, are not judged.
 
@@ -69,20 +69,22 @@ def failure_detector(recording: Recording, *, within_ns: int = WITHIN_NS) -> Ver
     topology, beliefs = recording.topology, _beliefs(recording)
     faults = sorted([*recording.faults, *_downtimes(recording)], key=lambda fault: fault.earliest_ns)
     episodes = _episodes(faults, recording, within_ns)
-    doubts = sorted(belief for own in beliefs.values() for belief in own if belief.health != "alive")
+    suspicions = sorted(
+        belief for pair_beliefs in beliefs.values() for belief in pair_beliefs if belief.health != "alive"
+    )
     judged = [
-        _unfounded(doubt, causes, topology)
-        for doubt, causes in _with_causes(doubts, episodes, topology)
-        if causes.explain(doubt) is not None
+        _unfounded(suspicion, causes, topology)
+        for suspicion, causes in _with_causes(suspicions, episodes, topology)
+        if causes.explain(suspicion) is not None
     ]
     unfounded = [violation for violation in judged if violation is not None]
-    duties = [*_duties(recording, episodes, within_ns)]
+    deadlines = [*_required_detections(recording, episodes, within_ns)]
     missed = [
-        _missed(duty, topology, within_ns)
-        for duty in duties
-        if not _is_kept(duty, beliefs.get((duty.observer, duty.node), []))
+        _missed(deadline, topology, within_ns)
+        for deadline in deadlines
+        if not _is_detected(deadline, beliefs.get((deadline.observer, deadline.node), []))
     ]
-    checked, violations = len(duties) + len(judged), first_in_reason(unfounded + missed)
+    checked, violations = len(deadlines) + len(judged), first_in_reason(unfounded + missed)
     if not checked:
         reason = "there was no suspicion and no crash to judge: let one fault at a time last for longer than the bound"
         return Verdict(valid="unknown", checked=0, reason=reason)
@@ -97,28 +99,30 @@ def failure_detector(recording: Recording, *, within_ns: int = WITHIN_NS) -> Ver
 
 def _beliefs(recording: Recording) -> dict[tuple[NodeId, NodeId], list[Belief]]:
     """(observer, node) -> beliefs in order of time. A server's beliefs end when it stops; no belief means alive."""
-    found: dict[tuple[NodeId, NodeId], list[Belief]] = defaultdict(list)
+    beliefs: dict[tuple[NodeId, NodeId], list[Belief]] = defaultdict(list)
 
-    def end(own: list[Belief], time_ns: int) -> None:
-        if own:
-            own[-1] = own[-1]._replace(end_ns=min(own[-1].end_ns, time_ns))
+    def end(pair_beliefs: list[Belief], time_ns: int) -> None:
+        if pair_beliefs:
+            pair_beliefs[-1] = pair_beliefs[-1]._replace(end_ns=min(pair_beliefs[-1].end_ns, time_ns))
 
-    for seen in of_kinds(recording.events, HealthChanged, NodeStopped):
-        if isinstance(seen.event, HealthChanged):
-            own = found[seen.node, seen.event.node]
-            end(own, seen.time_ns)
-            own.append(Belief(seen.time_ns, recording.end_ns, seen.node, seen.event.node, seen.event.health))
+    for observed in of_kinds(recording.events, HealthChanged, NodeStopped):
+        if isinstance(observed.event, HealthChanged):
+            pair_beliefs = beliefs[observed.node, observed.event.node]
+            end(pair_beliefs, observed.time_ns)
+            pair_beliefs.append(
+                Belief(observed.time_ns, recording.end_ns, observed.node, observed.event.node, observed.event.health)
+            )
         else:
             for node in recording.topology.servers:
-                end(found.get((seen.node, node), []), seen.time_ns)
-    return found
+                end(beliefs.get((observed.node, node), []), observed.time_ns)
+    return beliefs
 
 
 # causes
 
 
 def _downtimes(recording: Recording) -> Iterator[FaultRecord]:
-    """The times in which servers were down. Crash points, failed disks and slow process starts are in no fault."""
+    """The spans in which servers were down. No fault record covers crash points, failed disks or slow starts."""
     stopped_ns: dict[NodeId, int] = {}
 
     def downtime(node: NodeId, end_ns: int | None) -> FaultRecord:
@@ -134,22 +138,22 @@ def _downtimes(recording: Recording) -> Iterator[FaultRecord]:
             declared=_DOWNTIME_TRAITS,
         )
 
-    for seen in of_kinds(recording.events, NodeStopped, NodeStarted):
-        if isinstance(seen.event, NodeStopped) and seen.node in recording.topology.servers:
-            stopped_ns.setdefault(seen.node, seen.time_ns)
-        elif seen.node in stopped_ns:
-            yield downtime(seen.node, seen.time_ns)
+    for observed in of_kinds(recording.events, NodeStopped, NodeStarted):
+        if isinstance(observed.event, NodeStopped) and observed.node in recording.topology.servers:
+            stopped_ns.setdefault(observed.node, observed.time_ns)
+        elif observed.node in stopped_ns:
+            yield downtime(observed.node, observed.time_ns)
     yield from (downtime(node, None) for node in list(stopped_ns))
 
 
 def _episodes(faults: list[FaultRecord], recording: Recording, within_ns: int) -> list[Episode]:
-    """The episodes of faults that are given in order of their beginning."""
-    found: list[Episode] = []
+    """Group faults, given in order of their start, into episodes."""
+    episodes: list[Episode] = []
     for fault in faults:
-        last = found.pop() if found and fault.earliest_ns <= found[-1].end_ns else Episode(0, [])
+        last = episodes.pop() if episodes and fault.earliest_ns <= episodes[-1].end_ns else Episode(0, [])
         last.faults.append(fault)
-        found.append(Episode(max(last.end_ns, recording.fault_end_ns(fault) + within_ns), last.faults))
-    return found
+        episodes.append(Episode(max(last.end_ns, recording.fault_end_ns(fault) + within_ns), last.faults))
+    return episodes
 
 
 @dataclass
@@ -167,7 +171,7 @@ class _Causes:
         self.links.add(_cut_link(fault, topology))
 
     def explain(self, doubt: Belief) -> bool | None:
-        """Whether they explain a suspicion; None if they could explain any."""
+        """Whether these faults explain a suspicion; None if they could explain any suspicion."""
         if self.only_outages:
             return doubt.node in self.nodes
         if len(self.links) > 1 or None in self.links:
@@ -175,50 +179,52 @@ class _Causes:
         return frozenset((doubt.observer, doubt.node)) in self.links
 
 
-def _with_causes(doubts: list[Belief], episodes: list[Episode], topology: Topology) -> Iterator[tuple[Belief, _Causes]]:
-    """Each suspicion, in order of time, with the causes at its begin, which hold until the next one is taken.
+def _with_causes(
+    suspicions: list[Belief], episodes: list[Episode], topology: Topology
+) -> Iterator[tuple[Belief, _Causes]]:
+    """Each suspicion, in order of time, with the causes present when it began.
 
-    There are none between two episodes.
+    The causes object is reused, so it is valid only until the next item. Between episodes it is empty.
     """
-    coming = deque(doubts)
+    coming = deque(suspicions)
     for episode in episodes:
         causes, faults = _Causes(episode.end_ns), deque(episode.faults)
         while coming and coming[0].time_ns <= episode.end_ns:
             while faults and faults[0].earliest_ns <= coming[0].time_ns:
                 causes.add(faults.popleft(), topology)
             yield coming.popleft(), causes
-    yield from ((doubt, _Causes()) for doubt in coming)
+    yield from ((suspicion, _Causes()) for suspicion in coming)
 
 
 # accuracy
 
 
-def _unfounded(doubt: Belief, causes: _Causes, topology: Topology) -> Violation | None:
-    """The violation by a suspicion that has no cause or outlasts it; None if it is right."""
-    has_cause = causes.explain(doubt)
-    if has_cause and doubt.end_ns <= causes.end_ns:
+def _unfounded(suspicion: Belief, causes: _Causes, topology: Topology) -> Violation | None:
+    """The violation if a suspicion has no cause or outlasts its cause; else None."""
+    has_cause = causes.explain(suspicion)
+    if has_cause and suspicion.end_ns <= causes.end_ns:
         return None
-    observer, node = topology.name(doubt.observer), topology.name(doubt.node)
-    verb = f"considered {node} dead" if doubt.health == "dead" else f"suspected {node}"
-    still, time_ns = ("still ", causes.end_ns) if has_cause else ("", doubt.time_ns)
+    observer, node = topology.name(suspicion.observer), topology.name(suspicion.node)
+    verb = f"considered {node} dead" if suspicion.health == "dead" else f"suspected {node}"
+    still, time_ns = ("still ", causes.end_ns) if has_cause else ("", suspicion.time_ns)
     text = f"{observer} {still}{verb} at {time_ns / 1e9:.3f} s, though {node} was up and could reach it"
     return Violation(property="the living are not taken for dead", text=text, nodes=(observer, node), time_ns=time_ns)
 
 
 def _cut_link(fault: FaultRecord, topology: Topology) -> frozenset[NodeId] | None:
-    """The two ends, if a fault cuts one link and no more. A record has a partition's second side only in words."""
+    """The two ends, if a fault cuts exactly one link. A partition's second side is recorded only in its `detail`."""
     if fault.fault != PARTITION or len(fault.nodes) != 1:
         return None
-    (one,) = fault.nodes
+    (node,) = fault.nodes
     others = (other for other in topology.servers if fault.detail.split()[2:] == [topology.name(other)])
-    return next((frozenset((one, other)) for other in others), None)
+    return next((frozenset((node, other)) for other in others), None)
 
 
 # completeness
 
 
 class Duty(NamedTuple):
-    """A server must take a crashed one for dead all through this time."""
+    """A time span throughout which `observer` must consider the crashed `node` dead."""
 
     begin_ns: int
     end_ns: int
@@ -226,14 +232,14 @@ class Duty(NamedTuple):
     node: NodeId
 
 
-def _duties(recording: Recording, episodes: list[Episode], within_ns: int) -> Iterator[Duty]:
-    """From the bound after each crash until it is healed, or another fault is at work."""
+def _required_detections(recording: Recording, episodes: list[Episode], within_ns: int) -> Iterator[Duty]:
+    """The spans from the bound after each crash until it is healed or another fault is active."""
     servers = recording.topology.servers
     for episode in episodes:
-        at_work = Intervals(episode.faults, lambda one: (one.earliest_ns, _over_ns(one, recording, within_ns)))
+        active = Intervals(episode.faults, lambda record: (record.earliest_ns, _over_ns(record, recording, within_ns)))
         for crash in (fault for fault in episode.faults if fault.traits.is_plain_outage and fault.traits.stops):
             begin_ns = crash.injected_ns + within_ns
-            beside = at_work.overlapping(crash.injected_ns, recording.fault_end_ns(crash))
+            beside = active.overlapping(crash.injected_ns, recording.fault_end_ns(crash))
             others = (other for other in beside if not _is_part_of(other, crash))
             end_ns = min([recording.fault_end_ns(crash), *(other.earliest_ns for other in others)])
             for observer, node in product(servers, crash.nodes):
@@ -241,13 +247,13 @@ def _duties(recording: Recording, episodes: list[Episode], within_ns: int) -> It
                     yield Duty(begin_ns, end_ns, observer, node)
 
 
-def _missed(duty: Duty, topology: Topology, within_ns: int) -> Violation:
-    observer, node = topology.name(duty.observer), topology.name(duty.node)
+def _missed(detection: Duty, topology: Topology, within_ns: int) -> Violation:
+    observer, node = topology.name(detection.observer), topology.name(detection.node)
     text = (
-        f"{node} crashed at {(duty.begin_ns - within_ns) / 1e9:.3f} s, and "
+        f"{node} crashed at {(detection.begin_ns - within_ns) / 1e9:.3f} s, and "
         f"{observer} still or again considered it alive {within_ns / 1e9:g} s or more later"
     )
-    return Violation(property="crashes are noticed", text=text, nodes=(observer, node), time_ns=duty.begin_ns)
+    return Violation(property="crashes are noticed", text=text, nodes=(observer, node), time_ns=detection.begin_ns)
 
 
 def _over_ns(fault: FaultRecord, recording: Recording, within_ns: int) -> int:
@@ -260,14 +266,16 @@ def _is_part_of(other: FaultRecord, crash: FaultRecord) -> bool:
     return other is crash or (other.fault == DOWNTIME and other.nodes[0] in crash.nodes)
 
 
-def _is_kept(duty: Duty, own: list[Belief]) -> bool:
+def _is_detected(detection: Duty, beliefs: list[Belief]) -> bool:
     """Whether the observer's beliefs about the crashed server say "dead" without a gap."""
-    dead_until_ns = duty.begin_ns
-    first, last = (bisect_right(own, at_ns, key=attrgetter("time_ns")) for at_ns in (duty.begin_ns, duty.end_ns))
-    for belief in own[max(0, first - 1) : last]:
+    dead_until_ns = detection.begin_ns
+    first, last = (
+        bisect_right(beliefs, at_ns, key=attrgetter("time_ns")) for at_ns in (detection.begin_ns, detection.end_ns)
+    )
+    for belief in beliefs[max(0, first - 1) : last]:
         if belief.health == "dead" and belief.time_ns <= dead_until_ns:
             dead_until_ns = max(dead_until_ns, belief.end_ns)
-    return dead_until_ns >= duty.end_ns
+    return dead_until_ns >= detection.end_ns
 
 
 FAILURE_DETECTOR = Checker(

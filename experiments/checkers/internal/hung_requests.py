@@ -1,6 +1,6 @@
 """Keys and functions whose requests get no answer for long, while other requests may be answered.
 
-Under overload or contention any request may fail, and a key that is seldom asked for then goes without an answer for
+Under overload or contention any request may fail, and a rarely requested key then goes without an answer for
 long. So failures in a row count only if they are too many for chance, at the rate at which other requests fail.
 """
 
@@ -14,8 +14,8 @@ from splitbrain.actors.history import Operation
 
 FEWEST = 3  # failures in a row that can show a hang
 BY_CHANCE = 1e-4  # a streak counts if a run is expected to have fewer of its length by chance
-PRIOR_FAILURES = 0.1  # added to those seen, so that a run without any does not make chance impossible
-NAMED = 8  # keys that a reason lists
+PRIOR_FAILURES = 0.1  # added to the observed failures, so that their estimated rate is never 0
+NAMED = 8  # the most keys that a reason lists
 
 
 class Subject(NamedTuple):
@@ -32,9 +32,9 @@ class Streak:
     subject: Subject
     since_ns: int
     until_ns: int = 0
-    longest_ns: int = 0  # that one of them waited
+    longest_ns: int = 0  # the longest wait of one request
     errors: Counter[str] = field(default_factory=Counter)
-    late: int = 0  # those sent after the system had time to recover
+    late: int = 0  # how many were sent after the system had time to recover
     is_over: bool = False  # whether a later request was answered
 
     @property
@@ -46,7 +46,7 @@ class Streak:
 
 
 class Streaks:
-    """Finds the streaks in the operations of a calm, given in order of invocation. It holds only keys that fail."""
+    """Finds streaks in the recovery phase, from operations in order of invocation. It stores only failing keys."""
 
     def __init__(self, start_ns: int, end_ns: int, within_ns: int) -> None:
         self._start_ns, self._end_ns, self._within_ns = start_ns, end_ns, within_ns
@@ -88,16 +88,20 @@ class Streaks:
         for streak in long:
             if streak.subject.key is not None and streak.subject.function is not None:
                 others[streak.subject.function] -= streak.late
-        hung = [one for one in long if one.longest_ns >= self._within_ns or self._is_unlikely(one, others)]
+        hung = [
+            candidate
+            for candidate in long
+            if candidate.longest_ns >= self._within_ns or self._is_unlikely(candidate, others)
+        ]
         return sorted(hung or self._together(long), key=lambda streak: streak.since_ns - streak.until_ns)
 
     def _together(self, long: list[Streak]) -> list[Streak]:
-        """Streaks of keys that are seldom asked for, if no key that failed was ever answered, against all odds."""
-        again = [one for one in long if one.subject.function is None and one.late > 1]
+        """The streaks of rarely requested keys, if no failing key ever recovered and chance cannot explain that."""
+        again = [streak for streak in long if streak.subject.function is None and streak.late > 1]
         if self._some_recover or len(again) < FEWEST:
             return []
         chance = self._failed.total() / (self._failed.total() + self._answered.total())
-        return again if chance ** sum(one.late - 1 for one in again) < BY_CHANCE**2 else []
+        return again if chance ** sum(streak.late - 1 for streak in again) < BY_CHANCE**2 else []
 
     def _is_long(self, streak: Streak) -> bool:
         return streak.until_ns - streak.since_ns >= self._within_ns
@@ -114,18 +118,18 @@ class Streaks:
 
 
 def keys_of(streaks: Iterable[Streak]) -> list[str]:
-    """The keys that these streaks are of, each once."""
-    return list(dict.fromkeys(one.subject.key for one in streaks if one.subject.key is not None))
+    """The distinct keys of these streaks."""
+    return list(dict.fromkeys(streak.subject.key for streak in streaks if streak.subject.key is not None))
 
 
 def described(streaks: list[Streak]) -> str:
     """The first streak in words, and the keys of the others."""
     first = streaks[0]
     key, function = first.subject
-    what = (function or "request") + ("" if key is None else f" of key {key!r}")
+    request = (function or "request") + ("" if key is None else f" of key {key!r}")
     errors = ", ".join(f"{count} {error}" for error, count in first.errors.most_common(3))
     text = (
-        f"no {what} was answered for {(first.until_ns - first.since_ns) / 1e6:.1f} ms, starting at "
+        f"no {request} was answered for {(first.until_ns - first.since_ns) / 1e6:.1f} ms, starting at "
         f"{first.since_ns / 1e6:.1f} ms ({errors})"
     )
     if others := sorted(set(keys_of(streaks)) - {key}):

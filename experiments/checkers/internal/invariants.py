@@ -1,4 +1,4 @@
-"""The invariants of a protocol's own code, checked on each node after each handler."""
+"""Reports violations of the invariants that a protocol asserts on each node after each handler."""
 
 from collections.abc import Sequence
 from contextlib import suppress
@@ -36,9 +36,9 @@ def invariants(events: Sequence[Observed], topology: Topology, *, looked: bool =
             reason="invariants were not checked: only the simulator can do that, during a run that names this check",
         )
     violations = first_in_reason(
-        _violation(one.event, topology.name(one.node), one.time_ns, _elections_at(one, events))
-        for one in of_kinds(events, InvariantBroken)
-        if isinstance(one.event, InvariantBroken)
+        _violation(observed.event, topology.name(observed.node), observed.time_ns, _elections_at(observed, events))
+        for observed in of_kinds(events, InvariantBroken)
+        if isinstance(observed.event, InvariantBroken)
     )
     sentences = [violation.text for violation in violations]
     return Verdict(
@@ -68,32 +68,34 @@ def _elections_at(broken: Observed, events: Sequence[Observed]) -> tuple[int, ..
     return terms
 
 
-def _while_promised(run: Recording) -> Sequence[Observed]:
+def _judged_events(run: Recording) -> Sequence[Observed]:
     """A run's events. After a forced quorum they end where the final heal restarts servers that must stay down."""
     if not all(any(of_kinds(run.events, kind)) for kind in (InvariantBroken, QuorumForced)):
         return run.events
-    starts_ns = (one.time_ns for one in of_kinds(run.events, NodeStarted) if one.time_ns >= run.duration_ns)
+    starts_ns = (
+        observed.time_ns for observed in of_kinds(run.events, NodeStarted) if observed.time_ns >= run.duration_ns
+    )
     back_ns = next(starts_ns, None)
-    return run.events if back_ns is None else [one for one in run.events if one.time_ns < back_ns]
+    return run.events if back_ns is None else [observed for observed in run.events if observed.time_ns < back_ns]
 
 
 def _of_run(run: Recording) -> Verdict:
-    """The verdict on a run, or on one of its services; unknown if it has no invariants, or some that never run."""
+    """The verdict on a run or service; unknown if it states no invariants, or some of them were never checked."""
     if not has_invariants(run):
         how = "assert them in a method `def check(self)` of the class"
         return Verdict(valid="unknown", checked=0, reason=f"the system states no invariants; {how}")
-    verdict = invariants(_while_promised(run), run.topology, looked=run.looked)
-    unchecked = next((one.unchecked for one in _known(run) if one.unchecked), "")
+    verdict = invariants(_judged_events(run), run.topology, looked=run.looked)
+    unchecked = next((facts.unchecked for facts in _service_facts(run) if facts.unchecked), "")
     return replace(verdict, valid="unknown", reason=unchecked) if unchecked and verdict.valid is True else verdict
 
 
 def has_invariants(run: Recording) -> bool:
     """Whether the class of a run's servers states invariants; true if it is not known."""
-    known = _known(run)
-    return not known or any(one.has_invariants for one in known)
+    services = _service_facts(run)
+    return not services or any(facts.has_invariants for facts in services)
 
 
-def _known(run: Recording) -> list[ServiceInfo]:
+def _service_facts(run: Recording) -> list[ServiceInfo]:
     return [known for name, known in run.known_of.items() if run.topology.focus in (None, name)]
 
 

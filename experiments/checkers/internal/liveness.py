@@ -1,8 +1,9 @@
-"""Liveness after the faults: a healthy core serves again within a bound, and its leader stays.
+"""Liveness after faults: the healthy servers answer again within a bound, and their leader stays.
 
-During faults no protocol promises progress, so only the time after them can test liveness. So a run must end
-with a calm: no new faults, and those that last hit only a minority of the servers. The others are the core.
-Source: the liveness mode of TigerBeetle's simulator; here judged from the record alone.
+No protocol promises progress during faults, so a run must end with a recovery phase: no new fault begins, and those
+that last hit only a minority of the servers. The other servers are the healthy core.
+
+Source: the liveness mode of TigerBeetle's simulator; here it is judged from the recording alone.
 """
 
 from collections import Counter
@@ -45,18 +46,20 @@ def liveness(
 ) -> Verdict:
     """Once all faults are over, requests are answered within `within_ns`: of the whole system, and of each key.
 
-    Any file may name it: `check: [liveness]`, or `{liveness: {within: 3s, of: db}}`. It judges the calm, from the end
-    of the last fault to the end of the workload, which must be as long as the bound. Without `of`, each service that
-    gets requests in the calm is judged, by those of clients and of other services. It is invalid if for that long
+    Any file may name it: `check: [liveness]`, or `{liveness: {within: 3s, of: db}}`. It judges the recovery phase, from
+    the end of the last fault to the end of the workload, which must be as long as the bound. Without `of`, each service
+    that gets requests in that phase is judged, by those of clients and of other services. It is invalid if for that
+    long
 
-    - requests are pending, but for pauses half as long, and none is answered; or
+    - requests are pending, apart from pauses of at most half the bound, and none is answered; or
     - no request of one key, or of one function, is answered. One of them must have waited for the whole bound, or
-      more must have failed in a row than the failures of other requests explain. So a key that is asked for only
+      more must have failed in a row than the failures of other requests explain. So a key that is requested only
       once shows no hang. A transaction of several keys is judged by its function, and its abort is an answer.
 
     An answer is `ok`, or a definite no such as `refused: ...` or a failed compare. Time-outs, `no-leader`, `failed` and
-    `busy` are none. But where a service sheds the requests of some keys and answers others, or a rate limit refuses
-    all, the verdict is unknown. A request that a fault may have lost does not count while its client waits long for it.
+    `busy` are not answers. But where a service sheds the requests of some keys and answers others, or a rate limit
+    refuses all, the verdict is unknown. A request that a fault may have lost does not count while its client waits long
+    for it.
 
     Without `within` the bound is 10 s, or if that is more, three times the longest time-out in the services' settings
     plus twice the longest time that a request took. A `within` must allow for the same: detecting a failure, an
@@ -69,83 +72,85 @@ def liveness(
         in_groups: whether each key has a few servers of its own. Then it is judged only if no server is faulty: one
             server may be half of those that hold a key.
 
-    Returns: invalid with the longest wait, or the keys; unknown if the calm is too short, or has no requests.
+    Returns: invalid with the longest wait, or the keys; unknown if the recovery phase is too short, or has no requests.
     """
-    calm = calm_of(
+    phase = calm_of(
         faults, duration_ns=duration_ns, topology=topology, within_ns=within_ns, events=events, deciders=deciders
     )
-    if isinstance(calm, str):
-        return Verdict(valid="unknown", checked=0, reason=calm)
-    if calm.end_ns - calm.start_ns < within_ns:
-        lasted = f"the period without faults lasted {(calm.end_ns - calm.start_ns) / 1e9:.2f} s"
+    if isinstance(phase, str):
+        return Verdict(valid="unknown", checked=0, reason=phase)
+    if phase.end_ns - phase.start_ns < within_ns:
+        lasted = f"the period without faults lasted {(phase.end_ns - phase.start_ns) / 1e9:.2f} s"
         return Verdict(valid="unknown", checked=0, reason=f"{lasted}, less than {within_ns / 1e9:g} s")
-    if in_groups and calm.ailing:
-        reason = f"a group may have lost its majority: faults lasted to the end on {topology.names(calm.ailing)}"
+    if in_groups and phase.ailing:
+        reason = f"a group may have lost its majority: faults lasted to the end on {topology.names(phase.ailing)}"
         return Verdict(valid="unknown", checked=0, reason=reason)
-    waits, streaks = Waits(calm, within_ns // PAUSES), Streaks(calm.start_ns, calm.end_ns, within_ns)
-    for one in _not_lost(history, faults, calm.start_ns + within_ns // PAUSES):
-        waits.take(one)
-        streaks.take(one)
-    answers, (longest_ns, since_ns, asked) = waits.end()
+    waits, streaks = Waits(phase, within_ns // PAUSES), Streaks(phase.start_ns, phase.end_ns, within_ns)
+    for operation in _not_lost(history, faults, phase.start_ns + within_ns // PAUSES):
+        waits.take(operation)
+        streaks.take(operation)
+    answers, (longest_ns, since_ns, pending) = waits.end()
     valid: bool | Literal["unknown"] = True if answers else "unknown"
     reason = "" if answers else "no request was answered, nor pending for as long as the bound"
-    evidence: dict[str, Any] = {"calm_ms": (calm.end_ns - calm.start_ns) / 1e6, "longest_ms": longest_ns / 1e6}
+    evidence: dict[str, Any] = {"calm_ms": (phase.end_ns - phase.start_ns) / 1e6, "longest_ms": longest_ns / 1e6}
     evidence |= {"answers": answers, "within_ms": within_ns / 1e6}
     keys: list[str] = []
     if longest_ns >= within_ns:
         errors = _errors_in(history, since_ns, since_ns + longest_ns)
-        valid, reason = False, _stuck(since_ns, longest_ns, asked, calm, topology)
+        valid, reason = False, _stuck(since_ns, longest_ns, pending, phase, topology)
         reason += f" ({', '.join(f'{count} {error}' for error, count in errors.most_common(3))})" if errors else ""
-        if (limping := limping_leader(events, faults, calm, since_ns)) is not None:
+        if (limping := limping_leader(events, faults, phase, since_ns)) is not None:
             valid, name = "unknown", topology.name(limping)
             reason = f"{name} loses many of its messages, but enough arrive for it to stay the leader"
         elif list(errors) == [RATE_LIMITED]:
             valid, reason = "unknown", f"{reason}; a rate limit may allow none for that long"
     elif hung := streaks.hung():
-        valid, reason = _of_keys(hung, calm, topology)
+        valid, reason = _of_keys(hung, phase, topology)
         evidence["keys"] = sorted(keys_of(hung))
         unexplained = [streak for streak in hung if not streak.is_shed] or hung
         since_ns, keys = unexplained[0].since_ns, keys_of(unexplained)[:MOST_ITEMS]
-    elif not answers and not any(_meets(one, calm) for one in history):
+    elif not answers and not any(_overlaps(operation, phase) for operation in history):
         reason = NO_REQUESTS
     method = "the longest wait for an answer in the calm"
-    violations = (_stall(reason, keys, since_ns, calm, topology),) if valid is False else ()
+    violations = (_stall(reason, keys, since_ns, phase, topology),) if valid is False else ()
     return Verdict(valid=valid, checked=answers, method=method, reason=reason, evidence=evidence, violations=violations)
 
 
-def _stall(text: str, keys: Sequence[str], since_ns: int, calm: RecoveryPhase, topology: Topology) -> Violation:
-    """Requests of these keys, or all requests, that the healthy servers did not answer from `since_ns` on."""
-    healthy = tuple(topology.name(node) for node in topology.servers if node not in calm.ailing)
+def _stall(text: str, keys: Sequence[str], since_ns: int, phase: RecoveryPhase, topology: Topology) -> Violation:
+    """The violation for requests (of these keys, or of all) that healthy servers left unanswered from `since_ns`."""
+    healthy = tuple(topology.name(node) for node in topology.servers if node not in phase.ailing)
     return Violation(property="liveness", text=text, keys=tuple(keys), nodes=healthy, time_ns=since_ns)
 
 
 def _not_lost(history: Iterable[Operation], faults: Iterable[FaultRecord], until_ns: int) -> Iterator[Operation]:
-    """The operations but those that a fault may have lost, if their clients still wait for them at `until_ns`."""
-    losing = [one for one in faults if one.traits.loses_requests and not one.traits.is_momentary]
-    healed_ns = [one.healed_ns for one in losing if one.healed_ns is not None and one.healed_ns < until_ns]
-    lost_until_ns = max([*healed_ns, *(one.injected_ns for one in losing)], default=-1)
-    for one in history:
-        if one.invoke_ns > lost_until_ns or (one.ended_ns is not None and one.ended_ns <= until_ns):
-            yield one
+    """The operations, except those that a fault may have lost and whose clients still wait at `until_ns`."""
+    losing = [fault for fault in faults if fault.traits.loses_requests and not fault.traits.is_momentary]
+    healed_ns = [fault.healed_ns for fault in losing if fault.healed_ns is not None and fault.healed_ns < until_ns]
+    lost_until_ns = max([*healed_ns, *(fault.injected_ns for fault in losing)], default=-1)
+    for operation in history:
+        if operation.invoke_ns > lost_until_ns or (operation.ended_ns is not None and operation.ended_ns <= until_ns):
+            yield operation
 
 
-def _meets(operation: Operation, calm: RecoveryPhase) -> bool:
-    return operation.invoke_ns < calm.end_ns and (operation.ended_ns is None or operation.ended_ns > calm.start_ns)
+def _overlaps(operation: Operation, phase: RecoveryPhase) -> bool:
+    return operation.invoke_ns < phase.end_ns and (operation.ended_ns is None or operation.ended_ns > phase.start_ns)
 
 
 def _errors_in(history: Iterable[Operation], since_ns: int, until_ns: int) -> Counter[str]:
-    """How often each error ended a request in a time."""
-    return Counter(one.error for one in history if one.error and since_ns < (one.ended_ns or 0) < until_ns)
+    """How often each error ended a request between these times."""
+    return Counter(
+        operation.error for operation in history if operation.error and since_ns < (operation.ended_ns or 0) < until_ns
+    )
 
 
-def _of_keys(hung: list[Streak], calm: RecoveryPhase, topology: Topology) -> tuple[Literal[False, "unknown"], str]:
+def _of_keys(hung: list[Streak], phase: RecoveryPhase, topology: Topology) -> tuple[Literal[False, "unknown"], str]:
     """The verdict and its reason, where some requests hang while others are answered."""
     unexplained = [streak for streak in hung if not streak.is_shed]
     if not unexplained:
         return "unknown", f"{described(hung)}. But the service refused them as busy, which load may explain"
-    if calm.ailing:
-        return "unknown", f"{described(unexplained)}. But faults lasted to the end on {topology.names(calm.ailing)}"
-    since = f"no fault began or ended after {calm.start_ns / 1e6:.1f} ms"
+    if phase.ailing:
+        return "unknown", f"{described(unexplained)}. But faults lasted to the end on {topology.names(phase.ailing)}"
+    since = f"no fault began or ended after {phase.start_ns / 1e6:.1f} ms"
     return False, f"{described(unexplained)}; other requests were answered, and {since}"
 
 
@@ -171,10 +176,12 @@ def liveness_of(run: Recording) -> Verdict:
     verdict = within(run.within_ns.get("liveness", WITHIN_NS))
     if verdict.valid is False and "liveness" not in run.within_ns and (fitted_ns := _fitted_ns(run)) > WITHIN_NS:
         stalled, verdict = verdict.reason, within(fitted_ns)
-        if verdict.valid == "unknown" and not verdict.evidence:  # the calm is too short for it
+        if verdict.valid == "unknown" and not verdict.evidence:  # the recovery phase is shorter than that bound
             remedy = f"the time-outs of this run allow {fitted_ns / 1e9:.1f} s; make it longer, or set `within`"
             verdict = replace(verdict, reason=f"{stalled}. But {remedy}")
-    if verdict.valid is False and (lasting := [one.fault for one in excuses if not one.traits.only_adds_servers]):
+    if verdict.valid is False and (
+        lasting := [excuse.fault for excuse in excuses if not excuse.traits.only_adds_servers]
+    ):
         reason = f"{verdict.reason}. But {lasting[0]} lasted to the end of the run: heal it earlier"
         return replace(verdict, valid="unknown", reason=reason, violations=())
     if (verdict.valid is True or verdict.reason == NO_REQUESTS) and len(whole.topology.services) > 1:
@@ -185,32 +192,32 @@ def liveness_of(run: Recording) -> Verdict:
 
 
 def _with_last_restart(fault: FaultRecord, run: Recording) -> FaultRecord:
-    """A fault as it affects progress: an upgrade or a new setting stays, but is over with its last restart."""
+    """A fault as it affects progress: an upgrade or a new setting is permanent, but ends with its last restart."""
     return replace(fault, healed_ns=run.delay_end_ns(fault)) if fault.traits.stays and fault.traits.stops else fault
 
 
 def _fitted_ns(run: Recording) -> int:
-    """A bound that allows for the time-outs of services and clients, and through the answers for round trips."""
-    ended = (one for one in run.history if one.ended_ns is not None)
-    request_ns = max(((one.ended_ns or 0) - one.invoke_ns for one in ended), default=0)
-    return 3 * max((known.longest_timeout_ns for known in run.known_of.values()), default=0) + 2 * request_ns
+    """A bound that allows for the time-outs of services and, by the slowest request, for clients and round trips."""
+    ended = (operation for operation in run.history if operation.ended_ns is not None)
+    request_ns = max(((operation.ended_ns or 0) - operation.invoke_ns for operation in ended), default=0)
+    return 3 * max((facts.longest_timeout_ns for facts in run.known_of.values()), default=0) + 2 * request_ns
 
 
 def _excuses(fault: FaultRecord, run: Recording) -> bool:
-    """Whether a fault lasts to the end, and hits anything but the voters that are judged; `calm_of` counts those."""
+    """Whether a fault lasts to the end and hits anything but the judged voters, which `calm_of` accounts for."""
     if fault.traits.is_momentary or (fault.healed_ns is not None and fault.healed_ns < run.asked_until_ns):
         return False
     topology = run.topology
     servers = [node for node in fault.nodes if node < topology.server_count]
-    known = [run.known_of.get(topology.service_of(node)) for node in servers]
-    is_own = bool(servers) and all(node in topology.servers for node in servers)
-    return not is_own or not all(one is None or one.has_voters for one in known)
+    services = [run.known_of.get(topology.service_of(node)) for node in servers]
+    hits_judged_servers = bool(servers) and all(node in topology.servers for node in servers)
+    return not hits_judged_servers or not all(facts is None or facts.has_voters for facts in services)
 
 
 def _shows_calls(run: Recording) -> bool:
     """Whether a service without recorded requests really had none."""
-    known = run.known_of.values()
-    return any(CallBegan in one.system_events for one in known) or all(one.shows_calls for one in known)
+    services = run.known_of.values()
+    return any(CallBegan in facts.system_events for facts in services) or all(facts.shows_calls for facts in services)
 
 
 def limping_leader(
@@ -229,17 +236,19 @@ def limping_leader(
     }
     if not unsteady:
         return None
-    role_events = [one for one in of_kinds(events, RoleChanged, NodeStopped) if one.time_ns < calm.end_ns]
+    role_events = [
+        observed for observed in of_kinds(events, RoleChanged, NodeStopped) if observed.time_ns < calm.end_ns
+    ]
     latest = max(beliefs(role_events, calm.end_ns), key=lambda belief: belief.term, default=None)
     return latest.node if latest is not None and latest.start_ns <= since_ns and latest.node in unsteady else None
 
 
-def _stuck(since_ns: int, longest_ns: int, asked: int, calm: RecoveryPhase, topology: Topology) -> str:
-    healthy = [node for node in topology.servers if node not in calm.ailing]
+def _stuck(since_ns: int, longest_ns: int, pending: int, phase: RecoveryPhase, topology: Topology) -> str:
+    healthy = [node for node in topology.servers if node not in phase.ailing]
     return (
         f"no operation was answered for {longest_ns / 1e6:.1f} ms, starting at {since_ns / 1e6:.1f} ms, though "
         f"{topology.names(healthy)} {'was' if len(healthy) == 1 else 'were'} healthy since "
-        f"{calm.start_ns / 1e6:.1f} ms and {asked} operations were pending"
+        f"{phase.start_ns / 1e6:.1f} ms and {pending} operations were pending"
     )
 
 
@@ -257,27 +266,33 @@ def stable_leader(
     This holds of a Raft with pre-votes and CheckQuorum; the plain algorithm lets a server that comes back unseat its
     leader once, and one that receives no messages again and again (Ongaro's thesis, 2014, §9.6).
 
-    Returns: invalid with the terms and the nodes; unknown if the calm is shorter than that, or nobody leads in it.
+    Returns: invalid with the terms and the nodes; unknown if the recovery phase is shorter, or has no leader.
     """
-    calm = calm_of(
+    phase = calm_of(
         faults, duration_ns=duration_ns, topology=topology, within_ns=within_ns, events=events, deciders=deciders
     )
-    if isinstance(calm, str):
-        return Verdict(valid="unknown", checked=0, reason=calm)
-    settled_ns = calm.start_ns + within_ns
-    role_events = [one for one in of_kinds(events, RoleChanged, NodeStopped) if one.time_ns < calm.end_ns]
-    held = [belief for belief in beliefs(role_events, calm.end_ns) if belief.end_ns > settled_ns]
+    if isinstance(phase, str):
+        return Verdict(valid="unknown", checked=0, reason=phase)
+    settled_ns = phase.start_ns + within_ns
+    role_events = [
+        observed for observed in of_kinds(events, RoleChanged, NodeStopped) if observed.time_ns < phase.end_ns
+    ]
+    held = [belief for belief in beliefs(role_events, phase.end_ns) if belief.end_ns > settled_ns]
     elected = {belief.term: belief.node for belief in held if belief.start_ns >= settled_ns}
-    changes = {(one.node, one.time_ns) for one in role_events if isinstance(one.event, RoleChanged)}  # not crashes
-    unseated = (one for one in held if one.end_ns < calm.end_ns and (one.node, one.end_ns) in changes)
+    changes = {
+        (observed.node, observed.time_ns) for observed in role_events if isinstance(observed.event, RoleChanged)
+    }  # not crashes
+    unseated = (
+        observed for observed in held if observed.end_ns < phase.end_ns and (observed.node, observed.end_ns) in changes
+    )
     last_term = max(elected, default=-1)
-    replaced = [belief for belief in unseated if belief.node not in calm.ailing and belief.term < last_term]
+    replaced = [belief for belief in unseated if belief.node not in phase.ailing and belief.term < last_term]
     reason, violations = "", list[Violation]()
     if replaced:
         belief = replaced[0]
         term = min(term for term in elected if term > belief.term)
         reason = (
-            f"{topology.name(belief.node)} led in term {belief.term}, healthy since {calm.start_ns / 1e6:.1f} ms, "
+            f"{topology.name(belief.node)} led in term {belief.term}, healthy since {phase.start_ns / 1e6:.1f} ms, "
             f"and was replaced by {topology.name(elected[term])} in term {term} at {belief.end_ns / 1e6:.1f} ms"
         )
         nodes, terms = (topology.name(belief.node), topology.name(elected[term])), (belief.term, term)

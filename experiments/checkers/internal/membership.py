@@ -29,7 +29,7 @@ def membership(
     Returns: invalid if a server is wrong although the last change (a fault's start or end, a crash, a start) is older
         than the bound; unknown if it is more recent, or if no server ever suspected another.
     """
-    beliefs, running, changes, changed_ns = _followed(events, topology)
+    beliefs, running, changes, changed_ns = _final_beliefs(events, topology)
     if not changes:
         return Verdict(valid="unknown", checked=0, reason="no server was ever suspected or declared dead")
     changed_ns = max([changed_ns, *(moment for fault in faults for moment in _moments(fault))])
@@ -59,11 +59,14 @@ def membership(
     )
 
 
-def _followed(
+def _final_beliefs(
     events: Iterable[Observed], topology: Topology
 ) -> tuple[dict[NodeId, dict[NodeId, str]], set[NodeId], int, int]:
-    """Each server's beliefs about the others at the end, the running servers, the number of changed beliefs, and the
-    time of the last crash or start."""
+    """Replay the events.
+
+    Returns: each server's final beliefs about the others, the running servers, the number of changes of belief, and
+        the time of the last crash or start.
+    """
     beliefs: dict[NodeId, dict[NodeId, str]] = defaultdict(dict)
     running = set(topology.servers)
     changed_ns = changes = 0
@@ -89,43 +92,43 @@ class Detections(NamedTuple):
     """How fast a run's servers detected its crashes."""
 
     doubts_ns: list[int]  # for each crash: the time until the first server suspected the crashed one
-    deaths_ns: list[int]  # for each crash and each other server that ran until it knew: the time until it did
+    deaths_ns: list[int]  # for each crash and surviving server: the time until it declared the crashed one dead
     false_deaths: int  # how often a server declared a running one dead
 
 
 def detections(events: Iterable[Observed]) -> Detections:
-    """Follow crashes, and the beliefs of the other servers.
+    """Measure the detection times of all crashes, and count false declarations of death.
 
     A server that has restarted since a crash is left out of its detection, and so is a suspicion from before it.
     """
     crashed_ns: dict[NodeId, int] = {}
     started_ns: dict[NodeId, int] = {}
-    doubts: set[tuple[NodeId, NodeId]] = set()  # (observer, the node that it suspects or takes for dead)
-    unsuspected: set[NodeId] = set()  # of the crashed
-    known: dict[tuple[NodeId, NodeId, int], int] = {}  # by observer, crashed server and time of the crash
+    suspicions: set[tuple[NodeId, NodeId]] = set()  # (observer, the node that it suspects or considers dead)
+    unsuspected: set[NodeId] = set()  # crashed nodes that no server suspects yet
+    detected_ns: dict[tuple[NodeId, NodeId, int], int] = {}  # by observer, crashed server and time of the crash
     doubts_ns, false_deaths = [], 0
     for observed in of_kinds(events, HealthChanged, NodeStopped, NodeStarted):
         event, node, at_ns = observed.event, observed.node, observed.time_ns
         if isinstance(event, NodeStopped):
             crashed_ns[node] = at_ns
-            doubts = {pair for pair in doubts if pair[0] != node}
-            unsuspected = (unsuspected | {node}) - {suspect for _, suspect in doubts}
+            suspicions = {pair for pair in suspicions if pair[0] != node}
+            unsuspected = (unsuspected | {node}) - {suspect for _, suspect in suspicions}
         elif isinstance(event, NodeStarted):
             crashed_ns.pop(node, None)
             unsuspected.discard(node)
             started_ns[node] = at_ns
         elif isinstance(event, HealthChanged) and event.health == "alive":
-            doubts.discard((node, event.node))
+            suspicions.discard((node, event.node))
         elif isinstance(event, HealthChanged):
-            doubts.add((node, event.node))
+            suspicions.add((node, event.node))
             since_ns = crashed_ns.get(event.node)
             if event.node in unsuspected:
                 unsuspected.remove(event.node)
                 doubts_ns.append(at_ns - crashed_ns[event.node])
             false_deaths += event.health == "dead" and since_ns is None
             if event.health == "dead" and since_ns is not None and started_ns.get(node, 0) <= since_ns:
-                known.setdefault((node, event.node, since_ns), at_ns - since_ns)
-    return Detections(doubts_ns, list(known.values()), false_deaths)
+                detected_ns.setdefault((node, event.node, since_ns), at_ns - since_ns)
+    return Detections(doubts_ns, list(detected_ns.values()), false_deaths)
 
 
 MEMBERSHIP = Checker(

@@ -1,8 +1,8 @@
-"""The logs of a Raft's nodes as a checker follows them, with only one copy of the committed entries.
+"""The logs of Raft nodes as a checker reconstructs them, with a single shared copy of the committed entries.
 
-The committed entries are a sequence that only grows. All but the last are written to a temporary file, so that memory
-does not grow with them. They are all kept: a node that comes back after an hour, or with an empty disk, is compared
-with them entry by entry. A node's log is a number of committed entries, and its own entries after them.
+The committed entries only grow. All but the most recent are spilled to a temporary file, so that memory stays bounded.
+None is discarded: a node that comes back after an hour, or with an empty disk, is compared with them entry by entry. A
+node's log is a prefix of the committed entries, followed by entries of its own.
 """
 
 import struct
@@ -14,7 +14,7 @@ from splitbrain.actors.events.logs import EntryName
 
 RECENT = 8_192  # committed entries that are held in memory, at least
 BLOCK = 1_024  # entries that are read at once
-BLOCKS = 4  # that are kept
+BLOCKS = 4  # blocks that are cached
 RECORD = struct.Struct("<qqqqii")
 
 
@@ -31,7 +31,7 @@ class Record(NamedTuple):
 
     entry: EntryName
     first_by: int  # the first node that reported it as committed
-    placed: Placed | None  # how this entry was first seen at its index and term; None: another was, in that place
+    placed: Placed | None  # how it was first seen at its index and term; None if another entry was first
 
     def packed(self) -> bytes:
         (term, process, serial), first_by, placed = self
@@ -40,11 +40,11 @@ class Record(NamedTuple):
 
 
 def _unpacked(data: bytes) -> list[Record]:
-    found = []
+    records = []
     for term, process, serial, before, node, first_by in RECORD.iter_unpack(data):
         entry = term, process, serial
-        found.append(Record(entry, first_by, None if node < 0 else Placed(entry, before, node)))
-    return found
+        records.append(Record(entry, first_by, None if node < 0 else Placed(entry, before, node)))
+    return records
 
 
 class Committed:
@@ -76,13 +76,13 @@ class Committed:
         return placed if placed is not None and placed.entry[0] == term else None
 
     def entries(self, begin: int, end: int) -> list[EntryName]:
-        """Those at some positions."""
+        """The entries at positions `begin` to `end`, exclusive."""
         if begin >= self._spilled:
             return self._entries[begin - self._spilled : end - self._spilled]
         return [self[position].entry for position in range(begin, end)]
 
     def append(self, record: Record) -> None:
-        """The next entry is committed."""
+        """Append the next committed entry."""
         self.length += 1
         self._recent.append(record)
         self._entries.append(record.entry)
@@ -90,7 +90,7 @@ class Committed:
             self._spill()
 
     def _spill(self) -> None:
-        """Write a block to the file; blocks are whole, so that none that was read changes."""
+        """Write a block to the file. Only full blocks are written, so a cached block never changes."""
         if self._file is None:
             self._file = tempfile.TemporaryFile(prefix="splitbrain-committed-")  # noqa: SIM115 - it lives as long as this
         self._file.seek(self._spilled * RECORD.size)
@@ -134,11 +134,11 @@ class NodeLog:
         self.shared = min(self.shared, length)
 
     def is_committed(self, length: int) -> bool:
-        """Whether the own entries up to there are those that were committed."""
+        """Whether the log's own entries up to `length` equal the committed ones."""
         return self.own[: length - self.shared] == self._committed.entries(self.shared, length)
 
     def share(self, length: int, *, is_same: bool = False) -> None:
-        """Drop the own entries up to there that equal the committed ones; `is_same`: all of them are known to."""
+        """Share the own entries up to `length` that equal the committed ones. With `is_same`, all are known to."""
         until = length if is_same else next(self.differences(length), length)
         del self.own[: until - self.shared]
         self.shared = until

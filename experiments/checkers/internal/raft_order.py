@@ -4,7 +4,7 @@ A snapshot may be recorded before any node has reported its entries as committed
 to its disk. Then the receiver's events wait: only each node's own order matters.
 
 This module also decides which servers are judged. When an operator has forced a quorum, the entries of lost servers are
-given up, and only those count as committed that the survivors have committed since. Raft's rules hold among these.
+given up. From then on only the survivors' commits count, and Raft's rules hold only among the survivors.
 """
 
 from abc import ABC, abstractmethod
@@ -24,8 +24,8 @@ class InTurn(ABC):
         self.forced_nodes: tuple[int, ...] = ()  # those that the latest command named, while they are the voters
         self.forced_terms: dict[int, int] = {}  # by node: the term in which it accepted that command
         self.terms: dict[int, int] = {}
-        self.obeyed: set[tuple[int, int]] = set()  # which node has begun which term by a forced quorum
-        self.early: dict[int, list[Observed]] = {}  # by node: a snapshot whose commits are unreported, and later events
+        self.obeyed: set[tuple[int, int]] = set()  # (node, term) for each term that a forced quorum began
+        self.early: dict[int, list[Observed]] = {}  # by node: a snapshot that waits for its commits, and later events
 
     @abstractmethod
     def last_committed(self) -> int:
@@ -60,18 +60,18 @@ class InTurn(ABC):
         elif isinstance(event, QuorumForced) and (event.began < 0 or (node, event.began) not in self.obeyed):
             self.obey(node, event)
         elif isinstance(event, MembersChanged) and self.ends_forced_members(event):
-            self.forced_nodes = ()  # so a command for the same servers is another one
+            self.forced_nodes = ()  # so a later command for the same servers counts as new
         self.go_on(node, event)
 
     def ends_forced_members(self, change: MembersChanged) -> bool:
-        """Whether a change after the latest forced quorum has other voters than that."""
+        """Whether a membership change after the latest forced quorum changes its voters."""
         return change.term > self.forced_term and set(change.configuration.voters) != set(self.forced_nodes)
 
     def obey(self, node: int, forced: QuorumForced) -> None:
-        """A server accepts a forced quorum. One that is named, but missed the command, goes on by its old members."""
+        """Record that a server accepted a forced quorum. A named server that missed it keeps its old configuration."""
         term = max(self.terms.get(node, 0), forced.began)
-        if forced.nodes != self.forced_nodes or node in self.forced_terms:  # another command
-            self.forced_terms = {one: term for one in forced.nodes if self.forced_terms.get(one) == term}
+        if forced.nodes != self.forced_nodes or node in self.forced_terms:  # a new command
+            self.forced_terms = {member: term for member in forced.nodes if self.forced_terms.get(member) == term}
         self.obeyed.add((node, forced.began))
         self.forced_nodes, self.forced_terms[node] = forced.nodes, term
         self.survivors = {node, *(self.survivors or set()).intersection(self.forced_terms)}
@@ -91,7 +91,7 @@ class InTurn(ABC):
                 self.catch_up()
 
     def catch_up(self) -> None:
-        """Take the events that waited for commits which are reported now."""
+        """Process the waiting events whose commits have now been reported."""
         for node in list(self.early):
             if node not in self.early:
                 continue  # commits in another node's waiting events have released it
@@ -100,12 +100,12 @@ class InTurn(ABC):
             assert isinstance(first, Compacted), "nothing else begins to wait"
             if first.index <= self.last_committed():
                 del self.early[node]
-                for one in waiting:
-                    self.take(one)
+                for observed in waiting:
+                    self.take(observed)
 
     def end(self) -> None:
-        """There are no more events: a node whose snapshot still waits has an unknown log."""
+        """Flush all waiting events at the end of the run. A node whose snapshot still waits has an unknown log."""
         while self.early:
             node, waiting = self.early.popitem()
-            for one in waiting:
-                self.hand_on(node, one.event)
+            for observed in waiting:
+                self.hand_on(node, observed.event)

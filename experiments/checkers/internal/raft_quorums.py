@@ -17,29 +17,33 @@ BEGINNING: Place = (0, 0)
 
 
 def without_a_vote(events: Iterable[Observed], calm_ns: int, end_ns: int) -> set[NodeId]:
-    """Servers that found their log corrupt and had not restored it when the calm began: see `RaftBase.regain`."""
+    """Servers whose corrupt log was not restored by the start of the recovery phase; see `RaftBase.regain`."""
     if not any(of_kinds(events, LogRotten)):
         return set()  # as in most runs; their commits need not be read
     terms: dict[NodeId, int] = {}
     logs: dict[NodeId, dict[int, int]] = defaultdict(dict)  # index -> term
-    rotten: dict[NodeId, tuple[int, int]] = {}  # (term, end of the log) when it was found
-    for one in of_kinds(events, RoleChanged, LogRotten, LogChanged, Compacted, Committed):
-        event = one.event
-        if one.time_ns >= end_ns:
+    corrupted: dict[NodeId, tuple[int, int]] = {}  # (term, end of the log) when it was found
+    for observed in of_kinds(events, RoleChanged, LogRotten, LogChanged, Compacted, Committed):
+        event = observed.event
+        if observed.time_ns >= end_ns:
             break
         if isinstance(event, RoleChanged):
-            terms[one.node] = event.term
+            terms[observed.node] = event.term
         elif isinstance(event, LogRotten):
-            rotten[one.node] = terms.get(one.node, 0), event.had
+            corrupted[observed.node] = terms.get(observed.node, 0), event.had
         elif isinstance(event, LogChanged):
-            logs[one.node].update((event.after + place, name[0]) for place, name in enumerate(event.entries, 1))
+            logs[observed.node].update((event.after + offset, name[0]) for offset, name in enumerate(event.entries, 1))
         elif isinstance(event, Compacted):
-            logs[one.node][event.index] = event.term
-        elif isinstance(event, Committed) and one.node in rotten and logs[one.node].get(event.index) == event.term:
-            term, had = rotten[one.node]
-            if one.time_ns <= calm_ns and (event.term > term or event.index >= had):
-                del rotten[one.node]
-    return set(rotten)
+            logs[observed.node][event.index] = event.term
+        elif (
+            isinstance(event, Committed)
+            and observed.node in corrupted
+            and logs[observed.node].get(event.index) == event.term
+        ):
+            term, had = corrupted[observed.node]
+            if observed.time_ns <= calm_ns and (event.term > term or event.index >= had):
+                del corrupted[observed.node]
+    return set(corrupted)
 
 
 def in_force(
@@ -53,41 +57,46 @@ def in_force(
 ) -> list[Configuration]:
     """The configurations that need a healthy majority: the last committed one, and those after it.
 
-    Those that a leader cut off during the calm count too: until then they kept that server from leading, and it refused
-    its vote to candidates that lacked them. One is left out if it was never committed, and was begun only when a leader
-    must have noticed that a server fails: a leader must not give a vote to a server that does not answer, so such a
-    change excuses no outage.
+    Configurations that a leader truncated during the recovery phase count too: until then they kept their server from
+    leading, and it refused its vote to candidates that lacked them. A configuration is left out if it was never
+    committed and was proposed after the leader must have noticed a failing server: a leader must not give a vote to a
+    server that does not answer, so such a change excuses no outage.
     """
     if not any(of_kinds(events, MembersChanged)):
         return [first]  # as in most runs; their logs need not be read
     seen_ns: dict[Place, int] = {}  # when it first appeared in any log
     logs = defaultdict[NodeId, RecordedLog](lambda: RecordedLog(first))
     committed = {BEGINNING: first}
-    cut: dict[Place, Configuration] = {}  # in the calm
+    cut: dict[Place, Configuration] = {}  # truncated during the recovery phase
     pending: dict[NodeId, list[Place]] = defaultdict(list)  # beyond the node's commits; some may have been cut off
-    for one in of_kinds(events, MembersChanged, LogChanged, Committed):
-        event, log = one.event, logs[one.node]
-        if one.time_ns >= duration_ns:
+    for observed in of_kinds(events, MembersChanged, LogChanged, Committed):
+        event, log = observed.event, logs[observed.node]
+        if observed.time_ns >= duration_ns:
             break  # commits after all faults are healed show nothing about the time before
         before = log.configurations
         log.take(event)
-        if one.time_ns >= calm_ns and log.configurations is not before:
-            cut |= {place: found for place, found in before.items() if place not in log.configurations}
+        if observed.time_ns >= calm_ns and log.configurations is not before:
+            cut |= {position: config for position, config in before.items() if position not in log.configurations}
         if isinstance(event, MembersChanged):
-            seen_ns.setdefault((event.index, event.term), one.time_ns)
-            pending[one.node].append((event.index, event.term))
-        elif isinstance(event, Committed) and (places := pending[one.node]):
-            due = (place for place in places if place[0] <= event.index and place in log.configurations)
-            committed |= {place: log.configurations[place] for place in due}
-            pending[one.node] = [place for place in places if place[0] > event.index]
+            seen_ns.setdefault((event.index, event.term), observed.time_ns)
+            pending[observed.node].append((event.index, event.term))
+        elif isinstance(event, Committed) and (positions := pending[observed.node]):
+            due = (position for position in positions if position[0] <= event.index and position in log.configurations)
+            committed |= {position: log.configurations[position] for position in due}
+            pending[observed.node] = [position for position in positions if position[0] > event.index]
     last = max(committed)
     now = committed[last]
-    stood = (cut, *(log.configurations for log in logs.values()))
-    begun = {place: found for some in stood for place, found in some.items() if place[0] > last[0]}
+    all_configurations = (cut, *(log.configurations for log in logs.values()))
+    begun = {
+        position: config
+        for by_position in all_configurations
+        for position, config in by_position.items()
+        if position[0] > last[0]
+    }
     return [now] + [
         configuration
-        for place, configuration in sorted(begun.items(), key=lambda item: item[0])
-        if seen_ns[place] <= noticed_ns or _takes_away_too_many(now, configuration, ailing)
+        for position, configuration in sorted(begun.items(), key=lambda item: item[0])
+        if seen_ns[position] <= noticed_ns or _takes_away_too_many(now, configuration, ailing)
     ]
 
 
@@ -124,7 +133,7 @@ class RecordedLog:
             self._cut(event.after)
             for term, _, _ in event.entries:
                 self._append(term)
-        elif isinstance(event, Compacted) and not self.holds(event):  # a leader's snapshot came
+        elif isinstance(event, Compacted) and not self.holds(event):  # installed from a leader's snapshot
             for other in others:
                 if other.holds(event):
                     self.configurations, self._changed_at = dict(other.configurations), other._changed_at
@@ -136,7 +145,11 @@ class RecordedLog:
         while self.runs[-1][0] > length:
             self.runs.pop()
         if length < self._changed_at:
-            self.configurations = {place: found for place, found in self.configurations.items() if place[0] <= length}
+            self.configurations = {
+                position: configuration
+                for position, configuration in self.configurations.items()
+                if position[0] <= length
+            }
             self._changed_at = length
 
     def _append(self, term: int) -> None:
@@ -158,25 +171,25 @@ def blocking_learners(
 
     Raft has this gap by design. A leader sends its entries to a learner alone, and crashes for good. One of the others
     has a change in its log that gives the learner a vote and was never committed. So it needs the vote of the learner,
-    which refuses, since its own log is better. The learner does not stand, since its log does not have the change.
+    which refuses, since its own log is better. The learner does not campaign, since its log does not have the change.
 
     Returns: none if a healthy server can win an election at the end, or could not even with these votes.
     """
     if not any(of_kinds(events, MembersChanged)):
         return []
     logs = defaultdict[NodeId, RecordedLog](lambda: RecordedLog(first))
-    for one in of_kinds(events, MembersChanged, LogChanged, Compacted):
-        if one.time_ns < duration_ns:
-            logs[one.node].take(one.event, logs.values())
-    own = {node: logs[node].configurations[max(logs[node].configurations)] for node in healthy}
-    standing = [node for node in healthy if own[node].may_lead(node)]
-    learners = [node for node in healthy if node not in standing]
+    for observed in of_kinds(events, MembersChanged, LogChanged, Compacted):
+        if observed.time_ns < duration_ns:
+            logs[observed.node].take(observed.event, logs.values())
+    latest = {node: logs[node].configurations[max(logs[node].configurations)] for node in healthy}
+    candidates = [node for node in healthy if latest[node].may_lead(node)]
+    learners = [node for node in healthy if node not in candidates]
 
     def can_lead(node: NodeId, granting: Collection[NodeId] = ()) -> bool:
         votes = [voter for voter in healthy if voter in granting or logs[voter].last <= logs[node].last]
-        return own[node].election(votes) == "won"
+        return latest[node].election(votes) == "won"
 
-    if any(map(can_lead, standing)) or not any(can_lead(node, learners) for node in standing):
+    if any(map(can_lead, candidates)) or not any(can_lead(node, learners) for node in candidates):
         return []
-    best = max(logs[node].last for node in standing)
+    best = max(logs[node].last for node in candidates)
     return [node for node in learners if logs[node].last > best]

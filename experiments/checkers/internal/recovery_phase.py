@@ -1,4 +1,4 @@
-"""The calm: the end of a run in which no new fault begins, and the servers that are healthy in it."""
+"""The recovery phase: the end of a run in which no new fault begins, and the servers that are healthy in it."""
 
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
@@ -17,8 +17,8 @@ class RecoveryPhase(NamedTuple):
     """The end of a run in which nothing new breaks."""
 
     start_ns: int
-    end_ns: int  # the workload's
-    ailing: frozenset[NodeId]  # servers outside the core
+    end_ns: int  # the end of the workload
+    ailing: frozenset[NodeId]  # the servers that are faulty during the phase
 
 
 def calm_of(
@@ -30,14 +30,14 @@ def calm_of(
     events: Iterable[Observed] = (),
     deciders: Sequence[NodeId] | None = None,
 ) -> RecoveryPhase | str:
-    """The calm at a run's end, or why there is none. The healthy servers must be a core of each configuration.
+    """The recovery phase of a run, or why it has none. The healthy servers must be a quorum of each configuration.
 
-    A fault that only the run's end healed lasts through the calm. An operator's command is over at once. A server whose
-    log is corrupt does not vote until a leader has brought it up to date, so it is outside the core until then.
+    A fault that is healed only at the end of the run lasts through the phase. An operator's command ends at once. A
+    server whose log is corrupt does not vote until a leader has brought it up to date, so it is faulty until then.
 
     Args:
         within_ns: the bound that is judged; a leader may take a part of it to notice that a server fell silent.
-        events: the run's; membership changes and corrupted logs are read from them.
+        events: the run's events; membership changes and corrupted logs are read from them.
         deciders: the servers that vote before any such change; None: all.
     """
     start_ns, faulty, began_ns = 0, set[NodeId](), duration_ns

@@ -19,7 +19,7 @@ WITHIN_NS = 10_000_000_000  # after the last disturbance; a run that ends sooner
 
 
 class Final(NamedTuple):
-    """The data of all nodes in the end: by key and node a fingerprint, and whether it is more than a tombstone."""
+    """What all nodes store at the end: by key and node, a fingerprint and whether it is more than a tombstone."""
 
     holds: dict[str, dict[NodeId, Held]]
     changed_ns: int  # when the last change was
@@ -59,7 +59,11 @@ def last_disturbance_ns(history: Sequence[Operation], faults: Sequence[FaultReco
         ((last_ns,),) = written.ask("SELECT max(if(ended_ns > 0, ended_ns, invoke_ns)) FROM history")
         writes = iter([] if last_ns is None else [last_ns])
     else:
-        writes = (one.ended_ns or one.invoke_ns for one in history if one.function not in ("get", "read", "scan"))
+        writes = (
+            operation.ended_ns or operation.invoke_ns
+            for operation in history
+            if operation.function not in ("get", "read", "scan")
+        )
     heals = (fault.healed_ns or fault.injected_ns for fault in faults)
     return max((*writes, *heals), default=0)
 

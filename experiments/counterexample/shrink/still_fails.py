@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from typing import Any, Protocol
 
-from splitbrain.experiments.checkers.internal.raft_safety import PROPERTIES
+from splitbrain.experiments.checkers.internal.raft_replay import PROPERTIES
 from splitbrain.experiments.checkers.old_verdicts import properties_in
 from splitbrain.experiments.counterexample.shrink.paths import Document, at, text, without
 from splitbrain.experiments.run.trial import CRASHED, SeveralRuns, Trial

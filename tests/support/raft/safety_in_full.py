@@ -12,7 +12,7 @@ from splitbrain.cluster.journal import NodeStarted
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.checkers.internal.election_safety import two_leaders
 from splitbrain.experiments.checkers.internal.raft_order import InTurn
-from splitbrain.experiments.checkers.internal.raft_safety import entry_named
+from splitbrain.experiments.checkers.internal.raft_replay import entry_named
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording import Observed
 

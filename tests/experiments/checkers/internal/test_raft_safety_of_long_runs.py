@@ -13,7 +13,7 @@ from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.logs import Committed, Compacted, LogChanged, QuorumForced
 from splitbrain.cluster.journal import NodeStarted
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.checkers.internal import raft_logs, raft_safety
+from splitbrain.experiments.checkers.internal import raft_logs, raft_replay, raft_safety
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording import Observed
 
@@ -35,7 +35,7 @@ def judged(events: list[Observed], *, recent: int) -> Verdict:
     """The verdict, which is the same with and without what is compiled; without violations, as the oracle's."""
     found = raft_safety.raft_safety(events, THREE, recent=recent)
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(raft_safety, "quick_follow", None)
+        patch.setattr(raft_replay, "quick_follow", None)
         assert raft_safety.raft_safety(events, THREE, recent=recent) == found
     return replace(found, violations=())
 
