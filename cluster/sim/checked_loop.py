@@ -14,13 +14,13 @@ from splitbrain.cluster.sim.loop import SimLoop
 
 
 class WithInvariants(SimLoop):
-    """Lets a loop record broken invariants, and go on."""
+    """A loop that records broken invariants and continues."""
 
     def __init__(self, setup: Setup, journal: Journal, director: Director, *, watched: bool = True) -> None:
         super().__init__(setup, journal, director, watched=watched)
         self.checks_invariants = True
-        quick = isinstance(self, FastLoop) and self.quick_steps is not None
-        self._inspector = InvariantChecker(setup.topology, self.publish, quick=quick)
+        is_compiled = isinstance(self, FastLoop) and self.quick_steps is not None
+        self._inspector = InvariantChecker(setup.topology, self.publish, quick=is_compiled)
         self._peers: dict[NodeId, dict[NodeId, Actor]] = {}  # server -> the running actors of its service
         for servers in setup.topology.services.values():
             running: dict[NodeId, Actor] = {}

@@ -24,7 +24,7 @@ SELF_CONTAINED = ("datetime", "decimal", "fractions", "ipaddress", "numpy", "pat
 
 
 class NotCopied(msgspec.Struct, frozen=True):
-    """Stands for a value that is part of the running simulator, such as a node, a coroutine or a closure."""
+    """A placeholder for a value that is part of the running simulator, such as a node, a coroutine or a closure."""
 
     type_name: str
 

@@ -1,8 +1,8 @@
 """Crashes a node at each disk write in turn, with every number of unsynced records that the disk may have kept.
 
 A node's state after a crash depends on the last write and on how many unsynced records survived, which are the first
-ones, for they are written in order. A first run without a crash lists the points; then each point gets its own run: the
-same up to the write, where the node crashes before any message that waited for it has left.
+ones, because they are written in order. A first run without a crash lists the points; then each point gets its own run:
+the same up to the write, where the node crashes before any message that waited for it has left.
 """
 
 from collections.abc import Iterator
@@ -35,7 +35,7 @@ class Write(msgspec.Struct, frozen=True):
 
     time_ns: int
     node: NodeId
-    unsynced: int  # records, itself among them
+    unsynced: int  # records, including this one
 
     def points(self, number: int) -> Iterator[CrashPoint]:
         """The crash points at this write: with none to all of the unsynced records."""
@@ -64,7 +64,7 @@ class WritesLoop(SimLoop):
         if node_id == self._to_restart:
             self._to_restart = None
         super().start(node_id, *args, **kwargs)
-        self._look(node_id, 0)
+        self._note_write(node_id, 0)
 
     def crash(self, node_id: NodeId) -> None:
         if node_id == self._to_restart:
@@ -72,25 +72,25 @@ class WritesLoop(SimLoop):
         super().crash(node_id)
 
     def handle(self, kind: int, node_id: NodeId, sender: int, what: Any) -> bool:
-        """See `Loop.handle`; a step is one write at most, for its saves are one record."""
+        """Handle a step or a restart. A step is at most one write, because its saves form one record."""
         if kind == RESTART:
             if node_id == self._to_restart:
                 self.start(node_id)
             return True
         node = self.nodes.get(node_id)
-        asked = 0 if node is None else node.disk.asked
+        requested = 0 if node is None else node.disk.asked
         handled = super().handle(kind, node_id, sender, what)
-        self._look(node_id, asked)
+        self._note_write(node_id, requested)
         return handled
 
     def crash_draw(self, node: DrivenNode) -> Random:
         at_point = self._point is not None and len(self.writes) == self._point.write
         return _Kept(self._point.kept) if at_point and self._point is not None else super().crash_draw(node)
 
-    def _look(self, node_id: NodeId, asked: int) -> None:
-        """Note a step's write, and crash at the point."""
+    def _note_write(self, node_id: NodeId, requested: int) -> None:
+        """Record a step's write, if it made one, and crash the node if that is the crash point."""
         node = self.nodes.get(node_id)
-        if node is None or node.disk.asked == asked or node_id >= self.setup.topology.server_count:
+        if node is None or node.disk.asked == requested or node_id >= self.setup.topology.server_count:
             return
         self.writes.append(Write(self.now_ns, node_id, node.disk.asked - node.disk.durable))
         if self._point is not None and len(self.writes) == self._point.write:
@@ -107,5 +107,5 @@ class _Kept(Random):
         self._kept = kept
 
     def randint(self, a: int, b: int) -> int:
-        """See `random.Random.randint`: a crash asks it how many records it keeps."""
+        """Return the given number: a crash calls this to draw how many records survive."""
         return min(b, a + self._kept)

@@ -40,10 +40,10 @@ class Digest:
 
 
 class NoDigest(Digest):
-    """Discards its input, for runs whose digest nobody asks for."""
+    """Discards its input, for runs that need no digest."""
 
     def add_events(self, encoded: bytes) -> None:
-        """See `Digest.add_events`."""
+        """Do nothing, since no digest is computed."""
 
     def drain(self) -> None:
         self.steps.clear()

@@ -31,7 +31,7 @@ def run(
     """Simulate a setup to its end; see `splitbrain.cluster.fabric.Fabric`.
 
     Args:
-        follow: is given all entries as they are journalled, unless messages are too, in a journal of their own.
+        follow: called with all entries as they are journalled, unless the run also records messages.
         trace: a file to write every step and every call of a node to; see `splitbrain.cluster.sim.trace`.
 
     Raises: NodeFailed.
@@ -87,19 +87,19 @@ def loop_of(
 
 
 def run_loop(loop: SimLoop, director: Director, watch: Callable[[Progress], None]) -> bool:
-    """`Simulator.run`, as earlier releases offered it."""
+    """`Simulator.run` as a function, kept for existing callers."""
     return Simulator(loop, director, watch=watch).run()
 
 
 def run_workload(loop: SimLoop, until_ns: int, watch: Callable[[Progress], None]) -> None:
-    """Run a started loop until that time or the workload's end, and record the CPUs' load. Of earlier releases."""
+    """Run a started loop until that time or the workload's end, and record the CPUs' load. For existing callers."""
     Simulator(loop, Director(), watch=watch).run_until(until_ns, last=Phase.WORKLOAD)
     if loop.now_ns < until_ns or until_ns >= loop.setup.duration_ns:
         loop.record_loads(idle=False)
 
 
 def code_that_failed(error: Exception, loop: SimLoop) -> str | None:
-    """The node with code that raised the error that ended a run, with time and place; None if there is none."""
+    """Describe an error that a node's code raised, with the node, time and function; None for other errors."""
     node = loop.failed_node()
     if node is None or isinstance(error, MemoryError):
         return None

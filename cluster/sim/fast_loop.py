@@ -1,8 +1,8 @@
 """A fast version of the simulator's loop, with the code for most messages in one place: the hot path.
 
 It does the same steps as `SimLoop`, and gives the same digest; a test compares the two. The hot path covers messages to
-open nodes and to servers with a modelled CPU, ends of syncs, and sends over links without a fault; `SimLoop`'s methods
-handle the rest.
+open nodes (those that handle messages at once) and to servers with a modelled CPU, ends of syncs, and sends over links
+without a fault; `SimLoop`'s methods handle the rest.
 
 `quick_steps.pyx` has the hot path a second time, compiled when splitbrain is installed. It replaces the one here,
 unless there was no C compiler, or SPLITBRAIN_PURE is set.
@@ -38,7 +38,7 @@ class FastLoop(SimLoop):
         super().__init__(setup, journal, director, watched=watched)
         same = setup.disk.throughput_bytes_s is None and self.machine is None
         self._fsync_ns = setup.disk.fsync_ns if same else None  # of a sync without a fault
-        empty: list[DrivenNode | None] = [None] * (len(setup.actors) + 1)  # the last place stands for NOBODY
+        empty: list[DrivenNode | None] = [None] * (len(setup.actors) + 1)  # the last slot is for NOBODY
         self._open = empty  # nodes that handle messages at once
         self._busy = empty.copy()  # nodes with a modelled CPU, and without a fault
         self._is_director_due = False
@@ -191,27 +191,27 @@ class FastLoop(SimLoop):
 
     def start(self, node_id: NodeId, image: Stored | None = None, incarnation: int | None = None) -> None:
         super().start(node_id, image, incarnation)
-        self._look(node_id)
+        self._classify(node_id)
 
     def crash(self, node_id: NodeId) -> None:
         super().crash(node_id)
-        self._look(node_id)
+        self._classify(node_id)
 
     def pause(self, node_id: NodeId) -> None:
         super().pause(node_id)
-        self._look(node_id)
+        self._classify(node_id)
 
     def resume(self, node_id: NodeId) -> None:
         super().resume(node_id)
-        self._look(node_id)
+        self._classify(node_id)
 
     def regate(self, node: DrivenNode) -> None:
         super().regate(node)
-        self._look(node.id)
+        self._classify(node.id)
 
-    def _look(self, node_id: NodeId) -> None:
+    def _classify(self, node_id: NodeId) -> None:
         node = self.nodes.get(node_id)
-        well = node is not None and node.impairments is HEALTHY and not node.paused
+        is_healthy = node is not None and node.impairments is HEALTHY and not node.paused
         self._open[node_id] = None if node is None or node.gated else node
         cpu = self._cpus[node_id] if node_id >= 0 else None
-        self._busy[node_id] = node if well and cpu is not None and cpu.cores == 1 else None
+        self._busy[node_id] = node if is_healthy and cpu is not None and cpu.cores == 1 else None

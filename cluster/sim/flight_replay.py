@@ -66,7 +66,7 @@ class FlightLoop(Loop):
 
     def __init__(self, setup: Setup, *, around: Around | None = None, watched: Watched | None = None) -> None:
         super().__init__(setup, "replay")
-        self.touched = {}  # effects are carried out at the same places as in the run, not after each handler
+        self.touched = {}  # carry out effects at the same points as in the run, not after each handler
         self.reel = TraceBuffer(around)
         self.watch = Watch(watched)
         self.starts: Counter[NodeId] = Counter()
@@ -77,7 +77,7 @@ class FlightLoop(Loop):
         self._given: dict[NodeId, str] = {}
         self._under_way: Counter[tuple[NodeId, NodeId, bytes]] = Counter()  # messages sent and not handled so far
         kinds = {message: None for spec in setup.actors for message in handlers_of(spec.kind)}
-        self._decoders: dict[type[Actor], Any] = {}  # of several systems two may have a message of the same name
+        self._decoders: dict[type[Actor], Any] = {}  # per actor, since two systems may share a message name
         for actor in {spec.kind: None for spec in setup.actors}:
             given: Any = tuple[NodeId, _union((*kinds, *handlers_of(actor)))]  # type: ignore[misc]
             self._decoders[actor] = msgspec.msgpack.Decoder(given).decode
@@ -86,7 +86,7 @@ class FlightLoop(Loop):
         self._decode_left = msgspec.msgpack.Decoder(left).decode
 
     def run(self, lines: Iterator[Line], until_ns: int | None) -> None:
-        """Replay the lines up to a moment, or until the reel stops it. Raises Parted."""
+        """Replay the lines up to a moment, or until the trace buffer has the requested lines. Raises Parted."""
         try:
             for line in lines:
                 if until_ns is not None and line.time_ns > until_ns:
@@ -96,17 +96,17 @@ class FlightLoop(Loop):
                 if line.what in OUTPUTS:
                     self._compare(line)
                 else:
-                    self._give(line)
+                    self._feed(line)
             for node in sorted(self._made):
-                self._nothing_left(node, self.now_ns)
+                self._require_no_outputs(node, self.now_ns)
         except Seen:
             pass
 
     # inputs
 
-    def _give(self, line: Line) -> None:
+    def _feed(self, line: Line) -> None:
         node, self.now_ns = line.node, line.time_ns
-        self._nothing_left(node, line.time_ns)
+        self._require_no_outputs(node, line.time_ns)
         content = self._content(line)
         if line.what != CARRIED:
             self.inputs[node] += 1
@@ -163,12 +163,12 @@ class FlightLoop(Loop):
     def _compare(self, line: Line) -> None:
         made = self._made.get(line.node)
         what, got = made.popleft() if made else (line.what, None)
-        if what != line.what or encoded(got) not in (bytes(line.content), self._as_now(line)):
+        if what != line.what or encoded(got) not in (bytes(line.content), self._reencoded(line)):
             raise Parted(self._difference(line.node, line.time_ns, line.what, line.content, got))
         self.compared[line.node] += len(got or ())
 
-    def _as_now(self, line: Line) -> bytes | None:
-        """Encode recorded messages and events again: since then they may have got fields with defaults."""
+    def _reencoded(self, line: Line) -> bytes | None:
+        """Encode recorded messages and events again: since then they may have gained fields with defaults."""
         if line.what != LEFT:
             return None
         try:
@@ -176,7 +176,7 @@ class FlightLoop(Loop):
         except msgspec.ValidationError:
             return None
 
-    def _nothing_left(self, node: NodeId, time_ns: int) -> None:
+    def _require_no_outputs(self, node: NodeId, time_ns: int) -> None:
         """Raise Parted if the replay has outputs that the real node did not have."""
         if self._made.get(node):
             what, got = self._made[node][0]
@@ -184,17 +184,17 @@ class FlightLoop(Loop):
 
     def _difference(self, node: NodeId, time_ns: int, what: int, expected: msgspec.Raw | None, got: Any) -> Difference:
         """The first item that differs between two outputs, from each of them."""
-        wanted = [] if expected is None else msgspec.msgpack.decode(expected)
-        found = [] if got is None else msgspec.msgpack.decode(encoded(got))
-        both = list(zip(wanted, found, strict=False))
-        same = next((at for at, (one, other) in enumerate(both) if one != other), len(both))
+        recorded = [] if expected is None else msgspec.msgpack.decode(expected)
+        replayed = [] if got is None else msgspec.msgpack.decode(encoded(got))
+        both = list(zip(recorded, replayed, strict=False))
+        same = next((at for at, (left, right) in enumerate(both) if left != right), len(both))
         return Difference(
             node=node,
             time_ns=time_ns,
             given=self._given.get(node, "nothing"),
             what=OUTPUTS[what],
-            expected=wanted[same] if same < len(wanted) else None,
-            got=found[same] if same < len(found) else None,
+            expected=recorded[same] if same < len(recorded) else None,
+            got=replayed[same] if same < len(replayed) else None,
         )
 
     # what a loop does for its nodes
@@ -203,7 +203,7 @@ class FlightLoop(Loop):
         return TracedNode(node, self.reel)
 
     def release(self, node: DrivenNode, effects: list[Effect]) -> None:
-        """See `Loop.release`: it goes nowhere."""
+        """Collect the effects for comparison with the journal; nothing is sent."""
         left = written(effects)
         self._made.setdefault(node.id, deque()).append((LEFT, left))
         for to, message in left:
@@ -215,20 +215,20 @@ class FlightLoop(Loop):
         node.disk.begin_sync()
 
     def forward(self, due_ns: int, source: NodeId, target: NodeId, message: Message) -> None:
-        """See `Loop.forward`: never called."""
+        """Never called, because a replay has no links."""
         raise NotImplementedError
 
     def publish(self, node: NodeId, event: Event) -> None:
-        """See `Loop.publish`: the loop's own events are no output of a node."""
+        """Do nothing: the loop's own events are not outputs of a node."""
 
     def push(self, due_ns: int, kind: int, node: NodeId, sender: int, what: Any) -> None:
-        """See `Loop.push`: the journal already lists the due entries."""
+        """Do nothing: the journal already lists the due entries."""
 
     def push_timer(self, due_ns: int, node: NodeId, name: str) -> None:
-        """See `Loop.push_timer`."""
+        """Do nothing: the journal already lists the timers that fired."""
 
     def _look_ahead(self, first: Line, rest: Iterator[Line]) -> None:
-        """Find the messages on their way at this moment: sent before, handled later."""
+        """Find the messages in flight at this moment: sent before, handled later."""
         for number, line in enumerate((first, *rest)):
             if line.what == DELIVER:
                 sender, message = self._decoders[self.setup.actors[line.node].kind](line.content)

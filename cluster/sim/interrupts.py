@@ -11,7 +11,7 @@ PATIENCE_S = 3.0  # after this a second interrupt doesn't wait for the step's en
 
 
 class Interrupts:
-    """Within the context a signal waits until the loop calls `look`, and then goes to its own handler.
+    """A context that defers signals until the loop calls `look`, which passes them to their original handlers.
 
     Signals that are ignored or end the process are left as they are. Outside the main thread, which gets no signals,
     the context changes nothing.

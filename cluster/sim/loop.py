@@ -29,8 +29,10 @@ class SimLoop(Loop):
     """Runs each step by `handle`, so that subclasses can see or change steps. `FastLoop` gives the same results."""
 
     def __init__(self, setup: Setup, journal: Journal, director: Director, *, watched: bool = True) -> None:
-        """Args:
-        watched: whether anybody looks at the run's progress, for which events are counted.
+        """Create a loop that writes to `journal`.
+
+        Args:
+            watched: whether the run's progress is reported, for which events must be counted.
         """
         super().__init__(setup, "sim")
         self.digest = Digest()
@@ -81,8 +83,8 @@ class SimLoop(Loop):
             raise
         if self._acts_on is not None and type(event) not in self._acts_on:
             return  # events that are only watched must not move the director's call, a step of the run
-        due_ns, stands_ns = self._director.due_ns(), self._director_due_ns
-        if due_ns is not None and (stands_ns is None or due_ns < stands_ns):
+        due_ns, scheduled_ns = self._director.due_ns(), self._director_due_ns
+        if due_ns is not None and (scheduled_ns is None or due_ns < scheduled_ns):
             self.schedule_director()  # the event makes it act
 
     def record(self, event: Event) -> None:
@@ -94,11 +96,11 @@ class SimLoop(Loop):
 
         A director that becomes due during a step is called after that step.
         """
-        due_ns, stands_ns = self._director.due_ns(), self._director_due_ns
+        due_ns, scheduled_ns = self._director.due_ns(), self._director_due_ns
         if due_ns is None:
             return
         due_ns = max(due_ns, self.now_ns)
-        if stands_ns is not None and stands_ns <= due_ns:
+        if scheduled_ns is not None and scheduled_ns <= due_ns:
             return
         self._director_due_ns = due_ns
         number = 0 if due_ns > self.now_ns else self.number()
@@ -125,10 +127,10 @@ class SimLoop(Loop):
 
     def call_director(self) -> bool:
         """Let the director act. Returns whether it ends the run now."""
-        was_over, stands_ns = self._director.over, self._director_due_ns
+        was_over, scheduled_ns = self._director.over, self._director_due_ns
         self._director_due_ns = self.now_ns  # events that it records while it acts need no further call
         self._director.advance(self.now_ns)
-        self._director_due_ns = None if stands_ns == self.now_ns else stands_ns
+        self._director_due_ns = None if scheduled_ns == self.now_ns else scheduled_ns
         self.schedule_director()
         return self._director.over and not was_over
 
@@ -140,7 +142,7 @@ class SimLoop(Loop):
             raise
 
     def failed_node(self) -> NodeId | None:
-        """The node with code that raised the error that ended the run; None if there is none."""
+        """The node whose code raised the error that ended the run; None if there is none."""
         steps = self.digest.steps
         node = self._failing if self._failing is not None else steps[-1][3] if steps else NOBODY
         return None if node == NOBODY else node

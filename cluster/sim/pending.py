@@ -30,7 +30,7 @@ class Pending(msgspec.Struct, frozen=True, kw_only=True, repr_omit_defaults=True
     sender: str | None = None  # of a message; None if a fault has sent it
     message: Any = None  # a copy
     is_queued: bool = False  # it has arrived, and waits for the node's CPU or for the end of a pause
-    action: Literal["inject", "heal", "continue"] | None = None  # of a fault; continue: the next of its several moves
+    action: Literal["inject", "heal", "continue"] | None = None  # continue: a fault's next stage
     detail: str = ""  # a fault's settings, in words
 
 

@@ -1,7 +1,7 @@
 """Replay: repeats a run up to a moment, and shows its state there.
 
-The simulator repeats a run bit for bit, so no states need to be stored: a node's state at a moment, the messages on
-their way to it and its disk are found by running up to there again.
+The simulator repeats a run bit for bit, so no states need to be stored: a node's state at a moment, the messages in
+flight to it and its disk are found by running up to there again.
 """
 
 from collections import defaultdict, deque
@@ -24,7 +24,7 @@ from splitbrain.cluster.named import Names, named
 from splitbrain.cluster.sim.simulation import Simulator
 from splitbrain.cluster.sim.trace import TracedLoop, TraceLine
 
-LAST = 12  # lines of each node that are kept, and those about a moment on either side
+LAST = 12  # lines to keep per node, and on either side of a moment
 
 
 class UnknownAttribute(LookupError):
@@ -39,7 +39,7 @@ class Numbered(NamedTuple):
 
 
 class Change(NamedTuple):
-    """A watched value has changed, in the node's last step."""
+    """A change of a watched value, and the step that caused it."""
 
     time_ns: int
     old: Any
@@ -63,7 +63,7 @@ class Seen(Exception):
 
 
 class TraceBuffer:
-    """The lines of a trace that a replay keeps: the last ones of each node, and those about one moment."""
+    """The lines of a trace that a replay keeps: the last ones of each node, and those around one moment."""
 
     def __init__(self, around: Around | None) -> None:
         self.count = 0
@@ -137,7 +137,7 @@ class Rerun(Protocol):
 
     setup: Setup
     now_ns: int
-    heap: list[Due]  # messages on their way, among other entries
+    heap: list[Due]  # messages in flight, among other entries
     nodes: dict[NodeId, DrivenNode]
     reel: TraceBuffer
     watch: Watch
@@ -146,7 +146,7 @@ class Rerun(Protocol):
 
 
 class ReplayLoop(TracedLoop):
-    """A simulator that keeps a reel and watches attributes."""
+    """A simulator that buffers trace lines and watches attributes."""
 
     def __init__(
         self, setup: Setup, director: Director, *, around: Around | None = None, watched: Watched | None = None
@@ -170,7 +170,7 @@ class ReplayLoop(TracedLoop):
         return handled
 
     def end_bulk(self, watch: Any) -> None:
-        """See `SimLoop.end_bulk`; what was journalled is of no use here."""
+        """Also discard the journalled entries, which a replay doesn't need."""
         super().end_bulk(watch)
         self._journal.entries.clear()
 
@@ -193,24 +193,24 @@ class NodeSnapshot(msgspec.Struct, frozen=True, kw_only=True):
     state: dict[str, Any] | None = None
     timers: dict[str, int] = {}  # by name: when each is due, in ns of the run
     waiting: list[str] = []  # in the mailbox: arrived and not handled
-    coming: list[str] = []  # on their way, in order of arrival
+    coming: list[str] = []  # in flight, in order of arrival
     disk: dict[str, Any] = {}
     last: list[str] = []  # the last lines of the trace about it
 
 
 def glimpse(loop: Rerun, node_id: NodeId) -> NodeSnapshot:
-    """Look at a node."""
+    """A snapshot of a node's state, timers, messages and disk."""
     name = loop.setup.topology.name
-    last = [text(one, name) for one in loop.reel.last[node_id]]
+    last = [text(line, name) for line in loop.reel.last[node_id]]
     coming = sorted(due for due in loop.heap if due[2] == DELIVER and due[3] == node_id)
-    on_its_way = [
+    in_flight = [
         f"{due_ns / 1e6:.3f} ms from {named(sender, NodeId, name)}: {named(message, type(message), name)}"
         for due_ns, _, _, _, sender, message in coming
     ]
     node = loop.nodes.get(node_id)
     if node is None:
         disk = on_disk(loop.disk_left(node_id), unsynced=0)
-        return NodeSnapshot(node=name(node_id), up=False, coming=on_its_way, disk=disk, last=last)
+        return NodeSnapshot(node=name(node_id), up=False, coming=in_flight, disk=disk, last=last)
     return NodeSnapshot(
         node=name(node_id),
         up=True,
@@ -219,7 +219,7 @@ def glimpse(loop: Rerun, node_id: NodeId) -> NodeSnapshot:
         state=hook_of(node.actor, "state")(),
         timers=node.deadlines(),
         waiting=[f"{named(what, type(what), name)}" for _, _, what in node.mailbox],
-        coming=on_its_way,
+        coming=in_flight,
         disk=on_disk(node.disk.load(), unsynced=node.disk.asked - node.disk.durable),
         last=last,
     )

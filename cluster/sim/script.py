@@ -36,15 +36,15 @@ class ScriptRecordingLoop(SimLoop):
 
 
 class ScriptRecordingControl(SimControl):
-    """The simulator's levers; it records each call."""
+    """The simulator's fault primitives, recording each call in the script."""
 
     def __init__(self, loop: ScriptRecordingLoop) -> None:
         super().__init__(loop)
         self._script = loop.script
         self._now_ns: Callable[[], int] = lambda: loop.now_ns
 
-    def _write(self, lever: str, node: NodeId, what: Any = None) -> None:
-        self._script.append(Turn(self._now_ns(), LEVER, node, name=lever, what=what))
+    def _write(self, primitive: str, node: NodeId, what: Any = None) -> None:
+        self._script.append(Turn(self._now_ns(), LEVER, node, name=primitive, what=what))
 
     def apply_rules(self, rules: tuple[LinkRule, ...]) -> None:
         self._write("apply_rules", NOBODY, rules)
@@ -86,7 +86,7 @@ class ScriptRecordingControl(SimControl):
 def script_of(setup: Setup, director: Director) -> tuple[Turn, ...]:
     """Simulate a setup and record its steps, up to the end of the drain time.
 
-    If a node's code fails, the script ends before that step, for a host would end there.
+    If a node's code fails, the script ends before that step, because a host would end there.
     """
     loop = ScriptRecordingLoop(setup, Journal(None, host="sim", origin_ns=0), director)
     simulator = Simulator(loop, director)

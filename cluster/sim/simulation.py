@@ -1,7 +1,8 @@
 """One simulated run from the start of its nodes to its end. Its caller runs it whole, up to a time, or step by step.
 
 A run has three phases: the warm-up, the workload, and the drain, in which all faults are healed and open operations may
-still end. A phase ends only when the run goes beyond its last moment, so the size of the portions makes no difference.
+still end. A phase ends only when the run goes beyond its last moment, so how the caller splits the run makes no
+difference.
 """
 
 from enum import IntEnum

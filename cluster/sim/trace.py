@@ -48,7 +48,7 @@ class TraceLine(msgspec.Struct, frozen=True, array_like=True):
     line: str = ""  # of a call: path:number in function
 
     def words(self, name: Names) -> str:
-        """The time, the node, the step or call, and its place in the code, in words."""
+        """The time, the node, the step or call, and its line of code, in words."""
         at = f"  at {self.line}" if self.line else ""
         return f"{self.time_ns / 1e6:.6f} ms {who_is(self.node, name)} {self._what(name)}".rstrip() + at
 
@@ -60,7 +60,7 @@ class TraceLine(msgspec.Struct, frozen=True, array_like=True):
             values = values[1:]
         elif what == "set_timer" and isinstance(values[-1], int):
             values = (f"{values[0]} in {values[-1] / 1e6:.6f} ms",)
-        return f"{what} {', '.join(str(named(one, type(one), name)) for one in values)}"
+        return f"{what} {', '.join(str(named(value, type(value), name)) for value in values)}"
 
 
 class Parting(msgspec.Struct, frozen=True, kw_only=True):
@@ -180,16 +180,16 @@ def _place(frame: FrameType) -> str:
 
 
 def _calling_line() -> str:
-    """The line of code that called the present lever or method of a node: the nearest one outside this package."""
+    """The line of code that called the current fault primitive or node method: the nearest outside this package."""
     frame: FrameType | None = sys._getframe(2)
     while frame is not None and frame.f_code.co_filename.startswith(CLUSTER):
         frame = frame.f_back
     return "" if frame is None else _place(frame)
 
 
-def _given(what: msgspec.Struct) -> dict[str, Any]:
+def _given(struct: msgspec.Struct) -> dict[str, Any]:
     """The fields that differ from their defaults."""
-    fields = ((field, getattr(what, field.name)) for field in msgspec.structs.fields(what))
+    fields = ((field, getattr(struct, field.name)) for field in msgspec.structs.fields(struct))
     return {field.name: value for field, value in fields if value != field.default}
 
 

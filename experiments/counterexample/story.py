@@ -185,7 +185,7 @@ def _events_and_operations(
     """Events and operations in time order. An answer is shown with its server's state at that time."""
     describer = EventDescriber(recording.topology.name, named, heard)
     implied = _implied_by_faults(recording)
-    operations = sorted(_asked(recording, named, heard, trace), key=lambda item: item.time_ns)
+    operations = sorted(_timed_operations(recording, named, heard, trace), key=lambda item: item.time_ns)
     timeline: Iterable[Observed | Asked] = merge(recording.events, operations, key=attrgetter("time_ns"))
     last_read: dict[str, object] = {}  # key -> last value read
     end_ns: int | None = recording.duration_ns
@@ -255,7 +255,9 @@ class Asked(NamedTuple):
     answer: CapturedMessage | None
 
 
-def _asked(recording: Recording, named: Focus, heard: Sequence[CapturedMessage], trace: Trace) -> Iterator[Asked]:
+def _timed_operations(
+    recording: Recording, named: Focus, heard: Sequence[CapturedMessage], trace: Trace
+) -> Iterator[Asked]:
     serials: Counter[int] = Counter()
     for index, operation in enumerate(recording.history):
         serials[operation.process] += 1
@@ -314,7 +316,8 @@ def _step(step: object, *, has_result: bool) -> str:
 def _outcome(operation: Operation, named: Focus) -> str:
     """An operation's outcome. Of a read of all messages only the one that the reason names is shown."""
     if named.message is not None and operation.function in READS and isinstance(operation.result, tuple):
-        return f"returns {counted(len(operation.result), 'message')}, {_times_in(operation.result, named.message, 'message ')}"
+        occurrences = _times_in(operation.result, named.message, "message ")
+        return f"returns {counted(len(operation.result), 'message')}, {occurrences}"
     if operation.outcome == "fail":
         return f"fails ({operation.error})"
     return f"returns {_value(operation.result, named.values)}" if operation.function in READS else "succeeds"

@@ -1,4 +1,4 @@
-"""Claims: compare a figure with the median of the measurements, or a bound with each of them."""
+"""Judges claims: compares a claimed value with the median of the measurements, or a bound with each of them."""
 
 from collections.abc import Iterable, Iterator, Sequence
 from statistics import median
@@ -33,16 +33,16 @@ class JudgedClaim(msgspec.Struct, frozen=True, kw_only=True):
     says: str
     metric: str
     figure: str  # or the bound; two bounds as `80ms..200ms`
-    shown_by: str = ""  # the expectation, in place of metric and figure
+    shown_by: str = ""  # the expectation that replaces `metric` and `figure`
     measured: float | None  # the median over the runs, in the metric's own unit
-    low: float | None = None  # the least and the most of any run
+    low: float | None = None  # the minimum over the runs
     high: float | None = None
     runs: int
     verdict: Word  # computed
     declared: Word
     because: str
     values: tuple[Measured, ...] = ()  # of the metrics in `shown_by`, from left to right
-    within: float = 0.0  # the tolerance of a figure, as a share of it
+    within: float = 0.0  # the tolerance, as a share of the claimed value
     at_least: str = ""
     at_most: str = ""
     kind: Kind = "text"
@@ -59,11 +59,11 @@ class JudgedClaim(msgspec.Struct, frozen=True, kw_only=True):
 def judge_claims(runs: Sequence[tuple[Plan, Summary]]) -> tuple[JudgedClaim, ...]:
     """Judge a group's claims, each by all runs of the variant that it names.
 
-    A claim about a variant that was not asked for, as with `--variant`, is left out, as expectations are.
+    A claim about a variant that was not run, as with `--variant`, is left out, as expectations are.
     """
-    there = {plan.variant for plan, _ in runs}
+    variants = {plan.variant for plan, _ in runs}
     claims = dict.fromkeys(claim for plan, _ in runs for claim in plan.claims)
-    return tuple(_judge(claim, runs) for claim in claims if variants_claimed(claim) <= there)
+    return tuple(_judge(claim, runs) for claim in claims if variants_claimed(claim) <= variants)
 
 
 def variants_claimed(claim: ClaimPlan) -> set[str | None]:
@@ -135,15 +135,15 @@ def _bounded(claim: ClaimPlan, runs: Sequence[tuple[Plan, Summary]]) -> Word:
 
 
 def _compared(claim: ClaimPlan, measured: float) -> Word:
-    """The verdict of a figure."""
+    """The verdict on a claimed value, within its tolerance."""
     figure = expect.quantity(claim.figure)
     off = abs(expect.reference(claim.metric).in_base_units(measured) - figure.value)
     return "holds" if off <= claim.within * abs(figure.value) else "disagrees"
 
 
 def _values(reference: expect.Reference, runs: Sequence[tuple[Plan, Summary]]) -> list[float]:
-    """A metric in each run that has it, of the variant that is meant."""
+    """A metric's value in each run of the referenced variant that has it."""
     name = reference.name + reference.labels
-    meant = [summary for plan, summary in runs if reference.variant in (None, plan.variant)]
-    known = [trusted(summary.metrics, too_small=summary.too_small) for summary in meant]
-    return [value for metrics in known if (value := metrics.get(name)) is not None]
+    summaries = [summary for plan, summary in runs if reference.variant in (None, plan.variant)]
+    trusted_metrics = [trusted(summary.metrics, too_small=summary.too_small) for summary in summaries]
+    return [value for metrics in trusted_metrics if (value := metrics.get(name)) is not None]

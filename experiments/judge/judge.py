@@ -1,4 +1,4 @@
-"""Judge a run: its checkers, its metrics, its expectations, and whether all that was asked for holds."""
+"""Judges a run: its checkers, its metrics, its expectations, and whether it passes overall."""
 
 import math
 from collections.abc import Iterable, Mapping, Sequence
@@ -30,7 +30,7 @@ class Judged(msgspec.Struct, frozen=True, kw_only=True):
     ok: bool
     notes: tuple[str, ...] = ()  # what limits the meaning of the verdicts
     no_value: dict[str, str] = {}  # metrics whose assumptions don't hold in the run, each with the reason
-    stored: tuple[str, ...] = ()  # the verdicts that are those of the run's folder, and were not judged again
+    stored: tuple[str, ...] = ()  # the verdicts that were taken from the run's folder instead of judged again
 
 
 def judge_run(
@@ -51,7 +51,7 @@ def judge_run(
         known: verdicts of checkers that have judged already.
         with_metrics: False: measure only if an expectation names a metric. Measuring takes longer than a short run.
     """
-    from splitbrain.experiments.checkers import one_client  # here: showing results needs no checker
+    from splitbrain.experiments.checkers import one_client  # imported here: showing results needs no checker
     from splitbrain.experiments.judge.verdicts import needs_own_model, stored_verdict, verdicts_of  # here, as above
 
     named = named_checkers(plan)
@@ -59,8 +59,8 @@ def judge_run(
     views = by_service(recording)
     stored = {name: stored_verdict(name, recording) for name in names if needs_own_model(name, recording, views)}
     known = {**stored, **known}
-    found = verdicts_of([name for name in names if name not in known], recording, views)
-    verdicts = {name: known[name] if name in known else found[name] for name in names}
+    computed = verdicts_of([name for name in names if name not in known], recording, views)
+    verdicts = {name: known[name] if name in known else computed[name] for name in names}
     if (unmet := schedule_verdict(recording)) is not None:
         verdicts[SCHEDULE] = unmet
     with_metrics = with_metrics or any(expect.parse(line).references for line in plan.expect)
@@ -80,7 +80,7 @@ def judge_run(
 
 
 def with_stored(judged: Judged, names: Iterable[str], reason: str, recording: Recording) -> Judged:
-    """The judgement, saying that these verdicts are the stored ones, and why."""
+    """Mark these verdicts as the stored ones, with a note that gives the reason."""
     names = [name for name in names if name in (recording.stored_verdicts or ())]
     notes = [
         f"{name}: the stored verdict, since {reason}; --trust executes the code and judges again" for name in names
@@ -119,20 +119,22 @@ def judge_group(runs: Sequence[tuple[Plan, Summary]]) -> tuple[GroupExpected, ..
     """Judge the expectations on several runs: lines that compare variants, or that must hold in a share of the runs.
 
     Runs are paired by seed, fabric and their point in the matrix, whatever their variant. A line about a
-    variant that was not asked for, as with `--variant` or a plan run again by itself, is left out.
+    variant that was not run, as with `--variant` or a plan run again by itself, is left out.
     """
-    there = {plan.variant for plan, _ in runs}
+    present = {plan.variant for plan, _ in runs}
     lines = [
         text
         for text in dict.fromkeys(text for plan, _ in runs for text in plan.group_expect)
-        if variants_of(text) <= there
+        if variants_of(text) <= present
     ]
     group, judged = group_runs(runs), []
     for text in lines:
         line = expect.parse(text)
         holds, value, variants = expect.judge_group(line, group)
-        meant = [(plan.variant, summary.no_value) for plan, summary in runs if not variants or plan.variant in variants]
-        reason = _reason(line, meant if holds == "unknown" else ())
+        relevant = [
+            (plan.variant, summary.no_value) for plan, summary in runs if not variants or plan.variant in variants
+        ]
+        reason = _reason(line, relevant if holds == "unknown" else ())
         judged.append(GroupExpected(text=text, holds=holds, value=value, variants=variants, reason=reason))
     return tuple(judged)
 

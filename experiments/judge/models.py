@@ -15,44 +15,48 @@ MODELS = (*reversed(MAIN_LEVELS), LINEARIZABLE)
 """From the strongest to the weakest; the last one is about single objects."""
 
 Kept = dict[str, bool | None]
-"""Model -> whether it is kept by all, ruled out by some, or neither is known."""
+"""Model -> True if all histories satisfy it, False if one violates it, None if unknown."""
 
 
 def models_kept(verdicts: Iterable[Mapping[str, Verdict]]) -> Kept:
     """The result for each model over several runs of one system; empty if no checker judges transaction levels."""
-    runs = [_of_run(one) for one in verdicts]
+    runs = [_of_run(of_run) for of_run in verdicts]
     if not any(runs):
         return {}
-    found: Kept = {}
+    results: Kept = {}
     for model in MODELS:
         outcomes = [run.get(model) for run in runs]
-        found[model] = False if False in outcomes else None if None in outcomes else True
-    return found
+        results[model] = False if False in outcomes else None if None in outcomes else True
+    return results
 
 
 def _of_run(verdicts: Mapping[str, Verdict]) -> Kept:
     """The results of one run. A transaction checker's evidence covers all levels, whichever one it judges."""
-    ladders = [one.evidence for one in verdicts.values() if "keeps" in one.evidence and "breaks" in one.evidence]
+    ladders = [
+        verdict.evidence
+        for verdict in verdicts.values()
+        if "keeps" in verdict.evidence and "breaks" in verdict.evidence
+    ]
     if not ladders:
         return {}
     kept = certain([level for ladder in ladders for level in ladder["keeps"]])
     broken = {level for ladder in ladders for level in ladder["breaks"]}
-    found: Kept = dict.fromkeys(kept, True)
-    found |= dict.fromkeys((level for level in LEVELS if not broken.isdisjoint({level, *weaker(level)})), False)
+    results: Kept = dict.fromkeys(kept, True)
+    results |= dict.fromkeys((level for level in LEVELS if not broken.isdisjoint({level, *weaker(level)})), False)
     if LINEARIZABLE in verdicts:
         valid = verdicts[LINEARIZABLE].valid
-        found[LINEARIZABLE] = None if valid == "unknown" else valid
-    return found
+        results[LINEARIZABLE] = None if valid == "unknown" else valid
+    return results
 
 
 def implications() -> Sequence[tuple[str, str]]:
     """The direct implications between models, without the transitive ones."""
-    found = []
+    edges = []
     for model in MODELS[:-1]:
         below = weaker(model).intersection(MODELS)
-        nearest = [one for one in below if not any(one in weaker(other) for other in below)]
-        found += [(model, one) for one in MODELS if one in nearest or one in IMPLIED.get(model, ())]
-    return found
+        nearest = [implied for implied in below if not any(implied in weaker(other) for other in below)]
+        edges += [(model, implied) for implied in MODELS if implied in nearest or implied in IMPLIED.get(model, ())]
+    return edges
 
 
 def rows_of(systems: Mapping[str, Iterable[Mapping[str, Verdict]]]) -> list[tuple[str, list[bool | None]]]:

@@ -12,19 +12,19 @@ def schedule_verdict(recording: Recording) -> Verdict | None:
     Returns: unknown, with the first such step and the remedy; None if all steps ran or were allowed to fail.
     """
     missed = [skipped for skipped in recording.skipped if skipped.error]
-    found = [
+    violations = [
         Violation(
             property="faults are injected",
-            text=f"{one.fault} at {one.planned_ns / 1e9:.3g} s hit nobody ({one.reason})",
-            time_ns=one.planned_ns,
+            text=f"{step.fault} at {step.planned_ns / 1e9:.3g} s hit nobody ({step.reason})",
+            time_ns=step.planned_ns,
         )
-        for one in missed
+        for step in missed
     ]
-    undone = [one.violation("commands are carried out") for one in undone_commands(recording) if not one.may_be]
-    found += undone
-    if not found:
+    undone = [step.violation("commands are carried out") for step in undone_commands(recording) if not step.may_be]
+    violations += undone
+    if not violations:
         return None
-    more = f", and {len(found) - 1} more" if len(found) > 1 else ""
+    more = f", and {len(violations) - 1} more" if len(violations) > 1 else ""
     time = "give it time, or, " if undone else ""
-    reason = f"{found[0].text}{more}; {time}if that may be, say allow_empty: true"
-    return Verdict(valid="unknown", checked=len(found), reason=reason, violations=first_in_reason(found))
+    reason = f"{violations[0].text}{more}; {time}if that may be, say allow_empty: true"
+    return Verdict(valid="unknown", checked=len(violations), reason=reason, violations=first_in_reason(violations))

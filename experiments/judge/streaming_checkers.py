@@ -19,7 +19,7 @@ class StreamingCheckers:
     """The plan's checkers that can judge a run incrementally."""
 
     def __init__(self, plan: Plan) -> None:
-        from splitbrain.experiments.checkers import CHECKERS  # here: showing results needs no checker
+        from splitbrain.experiments.checkers import CHECKERS  # imported here: showing results needs no checker
 
         topology = topology_of(plan)
         many = named_services(topology) or InGroup in event_types(plan)
@@ -28,7 +28,7 @@ class StreamingCheckers:
         self._followers: dict[str, Follower] = {name: make(topology) for name, make in makers.items() if make}
 
     def follow(self, entries: Sequence[Written]) -> None:
-        """See `Follower.follow`. A follower that raises is dropped; its checker then judges the whole record later."""
+        """Pass entries to each follower. One that raises is dropped; its checker judges the whole record later."""
         for name, follower in list(self._followers.items()):
             try:
                 follower.follow(entries)

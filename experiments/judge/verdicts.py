@@ -31,7 +31,7 @@ class _Part(NamedTuple):
 
     def located(self, verdict: Verdict) -> Verdict:
         """The verdict on this part, with the part named in its violations."""
-        violations = (replace(one, services=self.services, group=self.group) for one in verdict.violations)
+        violations = (replace(violation, services=self.services, group=self.group) for violation in verdict.violations)
         return replace(verdict, violations=tuple(violations))
 
 
@@ -40,7 +40,7 @@ def verdicts_of(
 ) -> dict[str, Verdict]:
     """Checker -> its verdict.
 
-    `linearizable of db` judges what clients and other services asked of db. Without `of`, a checker of operations
+    `linearizable of db` judges the calls of clients and other services to db. Without `of`, a checker of operations
     judges the clients' calls to any service, and separately where no calls connect the services. A checker of events
     judges each service separately, because two groups may elect a leader in the same term. The same goes for many
     groups of one service.
@@ -51,7 +51,7 @@ def verdicts_of(
     names = tuple(names)
     if views is None:
         views = by_service(run) if any(map(_reads_services, names)) else {}
-    found = {}
+    verdicts = {}
     for name in names:
         checker, service = parted(name)
         if service is not None:
@@ -59,20 +59,20 @@ def verdicts_of(
             view = replace(views.get(service, run), within_ns=run.within_ns | bound)
             groups = _groups(checker, {service: view})
             is_whole = len(groups) <= 1
-            found[name] = (
+            verdicts[name] = (
                 _Part((service,)).located(verdict_of(checker, view)) if is_whole else _of_each(checker, groups)
             )
         elif groups := _groups(checker, views or ({"": run} if has_groups(run) else {})):
-            found[name] = _of_each(checker, groups)
+            verdicts[name] = _of_each(checker, groups)
         else:
             understood = _understood(checker, run)
             parts = {_Part(services): part for services, part in connected_parts(understood).items()}
-            found[name] = _of_each(checker, parts) if parts else verdict_of(checker, understood)
-    return found
+            verdicts[name] = _of_each(checker, parts) if parts else verdict_of(checker, understood)
+    return verdicts
 
 
 def needs_own_model(name: str, run: Recording, views: Mapping[str, Recording]) -> bool:
-    """Whether a checker would load a model of the user's own for a stored run that is not trusted."""
+    """Whether a checker would load a user-defined model for a stored run that is not trusted."""
     checker, service = parted(name)
     return checker == "linearizable" and bool(views.get(service or "", run).untrusted_models)
 
@@ -95,14 +95,14 @@ def _groups(checker: str, views: Mapping[str, Recording]) -> dict[_Part, Recordi
 
     {} if the whole run is judged at once.
     """
-    found: dict[_Part, Recording] = {}
+    parts: dict[_Part, Recording] = {}
     if not views or (row := CHECKERS[checker]).models:
         return {}
     for service, view in views.items():
         services = (service,) if service else ()
         groups = by_group(view) if IN_GROUPS.intersection(row.events) else {}
-        found |= {_Part(services, group): one for group, one in groups.items()} or {_Part(services): view}
-    return {} if list(found) == [_Part(())] else found
+        parts |= {_Part(services, group): group_view for group, group_view in groups.items()} or {_Part(services): view}
+    return {} if list(parts) == [_Part(())] else parts
 
 
 def _understood(checker: str, run: Recording) -> Recording:
@@ -124,19 +124,19 @@ def _of_each(checker: str, views: Mapping[_Part, Recording]) -> Verdict:
     judgeable = {name: view for name, view in views.items() if CHECKERS[checker].applies_to(view)}
     verdicts = {name: verdict_of(checker, view) for name, view in (judgeable or views).items()}
     verdicts = {name: one for name, one in verdicts.items() if not _is_idle(one, views[name])} or verdicts
-    wrong = worst_of(verdicts.values())
-    worst = next(name for name, verdict in verdicts.items() if verdict is wrong)
+    worst_verdict = worst_of(verdicts.values())
+    worst = next(name for name, verdict in verdicts.items() if verdict is worst_verdict)
     return Verdict(
-        valid=wrong.valid,
+        valid=worst_verdict.valid,
         checked=sum(verdict.checked for verdict in verdicts.values()),
-        method=wrong.method,
-        reason="" if wrong.valid is True else f"{worst}: {wrong.reason}",
-        evidence=wrong.evidence if len(verdicts) == 1 else {**wrong.evidence, "service": str(worst)},
-        violations=worst.located(wrong).violations,
-        suspected=wrong.suspected,
+        method=worst_verdict.method,
+        reason="" if worst_verdict.valid is True else f"{worst}: {worst_verdict.reason}",
+        evidence=worst_verdict.evidence if len(verdicts) == 1 else {**worst_verdict.evidence, "service": str(worst)},
+        violations=worst.located(worst_verdict).violations,
+        suspected=worst_verdict.suspected,
     )
 
 
 def _is_idle(verdict: Verdict, part: Recording) -> bool:
-    """Whether a part is unknown only as a service that nobody asked, or as a new group before its first leader."""
+    """Whether a part is unknown only because it got no requests, or is a new group before its first leader."""
     return verdict.valid == "unknown" and (bool(verdict.evidence.get("idle")) or is_new_group(part))

@@ -1,6 +1,6 @@
-"""Many plans of one command: over processes or Ray's tasks on the simulator, one after another on the Ray fabric.
+"""Runs the plans of one command: in a process pool or as Ray tasks on the simulator, in turn on the Ray fabric.
 
-Starting Ray takes seconds and a simulated run often less than one, so that a machine alone uses a pool of processes.
+Starting Ray takes seconds and a simulated run often less than one, so a single machine uses a process pool.
 """
 
 import contextlib
@@ -22,7 +22,7 @@ from splitbrain.experiments.store.archive import pack, unpack
 R = TypeVar("R")
 
 Ended: TypeAlias = tuple[int, Finished | Exception]
-"""A plan's place, and its run or the error that killed its worker. Such an error is no verdict on the experiment."""
+"""A plan's index, and its run or the error that killed its worker. Such an error is no verdict on the experiment."""
 
 
 class Batch(msgspec.Struct, frozen=True, kw_only=True):
@@ -31,17 +31,17 @@ class Batch(msgspec.Struct, frozen=True, kw_only=True):
     plans: Sequence[Plan]
     store: Path
     group: str
-    source: bytes | None = None  # the experiment file as it was given
+    source: bytes | None = None  # the bytes of the experiment file
     address: str | None = None  # of a running Ray cluster; simulator runs become its tasks
-    workers: int | None = None  # processes for simulator runs; None: one a core
+    workers: int | None = None  # processes for simulator runs; None: one per core
     metered: bool = False  # pass the metrics to `watch` too
-    keep_going: bool = False  # go on after a run that failed
+    keep_going: bool = False  # continue after a run that failed
     second_core: bool = False  # as in `execute`, for simulator runs that have the machine to themselves
     group_size: int = 0  # the runs of the whole group, if it has more than these plans
 
     @property
     def total(self) -> int:
-        """How many runs the group is to have."""
+        """The expected number of runs in the group."""
         return self.group_size or len(self.plans)
 
 
@@ -49,18 +49,18 @@ def run_batch(batch: Batch, watch: Callable[[int, Progress], None]) -> Iterator[
     """Run all plans. Stops after an interrupted run, and after a failed fabric unless `keep_going` is set.
 
     Args:
-        watch: called with a plan's place and its progress, if plans run in this process.
+        watch: called with a plan's index and its progress, if plans run in this process.
 
     Yields: in the order in which the runs end.
     """
-    for place, ended in _all(batch, watch):
-        yield place, ended
+    for index, ended in _all(batch, watch):
+        yield index, ended
         if is_last_word(ended, keep_going=batch.keep_going):
             return
 
 
 def is_last_word(ended: Finished | Exception, *, keep_going: bool = False) -> bool:
-    """Whether nothing more should be run after this."""
+    """Whether this result ends the batch."""
     if isinstance(ended, Exception):
         return not keep_going
     return ended.summary.interrupted or (ended.summary.failed is not None and not keep_going)
@@ -80,9 +80,9 @@ def _one_by_one(batch: Batch, watch: Callable[[int, Progress], None]) -> Iterato
     with contextlib.ExitStack() as sessions:
         for fabric in dict.fromkeys(plan.fabric for plan in batch.plans) if len(batch.plans) > 1 else ():
             sessions.enter_context(fabric_session(fabric, batch.address))
-        for place, plan in enumerate(batch.plans):
-            watch_this = watch if watch is unwatched else partial(watch, place)
-            yield place, _outcome(batch, lambda: _run_one(batch, plan, watch_this))  # noqa: B023 - called at once
+        for index, plan in enumerate(batch.plans):
+            watch_this = watch if watch is unwatched else partial(watch, index)
+            yield index, _outcome(batch, lambda: _run_one(batch, plan, watch_this))  # noqa: B023 - called at once
 
 
 def _outcome(batch: Batch, run: Callable[[], R]) -> R | Exception:
@@ -113,18 +113,18 @@ def _run_one(batch: Batch, plan: Plan, watch: Callable[[Progress], None]) -> Fin
 
 
 def _in_pools(batch: Batch, workers: int) -> Iterator[Ended]:
-    """Each run in one of several processes."""
-    from splitbrain.experiments.run.pool import ProcessDied, in_pools  # here: one run alone takes no pool
+    """Run the plans in a process pool."""
+    from splitbrain.experiments.run.pool import ProcessDied, in_pools  # imported here: a single run needs no pool
 
     batch = msgspec.structs.replace(batch, second_core=False)
-    for place, outcome in in_pools(partial(_in_worker, batch), batch.plans, workers):
+    for index, outcome in in_pools(partial(_in_worker, batch), batch.plans, workers):
         if isinstance(outcome, Exception) and not isinstance(outcome, ProcessDied) and not batch.keep_going:
             raise outcome
-        yield place, outcome
+        yield index, outcome
 
 
 def _in_worker(batch: Batch, plan: Plan) -> Finished:
-    """Run a plan. What it recorded stays in the folder; to send it would cost more."""
+    """Run a plan. The recording stays in its folder, because sending it to the parent is expensive."""
     return msgspec.structs.replace(_run_one(batch, plan, unwatched), recording=None)
 
 
@@ -141,7 +141,7 @@ class RunTask(NamedTuple):
 
 
 class Delivery(NamedTuple):
-    """The result of a task: the run's folder, packed, and its run."""
+    """The result of a task: an archive of the run's folder, and the finished run."""
 
     parcel: bytes
     finished: Finished
@@ -150,13 +150,13 @@ class Delivery(NamedTuple):
 def _as_tasks(batch: Batch) -> Iterator[Ended]:
     """Run each plan as a Ray task on any machine, and unpack its folder into the local store."""
     tasks = [RunTask(plan, batch.group, batch.source, batch.total) for plan in batch.plans]
-    for place, outcome in map_function(run_errand, tasks, address=batch.address):
+    for index, outcome in map_function(run_errand, tasks, address=batch.address):
         if isinstance(outcome, Exception):
-            yield place, outcome
+            yield index, outcome
             continue
         path = unpack(outcome.parcel, batch.store)
         summary = msgspec.structs.replace(outcome.finished.summary, dir=str(path))
-        yield place, msgspec.structs.replace(outcome.finished, path=path, summary=summary)
+        yield index, msgspec.structs.replace(outcome.finished, path=path, summary=summary)
 
 
 def run_errand(task: RunTask) -> Delivery:

@@ -49,10 +49,10 @@ def bound_ns(text: str | None) -> int | None:
 
 def seconds(text: str) -> float:
     """A time in seconds: `30`, `30s`, `500ms`, `2m`. Raises BadRequest."""
-    found = DURATION.fullmatch(text.strip())
-    if found is None:
+    match = DURATION.fullmatch(text.strip())
+    if match is None:
         raise BadRequest(f"--timeout {text}: write a time such as 30s, 500ms or 2m")
-    return float(found[1]) * UNITS_S[found[2]]
+    return float(match[1]) * UNITS_S[match[2]]
 
 
 def models() -> list[str]:
@@ -65,13 +65,13 @@ def history_file(path: Path) -> Path | None:
     if str(path) == "-":
         return path
     if os.path.isdir(path):
-        there = (path / name for name in OF_JEPSEN if not is_run_folder(path))
-        return next((one for one in there if one.is_file()), None)
+        candidates = (path / name for name in OF_JEPSEN if not is_run_folder(path))
+        return next((file for file in candidates if file.is_file()), None)
     return path if os.path.exists(path) and path.name != PLAN else None
 
 
 def run_named(target: str, store: Path) -> StoredRun:
-    """The run that a target names which is no history file. Raises BadRequest or StoreError."""
+    """The stored run for a target that is not a history file. Raises BadRequest or StoreError."""
     try:
         return find_run(store, target)
     except StoreError as error:
@@ -101,7 +101,7 @@ def _bounded(plan: Plan, recording: Recording, within_ns: int | None) -> Recordi
 
 
 class Skipped(list[HistoryError]):
-    """Lines left out: the first of them, and how many in all."""
+    """The errors of the first skipped lines, and the total number of skipped lines."""
 
     def __init__(self, errors: list[HistoryError], count: int) -> None:
         super().__init__(errors)
@@ -187,10 +187,14 @@ def judge_by_name(read: Read, model: str, target: str) -> Verdict:
 
 def _name_lines(verdict: Verdict, lines: Ints) -> None:
     """Add its line number to each operation in the evidence."""
-    found = verdict.evidence.get("anomalies")
-    shown = [one for case in found for one in (case["operation"], *case["window"])] if isinstance(found, list) else []
-    for one in (*shown, *verdict.evidence.get("window", ())):
-        one["line"] = int(lines[one["operation"]])
+    anomalies = verdict.evidence.get("anomalies")
+    shown = (
+        [operation for case in anomalies for operation in (case["operation"], *case["window"])]
+        if isinstance(anomalies, list)
+        else []
+    )
+    for operation in (*shown, *verdict.evidence.get("window", ())):
+        operation["line"] = int(lines[operation["operation"]])
 
 
 def notes_on(read: Read, verdict: Verdict, model: str) -> list[str]:

@@ -14,7 +14,7 @@ SELDOM = (COLLECT_AFTER, 20, 100)
 
 
 def collect_seldom() -> None:
-    """Freeze the existing objects, such as modules, tables and models, and collect new ones seldom."""
+    """Freeze the existing objects, such as modules, tables and models, and raise the collector's thresholds."""
     gc.freeze()
     gc.set_threshold(*SELDOM)
 
@@ -38,7 +38,7 @@ _is_own_process = False
 
 
 def own_process() -> None:
-    """Declare that this process is splitbrain's: the command, or a worker. A program that calls the library is not."""
+    """Declare that splitbrain owns this process: it is the command or a worker, not a caller of the library."""
     global _is_own_process
     _is_own_process = True
 
@@ -50,7 +50,7 @@ _times = count()  # counts the calls of `seldom_collected`
 def seldom_collected() -> Iterator[None]:
     """`collect_seldom` for the length of a `with` block. Does nothing if it is already in effect.
 
-    Nor does it before `own_process`: `gc.unfreeze` would undo the freeze of a program that calls the library.
+    It also does nothing before `own_process`: `gc.unfreeze` would undo the freeze of a program that calls the library.
     """
     before = gc.get_threshold()
     if before[0] == COLLECT_AFTER or not _is_own_process:

@@ -20,7 +20,7 @@ from splitbrain.experiments.recording import Recording, of_kinds, record
 from splitbrain.experiments.run import runner
 
 NAME = "crash-points"
-LISTED = 20  # failures that a verdict names
+LISTED = 20  # maximum number of failures in a verdict's evidence
 
 
 class CrashPointFailed(msgspec.Struct, frozen=True, kw_only=True):
@@ -66,7 +66,7 @@ def why_no_crash_points(plan: Plan) -> str | None:
 
 
 def with_crash_points(plan: Plan, judged: Judged, watch: Callable[[Progress], None] = lambda _: None) -> Judged:
-    """A run's judgement with a verdict on the crash points of its plan beside those of its checkers."""
+    """Explore the plan's crash points, and add the verdict on them to a run's results."""
 
     def report(point: str) -> None:
         watch(Progress(plan.duration_ns, plan.duration_ns, answered=0, failed=0, leader=None, faults=(point,)))
@@ -99,7 +99,7 @@ def _violation(failed: CrashPointFailed) -> Violation:
 
 
 def writes_of(plan: Plan) -> list[Write]:
-    """The disk writes of the plan's servers, without a crash point. None is in a final wait, or after it."""
+    """The disk writes of the plan's servers in a run without a crash point, up to the final phase."""
     loop, _ = _run(msgspec.structs.replace(plan, final=None), None)
     return loop.writes
 
@@ -110,13 +110,13 @@ def _reason(plan: Plan, point: CrashPoint) -> str | None:
         _, recording = _run(plan, point)
     except AssertionError as broken:  # in a handler itself
         return f"an invariant broke: {broken or 'see the actor'}"
-    for seen in of_kinds(recording.events, InvariantBroken):
-        if isinstance(seen.event, InvariantBroken):
-            return f"an invariant broke: {seen.event.invariant}"
+    for observed in of_kinds(recording.events, InvariantBroken):
+        if isinstance(observed.event, InvariantBroken):
+            return f"an invariant broke: {observed.event.invariant}"
     judged = judge_run(plan, plan_actors.with_plan(recording, plan), with_metrics=False)
-    wrong = [f"{name}: {verdict.reason}" for name, verdict in judged.verdicts.items() if verdict.valid is False]
-    wrong += [f"{line.text} does not hold" for line in judged.expect if line.holds is False]
-    return "; ".join(wrong) or None
+    failures = [f"{name}: {verdict.reason}" for name, verdict in judged.verdicts.items() if verdict.valid is False]
+    failures += [f"{line.text} does not hold" for line in judged.expect if line.holds is False]
+    return "; ".join(failures) or None
 
 
 class _CheckedLoop(WritesLoop, WithInvariants):
@@ -128,6 +128,6 @@ def _run(plan: Plan, point: CrashPoint | None) -> tuple[WritesLoop, Recording]:
     loop = _CheckedLoop(runner.setup_of(plan, name="crash-points"), journal, director, point=point)
     loop.skip_digest()
     if Simulator(loop, director).run():
-        raise KeyboardInterrupt  # it ended only this run, but is meant for all
+        raise KeyboardInterrupt  # the interrupt ended this run, and must end the others too
     journal.flush()
     return loop, record(plan_actors.topology_of(plan), plan.duration_ns, plan.warm_up_ns, journal.entries)

@@ -1,4 +1,4 @@
-"""What the faults of a run did, in the words and figures of its summary."""
+"""Describes the effects of a run's faults for its summary."""
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
@@ -18,7 +18,7 @@ from splitbrain.experiments.report import caveats
 from splitbrain.experiments.report.words import seconds
 from splitbrain.experiments.store.summary import Effects, FaultEffect
 
-KEPT = 20  # faults, and remarks of each kind
+KEPT = 20  # maximum number of faults, and of remarks of each kind
 FLOWS_KEPT = 10
 ERRORS_KEPT = 3
 
@@ -52,7 +52,7 @@ def effects_of(plan: Plan, recording: Recording) -> Effects:
 
 
 def _errors(recording: Recording) -> dict[str, int]:
-    """The most common errors in replies, and the rest as one."""
+    """Counts of the most common errors in replies; all others are summed up in one entry."""
     every = errors_replied(recording)
     first = dict(every.most_common(ERRORS_KEPT))
     rest = every.total() - sum(first.values())
@@ -60,7 +60,7 @@ def _errors(recording: Recording) -> dict[str, int]:
 
 
 def _amid(recovered: Sequence[Recovery]) -> Iterator[str]:
-    """Faults whose recovery time may be all due to an earlier one."""
+    """A remark on faults whose recovery time may be entirely due to an earlier fault."""
     later = [f"{row.fault} at {seconds(row.injected_ns)}" for row in recovered[:KEPT] if row.amid]
     if later:
         yield f"the failures, and so the recovery time, may be those of an earlier fault: {', '.join(later)}"
@@ -68,12 +68,12 @@ def _amid(recovered: Sequence[Recovery]) -> Iterator[str]:
 
 def _uncaught(plan: Plan, recording: Recording) -> Iterator[str]:
     """A line on each function that answered `call-failed`."""
-    own = {part.name: part.system.name.rpartition(":")[2] for part in plan.parts if ":" in part.system.name}
+    class_names = {part.name: part.system.name.rpartition(":")[2] for part in plan.parts if ":" in part.system.name}
     counts = uncaught(recording)
     for (service, function, calls), count in counts.most_common(ERRORS_KEPT):
-        name = f"{own[service]}.on_{function}" if service in own else f"{function} of {service}"
-        what = " or ".join(map(_raised, calls[:ERRORS_KEPT])) + (" or another" if calls[ERRORS_KEPT:] else "")
-        yield f"{name} did not catch {what or 'a failed call'}, {_times(count)}, and answered call-failed"
+        name = f"{class_names[service]}.on_{function}" if service in class_names else f"{function} of {service}"
+        errors = " or ".join(map(_raised, calls[:ERRORS_KEPT])) + (" or another" if calls[ERRORS_KEPT:] else "")
+        yield f"{name} did not catch {errors or 'a failed call'}, {_times(count)}, and answered call-failed"
     if rest := sum(count for _, count in counts.most_common()[ERRORS_KEPT:]):
         yield f"other failed calls were not caught {_times(rest)}"
 
@@ -109,9 +109,9 @@ def _not_injected(recording: Recording) -> Iterator[str]:
 def _failed_flows(recording: Recording) -> Iterator[str]:
     """A line on each kind of flow that failed without being awaited, as happens to background loops."""
     counts: Counter[tuple[str, str, str]] = Counter()
-    for seen in of_kinds(recording.events, FlowFailed):
-        if isinstance(seen.event, FlowFailed):
-            counts[recording.topology.service_of(seen.node), seen.event.flow, seen.event.error] += 1
+    for observed in of_kinds(recording.events, FlowFailed):
+        if isinstance(observed.event, FlowFailed):
+            counts[recording.topology.service_of(observed.node), observed.event.flow, observed.event.error] += 1
     for (service, flow, error), count in counts.most_common(FLOWS_KEPT):
         yield f"spawned in {service}, failed, and nobody awaited it: {flow}, {_times(count)}: {error}"
     if len(counts) > FLOWS_KEPT:

@@ -1,4 +1,4 @@
-"""One run from its plan to its summary: make the folder, let the fabric run the plan, seal the record, judge it."""
+"""Takes one plan to its summary: creates the folder, runs the plan on its fabric, finalises and judges it."""
 
 import gc
 import secrets
@@ -68,11 +68,11 @@ def execute(
         source: the experiment file as it was given, if there is one.
         address: of a running Ray cluster.
         metered: pass the run's metrics to `watch` too.
-        second_core: let a second process seal and judge a long simulated run. Its recording is not returned then.
-        group_size: how many runs the group is to have, so that readers notice lost ones; 0: not known.
-        simulated: in place of the fabric, for a run that is over already: writes its journals into the folder.
+        second_core: let a second process finalise and judge a long simulated run. Its recording is not returned then.
+        group_size: how many runs the group should have, so that readers notice lost ones; 0: not known.
+        simulated: replaces the fabric for a run that has already ended; it writes its journals into the folder.
 
-    Raises: StoreError if the store can't be written to; InvalidFile for an error in a file of the user's own.
+    Raises: StoreError if the store can't be written to; InvalidFile for an error in the user's code.
     """
     plan = to_run(plan)
     with (
@@ -84,9 +84,9 @@ def execute(
         result, failed = NOTHING, None
         try:
             if simulated is None:
-                known = about(plan, folder.origin) if metered else None
+                labels = about(plan, folder.origin) if metered else None
                 result = runner.run_plan(
-                    plan, folder.path, watch=watch, address=address, about=known, follow=recorder.follow
+                    plan, folder.path, watch=watch, address=address, about=labels, follow=recorder.follow
                 )
             else:
                 result = simulated(folder.path, recorder.follow)
@@ -102,7 +102,7 @@ def execute(
 def failure_of(error: Exception, plan: Plan) -> str | None:
     """Why a run has failed, for its summary; None if the error that ended it is no failure of the run.
 
-    Raises: InvalidFile if the error comes from a file of the user's own.
+    Raises: InvalidFile if the error comes from the user's code.
     """
     if isinstance(error, FabricError):
         return str(error)
@@ -115,7 +115,7 @@ def failure_of(error: Exception, plan: Plan) -> str | None:
 
 
 def _raise_mistake(error: BaseException | None, plan: Plan) -> None:
-    """Raises InvalidFile if an error comes from a file of the user's own."""
+    """Raises InvalidFile if an error comes from the user's code."""
     if isinstance(error, Exception) and (mistake := user_code_error(error, plan.system.name)) is not None:
         raise mistake from error
 
@@ -145,7 +145,7 @@ def _has_record(folder: Path, plan: Plan) -> bool:
     """Whether a run is known to have recorded more than the start of its nodes."""
     try:
         return any(entry.time_ns > 0 for entry in Entries(folder, plan)())
-    except Exception:  # whatever keeps us from reading it, a lack of memory too
+    except Exception:  # any read error, including a lack of memory
         return False
 
 
@@ -158,7 +158,7 @@ def _close(
     failed: str | None,
     watch: Callable[[Progress], None],
 ) -> Finished:
-    """Seal and judge what was recorded, and write the summary. A second interrupt leaves the judging out."""
+    """Finalise and judge the recording, and write the summary. A second interrupt skips the judging."""
     recording, judged, effects, interrupted = None, UNJUDGED, None, result.interrupted and failed is None
     try:
         if not failed and (outcome := recorder.outcome()) is not None:

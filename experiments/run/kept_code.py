@@ -1,4 +1,4 @@
-"""Runs the Python files of a stored run, as it kept them, after naming each one."""
+"""Loads the user's Python files from the copies in a stored run, and announces each before executing it."""
 
 import os
 import sys
@@ -39,12 +39,12 @@ def to_stderr(line: str) -> None:
 def running_code_of(
     folder: Path | None, *, current: bool = False, say: Callable[[str], None] = to_stderr
 ) -> Iterator[None]:
-    """Inside this, the user's classes are loaded from a run's copies, whatever is at their paths now.
+    """A context in which the user's classes are loaded from a run's copies, not from the current files.
 
     Args:
-        folder: the run's; None: this does nothing.
+        folder: the run's folder; None makes this a no-op.
         current: take the files as they are now, and a copy only for one that is gone.
-        say: gets a line for each file, before that is executed.
+        say: called with a line for each file before it is executed.
 
     Raises: BadRequest if the copies can't be read.
     """
@@ -80,7 +80,7 @@ def _read(folder: Path) -> OwnCode:
 
 
 def _which(source: Source, *, current: bool) -> str:
-    """Which text of a file is executed, and how to get the other one."""
+    """Describe which version of a file is executed, and how to get the other one."""
     now = text_in(source.path)
     if now is None:
         return "the copy that the run kept; there is no such file here"

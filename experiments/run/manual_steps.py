@@ -63,7 +63,7 @@ def written_step(fault: str, target: object, keys: Mapping[str, Any]) -> dict[st
 
 
 def _first_key(fault: str) -> str:
-    """The key that a value without one is for: `isolate` of a partition, `nodes` of most faults."""
+    """The key that a positional target sets: `isolate` of a partition, `nodes` of most faults."""
     fields = FAULTS[fault].__struct_fields__ if fault in FAULTS else ("nodes",)
     if not fields:
         raise BadRequest(f"{fault} takes no target; leave it out")

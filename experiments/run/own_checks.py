@@ -24,7 +24,7 @@ from splitbrain.experiments.run.checking import Read, bad_operation, judge_by_na
 class Subject(NamedTuple):
     """A history to judge."""
 
-    name: str  # what errors call it
+    name: str  # its name in error messages
     read: Read
     operations: Sequence[Operation] | None = None  # with the fields that columns lack; None for a file
     run: Recording | None = None

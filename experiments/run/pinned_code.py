@@ -14,7 +14,7 @@ from splitbrain.cluster.own_modules import in_place_of_files
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.store.user_code import OwnCode, code_of
 
-_LOCK = threading.RLock()  # which text a path stands for is global
+_LOCK = threading.RLock()  # the mapping from paths to sources is global
 
 
 class PinnedCode:
@@ -45,11 +45,11 @@ class PinnedCode:
 
     @contextmanager
     def loading(self) -> Iterator[None]:
-        """Inside this, loading a class of the plan gives the one that runs."""
+        """A context in which loading a class of the plan gives the pinned version."""
         with _LOCK, self._imports, in_place_of_files(list(self._files.values()), self._sources):
             sys.modules.update(self._modules)
             yield
 
     def running(self) -> AbstractContextManager[None]:
-        """Inside this, handlers can import the modules beside their files. It costs less than `loading`."""
+        """A context in which handlers can import the modules next to their files. Cheaper than `loading`."""
         return self.loading() if self._has_copies else self._imports if self._files else nullcontext()

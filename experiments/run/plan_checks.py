@@ -1,4 +1,4 @@
-"""Mistakes in a resolved plan that was written by hand, or by another version, reported before anything runs."""
+"""Validates a resolved plan, which may be hand-written or from another version, before anything runs."""
 
 from collections.abc import Iterable, Iterator
 
@@ -28,17 +28,17 @@ MAX_SEED = fields.MAX_SEED
 def problems(plan: Plan) -> Iterator[str]:
     """The problems that keep a plan from being run and checked; none if it is valid."""
     try:
-        yield from _frame(plan)
+        yield from _times_and_cluster(plan)
         yield from _parts(plan)
         yield from _unsupported(plan)
-        yield from _judges(plan)
+        yield from _checks_and_claims(plan)
     except KeyError as error:
         yield f"{error} is not known here"
     except (msgspec.ValidationError, ValueError) as error:
         yield str(error)
 
 
-def _frame(plan: Plan) -> Iterator[str]:
+def _times_and_cluster(plan: Plan) -> Iterator[str]:
     if not 0 < plan.duration_ns <= LONGEST_NS:
         yield f"duration_ns is {plan.duration_ns}; a run lasts longer than nothing and at most a year"
     if not 0 <= plan.warm_up_ns < plan.duration_ns:
@@ -63,7 +63,7 @@ def _frame(plan: Plan) -> Iterator[str]:
 
 
 def _parts(plan: Plan) -> Iterator[str]:
-    """The systems, the workloads and the schedule, whose settings must go together."""
+    """Problems in the settings of the systems, the workloads and the schedule."""
     for service in plan.parts:
         kind = plan_actors.class_of(service.system).settings_type
         yield from _wrong(service.system.name, settings_from(service.system.settings, kind))
@@ -108,7 +108,7 @@ def _wrong(name: str, settings: Settings) -> Iterator[str]:
         yield f"{'.'.join(filter(None, (name, field)))}: {message}"
 
 
-def _judges(plan: Plan) -> Iterator[str]:
+def _checks_and_claims(plan: Plan) -> Iterator[str]:
     yield from _unknown_checkers((*plan.check, *named_checkers(plan)))
     if model := plan.check_options.get("linearizable", {}).get("model"):
         model_named(model)
@@ -122,6 +122,6 @@ def _judges(plan: Plan) -> Iterator[str]:
 
 
 def _unknown_checkers(names: Iterable[str]) -> Iterator[str]:
-    for name in (parted(one)[0] for one in names):
+    for name in (parted(check)[0] for check in names):
         if name not in CHECKERS:
             yield f"there is no checker {name!r}; {did_you_mean(name, CHECKERS)}"

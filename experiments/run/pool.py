@@ -25,7 +25,7 @@ from splitbrain.experiments.run.collecting import collect_seldom
 T = TypeVar("T")
 INTERRUPT_EVERY_S = 0.1
 SHORT = "is memory short, or are there many processes? See ulimit -v and ulimit -u"
-AHEAD = 2  # items handed out for each worker
+AHEAD = 2  # items submitted per worker at a time
 
 
 class ProcessDied(RuntimeError):
@@ -38,27 +38,27 @@ def in_pools(function: Callable[[T], Any], items: Iterable[T], workers: int) -> 
     Args:
         items: may be endless; only a few are taken ahead.
 
-    Yields: (place of the item, its result, or the exception that it ended with), in the order in which they end.
+    Yields: (index of the item, its result, or the exception that it ended with), in the order in which they end.
     Raises: KeyboardInterrupt, after the running items have ended and been yielded; BadRequest if there is too little
         memory for a pool.
     """
     numbered = enumerate(items)
     while True:
-        going: dict[int, T] = {}
-        for place, outcome in _in_pool(function, numbered, workers, going):
-            going.pop(place, None)
-            yield place, outcome
-        if not going:
+        unfinished: dict[int, T] = {}
+        for index, outcome in _in_pool(function, numbered, workers, unfinished):
+            unfinished.pop(index, None)
+            yield index, outcome
+        if not unfinished:
             return
-        for place, item in list(going.items()):  # one of them killed its process
-            alone = dict(_in_pool(function, iter([(place, item)]), 1, {}))
-            yield place, alone.get(place, ProcessDied("its process died; the system's log may say why"))
+        for index, item in list(unfinished.items()):  # one of them killed its process
+            alone = dict(_in_pool(function, iter([(index, item)]), 1, {}))
+            yield index, alone.get(index, ProcessDied("its process died; the system's log may say why"))
 
 
 def _in_pool(
     function: Callable[[T], Any], left: Iterator[tuple[int, T]], workers: int, under_way: dict[int, T]
 ) -> Iterator[tuple[int, Any | Exception]]:
-    """Items over one pool, up to their end or the death of one of its processes.
+    """Process items in one pool, until they are exhausted or one of its processes dies.
 
     Each worker holds the reading end of a pipe whose writing end only this process holds. When the pipe closes, because
     no more results are needed or this process is gone, the running items are interrupted.
@@ -67,40 +67,40 @@ def _in_pool(
     pool = ProcessPoolExecutor(
         workers, multiprocessing.get_context("fork"), initializer=_begin_worker, initargs=(reading, writing)
     )
-    going: dict[Future[Any], int] = {}
-    minded = True  # whether the pool has its management thread, which ends its processes
+    futures: dict[Future[Any], int] = {}
+    has_manager = True  # whether the pool has its management thread, which ends its processes
     try:
         while True:
-            while len(going) < AHEAD * workers and (following := next(left, None)) is not None:
-                place, item = following
-                under_way[place] = item
+            while len(futures) < AHEAD * workers and (next_item := next(left, None)) is not None:
+                index, item = next_item
+                under_way[index] = item
                 with Interrupts() as interrupts:  # Python discards a KeyboardInterrupt in the hooks of a fork
-                    going[_submitted(pool, function, item)] = place
+                    futures[_submitted(pool, function, item)] = index
                     interrupts.end()
-            if not going:
+            if not futures:
                 return
-            for future in wait(going, return_when=FIRST_COMPLETED).done:
-                place, outcome = going.pop(future), _outcome(future)
-                if outcome is not _Left.ALONE:
-                    yield place, outcome
+            for future in wait(futures, return_when=FIRST_COMPLETED).done:
+                index, outcome = futures.pop(future), _outcome(future)
+                if outcome is not _Skipped.ITEM:
+                    yield index, outcome
     except BrokenExecutor:
         return
     except BadRequest:
-        minded = False
+        has_manager = False
         raise
     except KeyboardInterrupt:
         os.close(writing)
         writing = -1
         with suppress(BrokenExecutor):  # the signal, e.g. from `timeout`, may have ended the workers too
-            for future, place in going.items():
-                outcome = _Left.ALONE if future.cancel() else _outcome(future)
-                if outcome is not _Left.ALONE:
-                    yield place, outcome
+            for future, index in futures.items():
+                outcome = _Skipped.ITEM if future.cancel() else _outcome(future)
+                if outcome is not _Skipped.ITEM:
+                    yield index, outcome
         raise
     finally:
         if writing >= 0:
             os.close(writing)
-        pool.shutdown(wait=minded, cancel_futures=True)
+        pool.shutdown(wait=has_manager, cancel_futures=True)
         os.close(reading)
 
 
@@ -117,10 +117,10 @@ def _submitted(pool: ProcessPoolExecutor, function: Callable[[T], Any], item: T)
         raise BadRequest(f"the process pool can't start its thread: {SHORT}") from error
 
 
-class _Left(Enum):
+class _Skipped(Enum):
     """The outcome of an item that was skipped because no more results were needed."""
 
-    ALONE = "alone"
+    ITEM = "skipped"
 
 
 _unwanted = threading.Event()  # in a worker: the process that started it needs no more results
@@ -136,14 +136,14 @@ def _outcome(future: Future[Any]) -> Any | Exception:
 
 
 def _in_worker(function: Callable[[T], Any], item: T) -> Any:
-    """Work on an item, unless nothing more is wanted."""
+    """Process an item, unless the parent needs no more results."""
     if _unwanted.is_set():
-        return _Left.ALONE
+        return _Skipped.ITEM
     signal.signal(signal.SIGINT, _interrupt_once)
     try:
         return function(item)
     except KeyboardInterrupt:
-        return _Left.ALONE
+        return _Skipped.ITEM
     finally:
         signal.signal(signal.SIGINT, signal.SIG_IGN)
         gc.collect()  # a run's nodes refer to one another
@@ -156,15 +156,15 @@ def _interrupt_once(_: int, __: FrameType | None) -> None:
 
 
 def _begin_worker(reading: int, writing: int) -> None:
-    """Take an interrupt only while an item is worked on. End when the process that started it is gone."""
+    """Set up a worker: it accepts interrupts only while it processes an item, and exits when its parent is gone."""
     signal.signal(signal.SIGINT, signal.SIG_IGN)
-    signal.signal(signal.SIGTERM, signal.SIG_DFL)  # by which a pool ends the others when one has died
+    signal.signal(signal.SIGTERM, signal.SIG_DFL)  # a pool terminates its other workers when one has died
     os.close(writing)
     _unwanted.clear()
     collect_seldom()
     parent = os.getppid()
 
-    def look() -> None:
+    def watch_parent() -> None:
         select.select([reading], [], [])
         _unwanted.set()
         while True:
@@ -173,4 +173,4 @@ def _begin_worker(reading: int, writing: int) -> None:
                 os._exit(1)
             os.kill(os.getpid(), signal.SIGINT)
 
-    threading.Thread(target=look, name="parent", daemon=True).start()
+    threading.Thread(target=watch_parent, name="parent", daemon=True).start()

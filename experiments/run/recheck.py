@@ -1,4 +1,4 @@
-"""Judges a stored run again. Unless it is trusted, a verdict that needs code of the user's own is the stored one."""
+"""Judges a stored run again. If the run is not trusted, verdicts that need user code are the stored ones."""
 
 from collections.abc import Iterator
 
@@ -49,13 +49,13 @@ def new_violations(stored: StoredRun, judged: Judged) -> Iterator[str]:
 
 
 def _disputed(stored: StoredRun, recording: Recording, judged: Judged) -> Iterator[tuple[str, Verdict]]:
-    """The stored verdicts that differ from today's, if that may come from what is unknown about the run's classes."""
+    """The stored verdicts that differ from the new ones, if missing facts on the run's classes may explain that."""
     plan = stored.plan
     if not isinstance(plan, StoredPlan) or plan.classes.is_exact or stored.summary is None:
         return
     planned = {name: options.get("within") for name, options in plan.check_options.items()}
     for name, verdict in stored.summary.verdicts.items():
-        is_unchecked = name.partition(" of ")[0] == "invariants" and not recording.looked  # whatever the class says
+        is_unchecked = name.partition(" of ")[0] == "invariants" and not recording.looked  # the run did not check them
         is_same_question = recording.within_ns.get(name) == planned.get(name)
         if judged.verdicts.get(name, verdict).valid != verdict.valid and is_same_question and not is_unchecked:
             yield name, verdict

@@ -14,26 +14,28 @@ from splitbrain.experiments.run.second_process import Outcome, SecondProcess, ca
 from splitbrain.experiments.store import finalise
 from splitbrain.experiments.store.recorded import Finaliser
 
-FORK_AFTER = 10_000  # entries; a run with fewer is over before a second process has paid off
+FORK_AFTER = 10_000  # entries; a shorter run ends before a second process pays off
 
 
 class RunRecorder:
-    """Follows what a run journals; reads the journals instead if it has missed entries, as on Ray, or has failed."""
+    """Consumes a run's entries as they are journalled. Reads the journals if it missed some (on Ray) or failed."""
 
     def __init__(self, folder: Path, plan: Plan, *, second_core: bool = False) -> None:
-        """Args:
-        second_core: leave a long run to a second process, if that can be forked; see `outcome`.
+        """Create a recorder for the run in `folder`.
+
+        Args:
+            second_core: leave a long run to a second process, if one can be forked; see `outcome`.
         """
         self._folder, self._plan = folder, plan
         self._first: list[Written] | None = [] if second_core else None  # entries, until the run is known to be long
         self._second: SecondProcess | None = None
-        self._onlookers: StreamingCheckers | None = None
-        self._sealing: Finaliser | None = None  # None: it has not seen everything
+        self._checkers: StreamingCheckers | None = None
+        self._finaliser: Finaliser | None = None  # None: it has not received all entries
         self._failed = False
-        self.took_s = 0.0  # of the run's time
+        self.took_s = 0.0  # time spent here, to be subtracted from the run's
 
     def follow(self, entries: Sequence[Written]) -> None:
-        """Take the next entries. An error must not end the run: it comes again when the journals are read."""
+        """Consume the next entries. Errors don't end the run: they recur when the journals are read."""
         if self._first is not None:
             self._first += entries
             if len(self._first) < FORK_AFTER:
@@ -42,25 +44,25 @@ class RunRecorder:
             with suppress(OSError):
                 self._second = SecondProcess(self._folder, self._plan) if can_fork(self._folder) else None
         if self._second is None:
-            self._seal(entries)
+            self._finalise(entries)
 
-    def _seal(self, entries: Sequence[Written]) -> None:
+    def _finalise(self, entries: Sequence[Written]) -> None:
         if self._failed:
             return
-        began_s, sealing, self._failed = time.monotonic(), self._sealing, True  # set until all entries are taken
+        began_s, finaliser, self._failed = time.monotonic(), self._finaliser, True  # set until all entries are taken
         try:
-            if sealing is None:
-                self._onlookers = StreamingCheckers(self._plan)
-                sealing = Finaliser(self._folder, self._plan, self._onlookers.follow)
-            sealing.take(entries)
+            if finaliser is None:
+                self._checkers = StreamingCheckers(self._plan)
+                finaliser = Finaliser(self._folder, self._plan, self._checkers.follow)
+            finaliser.take(entries)
         except Exception:
-            self._sealing = None
+            self._finaliser = None
             return
-        self._sealing, self._failed = sealing, False
+        self._finaliser, self._failed = finaliser, False
         self.took_s += time.monotonic() - began_s
 
     def outcome(self) -> Outcome | None:
-        """What the second process found; the tables are on disk then. None: there is none or it failed, so `finish`."""
+        """The second process's result, with the tables on disk. None if there is none or it failed: call `finish`."""
         return None if self._second is None else self._second.outcome()
 
     def close(self) -> None:
@@ -75,9 +77,9 @@ class RunRecorder:
         """
         self.close()
         if self._first:
-            self._seal(self._first)
+            self._finalise(self._first)
             self._first = None
-        if self._failed or self._sealing is None or self._onlookers is None:
-            self._sealing, onlookers = None, StreamingCheckers(self._plan)
-            return finalise(self._folder, self._plan, onlookers.follow), onlookers.verdicts()
-        return self._sealing.told(), self._onlookers.verdicts()
+        if self._failed or self._finaliser is None or self._checkers is None:
+            self._finaliser, checkers = None, StreamingCheckers(self._plan)
+            return finalise(self._folder, self._plan, checkers.follow), checkers.verdicts()
+        return self._finaliser.told(), self._checkers.verdicts()

@@ -37,7 +37,7 @@ WITHOUT_CALM = (
 
 
 class Wanted(NamedTuple):
-    """The runs of a command, and the experiment file behind them as it was given."""
+    """The plans that a command runs, and the bytes of the experiment file that they come from."""
 
     plans: list[Plan]
     source: bytes | None
@@ -60,7 +60,7 @@ class Changes(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def plans_of(target: str, store: Path, changes: Changes) -> Wanted:
-    """The plans that a target stands for.
+    """Resolve a target to its plans.
 
     Raises:
         InvalidFile: it is an experiment file with mistakes.
@@ -75,7 +75,7 @@ def plans_of(target: str, store: Path, changes: Changes) -> Wanted:
 
 
 def plans_of_mapping(experiment: Mapping[str, Any], changes: Changes) -> Wanted:
-    """The plans of an experiment that a Python program gives as a mapping, in the words of a file. Raises as above."""
+    """The plans of an experiment given as a mapping with the keys of a file. Raises as `plans_of`."""
     tree = tree_of(experiment, "<mapping>")
     spec = spec_of(
         tree, Path("<mapping>"), overrides(changes), chosen=changes.variant, fabric=changes.fabric or SIMULATOR
@@ -133,17 +133,17 @@ def _plan_file(target: str, store: Path) -> Path | None:
 
 
 def _is_experiment(path: Path) -> bool:
-    """Whether a JSON file is an experiment, which is YAML too, and no resolved plan."""
+    """Whether a JSON file is an experiment (JSON is valid YAML) rather than a resolved plan."""
     try:
-        found = decode_json(decoded(path.read_bytes()).encode(), object)
+        content = decode_json(decoded(path.read_bytes()).encode(), object)
     except OSError:
         return False
     except ValueError:  # with comments or a trailing comma it is still YAML
         try:
-            found = read_tree(path).value
+            content = read_tree(path).value
         except InvalidFile:
             return False
-    return isinstance(found, dict) and found != {} and not {"experiment", "duration_ns"} & found.keys()
+    return isinstance(content, dict) and content != {} and not {"experiment", "duration_ns"} & content.keys()
 
 
 def _from_experiment(path: Path, changes: Changes) -> Wanted:
@@ -173,19 +173,19 @@ def _of_variant(plans: list[Plan], changes: Changes, source: str) -> list[Plan]:
 
 def overrides(changes: Changes) -> dict[str, str]:
     """The command line's changes, as dotted path -> value as the file would write it."""
-    found: dict[str, str] = {}
+    values: dict[str, str] = {}
     for item in changes.sets:
         path, equals, value = item.partition("=")
         if not equals or not path:
             raise BadRequest(f"--set {item}: write it as path=value, such as system.raft.pre_vote=true")
-        found[path] = value
+        values[path] = value
     named: dict[str, Any] = {"seed": changes.seed, "repeat": changes.repeat, "duration": changes.duration}
-    found.update((name, str(value)) for name, value in named.items() if value is not None)
-    return found
+    values.update((name, str(value)) for name, value in named.items() if value is not None)
+    return values
 
 
 def _from_plan(path: Path, changes: Changes) -> Wanted:
-    """A resolved plan as it is, but for its fabric, seed and number of repeats."""
+    """Load a resolved plan; only its fabric, seed and number of repeats can be changed."""
     for option, value in (("--set", changes.sets), ("--duration", changes.duration), ("--variant", changes.variant)):
         if value:
             raise BadRequest(
@@ -233,7 +233,7 @@ def _use_code_beside(path: Path) -> None:
 
 
 def _check_runnable(plan: Plan, path: Path) -> None:
-    """Refuse a plan that was written by hand, or by another version, and names what isn't there."""
-    wrong = list(plan_checks.problems(plan))
-    if wrong:
-        raise BadRequest(f"{path} is a plan that this splitbrain can't run: {'; '.join(wrong)}")
+    """Raise BadRequest for an invalid plan, such as one written by hand or by another version."""
+    problems = list(plan_checks.problems(plan))
+    if problems:
+        raise BadRequest(f"{path} is a plan that this splitbrain can't run: {'; '.join(problems)}")

@@ -40,7 +40,7 @@ def run_plan(
     Args:
         address: of a running Ray cluster, for the Ray fabric; None starts one on this machine.
         about: labels of the metrics that `watch` gets; None: it gets no metrics.
-        options: for one fabric alone, such as the simulator's `trace`.
+        options: specific to a fabric, such as the simulator's `trace`.
 
     Raises: splitbrain.cluster.fabric.FabricError if the fabric failed.
     """
@@ -113,7 +113,7 @@ def cpu_of(plan: Plan) -> CpuModel | None:
 
 
 def machine_of(plan: Plan) -> MachineModel | None:
-    """The machine that all hosts share, if the plan names one and there is no real one, nor a model of each CPU."""
+    """The model of the machine that all hosts share, if the plan names one, is simulated, and has no CPU model."""
     cluster = plan.cluster
     if cluster.capacity is None or FABRIC_TABLE[plan.fabric].is_real_time or cluster.cpu_message_ns is not None:
         return None

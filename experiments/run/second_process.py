@@ -1,4 +1,4 @@
-"""Seals and judges a long simulated run on a second core, from its journal, while the simulator writes that.
+"""Finalises and judges a long simulated run on a second core, while the simulator still writes its journal.
 
 The process is a fork, and does what `execute` would do afterwards. It leaves the journal in place, and prints no error.
 So if it fails, the caller can do the same work from that journal. `docs/decisions/second-process.md` has the reasons.
@@ -25,7 +25,7 @@ from splitbrain.experiments.store.recorded import finalise_growing
 from splitbrain.experiments.store.summary import Effects
 from splitbrain.experiments.store.user_code import CODE
 
-POLL_S = 0.005  # between looks at a journal that has nothing new
+POLL_S = 0.005  # between polls of a journal that has nothing new
 
 
 class Outcome(NamedTuple):
@@ -38,8 +38,8 @@ class Outcome(NamedTuple):
 def can_fork(folder: Path) -> bool:
     """Whether the run in this folder may have a second process.
 
-    It needs a second core, and no other thread, whose locks a fork would inherit. Nor may it have code of the user's
-    own: nothing makes sure that such code's events are read from a journal as they were emitted.
+    It needs a second core, and no other thread, whose locks a fork would inherit. The run must have no user code,
+    because nothing guarantees that such code's events are read back from a journal as they were emitted.
     """
     return cores() > 1 and threading.active_count() == 1 and not (folder / CODE).exists()
 
@@ -49,10 +49,12 @@ class SecondProcess:
 
     def __init__(self, folder: Path, plan: Plan) -> None:
         """Start it. Raises OSError if that fails."""
-        from splitbrain.experiments.checkers.linearizable.workers import Workers  # here: a short run needs no process
+        from splitbrain.experiments.checkers.linearizable.workers import (
+            Workers,
+        )  # imported here: a short run needs no process
 
         with ExitStack() as stack:
-            self._completed, self._complete = os.pipe()  # a byte in it says that the journal is complete
+            self._completed, self._complete = os.pipe()  # a byte signals that the journal is complete
             stack.callback(os.close, self._completed)
             stack.callback(os.close, self._complete)
             workers = Workers[None](lambda _: self._judge(folder, plan), 1)
@@ -61,7 +63,7 @@ class SecondProcess:
             self._stack = stack.pop_all()
 
     def outcome(self) -> Outcome | None:
-        """Say that the journal is complete, and wait until the run is sealed and judged; None if that failed."""
+        """Signal that the journal is complete, and wait until the run is finalised and judged; None if that failed."""
         os.write(self._complete, b"!")
         release_last_run()  # judging needs that memory
         with suppress(OSError):
@@ -80,9 +82,9 @@ class SecondProcess:
             signal.signal(number, signal.SIG_IGN)  # an interrupted run is judged too
         tempfile.tempdir = str(folder / JOURNALS)  # this process is killed in the end, and that folder is removed
         import_module("numpy")  # while there is time; most metrics need it
-        onlookers = StreamingCheckers(plan)
-        recording = finalise_growing(folder, plan, onlookers.follow, may_grow=self._may_grow)
-        return Outcome(judge_run(plan, recording, known=onlookers.verdicts()), effects_of(plan, recording))
+        checkers = StreamingCheckers(plan)
+        recording = finalise_growing(folder, plan, checkers.follow, may_grow=self._may_grow)
+        return Outcome(judge_run(plan, recording, known=checkers.verdicts()), effects_of(plan, recording))
 
     def _may_grow(self) -> bool:
         return not select.select([self._completed], [], [], POLL_S)[0]

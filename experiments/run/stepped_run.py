@@ -59,7 +59,7 @@ class SteppedRun:
         self._messages = Journal(None, host="sim", origin_ns=0) if setup.record in WITH_MESSAGES else None
         self.loop = loop_of(setup, self._journal, controller, watched=False, messages=self._messages)
         self.simulator = Simulator(self.loop, controller)
-        self.error: BaseException | None = None  # what has ended the run in the middle of a step
+        self.error: BaseException | None = None  # the error that ended the run in the middle of a step
         self._control = SimControl(self.loop)
         self._early_calls: list[Due] = []  # scheduled while the controller waited for the steady state
         self._indexes: dict[int, int] = {}  # added injection -> the index of its step in the plan
@@ -69,7 +69,7 @@ class SteppedRun:
 
     @contextmanager
     def advancing(self) -> Iterator[None]:
-        """Inside this, an error ends the run, and is raised as `splitbrain.run` raises it."""
+        """A context in which an error ends the run, and is raised as `splitbrain.run` raises it."""
         began_s = time.monotonic()
         try:
             yield

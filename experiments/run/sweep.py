@@ -35,7 +35,7 @@ class Axis(NamedTuple):
 
 
 class Sweep(msgspec.Struct, frozen=True, kw_only=True):
-    """All plans of a grid. The name is made from them, so that the same sweep goes on where it stopped."""
+    """All plans of a grid. The name is their hash, so that the same sweep resumes where it stopped."""
 
     name: str
     plans: tuple[Plan, ...]
@@ -44,7 +44,7 @@ class Sweep(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Row(msgspec.Struct, frozen=True, kw_only=True):
-    """One run of a sweep: its place in the grid and its result."""
+    """One run of a sweep: its point in the grid and its result."""
 
     plan: Plan
     summary: Summary | None
@@ -75,13 +75,13 @@ def plan_sweep(path: Path, axes: Sequence[Axis], *, sets: Mapping[str, str], fab
     plans: list[Plan] = []
     specs: list[Spec] = []
     for number, values in enumerate(product(*(axis.values for axis in axes)), start=1):
-        place = {axis.path: value for axis, value in zip(axes, values, strict=True)}
-        specs.append(load_spec(path, {**sets, **place}, fabric=fabric))
+        point_values = {axis.path: value for axis, value in zip(axes, values, strict=True)}
+        specs.append(load_spec(path, {**sets, **point_values}, fabric=fabric))
         for plan in unfold(specs[-1], fabric=fabric):
-            plans.append(msgspec.structs.replace(plan, matrix={**plan.matrix, **place}))
-        in_all = len(plans) * count // number  # estimated from the first point: each has about as many
-        if in_all > MAX_RUNS:
-            raise BadRequest(f"the grid makes {in_all:,} runs; {MAX_RUNS:,} are allowed")
+            plans.append(msgspec.structs.replace(plan, matrix={**plan.matrix, **point_values}))
+        total = len(plans) * count // number  # estimated from the first point: each has about as many
+        if total > MAX_RUNS:
+            raise BadRequest(f"the grid makes {total:,} runs; {MAX_RUNS:,} are allowed")
     digest = blake2b(b"".join(map(encode, plans)), digest_size=4).hexdigest()
     return Sweep(name=f"s{digest}", plans=tuple(plans), source=path.read_bytes(), warnings=_idle_in_all(specs))
 
@@ -94,15 +94,15 @@ def _idle_in_all(specs: Sequence[Spec]) -> tuple[Problem, ...]:
 
 
 def run_sweep(sweep: Sweep, store: Path, *, address: str | None, told: Callable[[int, int, Row], None]) -> list[Row]:
-    """Run what no earlier try has finished. A point that fails is a row without a summary, and loses no other.
+    """Run the plans that no earlier attempt finished. A failed run is a row without a summary; the others go on.
 
     Args:
-        told: called with (rows so far, rows in all, the newest row).
+        told: called with (rows so far, total rows, the newest row).
     """
     rows = dict(_finished_before(sweep, store))
-    left = [place for place in range(len(sweep.plans)) if place not in rows]
+    remaining = [index for index in range(len(sweep.plans)) if index not in rows]
     batch = Batch(
-        plans=[sweep.plans[place] for place in left],
+        plans=[sweep.plans[index] for index in remaining],
         store=store,
         group=sweep.name,
         source=sweep.source,
@@ -110,17 +110,17 @@ def run_sweep(sweep: Sweep, store: Path, *, address: str | None, told: Callable[
         keep_going=True,
         group_size=len(sweep.plans),
     )
-    for number, ended in run_batch(batch, unwatched) if left else ():
-        place = left[number]
-        rows[place] = _row(sweep.plans[place], ended)
-        told(len(rows), len(sweep.plans), rows[place])
+    for number, ended in run_batch(batch, unwatched) if remaining else ():
+        index = remaining[number]
+        rows[index] = _row(sweep.plans[index], ended)
+        told(len(rows), len(sweep.plans), rows[index])
         if isinstance(ended, Finished) and ended.summary.interrupted:
             raise KeyboardInterrupt
-    return [rows[place] for place in range(len(sweep.plans))]
+    return [rows[index] for index in range(len(sweep.plans))]
 
 
 def write_parquet(sweep: Sweep, rows: Sequence[Row], store: Path) -> Path:
-    """Write one row per run: its place in the grid, whether it is ok, and all its metrics. Returns the file."""
+    """Write one row per run: its point in the grid, whether it is ok, and all its metrics. Returns the file."""
     path = (store / f"{sweep.name}.parquet").absolute()
     try:
         write_rows(path, [_flat(row) for row in rows])
@@ -130,7 +130,7 @@ def write_parquet(sweep: Sweep, rows: Sequence[Row], store: Path) -> Path:
 
 
 def write_plan(sweep: Sweep, store: Path) -> None:
-    """Keep what is swept beside the runs, so that a reader of the Parquet file can repeat it."""
+    """Save the swept experiment file next to the runs, so that a reader of the Parquet file can repeat it."""
     try:
         store.mkdir(parents=True, exist_ok=True)
         write_atomically(store / f"{sweep.name}.yaml", sweep.source)
@@ -144,7 +144,7 @@ class PointRow(NamedTuple):
     place: dict[str, str]
     runs: int
     ok: int
-    medians: dict[str, float]  # of the metrics asked for, over the runs that have them
+    medians: dict[str, float]  # of the requested metrics, over the runs that have them
 
 
 def summarised(rows: Sequence[Row], metrics: Sequence[str]) -> Iterator[PointRow]:
@@ -152,30 +152,30 @@ def summarised(rows: Sequence[Row], metrics: Sequence[str]) -> Iterator[PointRow
     by_point: dict[tuple[tuple[str, str], ...], list[Row]] = {}
     for row in rows:
         by_point.setdefault(tuple(place_of(row.plan).items()), []).append(row)
-    for place, together in by_point.items():
-        done = [row.summary for row in together if row.summary is not None]
+    for point, point_rows in by_point.items():
+        done = [row.summary for row in point_rows if row.summary is not None]
         medians = {}
         for name in metrics:
             values = [summary.metrics[name] for summary in done if name in summary.metrics]
             if values:
                 medians[name] = median(values)
-        yield PointRow(dict(place), len(together), sum(summary.ok for summary in done), medians)
+        yield PointRow(dict(point), len(point_rows), sum(summary.ok for summary in done), medians)
 
 
 def place_of(plan: Plan) -> dict[str, str]:
-    """A run's place in the grid: its variant, and the values on each axis."""
-    place = {"variant": plan.variant} if plan.variant else {}
-    return place | {path: str(value) for path, value in plan.matrix.items()}
+    """A run's point in the grid: its variant, and the values on each axis."""
+    point = {"variant": plan.variant} if plan.variant else {}
+    return point | {path: str(value) for path, value in plan.matrix.items()}
 
 
 def _finished_before(sweep: Sweep, store: Path) -> Iterator[tuple[int, Row]]:
     """Rows whose runs are complete in the store. Raises StoreError if a run of the sweep is damaged."""
-    places = {encode(plan): place for place, plan in enumerate(sweep.plans)}
+    indexes = {encode(plan): index for index, plan in enumerate(sweep.plans)}
     for entry in entries(store):
         if entry.group == sweep.name and (run := open_run(store / entry.folder)).state == "complete":
-            place = places.get(encode(run.plan))
-            if place is not None:
-                yield place, Row(plan=run.plan, summary=run.summary)
+            index = indexes.get(encode(run.plan))
+            if index is not None:
+                yield index, Row(plan=run.plan, summary=run.summary)
 
 
 def _row(plan: Plan, ended: Ended | Finished | Exception) -> Row:

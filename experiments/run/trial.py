@@ -40,7 +40,7 @@ CRASHED = "no handler fails"
 
 
 MOST_BULKS = 800
-"""Bulks of `splitbrain.cluster.sim.digest.BULK` steps after which a hunt cuts a run off: a mutant may do too much."""
+"""Batches of `digest.BULK` steps after which a hunt cuts a run off, since a mutant may cause endless work."""
 
 
 class SeveralRuns(ValueError):
@@ -52,7 +52,7 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True):
 
     violated: frozenset[str]  # checkers that found it invalid, and lines of `expect:` that don't hold
     reasons: dict[str, str]  # for each of them what broke, in a sentence
-    digest: str | None  # None if it was not asked for
+    digest: str | None  # None if it was not requested
     wall_s: float
     faults: int  # injected
     messages: int  # delivered
@@ -74,7 +74,7 @@ class Ran(msgspec.Struct, frozen=True, kw_only=True):
     messages: int
     entries: int
     failure: Exception | None = None  # what a node's code raised, which ended the run
-    failed: str = ""  # the same in words: what, and on which node, when, in which handler
+    failed: str = ""  # its description, with the node, the time and the handler
     ended_ns: int  # when the run came to its end
     is_cut_off: bool = False  # it took too many steps
 
@@ -84,12 +84,12 @@ def try_document(document: Mapping[str, Any], seed: int | None = None, *, with_d
 
     Args:
         document: an experiment file as YAML reads it.
-        seed: in place of the document's.
+        seed: overrides the document's.
         with_digest: also make the digest of all that happened, which takes about a seventh of the time.
 
     Raises:
-        splitbrain.experiments.spec.InvalidFile: it is no experiment.
-        SeveralRuns: it is more than one.
+        splitbrain.experiments.spec.InvalidFile: it is not a valid experiment.
+        SeveralRuns: it describes more than one run.
     """
     return try_plan(plan_of(document, seed), with_digest=with_digest)
 
@@ -109,7 +109,7 @@ def plan_of_drawn(document: Mapping[str, Any], file: Any = None) -> Plan:
     Args:
         file: the document's model, if it was made before.
 
-    Raises: Unreadable if it is no experiment all the same.
+    Raises: Unreadable if the document is invalid nevertheless.
     """
     point = Point(variant=None, matrix={}, params={}, file=file or file_model().model_validate(document))
     (plan,) = unfold(Spec(path=Path(DOCUMENT), points=(point,)), fabric="sim")
@@ -120,7 +120,7 @@ def try_plan(plan: Plan, *, with_digest: bool = True, sometimes: Sequence[str] =
     """Run a plan once and judge it.
 
     Args:
-        sometimes: lines such as an expectation's; those that hold of this run are its `met`.
+        sometimes: lines in the syntax of expectations; those that hold are listed in `Trial.met`.
 
     An exception in a node's code ends the run and counts as a violation of `CRASHED`. The run so far is checked too,
     because a violation often makes code fail a little later.
@@ -210,9 +210,11 @@ def _verdicts(plan: Plan, recording: Recording) -> dict[str, Verdict]:
 
 def _violations(plan: Plan, recording: Recording, verdicts: Mapping[str, Verdict]) -> dict[str, str]:
     named = named_checkers(plan)
-    found = {name: verdict.reason for name, verdict in verdicts.items() if verdict.valid is False and name not in named}
+    invalid = {
+        name: verdict.reason for name, verdict in verdicts.items() if verdict.valid is False and name not in named
+    }
     unmet = judged_lines(plan.expect, recording, verdicts).items()
-    return found | {text: f"{text}: it was {value}" for text, (holds, value) in unmet if holds is False}
+    return invalid | {text: f"{text}: it was {value}" for text, (holds, value) in unmet if holds is False}
 
 
 def judged_lines(
@@ -227,7 +229,7 @@ def judged_lines(
         metrics = measure(recording)
     elif references:
         counted = after_warm_up(recording)
-        unsent = [one for one in recording.abandoned if one.intended_ns >= recording.warm_up_ns]
+        unsent = [operation for operation in recording.abandoned if operation.intended_ns >= recording.warm_up_ns]
         sample = Sample(recording, counted, unsent)
         metrics = {reference.name: METRICS[reference.name].of(sample) for reference in references}
     return {text: expect.judge(line, metrics, verdicts) for text, line in lines.items()}

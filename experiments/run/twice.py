@@ -36,12 +36,12 @@ class Twice(msgspec.Struct, frozen=True, kw_only=True):
     digests: tuple[str, str]
     shared: int | None = None  # how many events the two runs have in common before they diverge
     node: str | None = None  # the node that made the first event that differs
-    line: str | None = None  # the code that asked for it
+    line: str | None = None  # the line of code that caused it
     one: str | None = None  # that event in the first run, in words
     other: str | None = None
 
     def words(self) -> str:
-        """For people to read."""
+        """The result as text."""
         if self.same:
             return f"twice the same: {self.digests[0]}"
         if self.shared is None:
@@ -64,14 +64,14 @@ def run_twice(plan: Plan) -> Twice:
             (folder / CODE).write_bytes(code)
         processes = [_start(folder, hash_seed, before) for hash_seed, before in RUNS_BEFORE.items()]
         try:
-            one, other = [_digest(process) for process in processes]
+            first, second = [_digest(process) for process in processes]
         finally:
-            for process in processes:  # neither outlasts an interrupt, or the other's failure
+            for process in processes:  # neither may outlive an interrupt or the other's failure
                 process.kill()
                 process.wait()
         traces = [folder / f"{hash_seed}.trace" for hash_seed in RUNS_BEFORE]
         parting = first_parting(*traces) if all(map(Path.exists, traces)) else None  # a fabric need not write one
-    return _compared(plan, (one, other), parting)
+    return _compared(plan, (first, second), parting)
 
 
 def _start(folder: Path, hash_seed: str, before: int) -> "subprocess.Popen[str]":
@@ -118,11 +118,11 @@ def _words(line: TraceLine | None, name: Callable[[NodeId], str]) -> str:
 
 def main(plan: str, trace: str, before: str) -> None:
     """Run the plan `before` times, then once more; write that run's trace and print its digest."""
-    wanted = plans.decode(Path(plan).read_bytes())
+    decoded = plans.decode(Path(plan).read_bytes())
     with running_code_of(Path(plan).parent, say=lambda _: None):
         for _ in range(int(before)):
-            _run(wanted, None)
-        print(_run(wanted, Path(trace)))
+            _run(decoded, None)
+        print(_run(decoded, Path(trace)))
 
 
 def _run(plan: Plan, trace: Path | None) -> str | None:

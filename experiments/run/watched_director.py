@@ -1,7 +1,7 @@
 """A director between a fabric and the chaos controller, which can also describe the cluster's state at any moment.
 
-It passes on only the events that the controller watches, so that a run is the same with it and without. Its scenes are
-reported with the run's progress; see `splitbrain.cluster.director.Director`.
+It passes on only the events that the controller watches, so that a run is the same with it and without. Its snapshots
+are reported with the run's progress; see `splitbrain.cluster.director.Director`.
 """
 
 from collections.abc import Callable, Collection, Mapping
@@ -29,8 +29,8 @@ WATCHED: tuple[type[Event], ...] = (
     FaultInjected,
     FaultHealed,
 )
-SERVERS_SHOWN = 64  # servers that a scene lists one by one
-LINKS_SHOWN = 16  # servers whose links to each other a scene lists
+SERVERS_SHOWN = 64  # servers that a snapshot lists individually
+LINKS_SHOWN = 16  # servers whose links to each other a snapshot lists
 
 
 class NodeView(msgspec.Struct, frozen=True):
@@ -91,7 +91,7 @@ class WatchedDirector(Director):
 
     @property
     def acts_on(self) -> tuple[type[Event], ...] | None:
-        """See `splitbrain.cluster.director.Director`: what the director itself watches."""
+        """Only the events that the wrapped director watches."""
         return None if self._wanted is None else tuple(self._wanted)
 
     @property
@@ -177,16 +177,16 @@ class WatchedDirector(Director):
     def _links(self) -> dict[tuple[str, str], LinkState]:
         """The directed links between servers that a rule affects, each with the state of its worst rule."""
         shown = set(self._topology.servers[:LINKS_SHOWN])
-        found: dict[tuple[str, str], LinkState] = {}
+        states: dict[tuple[str, str], LinkState] = {}
         order = ("cut", "lossy", "slow", "troubled")
         for rule in self._control.rules() if self._control is not None else ():
             state, name = link_state(rule), self._topology.name
             for source in shown.intersection(rule.sources):
                 for target in shown.intersection(rule.targets) - {source}:
                     link = (name(source), name(target))
-                    if link not in found or order.index(state) < order.index(found[link]):
-                        found[link] = state
-        return found
+                    if link not in states or order.index(state) < order.index(states[link]):
+                        states[link] = state
+        return states
 
 
 def link_state(rule: LinkRule) -> LinkState:

@@ -26,13 +26,13 @@ def failing_run_of(file: Path | None, mutant: str | None, store: Path, told: Cal
     Raises: BadRequest if the mutant is not found; splitbrain.experiments.spec.InvalidFile.
     """
     if mutant is not None:
-        file = _found(file or _experiment_for(mutant), mutant, store, told)
+        file = _hunt_counterexample(file or _experiment_for(mutant), mutant, store, told)
     assert file is not None, "the command asks for one of them"
     document: Document = read_extended(file).plain()
     return document
 
 
-def _found(file: Path, mutant: str, store: Path, told: Callable[[str], None]) -> Path:
+def _hunt_counterexample(file: Path, mutant: str, store: Path, told: Callable[[str], None]) -> Path:
     """Hunt the mutant, and return the path of the counterexample."""
 
     def now_and_then(progress: Progress) -> None:

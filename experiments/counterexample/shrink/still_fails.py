@@ -84,7 +84,7 @@ class StillFails:
         self._budget_runs = budget_runs
         self._try = try_document
         self._watch = watch
-        self._known: dict[str, bool] = {}
+        self._cache: dict[str, bool] = {}
 
     @property
     def left(self) -> int:
@@ -93,9 +93,9 @@ class StillFails:
 
     def __call__(self, document: Document) -> bool:
         """Whether it shows the violation. Raises OutOfBudget."""
-        result = self._known.get(key := text(document))
+        result = self._cache.get(key := text(document))
         if result is None:
-            result = self._known[key] = self._shows(document)
+            result = self._cache[key] = self._shows(document)
         return result
 
     def _shows(self, document: Document) -> bool:
