@@ -90,7 +90,7 @@ class Checker(NamedTuple):
         return self.of_run is None or self.reads_files
 
 
-def parted(name: str) -> tuple[str, str | None]:
+def split_check_name(name: str) -> tuple[str, str | None]:
     """Split `CHECKER of SERVICE` into the checker's name and the service, which is None for the whole run."""
     checker, _, service = name.partition(" of ")
     return checker, service or None

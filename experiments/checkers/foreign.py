@@ -40,7 +40,7 @@ OF_TRANSACTIONS = (
 OF_LOGS = "kafka"  # the model whose transactions send records and poll them
 OF_KEYS = "linearizable"  # the model `kv`, for which transactions are split into their steps
 OF_LEVELS = ("list-append", "rw-register", "predicate")  # models that are judged by a level of isolation
-RUNGS = ("consistency", "keeps", "breaks", "ladder", "broken_by", "counts")  # the fields on levels in `--json`
+LEVEL_FIELDS = ("consistency", "keeps", "breaks", "ladder", "broken_by", "counts")  # the fields on levels in `--json`
 SHOWN = 40  # the longest `--initial` value that a note suggests, in characters
 UNSAID: Any = object()
 """No initial value was given."""
@@ -77,7 +77,7 @@ def judge(history: Columns, model: str, options: Options) -> Verdict:
     if options.within_ns is not None and model not in (timed := with_bound()):
         raise UnusableModel(f"--within goes with {' and '.join(timed)}; {model} has no time bound")
     if ".py:" not in model:
-        history = in_plain_words(history)
+        history = with_normalised_functions(history)
     if model == "sequential":
         _refuse_initial_by_key(history, model, options.initial)
     if model in INVARIANTS:
@@ -174,7 +174,7 @@ def _is_micro_operation(item: Any) -> bool:
     )
 
 
-def in_plain_words(history: Columns) -> Columns:
+def with_normalised_functions(history: Columns) -> Columns:
     """The history with normalised function names: `READ` becomes read, `compareAndSet` compare-and-set."""
     return replace(history, functions=tuple(map(plain, history.functions)))
 
@@ -183,7 +183,9 @@ def document(verdict: Verdict, model: str, *, operations: int, wall_s: float) ->
     """The flat object that `--json` prints."""
     anomalies = verdict.evidence.get("anomalies", {})
     levels = {
-        name: verdict.evidence[name] for name in RUNGS if "keeps" in verdict.evidence and name in verdict.evidence
+        name: verdict.evidence[name]
+        for name in LEVEL_FIELDS
+        if "keeps" in verdict.evidence and name in verdict.evidence
     }
     return {
         "valid": verdict.valid,

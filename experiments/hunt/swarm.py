@@ -19,7 +19,7 @@ from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.fabric_table import SIMULATOR
 from splitbrain.cluster.streams import stream
 from splitbrain.experiments import expect
-from splitbrain.experiments.checkers.checker import parted
+from splitbrain.experiments.checkers.checker import split_check_name
 from splitbrain.experiments.checkers.internal.recovery_phase import WITHIN_NS
 from splitbrain.experiments.counterexample.document_services import parties, server_names
 from splitbrain.experiments.counterexample.shrink.paths import Path as Place
@@ -166,7 +166,9 @@ def _missing_calm_ns(file: Any) -> int:
     if "calm" in file.hunt.model_fields_set:
         return 0
     checks = checks_of(file).items()
-    bounds_ns = [options.get("within", WITHIN_NS) for name, options in checks if parted(name)[0] in OF_THE_CALM]
+    bounds_ns = [
+        options.get("within", WITHIN_NS) for name, options in checks if split_check_name(name)[0] in OF_THE_CALM
+    ]
     return CALM_BOUNDS * max(bounds_ns, default=0)
 
 

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from splitbrain.actors.events.groups import OfGroup
 from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.checkers.checker import parted
+from splitbrain.experiments.checkers.checker import split_check_name
 from splitbrain.experiments.checkers.needs import verdict_of
 from splitbrain.experiments.checkers.verdict import Verdict, worst_of
 from splitbrain.experiments.recording import Recording
@@ -53,7 +53,7 @@ def verdicts_of(
         views = by_service(run) if any(map(_reads_services, names)) else {}
     verdicts = {}
     for name in names:
-        checker, service = parted(name)
+        checker, service = split_check_name(name)
         if service is not None:
             bound = {checker: run.within_ns[name]} if name in run.within_ns else {}
             view = replace(views.get(service, run), within_ns=run.within_ns | bound)
@@ -73,7 +73,7 @@ def verdicts_of(
 
 def needs_own_model(name: str, run: Recording, views: Mapping[str, Recording]) -> bool:
     """Whether a checker would load a user-defined model for a stored run that is not trusted."""
-    checker, service = parted(name)
+    checker, service = split_check_name(name)
     return checker == "linearizable" and bool(views.get(service or "", run).untrusted_models)
 
 
@@ -86,7 +86,7 @@ def stored_verdict(name: str, run: Recording) -> Verdict:
 
 def _reads_services(name: str) -> bool:
     """Whether a checker judges each service alone: the file names one, or it reads events and not operations."""
-    checker, service = parted(name)
+    checker, service = split_check_name(name)
     return service is not None or not CHECKERS[checker].models
 
 

@@ -9,7 +9,7 @@ from splitbrain.actors.events.regions import ChangeHeld, RegionMarked
 from splitbrain.actors.history import Operation
 from splitbrain.actors.message import NodeId
 from splitbrain.cluster.journal import NodeStarted, NodeStopped
-from splitbrain.experiments.checkers.final_state.carts import Fates, fates_of, missing_in, read_too_soon
+from splitbrain.experiments.checkers.final_state.carts import CartOutcomes, cart_outcomes, missing_in, read_too_soon
 from splitbrain.experiments.checkers.final_state.delays import REGIONS_SETTLE
 from splitbrain.experiments.metrics.delays import delay_ms
 from splitbrain.experiments.metrics.failovers import outages, recoveries_ns
@@ -29,16 +29,16 @@ def _carts(sample: Sample) -> list[Sequence[Operation]]:
 
 
 def _versions_max(sample: Sample) -> float | None:
-    return max((fates.versions for fates in map(fates_of, _carts(sample)) if fates is not None), default=None)
+    return max((fates.versions for fates in map(cart_outcomes, _carts(sample)) if fates is not None), default=None)
 
 
-def _certain(items: Callable[[Fates], list[tuple[str, Any]]]) -> Callable[[Sample], float | None]:
+def _certain(items: Callable[[CartOutcomes], list[tuple[str, Any]]]) -> Callable[[Sample], float | None]:
     """A metric that counts the items with an anomaly; no value if the last reads came too soon for `carts-kept`."""
 
     def measure(sample: Sample) -> float | None:
         run, counts, uncertain = sample.recording, list[int | None](), 0
         for operations in _carts(sample):
-            fates = fates_of(operations)
+            fates = cart_outcomes(operations)
             if fates is None or not (anomalous := items(fates)):
                 counts.append(None if fates is None else 0)
                 continue

@@ -5,7 +5,7 @@ from typing import NamedTuple
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.checkers.checker import parted
+from splitbrain.experiments.checkers.checker import split_check_name
 from splitbrain.experiments.checkers.final_state.write_anomalies import seen_by, value_of
 from splitbrain.experiments.checkers.old_verdicts import services_in, violations_in
 from splitbrain.experiments.checkers.verdict import Verdict
@@ -85,7 +85,7 @@ def _services(source: Source, check: str, verdict: Verdict) -> set[str]:
     """The services that a verdict is about; all, if it names none."""
     services = set(source.recording.topology.services)
     named = verdict.violations[0].services if verdict.violations else services_in(verdict.evidence)
-    return services.intersection([parted(check)[1]]) or services.intersection(named) or services
+    return services.intersection([split_check_name(check)[1]]) or services.intersection(named) or services
 
 
 def _as_judged(source: Source, check: str, services: Collection[str]) -> Source:
@@ -93,7 +93,7 @@ def _as_judged(source: Source, check: str, services: Collection[str]) -> Source:
 
     A checker numbers only the operations that it is given, unless it reads a long history from its file.
     """
-    run, checker = source.recording, CHECKERS.get(parted(check)[0])
+    run, checker = source.recording, CHECKERS.get(split_check_name(check)[0])
     clients = [node for node in run.topology.clients if run.topology.service_of(node) in services]
     if len(clients) == len(run.topology.clients):
         return source

@@ -11,7 +11,7 @@ import msgspec
 
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.checkers import CHECKERS, foreign, one_client
-from splitbrain.experiments.checkers.checker import parted
+from splitbrain.experiments.checkers.checker import split_check_name
 from splitbrain.experiments.checkers.columns import Columns, Ints, columns_of
 from splitbrain.experiments.checkers.foreign import Options
 from splitbrain.experiments.checkers.linearizable.models import BadOperation
@@ -93,7 +93,7 @@ def _bounded(plan: Plan, recording: Recording, within_ns: int | None) -> Recordi
     if within_ns is None:
         return recording
     names = dict.fromkeys((*plan.check, *named_checkers(plan)))
-    timed = [name for name in names if CHECKERS[parted(name)[0]].within_ns is not None]
+    timed = [name for name in names if CHECKERS[split_check_name(name)[0]].within_ns is not None]
     if not timed:
         others = " or ".join(f"--model {name}" for name in foreign.with_bound())
         raise BadRequest(f"--within: no checker of this run has a time bound; add {others}")

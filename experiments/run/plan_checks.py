@@ -10,7 +10,7 @@ from splitbrain.chaos.schedule import Step, every_step, fault_of
 from splitbrain.cluster.models.latency import profile_names, profile_of
 from splitbrain.experiments import expect
 from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.checkers.checker import parted
+from splitbrain.experiments.checkers.checker import split_check_name
 from splitbrain.experiments.checkers.linearizable.models import model_named
 from splitbrain.experiments.judge import named_checkers
 from splitbrain.experiments.near_words import did_you_mean
@@ -122,6 +122,6 @@ def _checks_and_claims(plan: Plan) -> Iterator[str]:
 
 
 def _unknown_checkers(names: Iterable[str]) -> Iterator[str]:
-    for name in (parted(check)[0] for check in names):
+    for name in (split_check_name(check)[0] for check in names):
         if name not in CHECKERS:
             yield f"there is no checker {name!r}; {did_you_mean(name, CHECKERS)}"

@@ -13,7 +13,7 @@ from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.own_class import NoSuchClass
 from splitbrain.experiments import expect
 from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.checkers.checker import parted
+from splitbrain.experiments.checkers.checker import split_check_name
 from splitbrain.experiments.checkers.linearizable.models import MODELS, UnusableModel, model_named
 from splitbrain.experiments.expect.grammar import Number
 from splitbrain.experiments.metrics import METRICS
@@ -162,7 +162,7 @@ def _check_understands(path: Path, checker: str, file: ExperimentFile) -> Iterat
 
 def _known_checker(path: Path, name: str, file: ExperimentFile) -> Iterator[Finding]:
     """Check that a checker exists, and so does the service in `CHECKER of SERVICE`."""
-    checker, service = parted(name)
+    checker, service = split_check_name(name)
     if checker not in CHECKERS:
         yield path, f"there is no checker {checker!r}; {did_you_mean(checker, CHECKERS)}"
     if service is not None and service not in placed(file):
@@ -206,7 +206,7 @@ def _unrecorded(file: ExperimentFile) -> Iterator[Finding]:
     kinds = [system.kind for system in systems_of(file).values()]
     left_out = {event for kind in kinds for event in set(kind.events).difference(recorded_events(kind, file.record))}
     for number, name in enumerate(checks_of(file)):
-        checker = CHECKERS.get(parted(name)[0])
+        checker = CHECKERS.get(split_check_name(name)[0])
         if checker is not None and left_out.intersection(checker.events):
             yield ("check", number), f"{name} reads more events than record: history keeps; take record: events"
 

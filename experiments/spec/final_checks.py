@@ -6,7 +6,7 @@ from itertools import islice
 from splitbrain.actors.workload import Call
 from splitbrain.cluster.own_class import frame_in_own
 from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.checkers.checker import parted
+from splitbrain.experiments.checkers.checker import split_check_name
 from splitbrain.experiments.spec.limits import MAX_FINAL_READS
 from splitbrain.experiments.spec.models import ExperimentFile, checks_of
 from splitbrain.experiments.spec.name_checks import functions_of
@@ -62,7 +62,7 @@ def odd_final(file: ExperimentFile) -> Iterator[Finding]:
                 workload.path,
                 f"{short_name(workload.name)} has no final calls, so none of its keys gets a final read",
             )
-    if not any(CHECKERS[parted(name)[0]].reads_the_end for name in checks_of(file)):
+    if not any(CHECKERS[split_check_name(name)[0]].reads_the_end for name in checks_of(file)):
         return
     for system in systems_of(file).values():
         needed_ns = max(system.kind.settle_times(system.settings, file.duration))

@@ -9,7 +9,7 @@ from splitbrain.actors.settings import file_key
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.experiments import expect
 from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.checkers.checker import parted
+from splitbrain.experiments.checkers.checker import split_check_name
 from splitbrain.experiments.checkers.final_state.delays import SETTLE_NS
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plurals import counted
@@ -171,7 +171,7 @@ def _inapplicable_checkers(file: ExperimentFile) -> Iterator[Oddity]:
     systems, lines = systems_of(file), enumerate(map(expect.parse, file.expect))
     named: list[tuple[Path, str]] = [(("check", number), name) for number, name in enumerate(checks_of(file))]
     named += [(("expect", number), line.checker) for number, line in lines if line.checker and not line.variants]
-    for path, (name, service) in ((path, parted(name)) for path, name in named):
+    for path, (name, service) in ((path, split_check_name(name)) for path, name in named):
         judged = [systems[service]] if service in systems else list(systems.values())
         checker = CHECKERS[name]
         if not any(checker.is_told(system.kind.events) for system in judged):

@@ -14,7 +14,7 @@ from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording.pending_work import Span, faults_in, settle_times_in
 
 
-class Fates(NamedTuple):
+class CartOutcomes(NamedTuple):
     """The final state of all cart items, by the last read of each cart. Each item is (cart, item)."""
 
     certain: int  # the number of items with an acknowledged add and no attempt to remove them
@@ -25,7 +25,7 @@ class Fates(NamedTuple):
     versions: int  # the largest number of versions of one cart
 
 
-def fates_of(history: Iterable[Operation]) -> Fates | None:
+def cart_outcomes(history: Iterable[Operation]) -> CartOutcomes | None:
     """The final state of the items; None if no cart was read."""
     last: dict[str, Operation] = {}
     changes: dict[str, list[Operation]] = defaultdict(list)
@@ -38,7 +38,7 @@ def fates_of(history: Iterable[Operation]) -> Fates | None:
             last[operation.key] = operation
     if not last:
         return None
-    outcomes = Fates(0, [], [], [], [], 0)
+    outcomes = CartOutcomes(0, [], [], [], [], 0)
     for key, read in last.items():
         versions: Any = read.result
         present = _items(read)
@@ -135,7 +135,7 @@ def carts_kept(
         settle: how long work may continue after a write, and after a fault.
     """
     refuse_unknown(history, (("add",), ("remove",), ("read",)), "carts-kept")
-    outcomes = fates_of(history)
+    outcomes = cart_outcomes(history)
     if outcomes is None:
         return verdict_of({}, checked=0, method="the last read of each cart", unknown="nobody read a cart")
     anomalies = {

@@ -27,7 +27,7 @@ TOO_SOON = LACKING + (
 )
 NO_MESSAGE = "no message was acknowledged before the last read"
 
-Place: TypeAlias = tuple[str, str]
+LogPartition: TypeAlias = tuple[str, str]
 """(log, partition)"""
 
 
@@ -135,10 +135,10 @@ def _has_backlog(run: Recording, read_ns: int) -> bool:
     )
 
 
-def _ends(run: Recording, read_ns: int) -> dict[Place, int]:
+def _ends(run: Recording, read_ns: int) -> dict[LogPartition, int]:
     """The offset after the last acknowledged record of each partition. Answers need not come in order of offsets."""
-    offsets: dict[Place, set[int]] = defaultdict(set)
-    appends: dict[int, tuple[Place, int]] = {}  # process -> (partition, number of records)
+    offsets: dict[LogPartition, set[int]] = defaultdict(set)
+    appends: dict[int, tuple[LogPartition, int]] = {}  # process -> (partition, number of records)
     for observed in _until(run, read_ns, CallBegan, CallEnded):
         match observed.event:
             case CallBegan(process, function="append", service=log, key=key, value=(*_, tuple(), tuple(records))):
@@ -153,9 +153,9 @@ def _ends(run: Recording, read_ns: int) -> dict[Place, int]:
     return {partition: max(taken, default=-1) + 1 for partition, taken in offsets.items()}
 
 
-def _fetched(run: Recording, read_ns: int, groups: dict[str, str]) -> dict[Place, dict[str, int]]:
+def _fetched(run: Recording, read_ns: int, groups: dict[str, str]) -> dict[LogPartition, dict[str, int]]:
     """The offset of each group's last fetch, by partition. Fetches by a member that lost the partition are ignored."""
-    fetched: dict[Place, dict[str, int]] = defaultdict(dict)
+    fetched: dict[LogPartition, dict[str, int]] = defaultdict(dict)
     holders: dict[tuple[str, str], tuple[int, NodeId]] = {}  # (group, partition) -> (since which generation, member)
     attends: dict[int, str] = {}  # process -> its group
     for observed in _until(run, read_ns, CallBegan, CallEnded):

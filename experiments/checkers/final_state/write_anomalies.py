@@ -19,7 +19,7 @@ from splitbrain.experiments.recording.long_history import by_key
 
 WRITES = ("put", "delete")
 JUDGED = ("get", *WRITES)
-YOUNG_NS = SettleTimes().after_write_ns  # how long a write may take to reach its replicas
+IN_FLIGHT_NS = SettleTimes().after_write_ns  # how long a write may take to reach its replicas
 
 
 class Finding(NamedTuple):
@@ -112,9 +112,8 @@ class KeyHistory:
         repeated = (
             operation for operation in self.writes if operation.process in resent and _is_resent(operation, resent)
         )
-        self.several = {
-            value_of(operation) for operation in repeated if operation.function == "put"
-        }  # may stand for several events
+        # A resent put may have been carried out twice, so its value may stand for several events.
+        self.several = {value_of(operation) for operation in repeated if operation.function == "put"}
         self.replacements = Replacements(self.writes)
 
     def stale(self) -> list[Finding]:
@@ -185,7 +184,7 @@ def _with_last_read(judged: Judged, key: KeyHistory) -> Judged:
     last, replacements = key.reads[-1], key.replacements
     shown, until_ns = shown_by(last), replacements.due_until_ns
     is_final = all(other.ended_ns is not None and other.ended_ns < last.invoke_ns for other in key.writes)
-    before_ns = last.invoke_ns if is_final else last.invoke_ns - YOUNG_NS
+    before_ns = last.invoke_ns if is_final else last.invoke_ns - IN_FLIGHT_NS
 
     def add(findings: list[Finding], value: Value, write: Operation | None) -> None:
         if write is not None and (write.ended_ns or write.invoke_ns) <= before_ns:

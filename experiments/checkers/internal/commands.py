@@ -30,7 +30,7 @@ from splitbrain.experiments.recording import Recording, of_kinds
 
 WITHIN_NS = 30_000_000_000  # after the command, and after the last fault
 
-HEARD_NS = 1_000_000_000  # a server that stays up this long after a command has forwarded or refused it
+RECEIVED_NS = 1_000_000_000  # a server that stays up this long after a command has forwarded or refused it
 
 SENT_ONCE = ("members", "transfer")  # other steps repeat their command, and a later copy may well be carried out
 
@@ -66,7 +66,7 @@ def commands(recording: Recording, *, within_ns: int = WITHIN_NS) -> Verdict:
         (except a dead one that the last command removed); unknown if they have not run that long, if there is no leader
         at the end, or if no command went to a system that reports their outcome.
     """
-    given = sum(1 for _ in of_kinds(recording.events, CommandGiven)) if tells_of_commands(recording) else 0
+    given = sum(1 for _ in of_kinds(recording.events, CommandGiven)) if reports_commands(recording) else 0
     if not given:
         return Verdict(valid="unknown", checked=0, reason="no command was given whose outcome a server would report")
     reports = chain(
@@ -194,7 +194,7 @@ def _was_received(recording: Recording, given_ns: int, gone: tuple[NodeId, ...])
     """
     down: set[NodeId] = set()
     for observed in of_kinds(recording.events, NodeStopped, NodeStarted):
-        if observed.time_ns > given_ns + HEARD_NS:
+        if observed.time_ns > given_ns + RECEIVED_NS:
             break
         if isinstance(observed.event, NodeStopped):
             down.add(observed.node)
@@ -255,7 +255,7 @@ def _without_the_removed(recording: Recording) -> Recording:
     return replace(recording, end_ns=end_ns, events=events, faults=faults)
 
 
-def tells_of_commands(recording: Recording) -> bool:
+def reports_commands(recording: Recording) -> bool:
     """Whether the system reports the end of a command; otherwise commands are not judged."""
     emitted = recording.system_events
     return emitted is None or CommandDone in emitted
@@ -266,7 +266,7 @@ def undone_commands(recording: Recording) -> Iterator[Undone]:
 
     A server may refuse a command that another one carries out, or that it carries out itself when it gets it again.
     """
-    if not tells_of_commands(recording):
+    if not reports_commands(recording):
         return
     given: dict[int, tuple[int, CommandGiven]] = {}
     done: set[int] = set()

@@ -223,7 +223,7 @@ def _cut_link(fault: FaultRecord, topology: Topology) -> frozenset[NodeId] | Non
 # completeness
 
 
-class Duty(NamedTuple):
+class RequiredDetection(NamedTuple):
     """A time span throughout which `observer` must consider the crashed `node` dead."""
 
     begin_ns: int
@@ -232,7 +232,7 @@ class Duty(NamedTuple):
     node: NodeId
 
 
-def _required_detections(recording: Recording, episodes: list[Episode], within_ns: int) -> Iterator[Duty]:
+def _required_detections(recording: Recording, episodes: list[Episode], within_ns: int) -> Iterator[RequiredDetection]:
     """The spans from the bound after each crash until it is healed or another fault is active."""
     servers = recording.topology.servers
     for episode in episodes:
@@ -244,10 +244,10 @@ def _required_detections(recording: Recording, episodes: list[Episode], within_n
             end_ns = min([recording.fault_end_ns(crash), *(other.earliest_ns for other in others)])
             for observer, node in product(servers, crash.nodes):
                 if begin_ns < end_ns and observer not in crash.nodes and node in servers:
-                    yield Duty(begin_ns, end_ns, observer, node)
+                    yield RequiredDetection(begin_ns, end_ns, observer, node)
 
 
-def _missed(detection: Duty, topology: Topology, within_ns: int) -> Violation:
+def _missed(detection: RequiredDetection, topology: Topology, within_ns: int) -> Violation:
     observer, node = topology.name(detection.observer), topology.name(detection.node)
     text = (
         f"{node} crashed at {(detection.begin_ns - within_ns) / 1e9:.3f} s, and "
@@ -266,7 +266,7 @@ def _is_part_of(other: FaultRecord, crash: FaultRecord) -> bool:
     return other is crash or (other.fault == DOWNTIME and other.nodes[0] in crash.nodes)
 
 
-def _is_detected(detection: Duty, beliefs: list[Belief]) -> bool:
+def _is_detected(detection: RequiredDetection, beliefs: list[Belief]) -> bool:
     """Whether the observer's beliefs about the crashed server say "dead" without a gap."""
     dead_until_ns = detection.begin_ns
     first, last = (

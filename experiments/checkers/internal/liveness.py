@@ -20,7 +20,7 @@ from splitbrain.cluster.journal import NodeStopped
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.internal.hung_requests import Streak, Streaks, described, keys_of
-from splitbrain.experiments.checkers.internal.recovery_phase import WITHIN_NS, RecoveryPhase, calm_of
+from splitbrain.experiments.checkers.internal.recovery_phase import WITHIN_NS, RecoveryPhase, recovery_phase_of
 from splitbrain.experiments.checkers.internal.waits import Waits
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.checkers.violation import MOST_ITEMS, Violation
@@ -74,7 +74,7 @@ def liveness(
 
     Returns: invalid with the longest wait, or the keys; unknown if the recovery phase is too short, or has no requests.
     """
-    phase = calm_of(
+    phase = recovery_phase_of(
         faults, duration_ns=duration_ns, topology=topology, within_ns=within_ns, events=events, deciders=deciders
     )
     if isinstance(phase, str):
@@ -204,7 +204,7 @@ def _fitted_ns(run: Recording) -> int:
 
 
 def _excuses(fault: FaultRecord, run: Recording) -> bool:
-    """Whether a fault lasts to the end and hits anything but the judged voters, which `calm_of` accounts for."""
+    """Whether a fault lasts to the end and hits anything but the judged voters (for those see `recovery_phase_of`)."""
     if fault.traits.is_momentary or (fault.healed_ns is not None and fault.healed_ns < run.asked_until_ns):
         return False
     topology = run.topology
@@ -268,7 +268,7 @@ def stable_leader(
 
     Returns: invalid with the terms and the nodes; unknown if the recovery phase is shorter, or has no leader.
     """
-    phase = calm_of(
+    phase = recovery_phase_of(
         faults, duration_ns=duration_ns, topology=topology, within_ns=within_ns, events=events, deciders=deciders
     )
     if isinstance(phase, str):
@@ -279,9 +279,8 @@ def stable_leader(
     ]
     held = [belief for belief in beliefs(role_events, phase.end_ns) if belief.end_ns > settled_ns]
     elected = {belief.term: belief.node for belief in held if belief.start_ns >= settled_ns}
-    changes = {
-        (observed.node, observed.time_ns) for observed in role_events if isinstance(observed.event, RoleChanged)
-    }  # not crashes
+    # A leadership that ends by a crash is not among these changes.
+    changes = {(observed.node, observed.time_ns) for observed in role_events if isinstance(observed.event, RoleChanged)}
     unseated = (
         observed for observed in held if observed.end_ns < phase.end_ns and (observed.node, observed.end_ns) in changes
     )

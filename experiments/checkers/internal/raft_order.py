@@ -15,7 +15,7 @@ from splitbrain.actors.message import Event
 from splitbrain.experiments.recording import Observed
 
 
-class InTurn(ABC):
+class EventOrder(ABC):
     """Passes events to `go_on` in the order in which they can be judged."""
 
     def __init__(self) -> None:

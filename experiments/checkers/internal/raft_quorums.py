@@ -10,10 +10,10 @@ from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.state.configuration import Configuration
 from splitbrain.experiments.recording import Observed, of_kinds
 
-Place: TypeAlias = tuple[int, int]
+LogPosition: TypeAlias = tuple[int, int]
 """Index and term of an entry."""
 
-BEGINNING: Place = (0, 0)
+BEGINNING: LogPosition = (0, 0)
 
 
 def without_a_vote(events: Iterable[Observed], calm_ns: int, end_ns: int) -> set[NodeId]:
@@ -64,11 +64,13 @@ def in_force(
     """
     if not any(of_kinds(events, MembersChanged)):
         return [first]  # as in most runs; their logs need not be read
-    seen_ns: dict[Place, int] = {}  # when it first appeared in any log
+    seen_ns: dict[LogPosition, int] = {}  # when it first appeared in any log
     logs = defaultdict[NodeId, RecordedLog](lambda: RecordedLog(first))
     committed = {BEGINNING: first}
-    cut: dict[Place, Configuration] = {}  # truncated during the recovery phase
-    pending: dict[NodeId, list[Place]] = defaultdict(list)  # beyond the node's commits; some may have been cut off
+    cut: dict[LogPosition, Configuration] = {}  # truncated during the recovery phase
+    pending: dict[NodeId, list[LogPosition]] = defaultdict(
+        list
+    )  # beyond the node's commits; some may have been cut off
     for observed in of_kinds(events, MembersChanged, LogChanged, Committed):
         event, log = observed.event, logs[observed.node]
         if observed.time_ns >= duration_ns:
@@ -114,9 +116,9 @@ class RecordedLog:
     """The log of one server, as recorded: where each term begins, and the changes of members in it."""
 
     def __init__(self, first: Configuration) -> None:
-        self.runs: list[Place] = [BEGINNING]  # where each term begins in the log: (index, term)
+        self.runs: list[LogPosition] = [BEGINNING]  # where each term begins in the log: (index, term)
         self.length = 0
-        self.configurations: dict[Place, Configuration] = {BEGINNING: first}
+        self.configurations: dict[LogPosition, Configuration] = {BEGINNING: first}
         self._changed_at = 0  # no configuration has a higher index
 
     @property

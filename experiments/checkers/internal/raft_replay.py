@@ -21,7 +21,7 @@ from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.checkers.anomalies import as_evidence, violation_of
 from splitbrain.experiments.checkers.internal.election_safety import two_leaders
 from splitbrain.experiments.checkers.internal.raft_logs import RECENT, Committed, NodeLog, Placed, Record
-from splitbrain.experiments.checkers.internal.raft_order import InTurn
+from splitbrain.experiments.checkers.internal.raft_order import EventOrder
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording import Observed
 
@@ -78,7 +78,7 @@ class Election(NamedTuple):
     log: NodeLog
 
 
-class Replay(InTurn):
+class Replay(EventOrder):
     """The logs of all nodes at one moment, and the commits and elections so far."""
 
     def __init__(self, topology: Topology, recent: int = RECENT) -> None:

@@ -21,7 +21,7 @@ class RecoveryPhase(NamedTuple):
     ailing: frozenset[NodeId]  # the servers that are faulty during the phase
 
 
-def calm_of(
+def recovery_phase_of(
     faults: Sequence[FaultRecord],
     *,
     duration_ns: int,

@@ -8,7 +8,7 @@ from splitbrain.actors.errors import is_progress
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.internal.recovery_phase import RecoveryPhase
 
-LET_GO_AT = 1_000  # operations held before the ended ones are dropped
+PRUNE_AT = 1_000  # operations held before the ended ones are dropped
 
 
 class Waits:
@@ -23,7 +23,7 @@ class Waits:
         self._since_ns = calm.start_ns  # the last answer
         self._ends: list[int] = []  # a heap of the times of future answers
         self._open: deque[Operation] = deque()  # open ones, and ended ones behind them in the queue
-        self._prune_at = LET_GO_AT
+        self._prune_at = PRUNE_AT
         self._answers = 0
         self._longest: tuple[int, int, int] | None = None  # how long, since when, how many were open
 
@@ -37,7 +37,7 @@ class Waits:
             self._open = deque(
                 queued for queued in self._open if queued.ended_ns is None or queued.ended_ns > self._since_ns
             )
-            self._prune_at = max(LET_GO_AT, 2 * len(self._open))
+            self._prune_at = max(PRUNE_AT, 2 * len(self._open))
         end_ns, phase = operation.return_ns, self._phase
         if end_ns is not None and phase.start_ns <= end_ns < phase.end_ns and is_progress(operation):
             heappush(self._ends, end_ns)

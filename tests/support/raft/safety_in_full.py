@@ -11,7 +11,7 @@ from splitbrain.actors.state.configuration import Configuration, overlap
 from splitbrain.cluster.journal import NodeStarted
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.checkers.internal.election_safety import two_leaders
-from splitbrain.experiments.checkers.internal.raft_order import InTurn
+from splitbrain.experiments.checkers.internal.raft_order import EventOrder
 from splitbrain.experiments.checkers.internal.raft_replay import entry_named
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording import Observed
@@ -86,7 +86,7 @@ class Placed(NamedTuple):
     node: int
 
 
-class Replay(InTurn):
+class Replay(EventOrder):
     """The logs of all nodes at one moment, and what was committed and elected so far."""
 
     def __init__(self, topology: Topology) -> None:
@@ -109,7 +109,7 @@ class Replay(InTurn):
         self.unseen: set[int] = set()  # nodes of whose logs a part was not told
 
     def go_on(self, node: int, event: Event) -> None:
-        """See `InTurn.go_on`."""
+        """See `EventOrder.go_on`."""
         if isinstance(event, LogChanged):
             self.change_log(node, event)
         elif isinstance(event, Committed):
@@ -130,7 +130,7 @@ class Replay(InTurn):
                     self.elections.append(Election(node, event.term, list(self.logs[node])))
 
     def begin_anew(self) -> None:
-        """See `InTurn.begin_anew`."""
+        """See `EventOrder.begin_anew`."""
         self.judge_leaders()
         self.judge_terms()
         self.elected += len(self.elections)
@@ -188,11 +188,11 @@ class Replay(InTurn):
         self.found["log matching"].append({"index": index, "term": term, "nodes": [one, two], "what": what})
 
     def last_committed(self) -> int:
-        """See `InTurn.last_committed`."""
+        """See `EventOrder.last_committed`."""
         return len(self.committed)
 
     def stands(self, node: int, change: Compacted) -> bool:
-        """See `InTurn.stands`."""
+        """See `EventOrder.stands`."""
         log = self.logs[node]
         return change.index <= len(log) and (not change.index or log[change.index - 1][0] == change.term)
 

@@ -14,7 +14,7 @@ from splitbrain.actors.state.configuration import Configuration
 from splitbrain.cluster.journal import InvariantBroken
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.checkers.internal.invariants import invariants
-from splitbrain.experiments.checkers.internal.liveness import calm_of, liveness, stable_leader
+from splitbrain.experiments.checkers.internal.liveness import liveness, recovery_phase_of, stable_leader
 from splitbrain.experiments.recording import FaultRecord, Observed
 
 FIVE = Topology(("r",) * 6, 5)
@@ -89,7 +89,7 @@ def test_a_calm_shorter_than_the_bound_says_nothing() -> None:
 @given(st.lists(st.tuples(st.floats(0, 9), st.floats(0.01, 5), st.integers(0, 4)), max_size=6))
 def test_the_calm_begins_with_the_last_change_of_the_faults(drawn: list[tuple[float, float, int]]) -> None:
     faults = [fault(start, min(start + length, 10), node) for start, length, node in drawn]
-    calm = calm_of(faults, duration_ns=END_NS, topology=FIVE)
+    calm = recovery_phase_of(faults, duration_ns=END_NS, topology=FIVE)
     lasting = {one.nodes[0] for one in faults if one.healed_ns is not None and one.healed_ns >= END_NS}
     if len(lasting) > 2:
         assert isinstance(calm, str)
@@ -101,7 +101,7 @@ def test_the_calm_begins_with_the_last_change_of_the_faults(drawn: list[tuple[fl
 
 
 def test_what_an_operator_asked_for_is_over_at_once() -> None:
-    calm = calm_of([fault(3, 10, 0, 1, 2, 3, 4, kind="members")], duration_ns=END_NS, topology=FIVE)
+    calm = recovery_phase_of([fault(3, 10, 0, 1, 2, 3, 4, kind="members")], duration_ns=END_NS, topology=FIVE)
     assert not isinstance(calm, str)
     assert (calm.start_ns, calm.ailing) == (3 * SECOND, frozenset())
 
