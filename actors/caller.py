@@ -12,7 +12,7 @@ from typing import ClassVar, Protocol, TypeAlias
 import msgspec
 
 from splitbrain.actors.draws import one_of
-from splitbrain.actors.errors import OWN_WORDS, outcome_of
+from splitbrain.actors.errors import SERVICE_ERROR_KINDS, outcome_of
 from splitbrain.actors.message import Message, NodeId, Value
 from splitbrain.actors.node import Actor, Node
 from splitbrain.actors.request import Command, IncarnationRequest, Redirect, Request, TimedRequest, WrongIncarnation
@@ -62,7 +62,7 @@ class Route(msgspec.Struct):
             self.leader = None
 
 
-class Patience(Protocol):
+class RetrySettings(Protocol):
     """The time-out and retry settings of a caller: those of a workload, or of a service."""
 
     @property
@@ -78,7 +78,7 @@ class Patience(Protocol):
 class Caller(Actor):
     """The base class of actors that send commands to servers."""
 
-    def __init__(self, node: Node, settings: Settings, patience: Patience) -> None:
+    def __init__(self, node: Node, settings: Settings, patience: RetrySettings) -> None:
         super().__init__(node, settings)
         self.patience = patience
         self.slots: list[Slot] = []
@@ -240,7 +240,7 @@ class Caller(Actor):
         another server or incarnation may have executed the command.
         """
         is_single = slot.attempts == 1 and not slot.in_doubt
-        if error is None or is_single or error.partition(": ")[0] not in OWN_WORDS:
+        if error is None or is_single or error.partition(": ")[0] not in SERVICE_ERROR_KINDS:
             return error
         return "copy-refused" if outcome_of(error) == "fail" else error
 

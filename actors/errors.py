@@ -40,7 +40,7 @@ ERRORS: dict[str, ErrorMeaning] = {
 }
 
 
-OWN_WORDS: dict[str, ErrorMeaning] = {
+SERVICE_ERROR_KINDS: dict[str, ErrorMeaning] = {
     "refused": ErrorMeaning("fail", True, "the service said no, and did nothing"),
     "busy": ErrorMeaning("fail", False, "the service had no room or time for it, and did nothing"),
     "failed": ErrorMeaning("info", False, "the service failed on it; what it had begun may be done"),
@@ -61,7 +61,7 @@ def meaning_of(error: str | None) -> ErrorMeaning | None:
     if error is None:
         return None
     kind, colon, _ = error.partition(": ")
-    return OWN_WORDS.get(kind) if colon else ERRORS.get(error)
+    return SERVICE_ERROR_KINDS.get(kind) if colon else ERRORS.get(error)
 
 
 def outcome_of(error: str | None) -> Outcome:

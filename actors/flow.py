@@ -236,7 +236,7 @@ class Flows:
         while self.alive:
             flow = next(iter(self.alive))
             del self.alive[flow]  # at once, because its `finally` may spawn other flows, which are closed unstarted
-            for _ in range(A_FEW):  # a coroutine that awaits in its `finally` needs another `close`
+            for _ in range(CLOSE_ATTEMPTS):  # a coroutine that awaits in its `finally` needs another `close`
                 try:
                     flow.steps.close()
                     break
@@ -245,7 +245,7 @@ class Flows:
         self.ready.clear()
 
 
-A_FEW = 10
+CLOSE_ATTEMPTS = 10
 
 
 def not_awaitable(what: Any) -> TypeError:

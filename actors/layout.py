@@ -62,7 +62,7 @@ def attribute_at(path: str) -> Any:
     return getattr(import_module(module), name)
 
 
-def written_anew(text: str) -> str:
+def regenerated(text: str) -> str:
     """The text of a layout file, regenerated from the current fields of the classes that it names."""
     paths = _NAMED.findall(text)
     fields = {path: " ".join(fields_of(attribute_at(path))) for path in paths}
@@ -79,7 +79,7 @@ def main(files: Iterable[str]) -> None:
     """Regenerate the given layout files."""
     for name in files:
         path = Path(name)
-        path.write_text(written_anew(path.read_text()))
+        path.write_text(regenerated(path.read_text()))
 
 
 if __name__ == "__main__":

@@ -5,10 +5,10 @@ A command is sent to several servers, perhaps more than once. All its copies car
 
 from splitbrain.actors.message import Event, Message, NodeId
 
-ASK_EVERY_NS = 500_000_000  # the interval at which a command is resent
-ASKS = 20  # how many times it is resent
+RESEND_INTERVAL_NS = 500_000_000  # the interval at which a command is resent
+RESENDS = 20  # how many times it is resent
 
-ASK_AGAIN = "; ask again"
+TEMPORARY_SUFFIX = "; ask again"
 """The suffix of a refusal's reason if the refusal is temporary: a later copy may be accepted."""
 
 
@@ -44,4 +44,4 @@ class CommandRefused(Event, frozen=True):
     @property
     def is_final(self) -> bool:
         """Whether later copies of the command are refused too."""
-        return not self.reason.endswith(ASK_AGAIN)
+        return not self.reason.endswith(TEMPORARY_SUFFIX)

@@ -52,7 +52,7 @@ class Service(Actor):
     def __init_subclass__(cls) -> None:
         """Collect the functions, and check that the subclass replaces nothing that `Service` needs."""
         super().__init_subclass__()
-        if taken := next((name for name in vars(cls) if name in OWN or _hides_a_table(cls, name)), None):
+        if taken := next((name for name in vars(cls) if name in RESERVED_NAMES or _hides_a_table(cls, name)), None):
             raise TypeError(f"{cls.__name__}: every service has a {taken!r} already; give yours another name")
         if taken := next(
             (name for name, timer in Service.timers.items() if cls.timers.get(name, timer) is not timer), None
@@ -130,7 +130,7 @@ class Service(Actor):
 
     def state(self) -> dict[str, Any]:
         """The attributes that the subclass has set. Flows can't be saved, so a service can't be restored from this."""
-        return {name: shown(value) for name, value in vars(self).items() if name not in OWN}
+        return {name: shown(value) for name, value in vars(self).items() if name not in RESERVED_NAMES}
 
     def crashed(self) -> None:
         """Close all flows, which runs their `finally` blocks."""
@@ -161,5 +161,7 @@ def _hides_a_table(kind: type[Service], name: str) -> bool:
     )
 
 
-OWN = frozenset(("request", "call", "spawn", "sleep", "promise", "first", "node", "settings", "functions", "_engine"))
+RESERVED_NAMES = frozenset(
+    ("request", "call", "spawn", "sleep", "promise", "first", "node", "settings", "functions", "_engine")
+)
 """The names that a subclass must not define."""

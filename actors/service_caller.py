@@ -18,8 +18,8 @@ from splitbrain.actors.settings import MS, SECOND, DurationNs, Settings
 from splitbrain.actors.workload import Retry
 
 FIRST_PROCESS = 1 << 40  # process numbers from here on belong to services, not to clients
-A_LIFE = 1 << 20  # process numbers in each block that an incarnation uses
-MOST_LIVES = 1 << 20  # the most incarnations of a node
+BLOCK_SIZE = 1 << 20  # process numbers in each block that an incarnation uses
+MAX_INCARNATIONS = 1 << 20  # the most incarnations of a node
 ATOMS = frozenset((int, str, type(None), float, bool))
 
 
@@ -151,10 +151,10 @@ class ServiceCaller(Caller):
 
     def new_process(self, place: int) -> int:
         """A process number that no node has used in any incarnation, registered for the slot at index `place`."""
-        block, offset = divmod(self.used, A_LIFE)
+        block, offset = divmod(self.used, BLOCK_SIZE)
         self.used += 1
-        block_number = block * MOST_LIVES + self.node.incarnation  # above the earlier blocks of all incarnations
-        number = block_number * A_LIFE + offset + 1
+        block_number = block * MAX_INCARNATIONS + self.node.incarnation  # above the earlier blocks of all incarnations
+        number = block_number * BLOCK_SIZE + offset + 1
         process = FIRST_PROCESS + number * len(self.node.regions) + self.node.id
         self.places[process] = place
         return process

@@ -42,22 +42,22 @@ class WatchedSteps:
         if self._label:
             self._flows.told(self._command.process, self._command.serial, self._label, self._location, self._since_ns)
         promise: Promise = self._steps.send(value)
-        self._label = what_of(promise)
+        self._label = label_of(promise)
         if self._label:
-            self._location, self._since_ns = place_of(self._steps), self._flows.clock()
+            self._location, self._since_ns = location_of(self._steps), self._flows.clock()
         return promise
 
 
-def what_of(promise: Promise) -> str:
+def label_of(promise: Promise) -> str:
     """The label of a wait; "" for the answer to a call."""
     if isinstance(promise, First):
-        return next(filter(None, map(what_of, promise.promises)), "")
+        return next(filter(None, map(label_of, promise.promises)), "")
     if isinstance(promise, Flow):
         return "a flow"
     return promise.what if isinstance(promise, Named) else ""
 
 
-def place_of(steps: Any) -> str:
+def location_of(steps: Any) -> str:
     """The name of the innermost `async def` that is waiting, such as `Cores.work`."""
     while iscoroutine(inner := steps.cr_await):
         steps = inner

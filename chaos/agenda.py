@@ -20,7 +20,7 @@ class At(NamedTuple):
     late_ns: int = 0  # extra delay of this entry; later entries stay behind it
 
 
-class Seen(NamedTuple):
+class Until(NamedTuple):
     """Wait until a condition holds, or until the deadline."""
 
     test: Test
@@ -39,7 +39,7 @@ class Done(NamedTuple):
     tasks: "tuple[Task, ...]"
 
 
-Wait: TypeAlias = At | Seen | Ended | Done
+Wait: TypeAlias = At | Until | Ended | Done
 Moment = int
 """The time at which a wait ended, in ns since the start of the run."""
 TaskSteps: TypeAlias = Generator[Wait, "Moment | None", Moment]
@@ -108,7 +108,7 @@ class Agenda:
         if not self._watching:
             return
         for task in list(self._watching):
-            assert isinstance(task.wait, Seen)
+            assert isinstance(task.wait, Until)
             if task.wait.test(view):
                 self._watching.remove(task)
                 self._push(task, view.now_ns, no_heal=True)
@@ -146,7 +146,7 @@ class Agenda:
         match task.wait:
             case At(time_ns, heals, late_ns):
                 self._push(task, time_ns, no_heal=not heals, late_ns=late_ns)
-            case Seen(_, deadline_ns):
+            case Until(_, deadline_ns):
                 task.turn += 1
                 self._watching.append(task)
                 self._push(task, deadline_ns, no_heal=True, timed_out=True)

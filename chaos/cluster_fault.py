@@ -9,7 +9,7 @@ from random import Random
 from typing import ClassVar
 
 from splitbrain.actors.message import NodeId
-from splitbrain.actors.operator import ASK_EVERY_NS, ASKS, ChangeMembers
+from splitbrain.actors.operator import RESEND_INTERVAL_NS, RESENDS, ChangeMembers
 from splitbrain.chaos.fault import Fault, Injected, Resolve
 from splitbrain.cluster.control import Control
 
@@ -47,13 +47,13 @@ class ClusterFault(Fault, kw_only=True, frozen=True):
             (*change.leaving, *change.coming),
             self.detail(control, change),
             heal,
-            moves=ask_again(control, servers, lambda: change),
-            mending=ask_again(control, servers, lambda: back),
+            moves=resend(control, servers, lambda: change),
+            mending=resend(control, servers, lambda: back),
         )
 
 
-def ask_again(control: Control, servers: tuple[NodeId, ...], change: Callable[[], ChangeMembers]) -> Iterator[int]:
+def resend(control: Control, servers: tuple[NodeId, ...], change: Callable[[], ChangeMembers]) -> Iterator[int]:
     """Resend a request at intervals for some seconds; yields each wait in ns."""
-    for _ in range(ASKS):
-        yield ASK_EVERY_NS
+    for _ in range(RESENDS):
+        yield RESEND_INTERVAL_NS
         control.deliver(servers, change())

@@ -31,7 +31,7 @@ GAUGES: dict[str, Callable[[ClusterView], float]] = {
 `lag`: for how long the slowest server has lacked an entry that another committed. `Event.field` is the last value
 of that field of an event that any node emitted."""
 
-TOLD_BY = {"term": "RoleChanged", "elections": "RoleChanged", "commit": "Committed", "lag": "Committed"}
+REQUIRED_EVENTS = {"term": "RoleChanged", "elections": "RoleChanged", "commit": "Committed", "lag": "Committed"}
 """Gauges that only some systems support, with the event that they need."""
 
 COMPARISONS: dict[str, Callable[[float, float], bool]] = {
@@ -68,12 +68,12 @@ def parse(text: str) -> Watch:
 
     Raises: MalformedCondition.
     """
-    words, service = parted(text)
+    words, service = split_service(text)
     watch = _watch(words, text)
     return watch if service is None else _of_service(watch, service)
 
 
-def parted(text: str) -> tuple[str, str | None]:
+def split_service(text: str) -> tuple[str, str | None]:
     """Split a condition into the part without `of SERVICE`, and that service; None if it names no service."""
     words = " ".join(text.split())
     match = _OF.fullmatch(words)
@@ -82,7 +82,7 @@ def parted(text: str) -> tuple[str, str | None]:
 
 def event_of(text: str) -> str | None:
     """The class name of the event that `each EVENT` waits for; None for any other condition."""
-    each = _EACH.fullmatch(parted(text)[0])
+    each = _EACH.fullmatch(split_service(text)[0])
     return None if each is None else each[1]
 
 
@@ -120,7 +120,7 @@ def subject_of(text: str) -> tuple[str, str] | None:
     None for a condition on clients' events, which every run has. Raises: MalformedCondition.
     """
     parse(text)
-    words, _ = parted(text)
+    words, _ = split_service(text)
     if each := _EACH.fullmatch(words):
         return each[1], ""
     if words in WATCHES:
@@ -130,7 +130,7 @@ def subject_of(text: str) -> tuple[str, str] | None:
     event, dot, field = match[1].partition(".")
     if dot:
         return event, field
-    return (TOLD_BY[event], "") if event in TOLD_BY else None
+    return (REQUIRED_EVENTS[event], "") if event in REQUIRED_EVENTS else None
 
 
 def _gauge(name: str) -> Callable[[ClusterView], float]:

@@ -15,14 +15,14 @@ from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.groups import InGroup, RoleInGroup
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.settings import targets_in
-from splitbrain.chaos.agenda import Agenda, At, Done, Ended, Seen, TaskSteps
+from splitbrain.chaos.agenda import Agenda, At, Done, Ended, TaskSteps, Until
 from splitbrain.chaos.cluster_view import ClusterView
-from splitbrain.chaos.conditions import OF_ROLES, Test, event_of, parse, parted
+from splitbrain.chaos.conditions import OF_ROLES, Test, event_of, parse, split_service
 from splitbrain.chaos.fault import Fault, Injected, NobodyToHit, NotInjected, WrongFault
 from splitbrain.chaos.final_phase import FinalPhase
 from splitbrain.chaos.heals import until_up
 from splitbrain.chaos.schedule import NEVER_NS, Steady, Step, fault_of, keyed, occurrences
-from splitbrain.chaos.targets import HOTTEST, Aim
+from splitbrain.chaos.targets import HOTTEST, TargetResolver
 from splitbrain.cluster.control import Control
 from splitbrain.cluster.director import Director
 from splitbrain.cluster.journal import (
@@ -34,8 +34,8 @@ from splitbrain.cluster.journal import (
     NodeStopped,
     RunStopped,
 )
-from splitbrain.cluster.own_class import place_of
 from splitbrain.cluster.streams import stream
+from splitbrain.cluster.user_class import place_of
 
 __all__ = ["Controller", "Step"]
 
@@ -182,7 +182,7 @@ class Controller(Director):
 
         for number in range(step.count or 1):
             test, emitter = watch(self._view, not number), None
-            seen_ns = self._view.now_ns if test(self._view) else (yield Seen(test_and_note_node, deadline_ns))
+            seen_ns = self._view.now_ns if test(self._view) else (yield Until(test_and_note_node, deadline_ns))
             if seen_ns is None:
                 self._record(FaultSkipped(step.name, deadline_ns, f"not seen in time: {text}"))
                 return deadline_ns
@@ -199,7 +199,7 @@ class Controller(Director):
 
     def _wait_until_steady(self, steady: Steady) -> TaskSteps:
         test = parse(steady.condition)(self._view, True)
-        seen_ns = 0 if test(self._view) else (yield Seen(test, steady.timeout_ns))
+        seen_ns = 0 if test(self._view) else (yield Until(test, steady.timeout_ns))
         if seen_ns is None:
             self._record(FaultSkipped("chaos", steady.timeout_ns, f"no steady state in time: {steady.condition}"))
         else:
@@ -208,7 +208,7 @@ class Controller(Director):
 
     def _stop(self, text: str) -> TaskSteps:
         test = parse(text)(self._view, True)
-        seen_ns = 0 if test(self._view) else (yield Seen(test, NEVER_NS))
+        seen_ns = 0 if test(self._view) else (yield Until(test, NEVER_NS))
         self._record(RunStopped(text, seen_ns or 0))
         self.over = True
         return seen_ns or 0
@@ -273,7 +273,7 @@ class Controller(Director):
         """Wait until the schedule ends a fault, which began `late_ns` late."""
         if step.until is not None:
             limit_ns = NEVER_NS if for_ns is None else now_ns + for_ns
-            seen_ns = yield Seen(parse(step.until)(self._view, False), limit_ns)
+            seen_ns = yield Until(parse(step.until)(self._view, False), limit_ns)
             return limit_ns if seen_ns is None else seen_ns
         if for_ns is not None:
             yield At(now_ns - late_ns + for_ns, heals=True, late_ns=late_ns)
@@ -294,7 +294,9 @@ class Controller(Director):
         # The stream is named by step and occurrence, so removing another fault changes no draw of this one.
         rng = stream(self._seed, "chaos", step.key, draw.name)
         takes_down, max_affected, emitter = fault.takes_down, step.max_affected, draw.teller
-        resolver = Aim(self._control, self._view, rng, takes_down=takes_down, max_affected=max_affected, teller=emitter)
+        resolver = TargetResolver(
+            self._control, self._view, rng, takes_down=takes_down, max_affected=max_affected, teller=emitter
+        )
         injection = self._injections
         try:
             with self._control.injecting(injection):
@@ -354,7 +356,7 @@ def _waits_for(step: Step) -> set[str]:
     """The events that a step or its children need besides role changes; ANY if they may need all."""
     events = set().union(*map(_waits_for, (*step.sequence, *step.together)))
     for text in (step.when, step.until):
-        if text and parted(text)[0] not in OF_ROLES:
+        if text and split_service(text)[0] not in OF_ROLES:
             events.add(event_of(text) or ANY)
     fault = fault_of(step)
     if fault is not None and any(HOTTEST in word.split() for _, word in targets_in(fault)):

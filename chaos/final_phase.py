@@ -13,7 +13,7 @@ import msgspec
 
 from splitbrain.actors.final_reads import FinalReadsLeft, StartFinalReads, StopOperations
 from splitbrain.actors.message import Event, NodeId
-from splitbrain.chaos.agenda import At, Seen, TaskSteps
+from splitbrain.chaos.agenda import At, TaskSteps, Until
 from splitbrain.chaos.heals import until_up
 from splitbrain.chaos.schedule import NEVER_NS
 from splitbrain.cluster.control import Control
@@ -72,5 +72,5 @@ class FinalPhase:
             members = tuple(server for server in servers if not control.is_left_out(server))
             control.deliver((client,), StartFinalReads(members))
         if self._readers:
-            yield Seen(lambda _: len(self._finished) == len(self._readers), NEVER_NS)
+            yield Until(lambda _: len(self._finished) == len(self._readers), NEVER_NS)
         return control.now_ns

@@ -10,7 +10,7 @@ from splitbrain.actors.settings import MS
 from splitbrain.chaos.fault import Resolve
 from splitbrain.cluster.control import Control, Heal
 
-LOOK_EVERY_NS = 20 * MS  # how often to check whether a node is up, or may go down
+POLL_INTERVAL_NS = 20 * MS  # how often to check whether a node is up, or may go down
 
 
 class Heals:
@@ -34,16 +34,16 @@ class Heals:
             self._heals.pop()()
 
 
-def until_may_fall(resolve: Resolve, nodes: tuple[NodeId, ...]) -> Iterator[int]:
+def until_may_go_down(resolve: Resolve, nodes: tuple[NodeId, ...]) -> Iterator[int]:
     """Wait until `nodes` may go down without exceeding the limit, counting servers that other faults took down."""
     while not resolve.may_fall(nodes):
-        yield LOOK_EVERY_NS
+        yield POLL_INTERVAL_NS
 
 
 def until_up(control: Control, nodes: tuple[NodeId, ...]) -> Iterator[int]:
     """Wait until `nodes` have started: on Ray a process takes a while."""
     while any(map(control.is_starting, nodes)):
-        yield LOOK_EVERY_NS
+        yield POLL_INTERVAL_NS
 
 
 def restart_in_turn(
@@ -61,7 +61,7 @@ def restart_in_turn(
         stop: takes a node down, and returns the function that restarts it.
     """
     for node in nodes:
-        yield from until_may_fall(resolve, (node,))
+        yield from until_may_go_down(resolve, (node,))
         start = stop(node)
         if down_ns:
             yield down_ns

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 from typing import Any, Literal, NamedTuple
 from weakref import WeakKeyDictionary
 
-from splitbrain.chaos.agenda import Agenda, Ended, Entry, Moment, Seen, Task, TaskSteps
+from splitbrain.chaos.agenda import Agenda, Ended, Entry, Moment, Task, TaskSteps, Until
 from splitbrain.chaos.controller import Controller, Draw
 from splitbrain.chaos.fault import Fault
 from splitbrain.chaos.schedule import NEVER_NS, Steady, Step, keyed
@@ -122,7 +122,7 @@ class ManualController(Controller):
             yield Upcoming(entry.due_ns if is_in_time else at_the_end_ns, "heal", self._origins[heals][0])
         elif purpose is None:
             return
-        elif purpose.kind == "conditional" and (task.wait is None or isinstance(task.wait, Seen)):
+        elif purpose.kind == "conditional" and (task.wait is None or isinstance(task.wait, Until)):
             is_seen = task.wait is not None and not entry.timed_out
             yield Upcoming(entry.due_ns if is_seen else None, "inject", purpose.step)
         elif is_in_time and purpose.kind == "timed" and task.wait is None:

@@ -14,7 +14,7 @@ from splitbrain.actors.settings import targets_in
 from splitbrain.chaos.fault import Fault, Injected, Resolve
 from splitbrain.cluster.control import Control
 
-Meaning: TypeAlias = Callable[[tuple[str, ...]], tuple[NodeId, ...]]
+CachedResolve: TypeAlias = Callable[[tuple[str, ...]], tuple[NodeId, ...]]
 """Resolves a target to node ids, with a cache: within one step the same target always selects the same servers."""
 
 
@@ -25,21 +25,21 @@ class OperatorStep(Fault, kw_only=True, frozen=True):
 
     is_momentary: ClassVar = True
 
-    def message(self, meaning: Meaning) -> Message:
+    def message(self, meaning: CachedResolve) -> Message:
         """The message to the servers."""
         raise NotImplementedError
 
-    def detail(self, control: Control, meaning: Meaning) -> str:
+    def detail(self, control: Control, meaning: CachedResolve) -> str:
         """A description of the step."""
         raise NotImplementedError
 
-    def told(self, control: Control, meaning: Meaning) -> tuple[NodeId, ...]:
+    def told(self, control: Control, meaning: CachedResolve) -> tuple[NodeId, ...]:
         """The servers that get the message."""
         fields = dict.fromkeys(field for field, _ in targets_in(self))
         return control.topology.fellows(node for field in fields for node in meaning(getattr(self, field)))
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
-        meaning: Meaning = cache(resolve)
+        meaning: CachedResolve = cache(resolve)
         message = self.message(meaning)
         servers = self.told(control, meaning)
         control.deliver(servers, control.numbered(message))

@@ -16,8 +16,8 @@ from splitbrain.actors.draws import exponential
 from splitbrain.actors.settings import MS, SECOND, DurationNs, Share, settings_from
 from splitbrain.chaos.fault import Fault
 from splitbrain.chaos.user_fault import load
-from splitbrain.cluster.own_class import short_name
 from splitbrain.cluster.streams import stream
+from splitbrain.cluster.user_class import short_name
 
 NEVER_NS = 1 << 62
 

@@ -49,7 +49,7 @@ _OF = " of "
 _OF_GROUP = re.compile(r"(.+) of group (\d{1,6})")
 
 
-class Aim(msgspec.Struct, frozen=True):
+class TargetResolver(msgspec.Struct, frozen=True):
     """Resolves the targets of one injection; implements `Resolve`."""
 
     control: Control
@@ -74,7 +74,7 @@ class Aim(msgspec.Struct, frozen=True):
         return True
 
 
-def resolve(words: tuple[str, ...], aim: Aim) -> tuple[NodeId, ...]:
+def resolve(words: tuple[str, ...], aim: TargetResolver) -> tuple[NodeId, ...]:
     """The servers that these words select now, in order of id.
 
     Args:
@@ -96,7 +96,7 @@ def resolve(words: tuple[str, ...], aim: Aim) -> tuple[NodeId, ...]:
     return tuple(sorted(nodes))
 
 
-def _check_limit(nodes: set[NodeId], aim: Aim) -> None:
+def _check_limit(nodes: set[NodeId], aim: TargetResolver) -> None:
     """Raise TooManyDown if too many servers would be down: in total if the schedule sets a limit, else per service."""
     topology = aim.topology
     groups = topology.services.values() if aim.max_affected is None else (topology.servers,)
@@ -111,7 +111,7 @@ def _check_limit(nodes: set[NodeId], aim: Aim) -> None:
             raise TooManyDown(f"{names}: {together} of {len(servers)} servers would be down at once; {limit} may be")
 
 
-def _resolve_word(word: str, aim: Aim, view: ClusterView) -> tuple[NodeId, ...]:
+def _resolve_word(word: str, aim: TargetResolver, view: ClusterView) -> tuple[NodeId, ...]:
     target, service = _split_service(word, aim.topology)
     return _resolve_in(target, aim, view if service is None else aim.view.of(service))
 
@@ -132,7 +132,7 @@ def _split_service(word: str, topology: Topology) -> tuple[str, str | None]:
     return word, None
 
 
-def _resolve_in(word: str, aim: Aim, view: ClusterView) -> tuple[NodeId, ...]:
+def _resolve_in(word: str, aim: TargetResolver, view: ClusterView) -> tuple[NodeId, ...]:
     """Resolve a word among the servers of a view."""
     if in_group := _OF_GROUP.fullmatch(word):
         group = view.groups.get(int(in_group[2]))

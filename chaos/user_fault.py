@@ -1,7 +1,7 @@
 """Loads a user-defined fault from a file: `fault: path/to/file.py:ClassName`."""
 
 from splitbrain.chaos.fault import Fault
-from splitbrain.cluster.own_class import load_subclass
+from splitbrain.cluster.user_class import load_subclass
 
 
 def load(place: str) -> type[Fault]:

@@ -78,7 +78,7 @@ class Progress(msgspec.Struct, frozen=True):
     told: Any = None  # what `Director.tell` returned
 
 
-def with_word(progress: Progress, director: Director) -> Progress:
+def with_director_data(progress: Progress, director: Director) -> Progress:
     """A copy of `progress` with the director's extra data in `told`."""
     return msgspec.structs.replace(progress, told=director.tell(progress.now_ns))
 

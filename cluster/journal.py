@@ -270,7 +270,15 @@ FABRIC_EVENTS: tuple[type[Event], ...] = (
 )
 
 
-WITNESSED: tuple[type[Event], ...] = (MessageSent, ToldItself, Handled, DiskSynced, OperationSeen, Waited, Deployed)
+MESSAGE_EVENTS: tuple[type[Event], ...] = (
+    MessageSent,
+    ToldItself,
+    Handled,
+    DiskSynced,
+    OperationSeen,
+    Waited,
+    Deployed,
+)
 """The events that go into the separate journal of messages."""
 
 RecordLevel = Literal["history", "events", "messages", "inputs"]

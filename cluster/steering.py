@@ -13,7 +13,7 @@ import msgspec
 from splitbrain.actors.message import Message, NodeId
 from splitbrain.cluster.director import Director
 
-LEVER, EMIT = "lever", "tell"
+PRIMITIVE, EMIT = "lever", "tell"
 _ENCODE = msgspec.msgpack.Encoder(order="deterministic").encode
 
 

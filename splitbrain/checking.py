@@ -11,7 +11,7 @@ from typing import Any, Literal
 import msgspec
 
 from splitbrain.actors.history import Operation
-from splitbrain.cluster.own_imports import OwnImports
+from splitbrain.cluster.user_imports import UserImports
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.columns import columns_of
@@ -96,7 +96,7 @@ def check(
     within_ns = checking.bound_ns(None if within is None else str(within))
     options = Options(_frozen(initial), timeout_s, consistency=consistency, within_ns=within_ns)
     reading = Reading(format, lenient, failed, independent)
-    with OwnImports():
+    with UserImports():
         if isinstance(target, Run):
             return _check_run(target.stored, model, options, reading, trust=trust)
         if not isinstance(target, str | os.PathLike):

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from splitbrain.cluster.own_imports import OwnImports
+from splitbrain.cluster.user_imports import UserImports
 from splitbrain.results import Run, Runs
 
 if TYPE_CHECKING:
@@ -52,9 +52,9 @@ def run(
     assigned = tuple(f"{path}={value}" for path, value in (sets or {}).items())
     changes = Changes(fabric=fabric, seed=seed, sets=assigned, repeat=repeat, duration=duration, variant=variant)
     if isinstance(experiment, Mapping):
-        with OwnImports():
+        with UserImports():
             return _run_all(plans_of_mapping(experiment, changes), Path(store), address)
-    with OwnImports(), running_code_of(folder_of(experiment, Path(store)), current=current_code):
+    with UserImports(), running_code_of(folder_of(experiment, Path(store)), current=current_code):
         return _run_all(plans_of(str(experiment), Path(store), changes), Path(store), address)
 
 
@@ -127,7 +127,7 @@ def hunt(
     from splitbrain.experiments.spec.catalogue import experiment_file
 
     effort = Effort(runs=runs, until_found=until_found, budget_s=budget_s, jobs=jobs, address=address)
-    with OwnImports(), running_code_of(folder_of(experiment, Path(store))):
+    with UserImports(), running_code_of(folder_of(experiment, Path(store))):
         quarry = quarry_of(experiment_file(Path(experiment)), sets=sets, mutant=mutant)
         outcome = search(quarry, effort, Path(store), first=seed, shrink_runs=shrink_runs, told=lambda _: None)
     if outcome.interrupted:
@@ -148,6 +148,6 @@ def load_run(name: str | Path, *, store: str | Path = "runs", trust: bool = Fals
     from splitbrain.experiments.store import find_run
     from splitbrain.experiments.store.folder import trusted
 
-    with OwnImports():
+    with UserImports():
         stored = find_run(Path(store), str(name))
         return Run(trusted(stored) if trust else stored)

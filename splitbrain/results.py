@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-from splitbrain.cluster.own_imports import OwnImports
+from splitbrain.cluster.user_imports import UserImports
 
 if TYPE_CHECKING:
     import duckdb
@@ -54,7 +54,7 @@ class Run(NamedTuple):
         stored = open_run(self.stored.path)  # it may have ended since
         if not self.stored.is_trusted:
             return recording_of(stored)
-        with OwnImports(), running_code_of(stored.path, say=lambda _: None):
+        with UserImports(), running_code_of(stored.path, say=lambda _: None):
             return recording_of(trusted(stored))
 
     def check(self) -> Judged:
@@ -68,7 +68,7 @@ class Run(NamedTuple):
         from splitbrain.experiments.run.recheck import recheck
         from splitbrain.experiments.store.recorded import recording_of
 
-        with OwnImports(), running_code_of(self.stored.path if self.stored.is_trusted else None, say=lambda _: None):
+        with UserImports(), running_code_of(self.stored.path if self.stored.is_trusted else None, say=lambda _: None):
             return recheck(self.stored, recording_of(self.stored))
 
     def history(self) -> duckdb.DuckDBPyRelation:

@@ -11,7 +11,7 @@ import hypothesis
 import pytest
 from support.fabrics.runs import Ended, RunOn, entries_of
 
-from splitbrain.cluster import own_class, own_modules
+from splitbrain.cluster import user_class, user_modules
 from splitbrain.cluster.director import Director
 from splitbrain.cluster.fabric import Setup, load_fabric
 from splitbrain.experiments.run.collecting import COLLECT_AFTER
@@ -41,8 +41,8 @@ def pytest_collection_finish() -> None:
 def no_copies_left() -> Iterator[None]:
     """Forget the copies of users' files that a test's runs have kept: a user's next command does not have them."""
     yield
-    own_class._copies.clear()
-    copies = own_modules._COPIES
+    user_class._copies.clear()
+    copies = user_modules._COPIES
     for name in copies.sources:
         if getattr(sys.modules.get(name), "__loader__", None) is copies:
             del sys.modules[name]

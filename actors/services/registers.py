@@ -22,7 +22,7 @@ from splitbrain.actors.clocks.synced import SyncedClock
 from splitbrain.actors.clocks.wall import WallClock
 from splitbrain.actors.events.clocks import Stamped
 from splitbrain.actors.flow import Failed, Promise
-from splitbrain.actors.lives import first_number
+from splitbrain.actors.incarnations import first_number
 from splitbrain.actors.message import Event, Message, NodeId, Value
 from splitbrain.actors.node import Actor
 from splitbrain.actors.service import Service, ServiceSettings

@@ -5,7 +5,7 @@ from typing import ClassVar
 from splitbrain.actors.message import Message, NodeId
 from splitbrain.actors.protocols.raft.messages import ForceQuorum as ForceQuorumMessage
 from splitbrain.actors.settings import Target
-from splitbrain.chaos.operator_step import Meaning, OperatorStep
+from splitbrain.chaos.operator_step import CachedResolve, OperatorStep
 from splitbrain.cluster.control import Control
 
 
@@ -16,14 +16,14 @@ class ForceQuorum(OperatorStep, kw_only=True, frozen=True):
 
     nodes: Target
 
-    def message(self, meaning: Meaning) -> Message:
+    def message(self, meaning: CachedResolve) -> Message:
         return ForceQuorumMessage(meaning(self.nodes))
 
-    def detail(self, control: Control, meaning: Meaning) -> str:
+    def detail(self, control: Control, meaning: CachedResolve) -> str:
         kept = meaning(self.nodes)
         lost = [node for node in control.topology.fellows(kept) if node not in kept]
         return f"{control.topology.names(kept)} go on; what only {control.topology.names(lost)} held is lost"
 
-    def told(self, control: Control, meaning: Meaning) -> tuple[NodeId, ...]:
+    def told(self, control: Control, meaning: CachedResolve) -> tuple[NodeId, ...]:
         """The servers that form the new quorum."""
         return meaning(self.nodes)

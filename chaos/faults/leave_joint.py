@@ -5,7 +5,7 @@ from typing import ClassVar
 from splitbrain.actors.message import Message
 from splitbrain.actors.protocols.raft.messages import LeaveJoint as LeaveJointMessage
 from splitbrain.actors.settings import Target
-from splitbrain.chaos.operator_step import Meaning, OperatorStep
+from splitbrain.chaos.operator_step import CachedResolve, OperatorStep
 from splitbrain.cluster.control import Control
 
 
@@ -16,8 +16,8 @@ class LeaveJoint(OperatorStep, kw_only=True, frozen=True):
 
     nodes: Target
 
-    def message(self, meaning: Meaning) -> Message:
+    def message(self, meaning: CachedResolve) -> Message:
         return LeaveJointMessage()
 
-    def detail(self, control: Control, meaning: Meaning) -> str:
+    def detail(self, control: Control, meaning: CachedResolve) -> str:
         return "only the new voters decide"

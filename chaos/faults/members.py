@@ -5,7 +5,7 @@ from typing import ClassVar
 from splitbrain.actors.message import Message
 from splitbrain.actors.protocols.raft.messages import Reconfigure
 from splitbrain.actors.settings import Target
-from splitbrain.chaos.operator_step import Meaning, OperatorStep
+from splitbrain.chaos.operator_step import CachedResolve, OperatorStep
 from splitbrain.cluster.control import Control
 
 
@@ -20,12 +20,12 @@ class Members(OperatorStep, kw_only=True, frozen=True):
     witnesses: Target | None = None  # those of the voters that store no payload
     leave: bool = True  # false: a joint configuration stays until `leave_joint`
 
-    def message(self, meaning: Meaning) -> Message:
+    def message(self, meaning: CachedResolve) -> Message:
         learners = meaning(self.learners) if self.learners else ()
         witnesses = meaning(self.witnesses) if self.witnesses else ()
         return Reconfigure(meaning(self.voters), learners, witnesses, joint=self.joint, leave=self.leave)
 
-    def detail(self, control: Control, meaning: Meaning) -> str:
+    def detail(self, control: Control, meaning: CachedResolve) -> str:
         learners = f", learners {control.topology.names(meaning(self.learners))}" if self.learners else ""
         witnesses = f", witnesses {control.topology.names(meaning(self.witnesses))}" if self.witnesses else ""
         return f"voters {control.topology.names(meaning(self.voters))}{learners}{witnesses}"

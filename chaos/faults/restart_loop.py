@@ -6,7 +6,7 @@ from typing import ClassVar
 
 from splitbrain.actors.settings import MS, DurationNs, Target
 from splitbrain.chaos.fault import Fault, Injected, Resolve
-from splitbrain.chaos.heals import Heals, until_may_fall, until_up
+from splitbrain.chaos.heals import Heals, until_may_go_down, until_up
 from splitbrain.chaos.words import time_words
 from splitbrain.cluster.control import Control
 
@@ -33,7 +33,7 @@ class RestartLoop(Fault, frozen=True):
     def moves(self, control: Control, resolve: Resolve, nodes: tuple[int, ...], cures: Heals) -> Iterator[int]:
         """Crash and restart in turn. A crash waits while too many servers would be down."""
         while True:
-            yield from until_may_fall(resolve, nodes)
+            yield from until_may_go_down(resolve, nodes)
             start = cures.begin(control.crash(nodes))
             yield self.down_ns
             start()

@@ -6,7 +6,7 @@ from splitbrain.actors.message import Message
 from splitbrain.actors.protocols.raft.messages import TransferLeadership
 from splitbrain.actors.settings import Target
 from splitbrain.chaos.fault import NobodyToHit
-from splitbrain.chaos.operator_step import Meaning, OperatorStep
+from splitbrain.chaos.operator_step import CachedResolve, OperatorStep
 from splitbrain.cluster.control import Control
 
 
@@ -17,12 +17,12 @@ class Transfer(OperatorStep, kw_only=True, frozen=True):
 
     to: Target
 
-    def message(self, meaning: Meaning) -> Message:
+    def message(self, meaning: CachedResolve) -> Message:
         """The transfer request. Raises NobodyToHit if the target selects more than one server."""
         servers = meaning(self.to)
         if len(servers) != 1:
             raise NobodyToHit(f"{', '.join(self.to)}: the lead is handed over to one server, not to {len(servers)}")
         return TransferLeadership(servers[0])
 
-    def detail(self, control: Control, meaning: Meaning) -> str:
+    def detail(self, control: Control, meaning: CachedResolve) -> str:
         return f"to {control.topology.names(meaning(self.to))}"

@@ -29,7 +29,7 @@ from splitbrain.chaos.zoo import (
     worker,
 )
 from splitbrain.chaos.zoo.fact import Fact
-from splitbrain.cluster.own_class import NoSuchClass, load_class
+from splitbrain.cluster.user_class import NoSuchClass, load_class
 from splitbrain.lazy_exports import public_name
 
 MUTANTS: dict[str, dict[str, type[Actor]]] = {

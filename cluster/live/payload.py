@@ -9,8 +9,8 @@ from typing import Any, NamedTuple
 
 from ray import cloudpickle
 
-from splitbrain.cluster.own_class import Source, loaded_sources, take_in
-from splitbrain.cluster.own_modules import imported_beside, take_in_modules
+from splitbrain.cluster.user_class import Source, load_sent_source, loaded_sources
+from splitbrain.cluster.user_modules import add_sent_modules, imported_beside
 
 
 class Payload(NamedTuple):
@@ -30,7 +30,7 @@ def pack(value: Any) -> Payload:
 def unpack(parcel: Payload) -> Any:
     """Unpickle the value; the sender's import path is appended to this process's."""
     sys.path.extend(folder for folder in parcel.search_path if folder not in sys.path)
-    take_in_modules(parcel.beside)
+    add_sent_modules(parcel.beside)
     for source in parcel.own:
-        take_in(source)
+        load_sent_source(source)
     return cloudpickle.loads(parcel.content)

@@ -11,7 +11,7 @@ from splitbrain.cluster.engine.drive import DrivenNode
 from splitbrain.cluster.engine.due import CALL, DELIVER, SYNCED, Due
 from splitbrain.cluster.engine.loop import Loop
 from splitbrain.cluster.engine.progress_counter import COUNTED, ProgressCounter
-from splitbrain.cluster.fabric import Progress, Setup, with_word
+from splitbrain.cluster.fabric import Progress, Setup, with_director_data
 from splitbrain.cluster.journal import NOBODY, Journal
 from splitbrain.cluster.sim.digest import BULK, Digest, NoDigest
 from splitbrain.cluster.sim.interrupts import Interrupts
@@ -184,7 +184,7 @@ class SimLoop(Loop):
         now_s = time.monotonic()
         if now_s - self._watched_s > WATCH_EVERY_S:
             self._watched_s = now_s
-            watch(with_word(self.counter.progress(self.now_ns), self._director))
+            watch(with_director_data(self.counter.progress(self.now_ns), self._director))
         self._bulks += 1
         if self.most_bulks is not None and self._bulks > self.most_bulks:
             raise CutOff

@@ -14,7 +14,7 @@ from splitbrain.cluster.models.node_impairments import NodeImpairments
 from splitbrain.cluster.sim.control import SimControl
 from splitbrain.cluster.sim.loop import SimLoop
 from splitbrain.cluster.sim.simulation import Phase, Simulator
-from splitbrain.cluster.steering import EMIT, LEVER, Turn, fingerprint
+from splitbrain.cluster.steering import EMIT, PRIMITIVE, Turn, fingerprint
 
 
 class ScriptRecordingLoop(SimLoop):
@@ -44,7 +44,7 @@ class ScriptRecordingControl(SimControl):
         self._now_ns: Callable[[], int] = lambda: loop.now_ns
 
     def _write(self, primitive: str, node: NodeId, what: Any = None) -> None:
-        self._script.append(Turn(self._now_ns(), LEVER, node, name=primitive, what=what))
+        self._script.append(Turn(self._now_ns(), PRIMITIVE, node, name=primitive, what=what))
 
     def apply_rules(self, rules: tuple[LinkRule, ...]) -> None:
         self._write("apply_rules", NOBODY, rules)

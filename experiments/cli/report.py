@@ -12,7 +12,7 @@ import click
 from rich.console import Console
 
 from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
-from splitbrain.cluster.own_class import file_ending_in
+from splitbrain.cluster.user_class import file_ending_in
 from splitbrain.cluster.whole_files import write_atomically, write_output
 from splitbrain.experiments.cli.output import Answer, answering, store_option
 from splitbrain.experiments.compare import Runs, compare_sides

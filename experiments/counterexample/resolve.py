@@ -18,8 +18,8 @@ from splitbrain.chaos.fault import Fault, Injected, Resolve
 from splitbrain.chaos.faults.partition import Partition
 from splitbrain.chaos.schedule import Step
 from splitbrain.cluster.control import Control, LinkRule
-from splitbrain.cluster.own_class import place_of
 from splitbrain.cluster.topology import Topology
+from splitbrain.cluster.user_class import place_of
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.recording import FaultRecord
 from splitbrain.experiments.run.trial import plan_of, run_in_memory, try_document

@@ -24,7 +24,7 @@ from splitbrain.actors.history import Operation
 from splitbrain.actors.message import Event
 from splitbrain.actors.service_caller import FIRST_PROCESS
 from splitbrain.cluster.fabric_table import SIMULATOR
-from splitbrain.cluster.journal import WITH_MESSAGES, WITNESSED, NodeStopped
+from splitbrain.cluster.journal import MESSAGE_EVENTS, WITH_MESSAGES, NodeStopped
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.exporters.calls import KINDS, Calls, Name
 from splitbrain.experiments.exporters.causes import Causes, Message, Step, Sync
@@ -94,7 +94,7 @@ def trace_items(stored: StoredRun, *, from_ns: int = 0, to_ns: int | None = None
     tracer = Tracer(causes, calls, begun_before(stored, from_ns))
     waiting = Upcoming(operations(stored, from_ns=from_ns, to_ns=to_ns))
     horizon_ns = longest_ns(stored)
-    kinds: tuple[type[Event], ...] = (*WITNESSED, NodeStopped, *KINDS)
+    kinds: tuple[type[Event], ...] = (*MESSAGE_EVENTS, NodeStopped, *KINDS)
     for entry in entries(stored, kinds, from_ns=from_ns, to_ns=to_ns):
         for traced in tracer.ended_before(entry.time_ns, waiting):
             yield TraceItem(traced=traced)

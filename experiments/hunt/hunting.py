@@ -7,7 +7,7 @@ from pathlib import Path
 import msgspec
 
 from splitbrain.actors.systems import SYSTEMS
-from splitbrain.cluster.own_class import NoSuchClass, load_class, written_at
+from splitbrain.cluster.user_class import NoSuchClass, load_class, written_at
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.counterexample.shrink import Progress as Shrinking
 from splitbrain.experiments.counterexample.shrink.paths import Path as Place

@@ -10,8 +10,8 @@ from splitbrain.actors.node import Actor
 from splitbrain.actors.settings import Settings, file_key
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.schedule import Step
-from splitbrain.cluster.own_class import NoSuchClass
 from splitbrain.cluster.settings import ClusterSettings
+from splitbrain.cluster.user_class import NoSuchClass
 from splitbrain.experiments.plan.actors import workload_type
 from splitbrain.experiments.plan.plan import PartPlan, Plan, ServicePlan, WorkloadPlan
 from splitbrain.experiments.plan.stored import stand_in

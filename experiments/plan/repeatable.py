@@ -1,7 +1,7 @@
 """Whether a plan gives the same run each time. Its fabric and all its systems must declare that."""
 
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
-from splitbrain.cluster.own_class import short_name
+from splitbrain.cluster.user_class import short_name
 from splitbrain.experiments.plan.actors import system_in_plan, system_path
 from splitbrain.experiments.plan.plan import Plan
 

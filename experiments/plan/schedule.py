@@ -7,8 +7,8 @@ from splitbrain.actors.draws import one_of
 from splitbrain.actors.settings import planned_values
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.fabric_table import SIMULATOR
-from splitbrain.cluster.own_class import place_of
 from splitbrain.cluster.streams import stream
+from splitbrain.cluster.user_class import place_of
 from splitbrain.experiments.plan import Steady, Step
 from splitbrain.experiments.spec.fields import values_of_keys
 from splitbrain.experiments.spec.fitted import Schedule, every_step, schedule_of

@@ -7,7 +7,7 @@ from typing import Any, ClassVar, TypeVar
 import msgspec
 
 from splitbrain.actors.guarantees import RETRIED_CALLS, Quorums, SettleTimes
-from splitbrain.cluster.own_class import NoSuchClass
+from splitbrain.cluster.user_class import NoSuchClass
 from splitbrain.experiments.plan.plan import Plan
 from splitbrain.experiments.recording.fault_traits import FaultTraits
 

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import msgspec
 
-from splitbrain.cluster.own_class import Source, announcing, text_in
-from splitbrain.cluster.own_modules import in_place_of_files, is_imported_from
+from splitbrain.cluster.user_class import Source, announcing, text_in
+from splitbrain.cluster.user_modules import in_place_of_files, is_imported_from
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.printable import printable
 from splitbrain.experiments.spec.catalogue import experiment_file

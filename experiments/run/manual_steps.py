@@ -11,9 +11,9 @@ from splitbrain.actors.settings import file_key, settings_from, targets_in
 from splitbrain.chaos.cluster_view import ClusterView
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.schedule import Step, every_step, fault_of
-from splitbrain.chaos.targets import HOTTEST, Aim
+from splitbrain.chaos.targets import HOTTEST, TargetResolver
 from splitbrain.cluster.control import Control
-from splitbrain.cluster.own_class import short_name
+from splitbrain.cluster.user_class import short_name
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plan import PartPlan, Plan
@@ -127,6 +127,6 @@ def with_hottest_named(step: Step, control: Control, view: ClusterView) -> Step:
 
     settings = dict(step.settings)
     for field, word in hottest_words(step):
-        (node,) = Aim(control, view, Random(0))((word[word.index(HOTTEST) :],))
+        (node,) = TargetResolver(control, view, Random(0))((word[word.index(HOTTEST) :],))
         settings[field] = named(settings[field], word, control.topology.name(node))
     return msgspec.structs.replace(step, settings=settings)

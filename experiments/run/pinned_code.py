@@ -8,9 +8,9 @@ from types import ModuleType
 
 import msgspec
 
-from splitbrain.cluster.own_class import PREFIX, Source
-from splitbrain.cluster.own_imports import OwnImports
-from splitbrain.cluster.own_modules import in_place_of_files
+from splitbrain.cluster.user_class import PREFIX, Source
+from splitbrain.cluster.user_imports import UserImports
+from splitbrain.cluster.user_modules import in_place_of_files
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.store.user_code import OwnCode, code_of
 
@@ -21,7 +21,7 @@ class PinnedCode:
     """A simulation outlives the call that made it. Meanwhile its files may be edited, or loaded in another version."""
 
     def __init__(self) -> None:
-        self._imports = OwnImports()
+        self._imports = UserImports()
         self._files: dict[str, Source] = {}
         self._sources: dict[str, Source] = {}  # of the modules that the files import, by name
         self._modules: dict[str, ModuleType] = {}  # loaded from both

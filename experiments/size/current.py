@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 import msgspec
 
-from splitbrain.cluster.own_class import is_current
+from splitbrain.cluster.user_class import is_current
 from splitbrain.experiments.decoding import decode_json
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.parameters import parameters_of

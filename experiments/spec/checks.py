@@ -10,7 +10,7 @@ from splitbrain.actors.settings import Settings, file_key
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.chaos import conditions
 from splitbrain.chaos.faults import FAULTS
-from splitbrain.cluster.own_class import NoSuchClass
+from splitbrain.cluster.user_class import NoSuchClass
 from splitbrain.experiments import expect
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.checkers.checker import split_check_name

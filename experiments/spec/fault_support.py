@@ -9,8 +9,8 @@ from splitbrain.chaos.fault import Fault
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.targets import service_named
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
-from splitbrain.cluster.own_class import short_name
 from splitbrain.cluster.topology import Topology
+from splitbrain.cluster.user_class import short_name
 from splitbrain.experiments.spec.fitted import schedule_of
 from splitbrain.experiments.spec.models import ExperimentFile
 from splitbrain.experiments.spec.parts import ChosenSystem, chosen, fault_of_step, systems_of, topology_of

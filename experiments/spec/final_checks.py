@@ -4,7 +4,7 @@ from collections.abc import Iterator
 from itertools import islice
 
 from splitbrain.actors.workload import Call
-from splitbrain.cluster.own_class import frame_in_own
+from splitbrain.cluster.user_class import user_frame
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.checkers.checker import split_check_name
 from splitbrain.experiments.spec.limits import MAX_FINAL_READS
@@ -38,7 +38,7 @@ def _wrong_calls(file: ExperimentFile, workload: NamedWorkload) -> Iterator[str]
     try:
         calls = list(islice(workload.settings.final_calls(), most + 1))
     except Exception as error:
-        frame = frame_in_own(error)
+        frame = user_frame(error)
         where = f" ({frame.filename}:{frame.lineno})" if frame else ""
         yield f"{name}.final_calls must return calls, but fails with {type(error).__name__}: {error}{where}"
         return

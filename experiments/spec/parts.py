@@ -14,8 +14,8 @@ from splitbrain.chaos.fault import Fault
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.user_fault import load
 from splitbrain.cluster.models.latency import Profile, UnknownProfile, profile_of
-from splitbrain.cluster.own_class import NoSuchClass, place_of
 from splitbrain.cluster.topology import ALONE, Topology
+from splitbrain.cluster.user_class import NoSuchClass, place_of
 from splitbrain.experiments.spec.fields import settings_model
 from splitbrain.experiments.spec.file_model import FileModel, Unreadable
 from splitbrain.experiments.spec.latency import INSIDE_REGION_RTT_MS, written_profile

@@ -12,8 +12,8 @@ from splitbrain.chaos import conditions
 from splitbrain.chaos.fault import Fault
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.targets import LEADER_WORDS, TARGET_WORDS, TELLER, is_known, service_named
-from splitbrain.cluster.own_class import NoSuchClass
 from splitbrain.cluster.topology import Topology
+from splitbrain.cluster.user_class import NoSuchClass
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.spec.condition_checks import never_true
 from splitbrain.experiments.spec.file_model import Unreadable

@@ -6,8 +6,8 @@ from splitbrain.actors.node import Actor
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.chaos.fault import WrongFault
 from splitbrain.cluster.journal import KEPT
-from splitbrain.cluster.own_class import NoSuchClass, frame_in_own, load_subclass
-from splitbrain.cluster.own_class import short_name as short_name
+from splitbrain.cluster.user_class import NoSuchClass, load_subclass, user_frame
+from splitbrain.cluster.user_class import short_name as short_name
 from splitbrain.experiments.spec.problem import InvalidFile, Problem
 
 
@@ -36,7 +36,7 @@ def user_code_error(error: Exception, system: str) -> InvalidFile | None:
     Args:
         system: the name of the run's system.
     """
-    frame = frame_in_own(error)
+    frame = user_frame(error)
     message = f"{type(error).__name__}: {error}"
     if frame is not None:
         return InvalidFile([Problem(frame.filename, frame.lineno or 0, frame.name, message)])

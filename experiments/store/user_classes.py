@@ -5,7 +5,7 @@ from pathlib import Path
 
 import msgspec
 
-from splitbrain.cluster.own_class import load_subclass
+from splitbrain.cluster.user_class import load_subclass
 from splitbrain.experiments.decoding import decode_json
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import known_of_services

@@ -4,8 +4,8 @@ from pathlib import Path
 
 import msgspec
 
-from splitbrain.cluster.own_class import Source, is_current, keep_copy, loaded_sources
-from splitbrain.cluster.own_modules import imported_beside, keep_modules
+from splitbrain.cluster.user_class import Source, is_current, keep_copy, loaded_sources
+from splitbrain.cluster.user_modules import imported_beside, keep_modules
 from splitbrain.experiments.decoding import decode_json
 from splitbrain.experiments.store import checksums
 

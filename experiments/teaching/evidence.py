@@ -5,7 +5,7 @@ from pathlib import Path
 
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.chaos.zoo import MUTANTS, is_own
-from splitbrain.cluster.own_class import NoSuchClass, load_class
+from splitbrain.cluster.user_class import NoSuchClass, load_class
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.counterexample.shrink.paths import Document
 from splitbrain.experiments.hunt.hunting import hunt, quarry_of

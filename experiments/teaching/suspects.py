@@ -11,8 +11,8 @@ from typing import NamedTuple
 from splitbrain.actors.node import Actor
 from splitbrain.actors.service import Service
 from splitbrain.chaos.zoo import FACTS, MUTANTS
-from splitbrain.cluster.own_class import written_at
 from splitbrain.cluster.streams import stream
+from splitbrain.cluster.user_class import written_at
 from splitbrain.experiments.hunt.properties import judges_of
 
 

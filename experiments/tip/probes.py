@@ -14,8 +14,8 @@ import msgspec
 
 from splitbrain.cluster.available_cores import cores
 from splitbrain.cluster.failures import FabricError
-from splitbrain.cluster.own_class import loaded_sources
-from splitbrain.cluster.own_modules import imported_beside
+from splitbrain.cluster.user_class import loaded_sources
+from splitbrain.cluster.user_modules import imported_beside
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.decoding import decode_json
 from splitbrain.experiments.plan import Plan, encode

@@ -1,7 +1,7 @@
 """Looks up the workload that a file or a plan names: an entry of WORKLOADS, or a user-defined class."""
 
 from splitbrain.actors.workload import Workload
-from splitbrain.cluster.own_class import load_subclass
+from splitbrain.cluster.user_class import load_subclass
 from splitbrain.experiments.workloads import WORKLOADS
 
 

@@ -46,7 +46,7 @@ def offset_of(kind: type, field: str) -> int:
 @pytest.mark.parametrize("file", FILES, ids=str)
 def test_a_layout_is_as_new_as_its_classes(file: Path) -> None:
     text = (ROOT / file).read_text()
-    assert layout.written_anew(text) == text, "run `make layouts`"
+    assert layout.regenerated(text) == text, "run `make layouts`"
 
 
 @pytest.mark.parametrize(("path", "fields"), DECLARED)

@@ -72,10 +72,10 @@ def test_a_refusal_of_one_of_several_copies_is_not_sure():
     assert node.emitted(CallEnded)[0].outcome == "info"
 
 
-@pytest.mark.parametrize("in_a_row", [service_caller.A_LIFE, 3])
+@pytest.mark.parametrize("in_a_row", [service_caller.BLOCK_SIZE, 3])
 def test_processes_of_all_nodes_and_incarnations_differ(monkeypatch, in_a_row):
     """Also of one that needs more than it may use in a row, for each call that has timed out takes a new one."""
-    monkeypatch.setattr(service_caller, "A_LIFE", in_a_row)
+    monkeypatch.setattr(service_caller, "BLOCK_SIZE", in_a_row)
     used: list[int] = []
     for node_id in range(3):
         for incarnation in range(3):

@@ -12,7 +12,7 @@ from splitbrain.chaos.faults.partition import Partition
 from splitbrain.chaos.schedule import keyed
 from splitbrain.chaos.user_fault import load
 from splitbrain.cluster.journal import FaultInjected, FaultSkipped
-from splitbrain.cluster.own_class import NoSuchClass
+from splitbrain.cluster.user_class import NoSuchClass
 from splitbrain.experiments.plan import timeline
 from splitbrain.experiments.plan.unfold import unfold
 from splitbrain.experiments.recording.fault_hits import hits

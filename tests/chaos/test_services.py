@@ -9,7 +9,7 @@ from splitbrain.actors.election import RoleChanged
 from splitbrain.chaos.cluster_view import ClusterView
 from splitbrain.chaos.conditions import parse
 from splitbrain.chaos.fault import TooManyDown
-from splitbrain.chaos.targets import Aim, is_known, resolve
+from splitbrain.chaos.targets import TargetResolver, is_known, resolve
 from splitbrain.cluster.journal import NodeStopped
 from splitbrain.cluster.topology import Topology
 
@@ -25,7 +25,7 @@ def view_of(*events):
 
 def hit(word, **options):
     view = view_of((4, RoleChanged("leader", 7)), (1, RoleChanged("leader", 3)))
-    return resolve((word,), Aim(Levers(SHOP), view, Random(1), **options))
+    return resolve((word,), TargetResolver(Levers(SHOP), view, Random(1), **options))
 
 
 @pytest.mark.parametrize(
@@ -63,9 +63,9 @@ def test_a_minority_without_a_service_is_one_of_each(word, of_each):
 
 @pytest.mark.parametrize("seed", range(20))
 def test_servers_drawn_from_all_are_no_majority_of_one_service(seed):
-    nodes = resolve(("random 3",), Aim(Levers(SHOP), view_of(), Random(seed), takes_down=True))
+    nodes = resolve(("random 3",), TargetResolver(Levers(SHOP), view_of(), Random(seed), takes_down=True))
     assert [len(set(servers).intersection(nodes)) for servers in SHOP.services.values()] == [1, 1, 1]
-    assert len(resolve(("random 6",), Aim(Levers(SHOP), view_of(), Random(seed)))) == 6
+    assert len(resolve(("random 6",), TargetResolver(Levers(SHOP), view_of(), Random(seed)))) == 6
 
 
 @pytest.mark.parametrize(
@@ -80,8 +80,8 @@ def test_a_minority_of_each_service_may_be_down():
     down = Levers(SHOP)
     down.crash((3,))
     with pytest.raises(TooManyDown, match="2 of 3 servers"):
-        resolve(("db2",), Aim(down, view_of(), Random(1), takes_down=True))
-    assert resolve(("web1",), Aim(down, view_of(), Random(1), takes_down=True)) == (0,)
+        resolve(("db2",), TargetResolver(down, view_of(), Random(1), takes_down=True))
+    assert resolve(("web1",), TargetResolver(down, view_of(), Random(1), takes_down=True)) == (0,)
 
 
 @pytest.mark.parametrize(

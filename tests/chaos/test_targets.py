@@ -12,7 +12,7 @@ from splitbrain.actors.events.logs import Committed
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.chaos.cluster_view import ClusterView
 from splitbrain.chaos.fault import NobodyToHit
-from splitbrain.chaos.targets import LEADER_WORDS, TARGET_WORDS, Aim, is_known, resolve, split_halves
+from splitbrain.chaos.targets import LEADER_WORDS, TARGET_WORDS, TargetResolver, is_known, resolve, split_halves
 from splitbrain.cluster.topology import Topology
 
 FIVE = Topology(("us", "us", "eu", "eu", "asia", "us", "eu"), 5)  # and a client node each in us and eu
@@ -22,7 +22,7 @@ def hit(*words: str, leader: int | None = 2, seed: int = 1, topology: Topology =
     view = ClusterView(topology)
     if leader is not None:
         view.observe(leader, RoleChanged("leader", 1), 0)
-    return resolve(words, Aim(Levers(topology), view, Random(seed)))
+    return resolve(words, TargetResolver(Levers(topology), view, Random(seed)))
 
 
 @pytest.mark.parametrize(
@@ -73,7 +73,7 @@ def test_the_hottest_server_is_the_one_that_tells_most():
     view = ClusterView(FIVE)
     for node in (1, 3, 3, 4, 6, 6, 6):  # 6 is a client
         view.observe(node, Committed(1, 1), 0)
-    assert resolve(("hottest",), Aim(Levers(FIVE), view, Random(1))) == (3,)
+    assert resolve(("hottest",), TargetResolver(Levers(FIVE), view, Random(1))) == (3,)
 
 
 def test_nobody_is_the_leader_during_an_election():

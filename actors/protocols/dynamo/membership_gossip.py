@@ -13,7 +13,7 @@ Source: Das, Gupta, Motivala, "SWIM: scalable weakly-consistent infection-style 
 from typing import ClassVar
 
 from splitbrain.actors.events.members import Health, HealthChanged, Place, PlaceChanged
-from splitbrain.actors.lives import first_number
+from splitbrain.actors.incarnations import first_number
 from splitbrain.actors.message import Event, Message, NodeId
 from splitbrain.actors.node import Actor, Node
 from splitbrain.actors.settings import Settings

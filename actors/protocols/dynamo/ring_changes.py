@@ -19,7 +19,7 @@ from typing import ClassVar
 import msgspec
 
 from splitbrain.actors.events.replicas import Background
-from splitbrain.actors.lives import first_number
+from splitbrain.actors.incarnations import first_number
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.node import Node
 from splitbrain.actors.protocols.dynamo.membership_gossip import (

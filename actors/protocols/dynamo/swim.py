@@ -10,7 +10,7 @@ from typing import ClassVar
 import msgspec
 
 from splitbrain.actors.events.members import HealthChanged, PlaceChanged
-from splitbrain.actors.lives import first_number
+from splitbrain.actors.incarnations import first_number
 from splitbrain.actors.message import Event, Message, NodeId
 from splitbrain.actors.node import Node
 from splitbrain.actors.protocols.dynamo.membership_gossip import ALIVE, DEAD, SUSPECT, Gossip, Rumour

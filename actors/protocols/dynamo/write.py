@@ -9,7 +9,7 @@ from typing import ClassVar
 import msgspec
 
 from splitbrain.actors.events.replicas import TooManySiblings, Trips
-from splitbrain.actors.lives import first_number
+from splitbrain.actors.incarnations import first_number
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.node import Node
 from splitbrain.actors.protocols.dynamo.messages import Answer, Forwarded, Put, Record, ReplicaWrote, WriteReplica

@@ -8,7 +8,7 @@ everything that earlier leaders had committed.
 import msgspec
 
 from splitbrain.actors.message import NodeId
-from splitbrain.actors.operator import ASK_AGAIN, ChangeMembers, CommandDone, CommandRefused, CommandSaved
+from splitbrain.actors.operator import TEMPORARY_SUFFIX, ChangeMembers, CommandDone, CommandRefused, CommandSaved
 from splitbrain.actors.protocols.raft.base import RaftBase
 from splitbrain.actors.protocols.raft.messages import (
     CommandEnded,
@@ -24,7 +24,7 @@ from splitbrain.actors.protocols.raft.pending import Order
 from splitbrain.actors.state.configuration import Configuration
 
 REPLACED = "a later command took its place"
-LEADER_GONE = f"its leader was replaced before it was done{ASK_AGAIN}"
+LEADER_GONE = f"its leader was replaced before it was done{TEMPORARY_SUFFIX}"
 REMOVED = "only a server that was removed had got it; give a new command"
 NOT_FORCED = "the committed members are others: the leader missed this command, or had a later one"
 
@@ -39,7 +39,7 @@ class Commands(RaftBase):
             return False  # a duplicate
         if self.role != "leader" and self.leader is None:
             if order is None:
-                self.refuse(number, f"it knows of no leader{ASK_AGAIN}")
+                self.refuse(number, f"it knows of no leader{TEMPORARY_SUFFIX}")
             return False
         self.watch(request)
         if self.role != "leader":

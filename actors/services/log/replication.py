@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable, Mapping
 
-from splitbrain.actors.lives import disk_id
+from splitbrain.actors.incarnations import disk_id
 from splitbrain.actors.message import Message
 from splitbrain.actors.node import Node
 from splitbrain.actors.services.log.partition import Batch, Fork, Origin, Partition, Removed

@@ -20,7 +20,7 @@ from splitbrain.actors.events.logs import Committed
 from splitbrain.actors.events.standbys import Promoted
 from splitbrain.actors.fault_model import Bound
 from splitbrain.actors.flow import Busy, Failed
-from splitbrain.actors.lives import disk_id
+from splitbrain.actors.incarnations import disk_id
 from splitbrain.actors.message import NodeId, Value
 from splitbrain.actors.request import Redirect
 from splitbrain.actors.service import Service, ServiceSettings

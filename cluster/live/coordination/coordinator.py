@@ -15,7 +15,7 @@ import zmq
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.cluster.director import Director
 from splitbrain.cluster.engine.progress_counter import COUNTED, ProgressCounter
-from splitbrain.cluster.fabric import Progress, Setup, with_word
+from splitbrain.cluster.fabric import Progress, Setup, with_director_data
 from splitbrain.cluster.journal import NOBODY, Journal, Traffic
 from splitbrain.cluster.journal_reader import event_union
 from splitbrain.cluster.live.coordination.control import LiveControl
@@ -28,7 +28,7 @@ from splitbrain.cluster.live.hosts.host_plan import Home
 from splitbrain.cluster.live.load_factor import scaled_by_load
 from splitbrain.cluster.live.payload import Payload, unpack
 from splitbrain.cluster.live.socket import Inbox, Waker, new_keys
-from splitbrain.cluster.own_class import frame_in_own
+from splitbrain.cluster.user_class import user_frame
 
 HEAD_START_NS = 150_000_000  # from "all hosts are ready" to the start of the run
 MEASURE_CLOCKS_EVERY_NS = 5_000_000_000
@@ -109,7 +109,7 @@ class RunCoordinator:
     def progress(self) -> tuple[Progress, bool, str | None]:
         """The run's progress, whether it is over, and the reason if it failed."""
         with self._lock:
-            progress = with_word(self._tally.progress(max(0, self._now_ns())), self._director)
+            progress = with_director_data(self._tally.progress(max(0, self._now_ns())), self._director)
         return progress, self._over.is_set(), self._fleet.failure
 
     def finish(self) -> Finish:
@@ -234,7 +234,7 @@ class RunCoordinator:
 
 def _in_one_line(error: Exception) -> str:
     """An error as one line, with its file and line number if user code raised it."""
-    frame = frame_in_own(error)
+    frame = user_frame(error)
     return f"{f'{frame.filename}:{frame.lineno}: ' if frame else ''}{type(error).__name__}: {error}"
 
 

@@ -29,7 +29,7 @@ from splitbrain.cluster.live.payload import Payload, unpack
 from splitbrain.cluster.models.disk import Damage
 from splitbrain.cluster.models.latency import profile_of
 from splitbrain.cluster.models.node_impairments import NodeImpairments
-from splitbrain.cluster.own_class import frame_in_own
+from splitbrain.cluster.user_class import user_frame
 
 CATCH_UP_S, LOOK_EVERY_S = 5.0, 0.1
 
@@ -186,7 +186,7 @@ class Host:
         self._loop.over.wait()
         if (error := self._loop.failure) is None:
             return
-        if isinstance(error, Exception) and (frame := frame_in_own(error)) is not None:
+        if isinstance(error, Exception) and (frame := user_frame(error)) is not None:
             # The run reports the last line of the traceback.
             error.add_note(f"{frame.filename}:{frame.lineno}: {frame.name}: {type(error).__name__}: {error}")
         raise error

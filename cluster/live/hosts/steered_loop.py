@@ -17,7 +17,7 @@ from splitbrain.cluster.engine.turns import KINDS, key_of
 from splitbrain.cluster.journal import NOBODY, Steered
 from splitbrain.cluster.live.hosts.host_loop import HostLoop
 from splitbrain.cluster.live.load_factor import scaled_by_load
-from splitbrain.cluster.steering import EMIT, LEVER, Turn, fingerprint
+from splitbrain.cluster.steering import EMIT, PRIMITIVE, Turn, fingerprint
 
 TURN_TIMEOUT_NS = 5_000_000_000  # how long a turn waits for its message or sync, on an idle machine
 SHORT_TURN_TIMEOUT_NS = 100_000_000  # the same after a missed turn, whose consequences will be missing too
@@ -109,7 +109,7 @@ class SteeredLoop(HostLoop):
             self.now_ns = turn.time_ns
             self.publish(NOBODY, turn.what)
             return True
-        if turn.kind == LEVER:
+        if turn.kind == PRIMITIVE:
             return self._apply_fault(turn)
         waiting = self._here.get((turn.kind, turn.node, turn.sender, turn.name, turn.what))
         index = next((index for index, due in enumerate(waiting or ()) if like or due[0] == turn.time_ns), None)
@@ -152,7 +152,7 @@ class SteeredLoop(HostLoop):
 
     def _may_still_come(self, turn: Turn, real_ns: int) -> bool:
         """Whether to keep waiting: a message, sync or restart may still come, but a missing timer never will."""
-        if turn.kind not in (KINDS[DELIVER], KINDS[SYNCED], LEVER):
+        if turn.kind not in (KINDS[DELIVER], KINDS[SYNCED], PRIMITIVE):
             return False
         if self._since_ns is None:
             self._since_ns = real_ns

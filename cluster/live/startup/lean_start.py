@@ -15,7 +15,7 @@ import ray
 
 from splitbrain.cluster.live.startup.fork_server import fork_server
 from splitbrain.cluster.live.startup.ray_internals import private, replaced
-from splitbrain.cluster.own_class import loaded_sources
+from splitbrain.cluster.user_class import loaded_sources
 
 TESTED_RAY = "2.60."
 

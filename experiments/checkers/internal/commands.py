@@ -11,7 +11,7 @@ from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.logs import MembersChanged, QuorumForced
 from splitbrain.actors.events.members import RefusalWithdrawn
 from splitbrain.actors.message import NodeId
-from splitbrain.actors.operator import ASK_EVERY_NS, ASKS, CommandDone, CommandRefused, CommandSaved
+from splitbrain.actors.operator import RESEND_INTERVAL_NS, RESENDS, CommandDone, CommandRefused, CommandSaved
 from splitbrain.cluster.journal import CommandGiven, NodeStarted, NodeStopped
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.internal.ring_membership import (
@@ -169,8 +169,10 @@ def _unanswered_retries(recording: Recording, fault_free_ns: int, within_ns: int
                 ended.add(command)
     for number in sorted(given.keys() & refused_ns.keys() - ended):
         at_ns, event = given[number]
-        again_ns = max(refused_ns[number], fault_free_ns) + ASK_EVERY_NS  # the next copy has come by then
-        if again_ns <= min(at_ns + ASKS * ASK_EVERY_NS, recording.asked_until_ns, recording.end_ns - within_ns):
+        again_ns = max(refused_ns[number], fault_free_ns) + RESEND_INTERVAL_NS  # the next copy has come by then
+        if again_ns <= min(
+            at_ns + RESENDS * RESEND_INTERVAL_NS, recording.asked_until_ns, recording.end_ns - within_ns
+        ):
             text = f"{command_text(event, at_ns)} was sent again as asked, and got no answer"
             yield Undone(text, at_ns, True, event.may_fail, number)
 

@@ -14,7 +14,7 @@ from support.waiting import PATIENCE_S, until
 
 from splitbrain.cluster.live.startup import lean_start
 from splitbrain.cluster.live.startup.fork_server import CLIENT, fork_server
-from splitbrain.cluster.own_class import Source
+from splitbrain.cluster.user_class import Source
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="only Linux gets a fork server")
 

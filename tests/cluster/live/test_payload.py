@@ -6,13 +6,13 @@ import sys
 from pathlib import Path
 
 from splitbrain.cluster.live.payload import pack
-from splitbrain.cluster.own_class import load_class
+from splitbrain.cluster.user_class import load_class
 
 OWN = "import beside_it\nfrom near_it.by import WORD\n\nclass Own:\n    said = beside_it.WORD + WORD\n"
 OPEN = """
 import inspect, pickle, sys
 from splitbrain.cluster.live.payload import unpack
-from splitbrain.cluster.own_class import load_class
+from splitbrain.cluster.user_class import load_class
 
 kind, place = unpack(pickle.loads(sys.stdin.buffer.read()))
 print(kind.said, load_class(place) is kind, len(inspect.getsource(kind).splitlines()))

@@ -76,8 +76,8 @@ def test_a_scene_shows_who_is_down_which_links_are_cut_and_what_is_at_work(plan:
 
 
 def test_progress_carries_the_directors_word(plan: Plan, tmp_path: Path) -> None:
-    from splitbrain.cluster.fabric import with_word
+    from splitbrain.cluster.fabric import with_director_data
 
     progress = Progress(0, 1, 0, 0, None, ())
-    assert with_word(progress, runner.controller_of(plan)).told is None
-    assert isinstance(with_word(progress, Looking(plan)).told, Scene)
+    assert with_director_data(progress, runner.controller_of(plan)).told is None
+    assert isinstance(with_director_data(progress, Looking(plan)).told, Scene)

@@ -15,7 +15,7 @@ from support.stores.damage import without_checksums
 
 import splitbrain
 from splitbrain.actors.election import RoleChanged
-from splitbrain.cluster import own_class, own_modules
+from splitbrain.cluster import user_class, user_modules
 from splitbrain.experiments import plan as plans
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.judge import judge_run
@@ -60,7 +60,7 @@ def no_loading(monkeypatch):
 
     def forbid():
         before[:] = list(sys.path), list(sys.meta_path)
-        monkeypatch.setattr(own_class, "load_source", lambda source: pytest.fail(f"loaded {source.path}"))
+        monkeypatch.setattr(user_class, "load_source", lambda source: pytest.fail(f"loaded {source.path}"))
 
     yield forbid
     assert [sys.path, sys.meta_path] == before
@@ -238,7 +238,7 @@ def test_events_are_of_the_classes_that_the_program_has_imported_also_after_an_e
     try:
         run = splitbrain.load_run(made, trust=trust)
         assert noted(run) == sum(type(one.event).__name__ == "Noted" for one in run.recording().events) > 0
-        assert own_modules.imported_beside()["parts"].text == text
+        assert user_modules.imported_beside()["parts"].text == text
     finally:
         parts.write_text(text)
 
@@ -250,7 +250,7 @@ def test_an_imported_class_with_other_fields_is_not_taken_for_an_event(made, tmp
 
 
 def test_the_plan_of_an_opened_run_is_executed_with_its_copies_if_the_files_are_gone(made, tmp_path, monkeypatch):
-    monkeypatch.setattr(own_class, "_copies", {})
+    monkeypatch.setattr(user_class, "_copies", {})
     home = made.parents[1] / "files"
     stored, away = folders.open_run(made), home.rename(home.with_name("away"))
     try:

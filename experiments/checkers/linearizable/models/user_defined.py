@@ -1,6 +1,6 @@
 """Loads a user-defined model from `path/to/file.py:ClassName`."""
 
-from splitbrain.cluster.own_class import NoSuchClass, load_class
+from splitbrain.cluster.user_class import NoSuchClass, load_class
 from splitbrain.experiments.checkers.linearizable.models.base import Model, UnusableModel
 
 

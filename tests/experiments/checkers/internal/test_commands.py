@@ -8,7 +8,7 @@ import pytest
 from splitbrain.actors.events.logs import MembersChanged, QuorumForced
 from splitbrain.actors.events.members import PlaceChanged
 from splitbrain.actors.message import Event, NodeId
-from splitbrain.actors.operator import ASK_AGAIN, CommandDone, CommandRefused, CommandSaved
+from splitbrain.actors.operator import TEMPORARY_SUFFIX, CommandDone, CommandRefused, CommandSaved
 from splitbrain.actors.state.configuration import Configuration
 from splitbrain.cluster.journal import CommandGiven, NodeStarted, NodeStopped, Traffic
 from splitbrain.cluster.topology import Topology
@@ -151,7 +151,7 @@ DONE, LEFT, NORMAL = (10, 0, CommandDone(0)), (20, 0, PlaceChanged("left")), (30
         ([ADD, DONE, LEFT, (40, 0, CommandRefused(0, "no"))], False),
         ([ADD, DONE, (9500, 0, PlaceChanged("leaving"))], False),  # it may still step back
         ([ADD, DONE, (9500, 0, PlaceChanged("left"))], True),  # all have had time to hear that it is to stay
-        ([ADD, (5, 0, CommandRefused(0, f"busy{ASK_AGAIN}")), DONE, (9500, 0, PlaceChanged("left"))], True),
+        ([ADD, (5, 0, CommandRefused(0, f"busy{TEMPORARY_SUFFIX}")), DONE, (9500, 0, PlaceChanged("left"))], True),
         ([ADD, DONE, LEFT, (50, 2, NodeStopped())], False),  # its return may wait for that server
         ([ADD, given(1, "remove_node"), DONE, LEFT, (20, 0, CommandDone(1))], False),
         ([REPLACE, given(1, "remove_node"), (10, 1, CommandDone(0)), (20, 1, PlaceChanged("left")),

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from splitbrain.cluster.own_class import NoSuchClass, load_class
+from splitbrain.cluster.user_class import NoSuchClass, load_class
 
 HEAD = """from splitbrain.actors.service import Service
 

@@ -10,8 +10,8 @@ import sys
 import threading
 from types import ModuleType
 
-from splitbrain.cluster.own_class import PREFIX, added_folders
-from splitbrain.cluster.own_modules import SentModules, finders_of_copies
+from splitbrain.cluster.user_class import PREFIX, added_folders
+from splitbrain.cluster.user_modules import SentModules, finders_of_copies
 
 
 class _Before:
@@ -24,7 +24,7 @@ class _Before:
     modules: set[str] = set()
 
 
-class OwnImports:
+class UserImports:
     """A context that undoes the changes to the import system from loading users' files inside it.
 
     Entering the same object again first restores them. Contexts may overlap, also in threads: the last one cleans up.

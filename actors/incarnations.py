@@ -6,12 +6,12 @@ incarnation counts in a separate range.
 
 from splitbrain.actors.node import Node, Stored
 
-LIFE_BITS = 32
+COUNTER_BITS = 32
 
 
 def first_number(node: Node) -> int:
     """The first number of this incarnation: above all numbers of earlier ones."""
-    return node.incarnation << LIFE_BITS
+    return node.incarnation << COUNTER_BITS
 
 
 def disk_id(node: Node, stored: Stored) -> int:

@@ -10,7 +10,7 @@ from importlib.util import spec_from_loader
 from pathlib import Path
 from types import CodeType, ModuleType
 
-from splitbrain.cluster.own_class import Source, loaded_sources, text_in, with_texts
+from splitbrain.cluster.user_class import Source, loaded_sources, text_in, with_texts
 
 PACKAGE = "__init__.py"
 
@@ -77,7 +77,7 @@ class SentModules(MetaPathFinder, InspectLoader):
 _SENT, _COPIES = SentModules(), SentModules()
 
 
-def take_in_modules(sources: dict[str, Source]) -> None:
+def add_sent_modules(sources: dict[str, Source]) -> None:
     """Make modules that another process has sent importable, ahead of local ones of the same names."""
     _SENT.sources.update(sources)
     if _SENT not in sys.meta_path:

@@ -23,7 +23,7 @@ from splitbrain.actors.service_engine import Misuse
 from splitbrain.actors.settings import Settings
 from splitbrain.actors.unchanging import changing, changing_value
 from splitbrain.actors.workload import Workload
-from splitbrain.cluster.own_mistakes import mistakes
+from splitbrain.cluster.user_mistakes import mistakes
 from splitbrain.lazy_exports import public_name
 
 Kind = TypeVar("Kind")
@@ -171,7 +171,7 @@ def _changing(kind: type, module: ModuleType) -> Iterator[str]:
             yield from changing_value(item, f'logs["{name}"]')
 
 
-def take_in(source: Source) -> None:
+def load_sent_source(source: Source) -> None:
     """Load a file that another process has sent."""
     _replace_file(source)
     load_source(source)
@@ -218,7 +218,7 @@ def loaded_sources() -> tuple[Source, ...]:
     return tuple(source for source in sources if isinstance(source, Source))
 
 
-def frame_in_own(error: BaseException) -> FrameSummary | None:
+def user_frame(error: BaseException) -> FrameSummary | None:
     """The innermost frame of an error's traceback that is in a user's file; None if there is none."""
     user_paths = {source.path for source in loaded_sources()}
     if isinstance(error, Misuse) and error.place[0] in user_paths:
