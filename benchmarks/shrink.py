@@ -14,7 +14,7 @@ from splitbrain.chaos.zoo import MUTANTS
 from splitbrain.experiments.counterexample.resolve import explicit_document
 from splitbrain.experiments.counterexample.shrink import Shrunk, shrink
 from splitbrain.experiments.counterexample.shrink.schedule import node_count
-from splitbrain.experiments.counterexample.shrink.still_fails import right_twin
+from splitbrain.experiments.counterexample.shrink.still_fails import without_mutant
 from splitbrain.experiments.hunt.properties import judges_of
 from splitbrain.experiments.hunt.swarm import Swarm, draw_document, swarm_of
 from splitbrain.experiments.run.trial import try_document
@@ -108,7 +108,7 @@ def failing_document(swarm: Swarm, system: str, mutant: str, seed: int) -> tuple
     if len(document["chaos"]) < FAULTS:
         return None
     broken = judges & try_document(document, with_digest=False).violated
-    if not broken or try_document(right_twin(document) or document, with_digest=False).violated:
+    if not broken or try_document(without_mutant(document) or document, with_digest=False).violated:
         return None
     return document, min(broken)
 

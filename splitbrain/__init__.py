@@ -28,8 +28,8 @@ if TYPE_CHECKING:
     from splitbrain.cluster.sim.pending import Emitted, Pending, StepResult
     from splitbrain.experiments.bad_request import BadRequest
     from splitbrain.experiments.checkers.verdict import Verdict
-    from splitbrain.experiments.hunt.findings import Found
-    from splitbrain.experiments.hunt.hunting import Outcome as HuntResult
+    from splitbrain.experiments.hunt.findings import Finding
+    from splitbrain.experiments.hunt.hunting import HuntResult
     from splitbrain.experiments.judge.claims import JudgedClaim
     from splitbrain.experiments.judge.judge import Judged
     from splitbrain.experiments.notebook.plots import Plot
@@ -52,7 +52,7 @@ __all__ = [  # noqa: RUF022 - by topic; the comments are the headings of the ref
     # Results
     "Runs", "Run", "StoredRun", "Recording", "Expected", "GroupExpected", "JudgedClaim", "Plot",
     "Checked", "Judged", "Verdict",
-    "HuntResult", "Found",
+    "HuntResult", "Finding",
     # Simulations
     "Simulation", "Pending", "StepResult", "Emitted", "NodeState", "InjectedFault",
     # Errors

@@ -10,8 +10,8 @@ from splitbrain.cluster.user_imports import UserImports
 from splitbrain.results import Run, Runs
 
 if TYPE_CHECKING:
-    from splitbrain.experiments.hunt.hunting import Outcome as HuntResult
-    from splitbrain.experiments.run.request import Wanted
+    from splitbrain.experiments.hunt.hunting import HuntResult
+    from splitbrain.experiments.run.request import RunRequest
 
 
 def run(
@@ -58,7 +58,7 @@ def run(
         return _run_all(plans_of(str(experiment), Path(store), changes), Path(store), address)
 
 
-def _run_all(wanted: Wanted, store: Path, address: str | None) -> Runs:
+def _run_all(wanted: RunRequest, store: Path, address: str | None) -> Runs:
     """Run all plans that were asked for; the first that fails or is interrupted raises."""
     from splitbrain.cluster.fabric import FabricError, unwatched
     from splitbrain.experiments.judge import judge_group
@@ -121,15 +121,15 @@ def hunt(
     Raises: the errors of `run`. KeyboardInterrupt comes after the findings so far are saved.
     """
     from splitbrain.experiments.hunt.hunting import hunt as search
-    from splitbrain.experiments.hunt.hunting import quarry_of
+    from splitbrain.experiments.hunt.hunting import read_target
     from splitbrain.experiments.hunt.search import Effort
     from splitbrain.experiments.run.kept_code import folder_of, running_code_of
     from splitbrain.experiments.spec.catalogue import experiment_file
 
     effort = Effort(runs=runs, until_found=until_found, budget_s=budget_s, jobs=jobs, address=address)
     with UserImports(), running_code_of(folder_of(experiment, Path(store))):
-        quarry = quarry_of(experiment_file(Path(experiment)), sets=sets, mutant=mutant)
-        outcome = search(quarry, effort, Path(store), first=seed, shrink_runs=shrink_runs, told=lambda _: None)
+        target = read_target(experiment_file(Path(experiment)), sets=sets, mutant=mutant)
+        outcome = search(target, effort, Path(store), first=seed, shrink_runs=shrink_runs, told=lambda _: None)
     if outcome.interrupted:
         raise KeyboardInterrupt
     return outcome

@@ -38,7 +38,7 @@ from splitbrain.cluster.engine.loop import Loop
 from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.models.corrupted import handlers_of
 from splitbrain.cluster.models.node_impairments import NodeImpairments
-from splitbrain.cluster.sim.replay import Around, Seen, TraceBuffer, Watch, Watched
+from splitbrain.cluster.sim.replay import Around, TraceBuffer, Watch, Watched, WindowComplete
 from splitbrain.cluster.sim.trace import TracedNode, TraceLine
 
 
@@ -53,7 +53,7 @@ class Difference(msgspec.Struct, frozen=True, kw_only=True):
     got: Any  # the output in the replay
 
 
-class Parted(Exception):
+class ReplayDiverged(Exception):
     """A replay differs from the recorded run."""
 
     def __init__(self, difference: Difference) -> None:
@@ -86,7 +86,7 @@ class FlightLoop(Loop):
         self._decode_left = msgspec.msgpack.Decoder(left).decode
 
     def run(self, lines: Iterator[Line], until_ns: int | None) -> None:
-        """Replay the lines up to a moment, or until the trace buffer has the requested lines. Raises Parted."""
+        """Replay the lines up to a moment, or until the trace buffer is complete. Raises ReplayDiverged."""
         try:
             for line in lines:
                 if until_ns is not None and line.time_ns > until_ns:
@@ -99,7 +99,7 @@ class FlightLoop(Loop):
                     self._feed(line)
             for node in sorted(self._made):
                 self._require_no_outputs(node, self.now_ns)
-        except Seen:
+        except WindowComplete:
             pass
 
     # inputs
@@ -115,7 +115,7 @@ class FlightLoop(Loop):
             self.reel.add(TraceLine(line.time_ns, node, NAMES[line.what], shown))
         try:
             self._act(line, content)
-        except Seen:
+        except WindowComplete:
             raise
         except Exception as error:  # a bug in a handler, which ended the real host too
             self.raised[node] = f"{type(error).__name__}: {error}"
@@ -164,7 +164,7 @@ class FlightLoop(Loop):
         made = self._made.get(line.node)
         what, got = made.popleft() if made else (line.what, None)
         if what != line.what or encoded(got) not in (bytes(line.content), self._reencoded(line)):
-            raise Parted(self._difference(line.node, line.time_ns, line.what, line.content, got))
+            raise ReplayDiverged(self._difference(line.node, line.time_ns, line.what, line.content, got))
         self.compared[line.node] += len(got or ())
 
     def _reencoded(self, line: Line) -> bytes | None:
@@ -177,10 +177,10 @@ class FlightLoop(Loop):
             return None
 
     def _require_no_outputs(self, node: NodeId, time_ns: int) -> None:
-        """Raise Parted if the replay has outputs that the real node did not have."""
+        """Raise ReplayDiverged if the replay has outputs that the real node did not have."""
         if self._made.get(node):
             what, got = self._made[node][0]
-            raise Parted(self._difference(node, time_ns, what, None, got))
+            raise ReplayDiverged(self._difference(node, time_ns, what, None, got))
 
     def _difference(self, node: NodeId, time_ns: int, what: int, expected: msgspec.Raw | None, got: Any) -> Difference:
         """The first item that differs between two outputs, from each of them."""

@@ -58,7 +58,7 @@ class Around(msgspec.Struct, frozen=True):
         return number == self.number if self.time_ns is None else line.time_ns >= self.time_ns
 
 
-class Seen(Exception):
+class WindowComplete(Exception):
     """Raised when all requested lines were seen."""
 
 
@@ -86,7 +86,7 @@ class TraceBuffer:
             self.window = deque(self.window)
         self.window.append(numbered)
         if self.moment is not None and numbered.number >= self.moment + LAST:
-            raise Seen
+            raise WindowComplete
 
 
 class Watched(NamedTuple):
@@ -178,7 +178,7 @@ class ReplayLoop(TracedLoop):
 def replay(loop: ReplayLoop, director: Director, *, until_ns: int | None) -> None:
     """Run a setup again up to a moment (all that is due at it included), or until the loop stops it."""
     simulator = Simulator(loop, director)
-    with suppress(Seen):
+    with suppress(WindowComplete):
         simulator.start()
         simulator.run_until(None if until_ns is None else until_ns + 1)
 
@@ -198,7 +198,7 @@ class NodeSnapshot(msgspec.Struct, frozen=True, kw_only=True):
     last: list[str] = []  # the last lines of the trace about it
 
 
-def glimpse(loop: Rerun, node_id: NodeId) -> NodeSnapshot:
+def snapshot_of(loop: Rerun, node_id: NodeId) -> NodeSnapshot:
     """A snapshot of a node's state, timers, messages and disk."""
     name = loop.setup.topology.name
     last = [text(line, name) for line in loop.reel.last[node_id]]

@@ -63,7 +63,7 @@ class TraceLine(msgspec.Struct, frozen=True, array_like=True):
         return f"{what} {', '.join(str(named(value, type(value), name)) for value in values)}"
 
 
-class Parting(msgspec.Struct, frozen=True, kw_only=True):
+class Divergence(msgspec.Struct, frozen=True, kw_only=True):
     """The first difference of two traces; None stands for a trace that has ended."""
 
     number: int  # number of equal lines before it
@@ -158,11 +158,11 @@ class TracedLoop(PlainLoop):
         return super().handle(kind, node_id, sender, what)
 
 
-def first_parting(one: Path, other: Path) -> Parting | None:
+def first_divergence(one: Path, other: Path) -> Divergence | None:
     """The first difference of two trace files; None if they are equal."""
     for number, (left, right) in enumerate(zip_longest(_lines(one), _lines(other))):
         if left != right:
-            return Parting(number=number, one=_line(left), other=_line(right))
+            return Divergence(number=number, one=_line(left), other=_line(right))
     return None
 
 

@@ -29,7 +29,7 @@ from splitbrain.experiments.cli.output import (
 )
 from splitbrain.experiments.counterexample.shrink import Progress as Shrinking
 from splitbrain.experiments.counterexample.shrink.shrinking import BUDGET_RUNS
-from splitbrain.experiments.hunt.hunting import Outcome, hunt, idle_in, quarry_of
+from splitbrain.experiments.hunt.hunting import HuntResult, hunt, idle_in, read_target
 from splitbrain.experiments.hunt.search import MAX_JOBS, Effort, Progress
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.run.request import Changes, overrides
@@ -78,7 +78,7 @@ def hunt_command(file: Path, store: Path, **options: Any) -> Answer:
     """
     use_kept_code(file, store)
     sets = overrides(Changes(sets=options["sets"]))
-    target = quarry_of(file, sets=sets, mutant=options["mutant"])
+    target = read_target(file, sets=sets, mutant=options["mutant"])
     if (reason := idle_in(target)) is not None:
         click.echo(f"--mutant {target.mutant}: {reason} (warning)", err=True)
     for problem in load_spec(file, sets).idle:
@@ -148,12 +148,12 @@ def _shrinking(stderr: Console) -> Callable[[Shrinking], None]:
     return report
 
 
-def _document(outcome: Outcome) -> dict[str, Any]:
+def _document(outcome: HuntResult) -> dict[str, Any]:
     plain: dict[str, Any] = msgspec.to_builtins(outcome)
     return plain
 
 
-def _view(out: Console, outcome: Outcome) -> None:
+def _view(out: Console, outcome: HuntResult) -> None:
     status = "interrupted; --resume continues" if outcome.interrupted else f"{len(outcome.found)} found"
     status += f", {len(outcome.lost):,} lost" if outcome.lost else ""
     runs, faults = counted(outcome.runs, "run"), counted(outcome.faults, "fault")

@@ -14,7 +14,7 @@ from rich.text import Text
 
 from splitbrain.cluster.fabric import Progress
 from splitbrain.experiments.plan import Plan, timeline
-from splitbrain.experiments.run.watched_director import NodeView, Scene
+from splitbrain.experiments.run.watched_director import ClusterSnapshot, NodeView
 
 SECOND = 1_000_000_000
 BARS, PLAIN_BARS = "▁▂▃▄▅▆▇█", ".:-=+*%#"
@@ -60,7 +60,7 @@ class LiveView:
         bottom = self._faults(progress, width)
         parts: list[RenderableType] = [*top, *bottom]
         scene = progress.told
-        if isinstance(scene, Scene) and scene.nodes:
+        if isinstance(scene, ClusterSnapshot) and scene.nodes:
             parts.insert(len(top), self._cluster(scene, width, height - len(top) - len(bottom) - 2))
         lines = console.render_lines(Group(*parts), options.update(height=None), pad=False)
         for line in lines[: height - 1]:  # very small terminals lose the last lines
@@ -86,7 +86,7 @@ class LiveView:
         counts = f"{progress.answered:,} answered, {progress.failed:,} not{leads}"
         return [*lines, Text(counts, no_wrap=True, overflow="ellipsis")]
 
-    def _cluster(self, scene: Scene, width: int, room: int) -> RenderableType:
+    def _cluster(self, scene: ClusterSnapshot, width: int, room: int) -> RenderableType:
         rows = max(1, room - 2)
         links = self._matrix(scene)
         if links is None or width < WIDE:
@@ -99,7 +99,7 @@ class LiveView:
         beside.add_row(self._nodes(scene, rows, width // 2), Group(links, _legend(scene)))
         return beside
 
-    def _nodes(self, scene: Scene, rows: int, width: int) -> RenderableType:
+    def _nodes(self, scene: ClusterSnapshot, rows: int, width: int) -> RenderableType:
         table = Table(
             "node", "state", "role", "term", "region", "under", box=None, padding=(0, 2, 0, 0), pad_edge=False
         )
@@ -112,7 +112,7 @@ class LiveView:
             return Group(table, Text(f"{len(shown)} of {total:,} servers shown; {counts}", no_wrap=True))
         return table
 
-    def _matrix(self, scene: Scene) -> Table | None:
+    def _matrix(self, scene: ClusterSnapshot) -> Table | None:
         """The fault on each link between servers, from row to column. None if no link has a fault."""
         if not scene.links:
             return None
@@ -133,7 +133,7 @@ class LiveView:
         """The active faults, and the next one."""
         scene = progress.told
         lines = [Text("")]
-        if isinstance(scene, Scene):
+        if isinstance(scene, ClusterSnapshot):
             for fault in scene.faults[:3]:
                 lasted_s = (progress.now_ns - fault.injected_ns) / SECOND
                 lines.append(Text(f"at work: {fault.words}, for {lasted_s:.1f} s so far", style="red"))
@@ -150,7 +150,7 @@ class LiveView:
         return lines
 
 
-def _legend(scene: Scene) -> Text:
+def _legend(scene: ClusterSnapshot) -> Text:
     """The legend for the link symbols that are in use."""
     in_use = set(scene.links.values())
     signs = (f"{sign} {state}" for state, (sign, _) in LINK_SIGNS.items() if state in in_use)
@@ -160,7 +160,7 @@ def _legend(scene: Scene) -> Text:
 def leader_words(progress: Progress) -> str:
     """The current leader as text; empty if the system's nodes have no roles."""
     scene = progress.told
-    if progress.leader is None and isinstance(scene, Scene) and not any(node.role for node in scene.nodes):
+    if progress.leader is None and isinstance(scene, ClusterSnapshot) and not any(node.role for node in scene.nodes):
         return ""
     return f"leader {progress.leader or 'none'}"
 

@@ -130,7 +130,7 @@ def _shown(folder: Path, sheet: Sheet) -> Answer:
         out.print((folder / README).read_text("utf-8").rstrip(), soft_wrap=True)
         out.print()
         out.print(f"The folder is {folder}: `cd` there first. It can be copied to any machine.", soft_wrap=True)
-        if (answer_path := answers.place_of_answer(folder)).is_file():
+        if (answer_path := answers.answer_path(folder)).is_file():
             out.print(f"The answer is next to it, in {answer_path.name}; --reveal shows it.", soft_wrap=True)
 
     return Answer(document, view)
@@ -164,5 +164,5 @@ def _checked(sheet: Sheet, name: str) -> Answer:
 def _revealed(folder: Path) -> Answer:
     """Show the solution."""
     document = msgspec.to_builtins(answers.read_answer(folder))
-    text = answers.place_of_answer(folder).read_text("utf-8").rstrip()
+    text = answers.answer_path(folder).read_text("utf-8").rstrip()
     return Answer(document, lambda out: out.print(text, soft_wrap=True))

@@ -13,7 +13,7 @@ from rich.text import Text
 from splitbrain.cluster.fabric import Progress
 from splitbrain.experiments.cli.live_view import LiveView, format_number, leader_words
 from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.run.watched_director import Scene
+from splitbrain.experiments.run.watched_director import ClusterSnapshot
 
 if TYPE_CHECKING:
     from splitbrain.experiments.exporters.scrape import Endpoint
@@ -65,7 +65,7 @@ class ProgressDisplay:
     def __call__(self, place: int, progress: Progress) -> None:
         """Record the progress of the run with this index, and redraw if a redraw is due."""
         self._measure(progress)
-        if self._endpoint is not None and isinstance(progress.told, Scene):
+        if self._endpoint is not None and isinstance(progress.told, ClusterSnapshot):
             self._endpoint.show(progress.told.metrics)
         if self._live is not None:
             self._draw(self._live, place, progress)

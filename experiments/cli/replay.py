@@ -20,9 +20,9 @@ from splitbrain.cluster.sim.replay import (
     Rerun,
     UnknownAttribute,
     Watched,
-    glimpse,
     in_words,
     replay,
+    snapshot_of,
     text,
 )
 from splitbrain.cluster.topology import Topology
@@ -237,7 +237,7 @@ def _changes(loop: Rerun, watch: str, watched: Watched) -> Answer:
 
 
 def _node_states(loop: Rerun, at_ns: int, nodes: Iterable[NodeId], *, whole: bool) -> Answer:
-    snapshots = [glimpse(loop, node) for node in nodes]
+    snapshots = [snapshot_of(loop, node) for node in nodes]
     states = [
         {part: in_words(loop, node, part, value) for part, value in (snapshot.state or {}).items()}
         for node, snapshot in zip(nodes, snapshots, strict=True)

@@ -10,7 +10,7 @@ from splitbrain.actors.message import NodeId
 from splitbrain.cluster.engine.flight import FOLDER, DamagedFlight, flights_of, merged
 from splitbrain.cluster.fabric_table import RAY, SIMULATOR
 from splitbrain.cluster.journal import NodeStopped
-from splitbrain.cluster.sim.flight_replay import FlightLoop, Parted
+from splitbrain.cluster.sim.flight_replay import FlightLoop, ReplayDiverged
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.output import NOT_OK, OK, Answer
 from splitbrain.experiments.plan import Plan
@@ -68,7 +68,7 @@ def replay_inputs(loop: FlightLoop, flight: Flight, until_ns: int | None) -> Ans
     """
     try:
         loop.run(merged(flight.files, _kills(flight)), until_ns)
-    except Parted as parted:
+    except ReplayDiverged as parted:
         return _divergence_answer(loop, parted)
     except DamagedFlight as error:
         raise DamagedRun(flight.folder / FOLDER, str(error)) from error
@@ -83,7 +83,7 @@ def _kills(flight: Flight) -> list[tuple[int, NodeId]]:
     return [(e.time_ns, e.node) for e in events if isinstance(e.event, NodeStopped) and e.event.killed_process]
 
 
-def _divergence_answer(loop: FlightLoop, divergence: Parted) -> Answer:
+def _divergence_answer(loop: FlightLoop, divergence: ReplayDiverged) -> Answer:
     difference, name = divergence.difference, loop.setup.topology.name
     document = {
         "same": False,

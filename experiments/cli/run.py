@@ -30,9 +30,9 @@ from splitbrain.experiments.cli.output import (
 )
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.repeatable import why_not_repeatable
-from splitbrain.experiments.run.batch import Batch, is_last_word, run_batch
+from splitbrain.experiments.run.batch import Batch, ends_batch, run_batch
 from splitbrain.experiments.run.execute import Finished, new_group
-from splitbrain.experiments.run.request import Changes, Wanted, plans_of
+from splitbrain.experiments.run.request import Changes, RunRequest, plans_of
 from splitbrain.experiments.run.twice import run_twice
 from splitbrain.experiments.spec import InvalidFile
 
@@ -93,7 +93,7 @@ def run(
 
 
 def run_all(
-    wanted: Wanted,
+    wanted: RunRequest,
     store: Path,
     *,
     group: str,
@@ -170,7 +170,7 @@ def _interruptible() -> contextlib.AbstractContextManager[None]:
 
 def answer(finished: list[Finished], group: str, *, total: int) -> Answer:
     """The answer about the runs of one command."""
-    is_complete = len(finished) == total and not any(map(is_last_word, finished))
+    is_complete = len(finished) == total and not any(map(ends_batch, finished))
     judgement = judged_together(finished, whole=is_complete)
     document = group_document(finished, group, judgement)
     code = OK if judgement.ok else NOT_OK

@@ -36,7 +36,7 @@ from splitbrain.experiments.run.sweep import (
     Row,
     Sweep,
     axis_of,
-    place_of,
+    grid_point,
     plan_sweep,
     run_sweep,
     summarised,
@@ -144,7 +144,7 @@ def _show(out: Console, rows: list[Row], metrics: list[str], *, unmet: list[str]
             out.print("\n".join(lines(curve)), soft_wrap=True, highlight=False)
             out.print()
     for row in lost[:LOST_SHOWN]:
-        out.print(f"lost: seed {row.plan.seed} {place_of(row.plan)}: {row.lost}", soft_wrap=True)
+        out.print(f"lost: seed {row.plan.seed} {grid_point(row.plan)}: {row.lost}", soft_wrap=True)
     if lost:
         out.print(f"{len(lost)} of {len(rows)} runs were lost, and are in no median; the same call repeats them")
     out.print(f"medians over seeds; one row a run: {near(path)}", soft_wrap=True)

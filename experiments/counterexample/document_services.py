@@ -7,7 +7,7 @@ from splitbrain.cluster.topology import ALONE
 from splitbrain.experiments.spec.models import OWN_SYSTEM, PLACED, groups_apart
 
 
-class Party(NamedTuple):
+class DocumentService(NamedTuple):
     """A service of a document, or its only system."""
 
     name: str
@@ -16,23 +16,25 @@ class Party(NamedTuple):
     system: dict[str, Any]  # as under `system:`
 
 
-def parties(document: Mapping[str, Any]) -> Iterator[Party]:
+def services_in(document: Mapping[str, Any]) -> Iterator[DocumentService]:
     """The services of a document; one with `system:` has one, called n."""
     if not document.get("services"):
         cluster, system = document["cluster"], document["system"]
-        yield Party(ALONE, _servers(cluster), ("system",), {system: {}} if isinstance(system, str) else system)
+        yield DocumentService(
+            ALONE, _servers(cluster), ("system",), {system: {}} if isinstance(system, str) else system
+        )
         return
     for name, service in document["services"].items():
         system = {key: value for key, value in groups_apart(service).items() if key not in PLACED}
-        yield Party(name, _servers(service), ("services", name), system)
+        yield DocumentService(name, _servers(service), ("services", name), system)
 
 
 def server_names(document: Mapping[str, Any]) -> tuple[str, ...]:
     """The names of all servers."""
-    return tuple(f"{party.name}{number + 1}" for party in parties(document) for number in range(party.servers))
+    return tuple(f"{party.name}{number + 1}" for party in services_in(document) for number in range(party.servers))
 
 
-def system_name(party: Party) -> str:
+def system_name(party: DocumentService) -> str:
     """The system's name, or `path/to/file.py:ClassName` for a user-defined one."""
     location = party.system.get("use")
     return str(location) if location else next(name for name in party.system if name not in OWN_SYSTEM)

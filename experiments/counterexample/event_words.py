@@ -21,7 +21,7 @@ from splitbrain.experiments.recording import Observed
 NAMED, FIRST, SECOND, LAST = range(4)
 """Priorities: named by the verdict's reason; always shown; shown if there is room; only if there is much room."""
 
-PLACES = {
+MEMBERSHIP_STATES = {
     "out": "is not in the ring",
     "joining": "is joining the ring",
     "normal": "is a full member of the ring",
@@ -78,7 +78,7 @@ class EventDescriber:
             case Held():
                 return self._holds(one.node, who, event) if event.key in self._named.keys else None
             case PlaceChanged():
-                return FIRST, f"{who} {PLACES[event.place]}"
+                return FIRST, f"{who} {MEMBERSHIP_STATES[event.place]}"
             case Committed():
                 return self._commit(one.node, who, event)
             case Retried():

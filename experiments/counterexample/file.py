@@ -15,7 +15,7 @@ import msgspec
 import yaml
 
 from splitbrain.cluster.whole_files import write_atomically
-from splitbrain.experiments.counterexample.document_services import Party, parties, system_name
+from splitbrain.experiments.counterexample.document_services import DocumentService, services_in, system_name
 from splitbrain.experiments.counterexample.nearest import Nearest, nearest, needed
 from splitbrain.experiments.counterexample.shrink import Progress, Shrunk, shrink
 from splitbrain.experiments.counterexample.shrink.paths import Document
@@ -103,7 +103,7 @@ def head_of(shrunk: Shrunk, path: Path, found: str) -> Iterator[str]:
     yield "To replay it (exit code 1 if it still fails, 0 if it passes):"
     from splitbrain.chaos.zoo import is_own  # imported here: most hunts need no zoo
 
-    has_custom_mutant = any(is_own(_mutant(party) or "") for party in parties(document))
+    has_custom_mutant = any(is_own(_mutant(party) or "") for party in services_in(document))
     file = path if has_custom_mutant else path.name  # a mutant's path, too, is relative to the working directory
     yield f"  splitbrain replay {file}"
     if near is not None and near.document["seed"] == document["seed"]:
@@ -123,7 +123,7 @@ def rule_of(violation: str) -> str:
     return next((term.line for term in glossary.find(violation) if term.kind == "checker"), "")
 
 
-def _mutant(party: Party) -> str | None:
+def _mutant(party: DocumentService) -> str | None:
     inside = party.system if party.system.get("use") else party.system[system_name(party)]
     return inside.get("mutant") if isinstance(inside, dict) else None
 
@@ -131,7 +131,7 @@ def _mutant(party: Party) -> str | None:
 def _setting(document: Document) -> str:
     """The servers, systems and seed, in a few words."""
     parts = []
-    for party in parties(document):
+    for party in services_in(document):
         mutant = _mutant(party)
         wrong = f" with the bug {mutant}" if mutant else ""
         service = f"{party.name}: " if document.get("services") else ""

@@ -43,7 +43,7 @@ class MessageCapture(MessageRecorder):
         self.heard.append(CapturedMessage(left_ns, sender, now_ns, node, message))
 
 
-def overhear(plan: Plan) -> list[CapturedMessage]:
+def capture_messages(plan: Plan) -> list[CapturedMessage]:
     """Simulate a plan and return its messages, in the order in which they were handled."""
     controller, capture = runner.controller_of(plan), MessageCapture()
     loop = SimLoop(runner.setup_of(plan, name="overheard"), Journal(None, host="sim", origin_ns=0), controller)

@@ -8,7 +8,7 @@ from typing import Any
 
 import msgspec
 
-from splitbrain.cluster.sim.trace import first_parting
+from splitbrain.cluster.sim.trace import first_divergence
 from splitbrain.experiments.checkers.violation import Violation
 from splitbrain.experiments.counterexample.event_words import LAST
 from splitbrain.experiments.counterexample.fault_words import noun_of
@@ -139,5 +139,5 @@ def shared_steps(here: Plan, there: Plan) -> int:
             with contextlib.suppress(Exception):  # an exception in a node ends the run and its trace
                 runner.run_plan(plan, folder, watch=lambda _: None, trace=folder / "trace")
             paths.append(folder / "trace")
-        divergence = first_parting(*paths)
+        divergence = first_divergence(*paths)
     return 0 if divergence is None else divergence.number

@@ -26,7 +26,7 @@ from splitbrain.experiments.run.trial import plan_of, run_in_memory, try_documen
 from splitbrain.experiments.spec.document import scalar
 from splitbrain.experiments.spec.setting_text import duration_text, units, value_text
 
-Meant: TypeAlias = list[tuple[tuple[str, ...], tuple[int, ...]]]
+ResolvedTargets: TypeAlias = list[tuple[tuple[str, ...], tuple[int, ...]]]
 """(target selectors, the servers that they resolved to), in the order in which a fault resolved them."""
 
 PLAIN = (bool, int, float, str, type(None))
@@ -40,12 +40,12 @@ class Resolved(NamedTuple):
     note: str  # why not, if it isn't
 
 
-class Witnessed(NamedTuple):
+class Injection(NamedTuple):
     """What a controller did at one injection."""
 
     fault: Fault
     key: str  # of its step
-    targets: Meant
+    targets: ResolvedTargets
     injected: Injected
     rules: tuple[LinkRule, ...]  # the link rules that it added
 
@@ -55,14 +55,14 @@ class RecordingController(Controller):
 
     def __init__(self, *args: Any, **options: Any) -> None:
         super().__init__(*args, **options)
-        self.seen: dict[int, Witnessed] = {}
+        self.seen: dict[int, Injection] = {}
 
     def _inject(self, step: Step, fault: Fault, draw: Draw, planned_ns: int) -> int | None:
         watched = _RecordingFault(fault)
         number = super()._inject(step, watched, draw, planned_ns)  # type: ignore[arg-type]
         if number is not None:
             rules = tuple(rule for rule in self._control.rules() if rule.injection == number)
-            self.seen[number] = Witnessed(fault, step.key, watched.targets, watched.injected, rules)
+            self.seen[number] = Injection(fault, step.key, watched.targets, watched.injected, rules)
         return number
 
 
@@ -72,7 +72,7 @@ class _RecordingFault:
     def __init__(self, fault: Fault) -> None:
         self._fault = fault
         self.takes_down = fault.takes_down
-        self.targets: Meant = []
+        self.targets: ResolvedTargets = []
         self.injected: Injected
 
     def inject(self, control: Control, resolve: Resolve, rng: Random) -> Injected:
@@ -83,7 +83,7 @@ class _RecordingFault:
 class _RecordingResolve:
     """A `Resolve` that records its results."""
 
-    def __init__(self, resolve: Resolve, targets: Meant) -> None:
+    def __init__(self, resolve: Resolve, targets: ResolvedTargets) -> None:
         self._resolve = resolve
         self._targets = targets
         self.may_fall = resolve.may_fall
@@ -132,7 +132,7 @@ def _ordered(steps: list[dict[str, Any]]) -> list[dict[str, Any]]:
     return steps
 
 
-def _step(record: FaultRecord, injection: Witnessed, plan: Plan, topology: Topology) -> dict[str, Any]:
+def _step(record: FaultRecord, injection: Injection, plan: Plan, topology: Topology) -> dict[str, Any]:
     """One injection as a step of a file."""
     step: dict[str, Any] = {"at": duration_text(record.injected_ns)}
     location, settings = place_of(type(injection.fault)), settings_of(injection, topology)
@@ -147,7 +147,7 @@ def _step(record: FaultRecord, injection: Witnessed, plan: Plan, topology: Topol
     return step
 
 
-def settings_of(seen: Witnessed, topology: Topology) -> dict[str, Any]:
+def settings_of(seen: Injection, topology: Topology) -> dict[str, Any]:
     """A fault's settings with server names instead of selectors; halves and bridges become their two sides."""
     fault = seen.fault
     if isinstance(fault, Partition) and (fault.halves or fault.bridge) and seen.rules:
@@ -160,7 +160,7 @@ def settings_of(seen: Witnessed, topology: Topology) -> dict[str, Any]:
     return _written(fault, list(seen.targets), topology)
 
 
-def _written(fault: Fault, targets: Meant, topology: Topology) -> dict[str, Any]:
+def _written(fault: Fault, targets: ResolvedTargets, topology: Topology) -> dict[str, Any]:
     """A fault's settings as plain YAML values, without those that have their default."""
     settings: dict[str, Any] = {}
     key_units = units(type(fault))
@@ -180,7 +180,7 @@ def _written(fault: Fault, targets: Meant, topology: Topology) -> dict[str, Any]
     return settings
 
 
-def _named(words: tuple[str, ...], targets: Meant, topology: Topology) -> list[str]:
+def _named(words: tuple[str, ...], targets: ResolvedTargets, topology: Topology) -> list[str]:
     """The server names that selectors resolved to, consuming that record; the selectors if never resolved."""
     for index, (selectors, nodes) in enumerate(targets):
         if selectors == words:

@@ -24,7 +24,7 @@ from splitbrain.experiments.counterexample.event_words import (
 )
 from splitbrain.experiments.counterexample.fault_words import beginning, ending
 from splitbrain.experiments.counterexample.focus import Focus, focus_on
-from splitbrain.experiments.counterexample.message_capture import CapturedMessage, answer_to, overhear, votes
+from splitbrain.experiments.counterexample.message_capture import CapturedMessage, answer_to, capture_messages, votes
 from splitbrain.experiments.counterexample.subjects import Trace, trace_of
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plurals import counted
@@ -94,7 +94,7 @@ def story_of(plan: Plan, reason: str, *, violations: Sequence[Violation] = (), m
 def everything_of(plan: Plan, reason: str, violations: Sequence[Violation] = ()) -> list[Line]:
     """Simulate a plan and describe all its events."""
     ran = run_in_memory(plan, runner.controller_of(plan), with_digest=False)
-    lines = everything(ran.recording, reason, overhear(plan), violations)
+    lines = everything(ran.recording, reason, capture_messages(plan), violations)
     if ran.failure is not None:
         is_named = ran.failed == reason or any(
             violation.property == type(ran.failure).__name__ for violation in violations
@@ -186,14 +186,14 @@ def _events_and_operations(
     describer = EventDescriber(recording.topology.name, named, heard)
     implied = _implied_by_faults(recording)
     operations = sorted(_timed_operations(recording, named, heard, trace), key=lambda item: item.time_ns)
-    timeline: Iterable[Observed | Asked] = merge(recording.events, operations, key=attrgetter("time_ns"))
+    timeline: Iterable[Observed | TimedOperation] = merge(recording.events, operations, key=attrgetter("time_ns"))
     last_read: dict[str, object] = {}  # key -> last value read
     end_ns: int | None = recording.duration_ns
     for item in timeline:
         if end_ns is not None and item.time_ns >= end_ns:
             yield _end(recording, describer)
             end_ns = None
-        if isinstance(item, Asked):
+        if isinstance(item, TimedOperation):
             operation, weight = item.operation, item.weight
             if operation.function in READS and operation.outcome == "ok":
                 is_news = last_read.get(operation.key, ...) != operation.result
@@ -235,7 +235,7 @@ def _end(recording: Recording, describer: EventDescriber) -> Line:
     return Line(recording.duration_ns, FIRST, text, "end")
 
 
-def _is_retry_of_named(observed: Observed, operations: Iterable["Asked"]) -> bool:
+def _is_retry_of_named(observed: Observed, operations: Iterable["TimedOperation"]) -> bool:
     """Whether an event is the retry of an operation that the reason names."""
     return isinstance(observed.event, Retried) and any(
         timed.weight == NAMED
@@ -245,7 +245,7 @@ def _is_retry_of_named(observed: Observed, operations: Iterable["Asked"]) -> boo
     )
 
 
-class Asked(NamedTuple):
+class TimedOperation(NamedTuple):
     """An operation at the time when its reply was sent or, without a reply, when the client sent it."""
 
     time_ns: int
@@ -257,7 +257,7 @@ class Asked(NamedTuple):
 
 def _timed_operations(
     recording: Recording, named: Focus, heard: Sequence[CapturedMessage], trace: Trace
-) -> Iterator[Asked]:
+) -> Iterator[TimedOperation]:
     serials: Counter[int] = Counter()
     for index, operation in enumerate(recording.history):
         serials[operation.process] += 1
@@ -269,10 +269,10 @@ def _timed_operations(
         time_ns = (
             answer.left_ns if answer else operation.invoke_ns if operation.return_ns is None else operation.return_ns
         )
-        yield Asked(time_ns, weight, index, operation, answer)
+        yield TimedOperation(time_ns, weight, index, operation, answer)
 
 
-def _operation(timed: Asked, recording: Recording, describer: EventDescriber, named: Focus) -> str:
+def _operation(timed: TimedOperation, recording: Recording, describer: EventDescriber, named: Focus) -> str:
     """An operation in words: "c1/6: read(k1) returns 5 (operation 35, sent at 977.9 ms), answered by n1"."""
     operation = timed.operation
     call = f"{recording.topology.name(operation.node)}/{operation.process}: {_call(operation)}"

@@ -16,7 +16,7 @@ from splitbrain.experiments.report.words import format_metric
 from splitbrain.experiments.run.execute import execute
 from splitbrain.experiments.store.summary import Summary
 
-TOLD = {  # metric -> (sign of worse, smallest difference to report, smallest factor to report)
+REPORTED_METRICS = {  # metric -> (sign of worse, smallest difference to report, smallest factor to report)
     "availability": (-1, 0.005, 1.0),
     "longest_outage_ms": (1, 50.0, 1.2),
     "recovery_max_ms": (1, 50.0, 1.2),
@@ -125,7 +125,7 @@ def _removed(step: Step, name: str, baseline: Summary, rest: Summary) -> Removed
     violations = [failure for failure in failures(baseline) if failure not in still]
     metrics = {
         metric: {"with": baseline.metrics.get(metric), "without": rest.metrics.get(metric)}
-        for metric in TOLD
+        for metric in REPORTED_METRICS
         if _worse(metric, baseline.metrics.get(metric), rest.metrics.get(metric))
     }
     caused = [f"{failure} fails with this fault and holds without it" for failure in violations]
@@ -141,6 +141,6 @@ def _worse(name: str, value: float | None, without: float | None) -> bool:
     """Whether a metric is worse with the fault, by enough to be reported."""
     if value is None or without is None:  # such as the recovery time of a run without faults
         return False
-    sign, least, factor = TOLD[name]
+    sign, least, factor = REPORTED_METRICS[name]
     worse, better = (value, without) if sign > 0 else (without, value)
     return worse - better >= least and worse >= factor * better

@@ -29,9 +29,9 @@ def bounds_of(system: Mapping[str, Any]) -> tuple[Bound, ...]:
     return kind.bounds(own_settings(kind.settings_type, given))
 
 
-def borne(step: dict[str, Any], bounds: Sequence[Bound]) -> dict[str, Any]:
+def clamped(step: dict[str, Any], bounds: Sequence[Bound]) -> dict[str, Any]:
     """The step, and the steps nested in it, clamped to these bounds."""
-    result = {key: [borne(inner, bounds) for inner in step[key]] if key in BLOCKS else step[key] for key in step}
+    result = {key: [clamped(inner, bounds) for inner in step[key]] if key in BLOCKS else step[key] for key in step}
     for bound in bounds:
         settings, key = result.get(bound.fault), file_key(bound.field)
         if isinstance(settings, dict) and key in settings:

@@ -22,7 +22,7 @@ from splitbrain.experiments.store import StoreError
 FOLDER = "found"
 
 
-class Found(msgspec.Struct, frozen=True, kw_only=True):
+class Finding(msgspec.Struct, frozen=True, kw_only=True):
     """A failing run, saved as a file."""
 
     file: str
@@ -45,7 +45,7 @@ def keep(
     store: Path,
     shrink_runs: int,
     told: Callable[[Progress], None] | None = None,
-) -> Found:
+) -> Finding:
     """Save a failing run's document three times: as drawn, with its faults as explicit steps, and shrunk.
 
     Each version replaces the one before, so a failure or an interrupt on the way leaves a file that replays the run.
@@ -61,7 +61,7 @@ def keep(
     document = {**drawn_for(target, attempt.seed), "name": name_of(target, attempt.seed)}
     path = store / FOLDER / f"{document['name']}.yaml"
     origin = f"Found in run {runs:,} of a hunt with {target.swarm.name}, with seed {attempt.seed}."
-    finding = Found(
+    finding = Finding(
         file=str(path),
         seed=attempt.seed,
         violation=violation,
@@ -94,7 +94,7 @@ def keep(
     return replace(finding, note=f"{finding.note} {why}".strip())
 
 
-def _write(finding: Found, document: dict[str, Any], origin: str) -> Found:
+def _write(finding: Finding, document: dict[str, Any], origin: str) -> Finding:
     """Write a document that is not shrunk, and return the finding with its number of faults. Raises OSError."""
     path, faults = Path(finding.file), len(document["chaos"])
     path.parent.mkdir(parents=True, exist_ok=True)

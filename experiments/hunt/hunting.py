@@ -14,7 +14,7 @@ from splitbrain.experiments.counterexample.shrink.paths import Path as Place
 from splitbrain.experiments.counterexample.shrink.paths import at
 from splitbrain.experiments.counterexample.shrink.shrinking import BUDGET_RUNS
 from splitbrain.experiments.hunt import saved_progress
-from splitbrain.experiments.hunt.findings import Found, keep
+from splitbrain.experiments.hunt.findings import Finding, keep
 from splitbrain.experiments.hunt.properties import judges_of
 from splitbrain.experiments.hunt.search import Attempt, Effort, HuntTarget, Progress, has_calm, search
 from splitbrain.experiments.hunt.swarm import Swarm, draw_document, judged_by, swarm_of, with_mutant
@@ -24,15 +24,15 @@ from splitbrain.experiments.spec.parts import WrongSettings, systems_of
 from splitbrain.experiments.spec.systems import short_name
 from splitbrain.experiments.spec.warning_checks import idle_mutant
 
-REMEMBER_EVERY_S = 2.0
+SAVE_EVERY_S = 2.0
 NO_FAULT = "no fault was injected in any run"
-LOOKED_AT = 40  # documents to draw before reporting that a mutant has no effect
+SAMPLED_DOCUMENTS = 40  # documents to draw before reporting that a mutant has no effect
 
 
-class Outcome(msgspec.Struct, frozen=True, kw_only=True):
+class HuntResult(msgspec.Struct, frozen=True, kw_only=True):
     """The result of a hunt."""
 
-    found: list[Found]
+    found: list[Finding]
     runs: int  # in total, including those before an interruption
     never_seen: list[str]  # lines of `sometimes` that no run satisfied
     runs_s: float  # runs per second, in this call
@@ -46,7 +46,7 @@ class Outcome(msgspec.Struct, frozen=True, kw_only=True):
     notes: tuple[str, ...] = ()  # remarks on the faults that were drawn
 
 
-def quarry_of(file: Path, *, sets: Mapping[str, str] | None = None, mutant: str | None = None) -> HuntTarget:
+def read_target(file: Path, *, sets: Mapping[str, str] | None = None, mutant: str | None = None) -> HuntTarget:
     """Read a file and return the target of its hunt.
 
     Raises: splitbrain.experiments.spec.InvalidFile; BadRequest for a mutant that the file's system does not have.
@@ -55,7 +55,7 @@ def quarry_of(file: Path, *, sets: Mapping[str, str] | None = None, mutant: str 
 
 
 def target_in(swarm: Swarm, mutant: str | None) -> HuntTarget:
-    """The target of a hunt over a file that is already read. Raises BadRequest as `quarry_of`."""
+    """The target of a hunt over a file that is already read. Raises BadRequest as `read_target`."""
     system = swarm.spaces[0].system
     if mutant is None:
         return HuntTarget(swarm)
@@ -128,7 +128,7 @@ def _service_of(swarm: Swarm, mutant: str) -> str:
 def idle_in(target: HuntTarget) -> str | None:
     """If the mutant has no effect in any drawn run, a message with the setting that it needs; else None."""
     reason = None
-    for seed in range(LOOKED_AT if target.mutant is not None else 0):
+    for seed in range(SAMPLED_DOCUMENTS if target.mutant is not None else 0):
         reason = idle_mutant(file_model().model_validate(draw_document(target.swarm, seed, calm=has_calm(target))))
         if reason is None:
             return None
@@ -145,7 +145,7 @@ def hunt(
     shrink_runs: int = BUDGET_RUNS,
     told: Callable[[Progress], None],
     told_of_shrinking: Callable[[Shrinking], None] | None = None,
-) -> Outcome:
+) -> HuntResult:
     """Run a hunt and save each failing run as a file; with `effort.until_found`, only the first.
 
     Args:
@@ -156,16 +156,16 @@ def hunt(
     Raises: StoreError; splitbrain.cluster.fabric.FabricError if the Ray cluster is unavailable.
     """
     path = saved_progress.path_of(store, target, first)
-    progress = saved_progress.recall(path, first) if resume else Progress(first=first)
+    progress = saved_progress.load(path, first) if resume else Progress(first=first)
     before, began_s = progress.done, time.monotonic()
     written_s = began_s
 
     def noted(now: Progress) -> None:
         nonlocal written_s
         told(now)
-        if time.monotonic() - written_s > REMEMBER_EVERY_S:
+        if time.monotonic() - written_s > SAVE_EVERY_S:
             written_s = time.monotonic()
-            saved_progress.remember(path, now)
+            saved_progress.save(path, now)
 
     interrupted = False
     if not (progress.found and effort.until_found):
@@ -173,16 +173,16 @@ def hunt(
             search(target, progress, effort, noted)
         except KeyboardInterrupt:
             interrupted = True
-    saved_progress.remember(path, progress)
+    saved_progress.save(path, progress)
     took_s = time.monotonic() - began_s
     attempts = progress.found[:1] if effort.until_found else progress.found
-    kept: list[Found] = []
+    kept: list[Finding] = []
     for attempt in attempts:
         is_new = not interrupted and not any(set(attempt.violated) & {finding.violation} for finding in kept)
         runs = attempt.seed - first + 1
         budget = shrink_runs if is_new else 0
         kept.append(keep(target, attempt, runs=runs, store=store, shrink_runs=budget, told=told_of_shrinking))
-    return Outcome(
+    return HuntResult(
         found=kept,
         runs=progress.done,
         never_seen=[line for line in target.swarm.sometimes if line not in progress.seen],

@@ -21,7 +21,7 @@ def path_of(store: Path, target: HuntTarget, first: int) -> Path:
     return store / FOLDER / f"{target.name}-{digest}.json"
 
 
-def recall(path: Path, first: int) -> Progress:
+def load(path: Path, first: int) -> Progress:
     """Load a hunt's progress; empty if it never ran. Raises StoreError if the file can't be read."""
     try:
         if fails_checksum(data := path.read_bytes()):
@@ -33,7 +33,7 @@ def recall(path: Path, first: int) -> Progress:
         raise StoreError(f"{path} is damaged: {error}; leave --resume out") from error
 
 
-def remember(path: Path, progress: Progress) -> None:
+def save(path: Path, progress: Progress) -> None:
     """Save a hunt's progress. Raises StoreError if the store can't be written to."""
     try:
         path.parent.mkdir(parents=True, exist_ok=True)

@@ -14,7 +14,7 @@ import msgspec
 from splitbrain.cluster.available_cores import cores
 from splitbrain.cluster.fabric import map_function
 from splitbrain.cluster.streams import stream
-from splitbrain.experiments.counterexample.shrink.still_fails import right_twin
+from splitbrain.experiments.counterexample.shrink.still_fails import without_mutant
 from splitbrain.experiments.hunt.swarm import Swarm, draw_document
 from splitbrain.experiments.run.collecting import collect_last_run, own_process, seldom_collected
 from splitbrain.experiments.run.pool import in_pools
@@ -129,7 +129,7 @@ def try_seed(target: HuntTarget, seed: int, unseen: tuple[str, ...] = ()) -> Att
     trial = try_plan(plan, with_digest=False, sometimes=unseen)
     relevant = {name for name in trial.violated if target.properties is None or name in target.properties}
     also_without_mutant: frozenset[str] = frozenset()
-    if relevant and (twin := right_twin(document)) is not None:
+    if relevant and (twin := without_mutant(document)) is not None:
         also_without_mutant = try_plan(plan_of_drawn(twin), with_digest=False).violated
     return Attempt(
         seed=seed,

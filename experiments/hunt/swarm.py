@@ -21,13 +21,13 @@ from splitbrain.cluster.streams import stream
 from splitbrain.experiments import expect
 from splitbrain.experiments.checkers.checker import split_check_name
 from splitbrain.experiments.checkers.internal.recovery_phase import WITHIN_NS
-from splitbrain.experiments.counterexample.document_services import parties, server_names
+from splitbrain.experiments.counterexample.document_services import server_names, services_in
 from splitbrain.experiments.counterexample.shrink.paths import Path as Place
 from splitbrain.experiments.counterexample.shrink.paths import at, replaced
 from splitbrain.experiments.hunt import strength
 from splitbrain.experiments.hunt.adversaries.noise import noise_of, own_faults_of
 from splitbrain.experiments.hunt.adversaries.table import adversaries_of, is_of_outages
-from splitbrain.experiments.hunt.fault_limits import borne, bounds_of
+from splitbrain.experiments.hunt.fault_limits import bounds_of, clamped
 from splitbrain.experiments.hunt.search_space import Kind, SearchSpace
 from splitbrain.experiments.hunt.themes import names_in, problem_of
 from splitbrain.experiments.spec import mixes
@@ -45,7 +45,7 @@ from splitbrain.experiments.spec.quantities import duration_ns
 from splitbrain.experiments.spec.setting_text import duration_text
 from splitbrain.experiments.spec.systems import short_name
 
-OF_THE_HUNT = ("hunt", "variants", "matrix", "repeat", "extends", "claim")
+MULTI_RUN_KEYS = ("hunt", "variants", "matrix", "repeat", "extends", "claim")
 """Keys that a document for one run does not have."""
 
 QUIET = 0.75
@@ -65,13 +65,13 @@ TIMES = ("at", "every", "random", "jitter", "count", "for")
 ONCE = "10s"
 """The interval assumed for a fault that the file injects only once."""
 
-LOOKED_AT = 20
+SAMPLED_SEEDS = 20
 """The number of seeds to draw before reporting that an adversary has no effect in a file."""
 
 DEFAULT_MIX = "standard"
 """The mix for a file without `chaos:`."""
 
-OF_THE_CALM = ("liveness", "stable-leader")
+RECOVERY_CHECKERS = ("liveness", "stable-leader")
 """The checkers that judge only the time after the last fault."""
 CALM_BOUNDS = 2
 """The default length of the recovery phase, in multiples of those checkers' bound: one to recover, one to be judged."""
@@ -167,7 +167,7 @@ def _missing_calm_ns(file: Any) -> int:
         return 0
     checks = checks_of(file).items()
     bounds_ns = [
-        options.get("within", WITHIN_NS) for name, options in checks if split_check_name(name)[0] in OF_THE_CALM
+        options.get("within", WITHIN_NS) for name, options in checks if split_check_name(name)[0] in RECOVERY_CHECKERS
     ]
     return CALM_BOUNDS * max(bounds_ns, default=0)
 
@@ -190,7 +190,7 @@ def _not_drawn(tree: Tree, file: Any) -> Iterator[str]:
 
 
 def _search_space(tree: Tree, file: Any, mutant: str | None) -> SearchSpace:
-    base = without(tree, (*OF_THE_HUNT, "chaos")).plain()
+    base = without(tree, (*MULTI_RUN_KEYS, "chaos")).plain()
     if base.get("expect"):
         base["expect"] = [line for line in base["expect"] if _applies_to_one_run(line)]
     systems = systems_of(file).values()
@@ -267,7 +267,7 @@ def _too_large_together(tree: Tree, space: SearchSpace) -> list[Problem]:
 
 def _check_themes(tree: Tree, space: SearchSpace) -> None:
     """Raise InvalidFile if an adversary that the file names is unknown or would have no effect."""
-    clusters = [server_names(_varied(space, seed)) for seed in range(LOOKED_AT if space.themes else 0)]
+    clusters = [server_names(_varied(space, seed)) for seed in range(SAMPLED_SEEDS if space.themes else 0)]
     for index, names in enumerate(space.themes):
         for name in names:
             if (problem := problem_of(name, space, clusters)) is not None:
@@ -334,11 +334,11 @@ def draw_document(swarm: Swarm, seed: int, *, calm: bool = True) -> dict[str, An
         space = space._replace(duration_ns=space.duration_ns - space.calm_ns, calm_ns=0)
         document["duration"] = duration_text(space.duration_ns)
     steps: Iterable[dict[str, Any]] = draw_chaos(space, seed, servers=server_names(document))
-    if all(party.servers < 3 for party in parties(document)):
+    if all(party.servers < 3 for party in services_in(document)):
         steps = map(_without_minority, steps)
-    systems = [party.system for party in parties(document)] if space.is_bounded else []
+    systems = [party.system for party in services_in(document)] if space.is_bounded else []
     bounds = [bound for system in systems for bound in bounds_of(system)]
-    document["chaos"] = [borne(step, bounds) for step in steps] if bounds else list(steps)
+    document["chaos"] = [clamped(step, bounds) for step in steps] if bounds else list(steps)
     if space.restricts_faults:
         document["chaos"] = _supported_steps(document)
     return document

@@ -55,11 +55,11 @@ def run_batch(batch: Batch, watch: Callable[[int, Progress], None]) -> Iterator[
     """
     for index, ended in _all(batch, watch):
         yield index, ended
-        if is_last_word(ended, keep_going=batch.keep_going):
+        if ends_batch(ended, keep_going=batch.keep_going):
             return
 
 
-def is_last_word(ended: Finished | Exception, *, keep_going: bool = False) -> bool:
+def ends_batch(ended: Finished | Exception, *, keep_going: bool = False) -> bool:
     """Whether this result ends the batch."""
     if isinstance(ended, Exception):
         return not keep_going
@@ -150,7 +150,7 @@ class Delivery(NamedTuple):
 def _as_tasks(batch: Batch) -> Iterator[Ended]:
     """Run each plan as a Ray task on any machine, and unpack its folder into the local store."""
     tasks = [RunTask(plan, batch.group, batch.source, batch.total) for plan in batch.plans]
-    for index, outcome in map_function(run_errand, tasks, address=batch.address):
+    for index, outcome in map_function(run_task, tasks, address=batch.address):
         if isinstance(outcome, Exception):
             yield index, outcome
             continue
@@ -159,7 +159,7 @@ def _as_tasks(batch: Batch) -> Iterator[Ended]:
         yield index, msgspec.structs.replace(outcome.finished, path=path, summary=summary)
 
 
-def run_errand(task: RunTask) -> Delivery:
+def run_task(task: RunTask) -> Delivery:
     """Run a plan in a folder of this machine, and pack the run's folder."""
     with tempfile.TemporaryDirectory() as store:
         finished = execute(

@@ -28,7 +28,7 @@ from splitbrain.experiments.store.errors import DamagedRun
 from splitbrain.experiments.store.folder import EXPERIMENT
 from splitbrain.experiments.store.user_code import CODE, use_code
 
-__all__ = ["BadRequest", "Changes", "Wanted", "only_plan", "overrides", "plans_of", "plans_of_mapping"]
+__all__ = ["BadRequest", "Changes", "RunRequest", "only_plan", "overrides", "plans_of", "plans_of_mapping"]
 
 WITHOUT_CALM = (
     "only `splitbrain hunt` ends a run without new faults; `run` injects all of them until the end, "
@@ -36,7 +36,7 @@ WITHOUT_CALM = (
 )
 
 
-class Wanted(NamedTuple):
+class RunRequest(NamedTuple):
     """The plans that a command runs, and the bytes of the experiment file that they come from."""
 
     plans: list[Plan]
@@ -59,7 +59,7 @@ class Changes(msgspec.Struct, frozen=True, kw_only=True):
             raise BadRequest(f"there is no fabric {self.fabric!r}; there are {', '.join(FABRIC_TABLE)}")
 
 
-def plans_of(target: str, store: Path, changes: Changes) -> Wanted:
+def plans_of(target: str, store: Path, changes: Changes) -> RunRequest:
     """Resolve a target to its plans.
 
     Raises:
@@ -74,13 +74,13 @@ def plans_of(target: str, store: Path, changes: Changes) -> Wanted:
     return _from_plan(plan, changes)
 
 
-def plans_of_mapping(experiment: Mapping[str, Any], changes: Changes) -> Wanted:
+def plans_of_mapping(experiment: Mapping[str, Any], changes: Changes) -> RunRequest:
     """The plans of an experiment given as a mapping with the keys of a file. Raises as `plans_of`."""
     tree = tree_of(experiment, "<mapping>")
     spec = spec_of(
         tree, Path("<mapping>"), overrides(changes), chosen=changes.variant, fabric=changes.fabric or SIMULATOR
     )
-    return Wanted(_of_variant(unfold(spec, fabric=changes.fabric or SIMULATOR), changes, "the mapping"), None)
+    return RunRequest(_of_variant(unfold(spec, fabric=changes.fabric or SIMULATOR), changes, "the mapping"), None)
 
 
 def only_plan(found: list[Plan], changes: Changes) -> Plan:
@@ -146,7 +146,7 @@ def _is_experiment(path: Path) -> bool:
     return isinstance(content, dict) and content != {} and not {"experiment", "duration_ns"} & content.keys()
 
 
-def _from_experiment(path: Path, changes: Changes) -> Wanted:
+def _from_experiment(path: Path, changes: Changes) -> RunRequest:
     """Validate a file and unfold it."""
     if path.name == EXPERIMENT:
         _use_code_beside(path)
@@ -155,7 +155,7 @@ def _from_experiment(path: Path, changes: Changes) -> Wanted:
     warnings = spec.warnings + _edited(path)
     if any(point.file.hunt.calm for point in spec.points):
         warnings += (Problem(str(path), 0, "hunt.calm", WITHOUT_CALM),)
-    return Wanted(_of_variant(unfolded, changes, str(path)), path.read_bytes(), warnings)
+    return RunRequest(_of_variant(unfolded, changes, str(path)), path.read_bytes(), warnings)
 
 
 def _of_variant(plans: list[Plan], changes: Changes, source: str) -> list[Plan]:
@@ -184,7 +184,7 @@ def overrides(changes: Changes) -> dict[str, str]:
     return values
 
 
-def _from_plan(path: Path, changes: Changes) -> Wanted:
+def _from_plan(path: Path, changes: Changes) -> RunRequest:
     """Load a resolved plan; only its fabric, seed and number of repeats can be changed."""
     for option, value in (("--set", changes.sets), ("--duration", changes.duration), ("--variant", changes.variant)):
         if value:
@@ -208,7 +208,7 @@ def _from_plan(path: Path, changes: Changes) -> Wanted:
     _check_runnable(repeated[0], path)
     experiment = path.with_name(EXPERIMENT)
     is_own_file = experiment.is_file() and not experiment.is_symlink()  # a link may lead to any file of the reader
-    return Wanted(repeated, experiment.read_bytes() if is_own_file else None, _edited(path))
+    return RunRequest(repeated, experiment.read_bytes() if is_own_file else None, _edited(path))
 
 
 def _edited(path: Path) -> tuple[Problem, ...]:

@@ -151,7 +151,7 @@ def summarised(rows: Sequence[Row], metrics: Sequence[str]) -> Iterator[PointRow
     """One row for each point of the grid."""
     by_point: dict[tuple[tuple[str, str], ...], list[Row]] = {}
     for row in rows:
-        by_point.setdefault(tuple(place_of(row.plan).items()), []).append(row)
+        by_point.setdefault(tuple(grid_point(row.plan).items()), []).append(row)
     for point, point_rows in by_point.items():
         done = [row.summary for row in point_rows if row.summary is not None]
         medians = {}
@@ -162,7 +162,7 @@ def summarised(rows: Sequence[Row], metrics: Sequence[str]) -> Iterator[PointRow
         yield PointRow(dict(point), len(point_rows), sum(summary.ok for summary in done), medians)
 
 
-def place_of(plan: Plan) -> dict[str, str]:
+def grid_point(plan: Plan) -> dict[str, str]:
     """A run's point in the grid: its variant, and the values on each axis."""
     point = {"variant": plan.variant} if plan.variant else {}
     return point | {path: str(value) for path, value in plan.matrix.items()}
@@ -185,7 +185,7 @@ def _row(plan: Plan, ended: Ended | Finished | Exception) -> Row:
 
 
 def _flat(row: Row) -> dict[str, Any]:
-    flat: dict[str, Any] = {"seed": row.plan.seed, "fabric": row.plan.fabric, **place_of(row.plan)}
+    flat: dict[str, Any] = {"seed": row.plan.seed, "fabric": row.plan.fabric, **grid_point(row.plan)}
     summary = row.summary
     flat |= {"run": summary.run if summary else None, "ok": summary.ok if summary else None, "lost": row.lost}
     return flat | (summary.metrics if summary else {})

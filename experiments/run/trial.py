@@ -66,7 +66,7 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True):
     violations: dict[str, tuple[Violation, ...]] = {}  # for each of `violated` what its reason is about
 
 
-class Ran(msgspec.Struct, frozen=True, kw_only=True):
+class UnjudgedRun(msgspec.Struct, frozen=True, kw_only=True):
     """A run that is over and not yet judged."""
 
     recording: Recording
@@ -150,7 +150,7 @@ def try_plan(plan: Plan, *, with_digest: bool = True, sometimes: Sequence[str] =
     )
 
 
-def _about(name: str, reason: str, verdicts: Mapping[str, Verdict], ran: Ran) -> tuple[Violation, ...]:
+def _about(name: str, reason: str, verdicts: Mapping[str, Verdict], ran: UnjudgedRun) -> tuple[Violation, ...]:
     """The violations of a checker; `CRASHED` has the error's type as its property, an expectation its line."""
     if name in verdicts:
         return verdicts[name].violations
@@ -159,7 +159,7 @@ def _about(name: str, reason: str, verdicts: Mapping[str, Verdict], ran: Ran) ->
     return (Violation(property=name, text=reason),)
 
 
-def run_in_memory(plan: Plan, controller: Controller, *, with_digest: bool = True, whole: bool = False) -> Ran:
+def run_in_memory(plan: Plan, controller: Controller, *, with_digest: bool = True, whole: bool = False) -> UnjudgedRun:
     """Simulate a plan without leaving a trace on disk.
 
     Args:
@@ -187,7 +187,7 @@ def run_in_memory(plan: Plan, controller: Controller, *, with_digest: bool = Tru
     journal.flush()
     journal.follow = None  # the loop is in reference cycles, and the recording is freed sooner without it
     recording = plan_actors.with_plan(recorder.told(loop.setup.topology, plan.duration_ns, plan.warm_up_ns), plan)
-    return Ran(
+    return UnjudgedRun(
         recording=recording,
         digest=digest,
         messages=loop.delivered,

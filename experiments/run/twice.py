@@ -18,7 +18,7 @@ from splitbrain.actors.message import NodeId
 from splitbrain.cluster.fabric import FabricError
 from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
 from splitbrain.cluster.named import who_is
-from splitbrain.cluster.sim.trace import Parting, TraceLine, first_parting
+from splitbrain.cluster.sim.trace import Divergence, TraceLine, first_divergence
 from splitbrain.experiments import plan as plans
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan import actors as plan_actors
@@ -70,7 +70,7 @@ def run_twice(plan: Plan) -> Twice:
                 process.kill()
                 process.wait()
         traces = [folder / f"{hash_seed}.trace" for hash_seed in RUNS_BEFORE]
-        parting = first_parting(*traces) if all(map(Path.exists, traces)) else None  # a fabric need not write one
+        parting = first_divergence(*traces) if all(map(Path.exists, traces)) else None  # a fabric need not write one
     return _compared(plan, (first, second), parting)
 
 
@@ -94,7 +94,7 @@ def _digest(process: "subprocess.Popen[str]") -> str:
     return out.split()[-1]
 
 
-def _compared(plan: Plan, digests: tuple[str, str], parting: Parting | None) -> Twice:
+def _compared(plan: Plan, digests: tuple[str, str], parting: Divergence | None) -> Twice:
     if parting is None:
         return Twice(same=digests[0] == digests[1], digests=digests)
     name = plan_actors.topology_of(plan).name

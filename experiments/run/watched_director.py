@@ -51,7 +51,7 @@ class FaultView(msgspec.Struct, frozen=True):
     injected_ns: int
 
 
-class Scene(msgspec.Struct, frozen=True):
+class ClusterSnapshot(msgspec.Struct, frozen=True):
     """The state of the cluster at one moment. Times are ns since the start."""
 
     nodes: tuple[NodeView, ...]  # the first SERVERS_SHOWN servers
@@ -139,14 +139,14 @@ class WatchedDirector(Director):
         if self._wanted is None or type(event) in self._wanted:
             self._director.observe(node, event, time_ns)
 
-    def tell(self, now_ns: int) -> Scene:
+    def tell(self, now_ns: int) -> ClusterSnapshot:
         """The state of the cluster now."""
         servers = self._topology.servers
         states: dict[str, int] = {}
         for node in servers:
             state = self._state(node)
             states[state] = states.get(state, 0) + 1
-        return Scene(
+        return ClusterSnapshot(
             nodes=tuple(self._view(node) for node in servers[:SERVERS_SHOWN]),
             states=states,
             links=self._links(),

@@ -20,7 +20,7 @@ class Answer(msgspec.Struct, frozen=True, kw_only=True):
     code: str
 
 
-def place_of_answer(folder: Path) -> Path:
+def answer_path(folder: Path) -> Path:
     """The path of the answer file, which is next to the mystery's folder."""
     folder = folder.resolve()
     return folder.with_name(f"{folder.name}-answer.yaml")
@@ -35,7 +35,7 @@ def text_of(answer: Answer) -> str:
 
 def read_answer(folder: Path) -> Answer:
     """The answer beside a mystery's folder. Raises BadRequest if it is not there, or can't be read."""
-    path = place_of_answer(folder)
+    path = answer_path(folder)
     if not path.is_file():
         raise BadRequest(f"the answer is not here: the author of this mystery keeps {path}")
     try:

@@ -8,7 +8,7 @@ from splitbrain.chaos.zoo import MUTANTS, is_own
 from splitbrain.cluster.user_class import NoSuchClass, load_class
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.counterexample.shrink.paths import Document
-from splitbrain.experiments.hunt.hunting import hunt, quarry_of
+from splitbrain.experiments.hunt.hunting import hunt, read_target
 from splitbrain.experiments.hunt.search import Effort, Progress
 from splitbrain.experiments.spec.catalogue import CATALOG
 from splitbrain.experiments.spec.load import read_extended
@@ -41,7 +41,7 @@ def _hunt_counterexample(file: Path, mutant: str, store: Path, told: Callable[[s
 
     told(f"looking for a run that fails with {mutant} and passes without it; with shrinking this takes a minute or two")
     effort = Effort(runs=RUNS, until_found=True)
-    outcome = hunt(quarry_of(file, mutant=mutant), effort, store, first=0, shrink_runs=SHRINK_RUNS, told=now_and_then)
+    outcome = hunt(read_target(file, mutant=mutant), effort, store, first=0, shrink_runs=SHRINK_RUNS, told=now_and_then)
     if outcome.interrupted:
         raise KeyboardInterrupt
     if not outcome.found:

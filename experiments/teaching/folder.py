@@ -50,7 +50,7 @@ def hand_out(document: Document, folder: Path, *, suspects: int) -> Sheet:
             (draft / name).write_bytes(content)
         refuse_taken(folder)  # again, so as not to overwrite the answer of a concurrently written mystery
         if mistake is not None:
-            write_atomically(answer.place_of_answer(folder), answer.text_of(mistake.answer(hints)).encode())
+            write_atomically(answer.answer_path(folder), answer.text_of(mistake.answer(hints)).encode())
     return sheet
 
 

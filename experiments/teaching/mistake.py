@@ -7,12 +7,12 @@ from typing import NamedTuple
 from splitbrain.actors.node import Actor
 from splitbrain.chaos.zoo import FACTS, is_own
 from splitbrain.experiments.counterexample.shrink.paths import Document, at, without
-from splitbrain.experiments.counterexample.shrink.still_fails import place_of_mutant
+from splitbrain.experiments.counterexample.shrink.still_fails import mutant_path
 from splitbrain.experiments.plan.actors import class_of
 from splitbrain.experiments.plan.plan import Plan
 from splitbrain.experiments.run.trial import plan_of
 from splitbrain.experiments.teaching.answer import Answer
-from splitbrain.experiments.teaching.obfuscation import sealed, sealed_mutant
+from splitbrain.experiments.teaching.obfuscation import obfuscated, obfuscated_mutant
 from splitbrain.experiments.teaching.suspects import Suspects, methods_like, mutants_like, sentence
 
 
@@ -46,7 +46,7 @@ def mistake_in(document: Document, *, count: int) -> Mistake | None:
     Args:
         count: the number of suspects.
     """
-    if (key_path := place_of_mutant(document)) is None:
+    if (key_path := mutant_path(document)) is None:
         return None
     name, seed = str(at(document, key_path)), int(document["seed"])
     wrong, right = (_class_at(key_path, plan_of(variant)) for variant in (document, without(document, key_path)))
@@ -54,11 +54,11 @@ def mistake_in(document: Document, *, count: int) -> Mistake | None:
     if not is_own(name):
         system = str(key_path[-2])
         suspects = mutants_like(system, name, count=count, seed=seed)
-        code = sealed_mutant(system, name)
+        code = obfuscated_mutant(system, name)
         return Mistake(key_path, name, summary, FACTS[system][name].breaks, source, code, suspects, None)
     path, _, class_name = name.rpartition(":")
     suspects = methods_like(wrong, right, count=count, seed=seed)
-    code = sealed(Path(path).read_text("utf-8"), class_name)
+    code = obfuscated(Path(path).read_text("utf-8"), class_name)
     return Mistake(key_path, name, summary, "", source, code, suspects, Path(path).resolve())
 
 

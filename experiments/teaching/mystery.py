@@ -9,9 +9,9 @@ from splitbrain.cluster.streams import stream
 from splitbrain.experiments.counterexample.resolve import resolve_document
 from splitbrain.experiments.counterexample.shrink import DoesNotFail, shrink
 from splitbrain.experiments.counterexample.shrink.paths import Document, at
-from splitbrain.experiments.counterexample.shrink.still_fails import place_of_mutant, right_twin
+from splitbrain.experiments.counterexample.shrink.still_fails import mutant_path, without_mutant
 from splitbrain.experiments.counterexample.story import story_of
-from splitbrain.experiments.hunt.hunting import quarry_of
+from splitbrain.experiments.hunt.hunting import read_target
 from splitbrain.experiments.hunt.search import Effort, HuntTarget, Progress, drawn_for, search
 from splitbrain.experiments.hunt.swarm import judged_by
 from splitbrain.experiments.run.trial import plan_of, try_document
@@ -67,7 +67,7 @@ def mystery(seed: int, progress: Callable[[str], None]) -> Mystery:
     Raises: LookupError if none of the zoo could be caught.
     """
     document = failing_run(seed, progress)
-    path = place_of_mutant(document)
+    path = mutant_path(document)
     assert path is not None, "a mutant was hunted"
     system, mutant = path[1], at(document, path)
     trial = try_document(document, with_digest=False)
@@ -82,7 +82,7 @@ def mystery(seed: int, progress: Callable[[str], None]) -> Mystery:
         violation=violation,
         reason=reason,
         story=[line.written() for line in story],
-        document={**(right_twin(document) or document), "name": f"mystery-{seed}"},
+        document={**(without_mutant(document) or document), "name": f"mystery-{seed}"},
     )
 
 
@@ -124,7 +124,7 @@ def _without_invariants(target: HuntTarget) -> HuntTarget:
 
 def _caught(system: str, mutant: str, seed: int, report: Callable[[str], None]) -> Document | None:
     target, progress = (
-        _without_invariants(quarry_of(CATALOG / HUNTED[system], mutant=mutant)),
+        _without_invariants(read_target(CATALOG / HUNTED[system], mutant=mutant)),
         Progress(first=seed * RUNS),
     )
     search(target, progress, Effort(runs=RUNS, until_found=True), _every(30, report))

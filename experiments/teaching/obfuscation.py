@@ -25,14 +25,14 @@ exec(compile(zlib.decompress(base64.b64decode(CODE)), __file__, "exec"))
 WIDTH = 110
 
 
-def sealed(text: str, name: str) -> str:
+def obfuscated(text: str, name: str) -> str:
     """The source of a module that holds `text` compressed, and exports its class `name` as `Server`."""
     source = f'{text}\n\nclass {CLASS}({name}):\n    """A server."""\n'
     code = base64.b64encode(zlib.compress(source.encode())).decode()
     return MODULE.format(code="\n".join(textwrap.wrap(code, WIDTH)))
 
 
-def sealed_mutant(system: str, mutant: str) -> str:
+def obfuscated_mutant(system: str, mutant: str) -> str:
     """The obfuscated module for one of the zoo's mutants."""
     text = f"from splitbrain.chaos.zoo import MUTANTS\n\nwrong = MUTANTS[{system!r}][{mutant!r}]\n"
-    return sealed(text, "wrong")
+    return obfuscated(text, "wrong")

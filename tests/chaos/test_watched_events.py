@@ -5,7 +5,7 @@ import pytest
 from splitbrain.actors.history import Invoke
 from splitbrain.actors.protocols.raft.messages import Committed
 from splitbrain.chaos.controller import Controller, Step
-from splitbrain.experiments.hunt.hunting import quarry_of
+from splitbrain.experiments.hunt.hunting import read_target
 from splitbrain.experiments.hunt.search import drawn_for
 from splitbrain.experiments.run.runner import controller_of
 from splitbrain.experiments.run.trial import plan_of_drawn, run_in_memory
@@ -33,7 +33,7 @@ def test_all_events_are_observed_where_any_may_count(step):
 
 
 def test_a_run_is_the_same_whatever_else_is_observed():
-    target = quarry_of(CATALOG / "hunt-raft.yaml")
+    target = read_target(CATALOG / "hunt-raft.yaml")
     narrowed = 0
     for seed in range(12):
         plan = plan_of_drawn(drawn_for(target, seed))

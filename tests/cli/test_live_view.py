@@ -24,7 +24,7 @@ from splitbrain.experiments.cli.live_view import BARS, PLAIN_BARS, LiveView, spa
 from splitbrain.experiments.cli.progress import ProgressDisplay, has_screen
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
-from splitbrain.experiments.run.watched_director import FaultView, NodeView, Scene, WatchedDirector
+from splitbrain.experiments.run.watched_director import ClusterSnapshot, FaultView, NodeView, WatchedDirector
 
 S = 1_000_000_000
 
@@ -34,17 +34,17 @@ def node(number: int, **looks: object) -> NodeView:
     return msgspec.structs.replace(plain, **looks)
 
 
-def scene(servers: int = 5) -> Scene:
+def scene(servers: int = 5) -> ClusterSnapshot:
     nodes = (
         node(1, role="leader", faults=("partition",)),
         node(2, state="down", role="", faults=("crash",)),
         *(node(number) for number in range(3, servers + 1)),
     )
     cut = {("n1", f"n{number}"): "cut" for number in range(2, min(servers, 16) + 1)}
-    return Scene(nodes[:64], {"up": servers - 1, "down": 1}, cut, (FaultView("partition n1 | n2,n3", 2 * S),))
+    return ClusterSnapshot(nodes[:64], {"up": servers - 1, "down": 1}, cut, (FaultView("partition n1 | n2,n3", 2 * S),))
 
 
-def progress(second: int, told: Scene | None = None) -> Progress:
+def progress(second: int, told: ClusterSnapshot | None = None) -> Progress:
     return Progress(
         second * S, 60 * S, 100 * second, second, "n1", (), 5_000_000, 9_000_000, 4_000_000, 8_000_000, told
     )

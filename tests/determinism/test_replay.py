@@ -12,7 +12,7 @@ from support.command import splitbrain, write
 from support.plans.random_plans import digest_of, plan_of
 
 from splitbrain.actors.settings import MS
-from splitbrain.cluster.sim.replay import Around, Numbered, ReplayLoop, Watched, glimpse
+from splitbrain.cluster.sim.replay import Around, Numbered, ReplayLoop, Watched, snapshot_of
 from splitbrain.cluster.sim.replay import replay as run_again
 from splitbrain.cluster.sim.trace import TraceLine
 from splitbrain.experiments import plan as plans
@@ -37,7 +37,7 @@ def test_a_glimpse_of_a_node_that_is_down_shows_what_its_disk_has_kept() -> None
     at_ns = plan.duration_ns // 2
     crash = Step(fault="crash", settings={"nodes": ["n1"]}, at_ns=at_ns, max_affected=9)
     plan = replace(plan, chaos=(crash,), steady_state=None, stop_when=())
-    before, after = (glimpse(replayed(plan, until_ns), 0) for until_ns in (at_ns - 1, at_ns + 1))
+    before, after = (snapshot_of(replayed(plan, until_ns), 0) for until_ns in (at_ns - 1, at_ns + 1))
     assert (before.up, after.up) == (True, False)
     assert after.disk["facts"] == before.disk["facts"] != {}
     assert after.last[-1].endswith("n1 crash")
@@ -69,13 +69,13 @@ def test_a_glimpse_is_the_same_whether_the_run_stops_there_or_was_there_before()
     """What a node's state is at a moment depends on nothing that comes later."""
     plan = plan_of(NUMBER)
     early, again = replayed(plan, 150 * MS), replayed(plan, 150 * MS)
-    assert [glimpse(early, node) for node in early.nodes] == [glimpse(again, node) for node in again.nodes]
+    assert [snapshot_of(early, node) for node in early.nodes] == [snapshot_of(again, node) for node in again.nodes]
     assert early.now_ns == 150 * MS + 1
 
 
 def test_a_glimpse_shows_state_timers_disk_and_what_is_on_its_way() -> None:
     loop = replayed(plan_of(NUMBER), 200 * MS)
-    (seen,) = [glimpse(loop, node) for node in (0,)]
+    (seen,) = [snapshot_of(loop, node) for node in (0,)]
     assert seen.up
     assert seen.state is not None
     assert set(seen.state) == set(loop.nodes[0].actor.volatile)

@@ -9,7 +9,7 @@ import pytest
 from support.fabrics.wrong_actors import ACTORS
 from support.plans.random_plans import digest_of, plan_of
 
-from splitbrain.cluster.sim.trace import Parting, first_parting
+from splitbrain.cluster.sim.trace import Divergence, first_divergence
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
 from splitbrain.experiments.run.twice import run_twice
 
@@ -28,8 +28,8 @@ def traced(name: str, folder: Path, hash_seed: int) -> Path:
     return path
 
 
-def parting_of(name: str, folder: Path) -> Parting | None:
-    return first_parting(traced(name, folder, 1), traced(name, folder, 2))
+def parting_of(name: str, folder: Path) -> Divergence | None:
+    return first_divergence(traced(name, folder, 1), traced(name, folder, 2))
 
 
 def line_with(comment: str) -> int:
@@ -66,7 +66,7 @@ def test_a_trace_that_ends_early_parts_from_the_longer_one(tmp_path: Path) -> No
     whole = traced("right", tmp_path, 1)
     short = tmp_path / "short.trace"
     short.write_bytes(whole.read_bytes()[:0])
-    parting = first_parting(whole, short)
+    parting = first_divergence(whole, short)
     assert parting is not None
     assert (parting.number, parting.other) == (0, None)
 

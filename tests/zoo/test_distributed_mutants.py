@@ -11,7 +11,7 @@ from splitbrain.actors.services.distributed.saga import Saga
 from splitbrain.actors.services.distributed.two_phase_commit import TwoPhaseCommit
 from splitbrain.actors.services.rows import RowsService
 from splitbrain.chaos.zoo import MUTANTS
-from splitbrain.experiments.hunt.hunting import quarry_of
+from splitbrain.experiments.hunt.hunting import read_target
 from splitbrain.experiments.hunt.search import Effort, Progress, search
 from splitbrain.experiments.spec.catalogue import CATALOG
 
@@ -99,6 +99,6 @@ def test_the_right_code_is_never_accused(trial: Trial) -> None:
 @pytest.mark.parametrize("file", ["hunt-two-phase-commit", "hunt-saga", "hunt-events"])
 def test_a_hunt_never_accuses_the_right_code(file: str) -> None:
     progress = Progress(first=31)
-    search(quarry_of(CATALOG / f"{file}.yaml"), progress, Effort(runs=HUNTED_RUNS), lambda _: None)
+    search(read_target(CATALOG / f"{file}.yaml"), progress, Effort(runs=HUNTED_RUNS), lambda _: None)
     assert progress.done == HUNTED_RUNS
     assert not progress.found

@@ -5,7 +5,7 @@ from support.stores.ledgers import UPGRADE, accounts, cut_off
 
 from splitbrain.benchmarks.hunt import CATALOG
 from splitbrain.chaos.zoo import MUTANTS
-from splitbrain.experiments.hunt.hunting import quarry_of
+from splitbrain.experiments.hunt.hunting import read_target
 from splitbrain.experiments.hunt.search import Effort, Progress, search
 from splitbrain.experiments.run.trial import try_document
 
@@ -56,5 +56,5 @@ def test_a_read_model_that_waits_for_events_holds_no_worker_of_the_store() -> No
 @pytest.mark.slow
 def test_a_hunt_never_accuses_the_right_code() -> None:
     progress = Progress(first=31)
-    search(quarry_of(CATALOG / "hunt-event-store.yaml"), progress, Effort(runs=10), lambda _: None)
+    search(read_target(CATALOG / "hunt-event-store.yaml"), progress, Effort(runs=10), lambda _: None)
     assert (progress.done, progress.found, progress.lost) == (10, [], [])

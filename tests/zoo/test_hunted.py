@@ -4,7 +4,7 @@ import pytest
 
 from splitbrain.benchmarks.hunt import CATALOG, HUNTED, HuntResult, summed
 from splitbrain.chaos.zoo import huntable
-from splitbrain.experiments.hunt.hunting import quarry_of
+from splitbrain.experiments.hunt.hunting import read_target
 from splitbrain.experiments.hunt.search import Effort, Progress, search
 
 EASY = [("raft", "half-is-majority"), ("raft", "commit-goes-back"), ("dynamo", "context-dropped")]
@@ -18,7 +18,7 @@ def found_after(system: str, mutant: str, *, first: int, runs: int) -> int | Non
     """The number of the run that caught it."""
     progress = Progress(first=first)
     search(
-        quarry_of(CATALOG / HUNTED[system], mutant=mutant),
+        read_target(CATALOG / HUNTED[system], mutant=mutant),
         progress,
         Effort(runs=runs, until_found=True),
         lambda _: None,
@@ -36,7 +36,7 @@ def test_a_hunt_catches_it(system: str, mutant: str) -> None:
 @pytest.mark.parametrize("system", HUNTED)
 def test_the_right_code_is_never_accused(system: str) -> None:
     progress = Progress(first=23)
-    search(quarry_of(CATALOG / HUNTED[system]), progress, Effort(runs=BESIDE), lambda _: None)
+    search(read_target(CATALOG / HUNTED[system]), progress, Effort(runs=BESIDE), lambda _: None)
     assert progress.done == BESIDE
     assert not progress.found, progress.found
     assert not progress.lost

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator
 from fractions import Fraction
 from typing import Any
 
-from splitbrain.experiments.counterexample.document_services import parties
+from splitbrain.experiments.counterexample.document_services import services_in
 from splitbrain.experiments.counterexample.shrink import schedule
 from splitbrain.experiments.counterexample.shrink.best import Best
 from splitbrain.experiments.counterexample.shrink.ddmin import fewest
@@ -18,7 +18,7 @@ from splitbrain.experiments.spec.quantities import duration_ns
 
 MS = 1_000_000
 NEEDED = ("name", "seed", "duration", "cluster", "system", "services", "workload", "chaos", "check", "expect", "final")
-"""Keys that `drop_ornaments` keeps: they are required, have a pass of their own, or make a verdict sound."""
+"""Keys that `drop_optional_keys` keeps: they are required, have a pass of their own, or make a verdict sound."""
 FEW: dict[str, tuple[int | str, ...]] = {
     "clients": (1, 2, 3, 4, 5),
     "keys": (1, 2, 3),
@@ -29,7 +29,7 @@ BESIDE = ("name", "service", "use")
 """Keys of a workload that are not its settings."""
 
 
-def drop_ornaments(best: Best) -> None:
+def drop_optional_keys(best: Best) -> None:
     """Remove keys that the violation does not need: descriptions, other checks, other expectations."""
     for key in [key for key in best.document if key not in NEEDED]:
         best.offer(without(best.document, (key,)))
@@ -76,7 +76,7 @@ def simplify_steps(best: Best) -> None:
 def fewer_nodes(best: Best) -> None:
     """Reduce the servers to the fewest that show the violation, dropping the faults of removed ones."""
     if best.document.get("services"):
-        for party in parties(best.document):
+        for party in services_in(best.document):
             best.offer_any(schedule.with_servers(best.document, party, fewer) for fewer in range(1, party.servers))
         return
     for fewer in range(1, schedule.node_count(best.document)):
@@ -96,7 +96,7 @@ def plain_cluster(best: Best) -> None:
 
 def plain_system(best: Best) -> None:
     """Reset the system's settings to their defaults, all at once or one by one, unless it has a final phase."""
-    for party in () if _needs_its_times(best) else list(parties(best.document)):
+    for party in () if _needs_its_times(best) else list(services_in(best.document)):
         for name in party.system:
             if isinstance(at(best.document, (*party.path, name)), dict):
                 _drop_keys(best, (*party.path, name), kept=("mutant",))
@@ -156,7 +156,7 @@ def small_seed(best: Best) -> None:
 
 
 PASSES: dict[str, Callable[[Best], None]] = {
-    "ornaments": drop_ornaments,
+    "ornaments": drop_optional_keys,
     "kinds of faults": drop_kinds,
     "length": end_earlier,
     "steps": drop_steps,

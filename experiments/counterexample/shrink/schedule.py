@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from splitbrain.experiments.counterexample.document_services import Party, server_names
+from splitbrain.experiments.counterexample.document_services import DocumentService, server_names
 from splitbrain.experiments.counterexample.shrink.paths import Document, at, leaves, replaced, without
 from splitbrain.experiments.spec.quantities import duration_ns
 from splitbrain.experiments.spec.schedule import STEP_KEYS
@@ -74,7 +74,7 @@ def with_nodes(document: Document, count: int) -> Iterator[Document]:
         yield _with_names({**document, "cluster": _cluster_of(document["cluster"], count)}, names)
 
 
-def with_servers(document: Document, party: Party, count: int) -> Document:
+def with_servers(document: Document, party: DocumentService, count: int) -> Document:
     """The document with only the first `count` servers of a service, and without faults that hit only removed ones."""
     smaller: Document = replaced(document, (*party.path, "nodes"), count)
     if at(smaller, (*party.path, "regions")) is not None:

@@ -15,7 +15,7 @@ from splitbrain.experiments.counterexample.shrink.still_fails import (
     StillFails,
     TryDocument,
     properties,
-    right_twin,
+    without_mutant,
 )
 from splitbrain.experiments.run.trial import try_document
 
@@ -125,7 +125,7 @@ def shrink(
         faults_before=_faults(original),
         faults_after=_faults(best.document),
         fixed=fixed,
-        held_against_right_code=right_twin(original) is not None,
+        held_against_right_code=without_mutant(original) is not None,
     )
 
 

@@ -44,7 +44,7 @@ def properties(trial: Trial, violation: str) -> tuple[str, ...]:
     return tuple(name for name in LIKE.get(violation, ()) if name in broken)
 
 
-def place_of_mutant(document: Document) -> tuple[str, ...] | None:
+def mutant_path(document: Document) -> tuple[str, ...] | None:
     """The key path at which a document names its mutant; None if it names none."""
     for where in (("system",), *(("services", name) for name in document.get("services") or ())):
         system = at(document, where)
@@ -55,9 +55,9 @@ def place_of_mutant(document: Document) -> tuple[str, ...] | None:
     return None
 
 
-def right_twin(document: Document) -> Document | None:
+def without_mutant(document: Document) -> Document | None:
     """The same document with the correct code in place of its mutant; None if it names none."""
-    path = place_of_mutant(document)
+    path = mutant_path(document)
     return None if path is None else without(document, path)
 
 
@@ -102,7 +102,7 @@ class StillFails:
         trial = self._run(document)
         if trial is None or not self.is_same(trial):
             return False
-        twin = right_twin(document)
+        twin = without_mutant(document)
         if twin is None:
             return True
         passed = self._run(twin)
@@ -131,4 +131,4 @@ class StillFails:
 
 def has_mutant(document: Any) -> bool:
     """Whether the document names a mutant, so that there is correct code to compare with."""
-    return right_twin(document) is not None
+    return without_mutant(document) is not None

@@ -18,7 +18,7 @@ Adversary: TypeAlias = "Callable[[AdversaryContext], Iterator[Step]]"
 LEADS, VOTES, CHANGED = "node leads", "node follows", "each MembersChanged"
 OFTEN = 40  # maximum number of times that an adversary reacts in a run
 LEADERS_DISK = 0.7  # probability that the slow disk is the new leader's, if there are leaders
-TELLING = ("teller", "teller", "teller", "leader", "not teller", "random")
+REACT_TARGETS = ("teller", "teller", "teller", "leader", "not teller", "random")
 """Targets for `react`: most often the server that emitted the event."""
 SOON_NS = (MS // 10, MS)  # no longer than a message takes
 JUST_ELECTED_NS = (MS // 2, 8 * MS)
@@ -74,10 +74,10 @@ def crowd(scene: AdversaryContext, when: str, factors: tuple[int, int] = (80, 20
     """A short surge of client requests after each event `when`, if the file has surges."""
     for kind in scene.kinds(Surge)[:1]:
         step = {kind.fault: {"factor": round(log_uniform(scene.rng, *factors))}}
-        yield from answering(scene, when, step, SOON_NS, (10 * MS, 20 * MS), rests_ns=SOON_NS)
+        yield from reacting(scene, when, step, SOON_NS, (10 * MS, 20 * MS), rests_ns=SOON_NS)
 
 
-def answering(
+def reacting(
     scene: AdversaryContext,
     when: str,
     step: Step,

@@ -10,7 +10,7 @@ from splitbrain.experiments.spec.setting_text import duration_text
 
 NOTICES_NS = (MS, 400 * MS)  # until the operator sees that a majority is gone
 RESTARTS_NS = (50 * MS, 600 * MS)
-DEAF_NS = (100 * MS, 1000 * MS)  # how long some survivors are cut off before the majority is lost
+CUT_OFF_NS = (100 * MS, 1000 * MS)  # how long some survivors are cut off before the majority is lost
 COMES_NS = (20 * MS, 600 * MS)  # until a new server starts
 ONE_KNOWS = 0.75  # probability that only one survivor is up to date
 AWAY_NS = (100 * MS, 800 * MS)
@@ -40,12 +40,12 @@ def force(scene: AdversaryContext) -> Iterator[Step]:
     """
     if not may_force(scene):
         return
-    roles = cast_of(scene)
+    roles = draw_roles(scene)
     at_ns = scene.time_ns(scene.safety_ns // 5, scene.safety_ns // 2)
     forced_ns = at_ns + scene.time_ns(*NOTICES_NS)
     comes_ns = forced_ns + scene.time_ns(*COMES_NS)
     if (cut_off := roles.left[1:]) and scene.rng.random() < ONE_KNOWS:
-        cut_ns = max(0, at_ns - scene.time_ns(*DEAF_NS))
+        cut_ns = max(0, at_ns - scene.time_ns(*CUT_OFF_NS))
         sides = [sorted(cut_off), sorted({*scene.servers} - {*cut_off})]
         yield {"at": duration_text(cut_ns), "partition": {"between": sides}, "for": duration_text(forced_ns - cut_ns)}
     if roles.new:
@@ -70,7 +70,7 @@ def force_without_latest(scene: AdversaryContext) -> Iterator[Step]:
         return
     shuffled = scene.rng.sample(scene.servers, len(scene.servers))
     (latest, *cut_off), lost = shuffled[:SURVIVORS], shuffled[SURVIVORS:]
-    cut_ns = scene.time_ns(*DEAF_NS)
+    cut_ns = scene.time_ns(*CUT_OFF_NS)
     at_ns = scene.time_ns(scene.safety_ns // 3, scene.safety_ns * 2 // 3)
     forced_ns = at_ns + scene.time_ns(*NOTICES_NS)
     if cut_ns < at_ns and forced_ns + (away_ns := scene.time_ns(*AWAY_NS)) < scene.safety_ns:
@@ -155,7 +155,7 @@ def halves(scene: AdversaryContext, living: Sequence[str], since_ns: int) -> Ite
         yield {"at": duration_text(at_ns), "partition": {"between": sides}, "for": duration_text(lasts_ns)}
 
 
-def cast_of(scene: AdversaryContext) -> Roles:
+def draw_roles(scene: AdversaryContext) -> Roles:
     """Draw the roles. New servers are the last by name, which need not be initial members, and are never a majority."""
     names = [*scene.servers]
     fresh = scene.rng.choice((0, scene.rng.randrange((len(names) + 1) // 2)))

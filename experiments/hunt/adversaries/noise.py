@@ -28,7 +28,7 @@ CHRONIC = (0, 0, 1, 1, 1, 2)
 """Choices for the number of faults that last the whole safety phase: a permanently bad disk, clock or link."""
 APART = 0.4
 """Probability that clocks drift apart throughout, if the run enables drifts."""
-AILMENTS = (LinkFault, NodeFault, SlowFsync)
+DEGRADING_FAULTS = (LinkFault, NodeFault, SlowFsync)
 """Faults that degrade their nodes but leave them running."""
 
 OWN = (0, 1, 1, 2, 3)
@@ -49,7 +49,7 @@ def noise_of(space: SearchSpace, rng: Random, safety_ns: int, servers: tuple[str
     if recurring:
         permanent = list(chronic(recurring, aims, rng, safety_ns, servers))
         yield from permanent
-        yield from timed([kind for kind in recurring if not is_had(kind, permanent)], aims, rng, safety_ns)
+        yield from timed([kind for kind in recurring if not is_already_active(kind, permanent)], aims, rng, safety_ns)
 
 
 def own_faults_of(space: SearchSpace, seed: int, safety_ns: int) -> Iterator[dict[str, Any]]:
@@ -92,7 +92,9 @@ def chronic(
     kinds: list[Kind], aims: tuple[str, ...], rng: Random, safety_ns: int, servers: tuple[str, ...]
 ) -> Iterator[dict[str, Any]]:
     """Faults that last the whole safety phase, at most one of each kind."""
-    candidates = [kind for kind in kinds if kind.lasts_ns is not None and issubclass(FAULTS[kind.fault], AILMENTS)]
+    candidates = [
+        kind for kind in kinds if kind.lasts_ns is not None and issubclass(FAULTS[kind.fault], DEGRADING_FAULTS)
+    ]
     for kind in rng.sample(candidates, min(len(candidates), rng.choice(CHRONIC))):
         if kind.fault not in ADD_UP:
             yield {"at": "0s", **drawn(kind, aims, rng), "for": duration_text(safety_ns)}
@@ -111,7 +113,7 @@ def apart(kind: Kind, rng: Random, safety_ns: int, servers: tuple[str, ...]) -> 
             yield {"at": "0s", **kind.step, kind.fault: settings, "for": duration_text(safety_ns)}
 
 
-def is_had(kind: Kind, chronic: list[dict[str, Any]]) -> bool:
+def is_already_active(kind: Kind, chronic: list[dict[str, Any]]) -> bool:
     """Whether this kind is in ADD_UP and is already active throughout."""
     return kind.fault in ADD_UP and any(kind.fault in step for step in chronic)
 

@@ -46,8 +46,8 @@ from splitbrain.experiments.hunt.adversaries.context import (
     LEADERS_DISK,
     LEADS,
     OFTEN,
+    REACT_TARGETS,
     SOON_NS,
-    TELLING,
     TERM_NS,
     TIMEOUT_NS,
     VOTES,
@@ -55,9 +55,9 @@ from splitbrain.experiments.hunt.adversaries.context import (
     AdversaryContext,
     Step,
     aimed,
-    answering,
     crowd,
     lasting,
+    reacting,
 )
 from splitbrain.experiments.hunt.adversaries.context import (
     RESTS_NS as RESTS_NS,
@@ -128,7 +128,7 @@ def interrupt(scene: AdversaryContext) -> Iterator[Step]:
     kinds = scene.aimable(Partition)
     if kinds and CHANGED in scene.space.answers:
         step = aimed(scene.choice(kinds), scene.rng.choice(("teller", ["teller", "random"])))
-        yield from answering(scene, CHANGED, step, (MS // 10, 10 * MS), TERM_NS, rests_ns=SOON_NS)
+        yield from reacting(scene, CHANGED, step, (MS // 10, 10 * MS), TERM_NS, rests_ns=SOON_NS)
 
 
 def _depose(scene: AdversaryContext, faults: tuple[type[Fault], ...], waits_ns: tuple[int, int]) -> Iterator[Step]:
@@ -158,7 +158,7 @@ def cut_power(scene: AdversaryContext) -> Iterator[Step]:
             yield {"at": "0s", kind.fault: {"nodes": nodes, **slow}, "for": duration_text(scene.safety_ns)}
     kinds = [kind for kind in scene.kinds(Crash) if kind.step[kind.fault].get("nodes") == "all"]
     if kinds:
-        yield from answering(scene, scene.promised(), kinds[0].step, (MS // 10, 20 * MS), (5 * MS, 400 * MS))
+        yield from reacting(scene, scene.promised(), kinds[0].step, (MS // 10, 20 * MS), (5 * MS, 400 * MS))
 
 
 def rush(scene: AdversaryContext) -> Iterator[Step]:
@@ -220,14 +220,14 @@ def betray(scene: AdversaryContext) -> Iterator[Step]:
     if kinds := scene.aimable(*faults):
         lasts_ns = scene.rng.choice(((MS, 30 * MS), (30 * MS, 500 * MS)))
         when = scene.rng.choice((VOTES if scene.space.elects else scene.told(), scene.told()))
-        yield from answering(scene, when, aimed(scene.choice(kinds), "teller"), SOON_NS, lasts_ns)
+        yield from reacting(scene, when, aimed(scene.choice(kinds), "teller"), SOON_NS, lasts_ns)
 
 
 def react(scene: AdversaryContext) -> Iterator[Step]:
     """Inject one of the file's faults each time that a chosen event occurs."""
     if kinds := [kind for kind in scene.space.safe if kind.weight and kind.fault not in ADD_UP]:
-        step = drawn(scene.choice(kinds), TELLING if scene.space.elects else TELLING[:3], scene.rng)
-        yield from answering(
+        step = drawn(scene.choice(kinds), REACT_TARGETS if scene.space.elects else REACT_TARGETS[:3], scene.rng)
+        yield from reacting(
             scene, scene.told(), step, scene.rng.choice((SOON_NS, (MS // 10, 200 * MS))), (MS, 700 * MS)
         )
 
@@ -288,7 +288,7 @@ FORCED: dict[Theme, float] = {(force, reorganise): 0.3, (force, topple): 0.2, (f
 OF_ANSWERS = ("linearizable",)
 """Checkers that see only the results that clients received."""
 ANSWERS_ALONE = 5.0
-"""Factor on the weight of the themes in ASKING if only the clients' results are checked."""
+"""Factor on the weight of the themes in ADDING_LOAD if only the clients' results are checked."""
 
 HARDSHIPS: dict[Adversary, float] = {rush: 0.5, reorganise: 0.4, keep_behind: 0.3, part_clocks: 0.6, betray: 0.4}
 """Adversary -> probability that it is added to a theme that has a single adversary."""
@@ -297,7 +297,7 @@ AMID_NOISE: dict[Adversary, float] = {unseat: 0.5, betray: 0.7, react: 0.6}
 """Adversary -> probability that it is added to a run with many random faults."""
 
 
-ASKING = {rush, outrun}
+ADDING_LOAD = {rush, outrun}
 """Adversaries that add client load, which is useful only if the clients' results are checked."""
 
 
@@ -308,7 +308,7 @@ def themes_for(checkers: Collection[str]) -> dict[Theme, float]:
     """
     of_answers = {checker in OF_ANSWERS for checker in checkers}
     weight = {frozenset({True}): ANSWERS_ALONE, frozenset({False}): 0.0}.get(frozenset(of_answers), 1.0)
-    return {theme: share * (weight if ASKING & {*theme} else 1.0) for theme, share in THEMES.items()}
+    return {theme: share * (weight if ADDING_LOAD & {*theme} else 1.0) for theme, share in THEMES.items()}
 
 
 def is_of_outages(space: SearchSpace) -> bool:

@@ -19,8 +19,8 @@ DOWN_NS = (MS, 300 * MS)
 REPEATS_NS = operator.RESENDS * operator.RESEND_INTERVAL_NS  # how long a step keeps resending its command
 QUIET_NS = (1500 * MS, 3000 * MS)  # long enough for all servers to learn of everything
 DEAD_NS = (1000 * MS, 2000 * MS)  # long enough to be declared dead, and removed
-ASKS = 4
-ASKS_AGAIN_NS = (20 * MS, 40 * MS)
+REQUESTS = 4
+REQUEST_GAP_NS = (20 * MS, 40 * MS)
 AWAY_NS = (500 * MS, 2000 * MS)  # long enough for another change to get far
 
 
@@ -206,10 +206,10 @@ def follow_at_once(scene: AdversaryContext) -> Iterator[Step]:
         return
     name, other = scene.rng.sample(scene.servers[:-1], 2)
     yield timed(scene.time_ns(scene.safety_ns // 3, scene.safety_ns // 2), removal(name))
-    wait_ns = scene.time_ns(*ASKS_AGAIN_NS)
+    wait_ns = scene.time_ns(*REQUEST_GAP_NS)
     replacement = {"replace_node": {"nodes": other, "by": scene.servers[-1]}, "allow_empty": True}
-    requests = [step for _ in range(ASKS) for step in ({"wait": duration_text(wait_ns)}, {**replacement})]
-    cut_ns = (ASKS + 2) * wait_ns
+    requests = [step for _ in range(REQUESTS) for step in ({"wait": duration_text(wait_ns)}, {**replacement})]
+    cut_ns = (REQUESTS + 2) * wait_ns
     both = [lasting(aimed(cuts[0], other), cut_ns), {"sequence": requests}]
     yield {"when": scene.promised(), "count": 2, "timeout": scene.until(cut_ns), "together": both}
 

@@ -39,7 +39,7 @@ from splitbrain.cluster.live.hosts.host_plan import Home, HostPlan
 from splitbrain.cluster.live.hosts.recorded_loop import RecordedLoop
 from splitbrain.cluster.live.socket import LOOPBACK, Inbox, new_keys
 from splitbrain.cluster.models.node_impairments import NodeImpairments
-from splitbrain.cluster.sim.flight_replay import FlightLoop, Parted
+from splitbrain.cluster.sim.flight_replay import FlightLoop, ReplayDiverged
 from splitbrain.experiments.cli.replay import replay_command
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
@@ -214,7 +214,7 @@ def test_a_changed_journal_is_caught_and_the_place_named(
     flown: Path, tmp_path: Path, change: Callable[[list[Line]], None]
 ) -> None:
     folder = tampered(flown, tmp_path, change)
-    with pytest.raises(Parted) as parted:
+    with pytest.raises(ReplayDiverged) as parted:
         FlightLoop(setup()).run(merged(flights_of(folder)), None)
     found = parted.value.difference
     assert found.node in (0, 1, 2)
@@ -229,7 +229,7 @@ def test_an_unchanged_copy_is_not_accused(flown: Path, tmp_path: Path) -> None:
 
 def test_other_code_is_caught(flown: Path) -> None:
     """A Raft with another seed draws other election time-outs, and so sends something else."""
-    with pytest.raises(Parted):
+    with pytest.raises(ReplayDiverged):
         FlightLoop(msgspec.structs.replace(setup(), seed=2)).run(merged(flights_of(flown)), None)
 
 

@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from splitbrain.experiments.counterexample.shrink.still_fails import right_twin
+from splitbrain.experiments.counterexample.shrink.still_fails import without_mutant
 from splitbrain.experiments.counterexample.steer import run_steered
 from splitbrain.experiments.run.trial import plan_of, try_document
 
@@ -59,7 +59,7 @@ def failing(given: dict[str, Any], violation: str) -> dict[str, Any]:
     """The document with the first seed by which it fails on the simulator, where the right code passes."""
     for seed in range(1, 60):
         found = {**given, "seed": seed}
-        right = right_twin(found)
+        right = without_mutant(found)
         assert right is not None
         if violation in try_document(found).violated and not try_document(right).violated:
             return found
@@ -78,7 +78,7 @@ def test_the_order_is_kept_whole_and_the_violation_shown(given, violation):
 def test_what_the_order_can_not_be_kept_of_is_said():
     """The right code in the order of the wrong one does something else, and what the script waits for never comes."""
     found = failing(CUT, "raft-safety")
-    right = right_twin(found)
+    right = without_mutant(found)
     steering = run_steered(plan_of(right), order_of=plan_of(found))
     assert steering.share_kept < 1
     assert any("no deliver Vote" in missed or "no timer" in missed for missed in steering.missed)

@@ -11,8 +11,8 @@ from support.command import SMALL
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.members import Place
 from splitbrain.experiments.checkers.anomalies import named
-from splitbrain.experiments.counterexample.event_words import NAMED, PLACES
-from splitbrain.experiments.counterexample.message_capture import CapturedMessage, answer_to, overhear, voters
+from splitbrain.experiments.counterexample.event_words import MEMBERSHIP_STATES, NAMED
+from splitbrain.experiments.counterexample.message_capture import CapturedMessage, answer_to, capture_messages, voters
 from splitbrain.experiments.counterexample.story import MOST, Line, everything, legend, shortened
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.run import runner
@@ -28,7 +28,7 @@ def recording() -> Recording:
 
 @pytest.fixture(scope="module")
 def heard() -> list[CapturedMessage]:
-    return overhear(plan_of(parse(SMALL, "small.yaml").plain()))
+    return capture_messages(plan_of(parse(SMALL, "small.yaml").plain()))
 
 
 def story(recording: Recording, reason: str, heard: Sequence[CapturedMessage] = ()) -> list[Line]:
@@ -141,7 +141,7 @@ def test_a_pause_is_one_line_and_its_end_another():
 
 
 def test_each_place_in_the_ring_has_words():
-    assert set(PLACES) == set(get_args(Place))
+    assert set(MEMBERSHIP_STATES) == set(get_args(Place))
 
 
 def test_the_legend_explains_only_the_notation_that_is_used():

@@ -8,7 +8,7 @@ import pytest
 from splitbrain.chaos.zoo import FACTS, MUTANTS
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.hunt import search as searching
-from splitbrain.experiments.hunt.hunting import hunt, quarry_of
+from splitbrain.experiments.hunt.hunting import hunt, read_target
 from splitbrain.experiments.hunt.properties import judges_of
 from splitbrain.experiments.hunt.search import Attempt, Effort, HuntTarget, Progress, drawn_for, search
 from splitbrain.experiments.hunt.swarm import draw_document, swarm_of_mapping
@@ -147,7 +147,7 @@ def test_every_mutant_has_its_facts_and_its_judges() -> None:
 
 def test_an_unknown_mutant_is_told_which_there_are(tmp_path: Path) -> None:
     with pytest.raises(BadRequest, match="local-read"):
-        quarry_of(CATALOG / "hunt-raft.yaml", mutant="local-reads")
+        read_target(CATALOG / "hunt-raft.yaml", mutant="local-reads")
 
 
 def test_the_door_hunts_as_the_command_does(tmp_path: Path) -> None:
@@ -172,7 +172,7 @@ def test_runs_that_are_cut_off_are_counted_and_nobody_is_accused_of_them(
 @pytest.mark.parametrize("name", ["hunt-raft", "hunt-dynamo"])
 def test_hardly_any_run_of_the_right_code_is_cut_off(name: str) -> None:
     """A run that nobody judges finds nothing."""
-    target = quarry_of(CATALOG / f"{name}.yaml")
+    target = read_target(CATALOG / f"{name}.yaml")
     assert not searched(target, Effort(runs=12, jobs=1), Progress(first=300)).cut_off
 
 
@@ -183,7 +183,7 @@ def test_a_wrong_protocol_of_the_users_own_is_found_as_the_documents_say(tmp_pat
     text = (CATALOG.resolve().parents[1] / "docs" / "hunt.md").read_text()
     own = tmp_path / "mine.py"
     own.write_text(text.partition("```python\n")[2].partition("```")[0])
-    target = quarry_of(CATALOG / "hunt-raft.yaml", mutant=f"{own}:AnswersTooSoon")
+    target = read_target(CATALOG / "hunt-raft.yaml", mutant=f"{own}:AnswersTooSoon")
     outcome = hunt(
         target, Effort(runs=40, until_found=True, jobs=1), tmp_path, first=0, shrink_runs=20, told=lambda _: None
     )
@@ -202,4 +202,4 @@ def test_a_class_that_is_no_variant_of_the_system_is_refused(tmp_path: Path, pla
     own = tmp_path / "mine.py"
     own.write_text("class Mine: pass")
     with pytest.raises(BadRequest, match=r"no file|no class|no subclass"):
-        quarry_of(CATALOG / "hunt-raft.yaml", mutant=place.format(own=own))
+        read_target(CATALOG / "hunt-raft.yaml", mutant=place.format(own=own))

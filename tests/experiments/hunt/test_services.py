@@ -7,11 +7,11 @@ import pytest
 from support.command import splitbrain
 
 from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.counterexample.document_services import parties, server_names
+from splitbrain.experiments.counterexample.document_services import server_names, services_in
 from splitbrain.experiments.counterexample.shrink.paths import at
 from splitbrain.experiments.counterexample.shrink.schedule import with_servers
-from splitbrain.experiments.counterexample.shrink.still_fails import place_of_mutant
-from splitbrain.experiments.hunt.hunting import quarry_of
+from splitbrain.experiments.counterexample.shrink.still_fails import mutant_path
+from splitbrain.experiments.hunt.hunting import read_target
 from splitbrain.experiments.hunt.swarm import draw_document, swarm_of
 
 CODE = """
@@ -71,10 +71,10 @@ def test_a_wrong_variant_takes_the_place_of_its_own_service(file, tmp_path):
     path, own = file("linearizable"), f"{tmp_path}/wrong.py:Wrong"
     path.write_text(path.read_text().replace("web.py", "right_web.py"))
     for mutant, place in ((own, ("services", "web", "mutant")), ("local-read", ("services", "db", "raft", "mutant"))):
-        document = draw_document(quarry_of(path, mutant=mutant).swarm, 1)
-        assert (place_of_mutant(document), at(document, place)) == (place, mutant)
+        document = draw_document(read_target(path, mutant=mutant).swarm, 1)
+        assert (mutant_path(document), at(document, place)) == (place, mutant)
     with pytest.raises(BadRequest, match="it is no wrong variant of web or db"):
-        quarry_of(path, mutant="half-is-majorities")
+        read_target(path, mutant="half-is-majorities")
 
 
 def test_a_wrong_service_is_found_and_made_smaller(file, tmp_path):
@@ -90,7 +90,7 @@ def test_a_service_is_made_smaller_without_the_faults_of_missing_servers():
     crash = {"at": "1s", "crash": {"nodes": ["db3"]}}
     cut = {"at": "2s", "partition": {"between": [["db3", "db1"], ["web1"]]}}
     document = {"services": {"web": {"use": "a.py:A"}, "db": {"regions": {"us": 3}, "raft": {}}}, "chaos": [crash, cut]}
-    _, database = parties(document)
+    _, database = services_in(document)
     assert with_servers(document, database, 2) == {
         "services": {"web": {"use": "a.py:A"}, "db": {"raft": {}, "nodes": 2}},
         "chaos": [{"at": "2s", "partition": {"between": [["db1"], ["web1"]]}}],

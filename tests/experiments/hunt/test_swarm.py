@@ -15,7 +15,7 @@ from splitbrain.actors.settings import SECOND
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.experiments.counterexample.document_services import server_names
 from splitbrain.experiments.hunt.adversaries.noise import ADD_UP
-from splitbrain.experiments.hunt.adversaries.table import ADVERSARIES, ASKING, themes_for
+from splitbrain.experiments.hunt.adversaries.table import ADDING_LOAD, ADVERSARIES, themes_for
 from splitbrain.experiments.hunt.strength import drawn
 from splitbrain.experiments.hunt.swarm import (
     Swarm,
@@ -157,7 +157,9 @@ def test_only_variants_that_are_judged_for_it_are_drawn() -> None:
 def test_clients_rush_in_where_answers_are_judged(judges: set[str], least: float, most: float) -> None:
     (checkers, *_) = {space.checkers for space in judged_by(SWARMS["hunt-raft"], judges).spaces}
     shares = themes_for(checkers)
-    assert least <= sum(share for theme, share in shares.items() if ASKING & {*theme}) / sum(shares.values()) <= most
+    assert (
+        least <= sum(share for theme, share in shares.items() if ADDING_LOAD & {*theme}) / sum(shares.values()) <= most
+    )
 
 
 @pytest.mark.parametrize("name", HUNTED)

@@ -13,7 +13,7 @@ from splitbrain.experiments.plan.declarations import Declarations
 from splitbrain.experiments.plan.declared_values import UNREADABLE, NeedsRunning
 from splitbrain.experiments.plan.stand_ins import Module, Program
 from splitbrain.experiments.store.old_classes import _file_text
-from splitbrain.experiments.teaching.obfuscation import sealed_mutant
+from splitbrain.experiments.teaching.obfuscation import obfuscated_mutant
 
 HEAD = """
 import msgspec, os, typing
@@ -106,7 +106,7 @@ def test_a_stand_in_has_the_invariants_of_its_class(method):
 
 
 def test_the_servers_of_a_mystery_are_read_without_running_them(tmp_path):
-    (tmp_path / "server.py").write_text(sealed_mutant("raft", "local-read"))
+    (tmp_path / "server.py").write_text(obfuscated_mutant("raft", "local-read"))
     assert issubclass(read(_file_text(str(tmp_path / "server.py"), None), "Server")[0], SYSTEMS["raft"])
 
 

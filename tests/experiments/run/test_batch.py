@@ -15,7 +15,7 @@ from support.plans.small import SMALL, plans_of
 from splitbrain.cluster.fabric import FabricError
 from splitbrain.experiments.plan import Plan, encode
 from splitbrain.experiments.run import batch as batches
-from splitbrain.experiments.run.batch import Batch, RunTask, is_last_word, run_batch, run_errand
+from splitbrain.experiments.run.batch import Batch, RunTask, ends_batch, run_batch, run_task
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.store import StoreError, runs
 from splitbrain.experiments.store.archive import unpack
@@ -118,7 +118,7 @@ def test_a_fabric_that_fails_is_the_last_word_unless_the_batch_keeps_going(
     monkeypatch.setattr("splitbrain.experiments.run.execute.runner.run_plan", fail)
     ended = run_all(batch(plans, tmp_path, workers=workers))
     assert len(ended) == 1
-    assert all(isinstance(done, Finished) and is_last_word(done) for done in ended.values())
+    assert all(isinstance(done, Finished) and ends_batch(done) for done in ended.values())
     kept = run_all(batch(plans, tmp_path, workers=workers, keep_going=True))
     assert len(kept) == 4
     assert {done.summary.failed for done in kept.values() if isinstance(done, Finished)} == {"no room"}
@@ -150,7 +150,7 @@ def _interrupt_once_running(store: Path, count: int) -> None:
 
 def test_a_folder_of_a_task_comes_home_whole(plans: list[Plan], tmp_path: Path) -> None:
     """What a Ray task does, without Ray."""
-    delivery = run_errand(RunTask(plans[0], "g7", b"name: small\n"))
+    delivery = run_task(RunTask(plans[0], "g7", b"name: small\n"))
     path = unpack(delivery.parcel, tmp_path / "s")
     (run,) = runs(tmp_path / "s")
     assert (run.path, run.state, run.origin.group) == (path, "complete", "g7")

@@ -11,7 +11,7 @@ from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan import actors as plan_actors
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
-from splitbrain.experiments.run.watched_director import Scene, WatchedDirector
+from splitbrain.experiments.run.watched_director import ClusterSnapshot, WatchedDirector
 
 # Steps that fall due at one moment: a look at one of them must not part it from the others.
 CHAOS = [
@@ -51,7 +51,7 @@ class Looking(WatchedDirector):
     def __init__(self, plan: Plan) -> None:
         controller: Controller = runner.controller_of(plan)
         super().__init__(controller, plan_actors.topology_of(plan))
-        self.scenes: list[tuple[int, Scene]] = []
+        self.scenes: list[tuple[int, ClusterSnapshot]] = []
 
     def advance(self, now_ns: int) -> None:
         super().advance(now_ns)
@@ -80,4 +80,4 @@ def test_progress_carries_the_directors_word(plan: Plan, tmp_path: Path) -> None
 
     progress = Progress(0, 1, 0, 0, None, ())
     assert with_director_data(progress, runner.controller_of(plan)).told is None
-    assert isinstance(with_director_data(progress, Looking(plan)).told, Scene)
+    assert isinstance(with_director_data(progress, Looking(plan)).told, ClusterSnapshot)

@@ -267,11 +267,11 @@ class TestReuse:
 
     def test_a_hunt_does_not_resume_from_another_seed(self, tmp_path: Path) -> None:
         path, progress = tmp_path / "hunt.json", Progress(first=0, done=43)
-        saved_progress.remember(path, progress)
-        assert saved_progress.recall(path, 0) == progress
+        saved_progress.save(path, progress)
+        assert saved_progress.load(path, 0) == progress
         replace(path, "43", "47")
         with pytest.raises(StoreError, match="is damaged"):
-            saved_progress.recall(path, 0)
+            saved_progress.load(path, 0)
 
     def test_tip_forgets_a_damaged_result(self, tmp_path: Path) -> None:
         cache = probes.Probes(tmp_path, "queue", print)
