@@ -1,4 +1,4 @@
-"""Liveness and invariants: one judges the calm behind the faults, the other what nodes broke on the way."""
+"""Liveness and invariants: one judges the recovery phase, the other what nodes broke on the way."""
 
 from typing import Any
 
