@@ -25,7 +25,7 @@ from splitbrain.experiments.store.index import LOCK, locked
 from splitbrain.experiments.store.marks import MARKS
 from splitbrain.experiments.store.origin import Origin
 from splitbrain.experiments.store.summary import Summary
-from splitbrain.experiments.store.user_code import CODE, code_of, use_code
+from splitbrain.experiments.store.user_code import CODE, code_of, code_with_late_modules, use_code
 
 State = Literal["running", "complete", "cut off", "failed", "interrupted"]
 
@@ -57,6 +57,7 @@ class OpenRun:
         from splitbrain.experiments.store.tables import written  # lazy: reading summaries needs no tables
 
         write_atomically(self.path / VERDICTS, _json(summary.verdicts))
+        self._keep_late_modules()
         first, data = self._first, _json(summary)
         removed = (JOURNALS,) if written(self.path) else ()  # `drop_journals` will delete them
         later = checksums.of_files(self.path, without=(*CHANGING, *removed, *first.files)) if first else {}
@@ -64,6 +65,16 @@ class OpenRun:
         if first:
             files = first.files | later | {SUMMARY: checksums.sha256(data)}
             write_atomically(self.path / CHECKSUMS, Checksums(first.identity, files).encoded())
+
+    def _keep_late_modules(self) -> None:
+        """Add the modules that only a handler has imported to the copies of the user's files."""
+        if self._first is None or (code := code_with_late_modules(self.path)) is None:
+            return
+        # The file is unlisted while it changes, so that a kill in between leaves no damaged run.
+        files = {name: digest for name, digest in self._first.files.items() if name != CODE}
+        self._first = Checksums(self._first.identity, files)
+        write_atomically(self.path / CHECKSUMS, self._first.encoded())
+        write_atomically(self.path / CODE, code)
 
     def __enter__(self) -> "OpenRun":
         return self

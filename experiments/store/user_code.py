@@ -25,9 +25,20 @@ def code_of(plan: bytes) -> bytes | None:
     files = tuple({source.path: source for source in sorted(named, key=is_current)}.values())  # one version per file
     if not files:
         return None
+    return msgspec.json.encode(OwnCode(files, _modules_beside(files)))
+
+
+def code_with_late_modules(folder: Path) -> bytes | None:
+    """A run's `code.json` with the modules that were imported since it was written; None if there are none."""
+    if (code := kept_code(folder)) is None:
+        return None
+    modules = _modules_beside(code.files) | code.modules
+    return None if modules == code.modules else msgspec.json.encode(OwnCode(code.files, modules))
+
+
+def _modules_beside(files: tuple[Source, ...]) -> dict[str, Source]:
     folders = {Path(source.path).parent for source in files}
-    modules = {name: source for name, source in imported_beside().items() if _is_under(source, folders)}
-    return msgspec.json.encode(OwnCode(files, modules))
+    return {name: source for name, source in imported_beside().items() if _is_under(source, folders)}
 
 
 def _is_under(source: Source, folders: set[Path]) -> bool:
