@@ -258,7 +258,7 @@ class Simulation:
     def __getattr__(self, name: str) -> Callable[..., "InjectedFault"]:
         if name not in FAULTS:
             raise AttributeError(f"'Simulation' object has no attribute {name!r}", name=name, obj=self)
-        return partial(self.inject, name)
+        return partial(self._inject_by_method, name)
 
     def __dir__(self) -> list[str]:
         return [*super().__dir__(), *FAULTS]
@@ -266,6 +266,12 @@ class Simulation:
     def __repr__(self) -> str:
         plan, state = self._first_plan, f", {self._end}" if self._run is None else ""
         return f"<simulation of {plan.title}, seed {plan.seed}, at {duration_text(self.now_ns)}{state}>"
+
+    def _inject_by_method(self, fault: str, /, *targets: Any, **keys: Any) -> "InjectedFault":
+        if len(targets) > 1:
+            remedy = "write between=[A, B]" if fault == "partition" else "put nodes in one list, and name other keys"
+            raise BadRequest(f"{fault} takes one argument without a key, not {len(targets)}; {remedy}")
+        return self.inject(fault, *targets, **keys)
 
     def _injected(self, event: FaultInjected | FaultSkipped, *, allow_empty: bool) -> "InjectedFault":
         if isinstance(event, FaultInjected):

@@ -10,13 +10,15 @@ from copy import copy, deepcopy
 from enum import Enum
 from functools import cache
 from random import Random
-from types import FunctionType, MappingProxyType, MemberDescriptorType, MethodType, NoneType
+from types import FunctionType, MappingProxyType, MemberDescriptorType, MethodType, NoneType, SimpleNamespace
 from typing import Any
 
 import msgspec
 
 from splitbrain.actors.flow import Flows, Promise
 from splitbrain.actors.service_engine import ServiceEngine
+from splitbrain.cluster.checked_values import CheckingNode
+from splitbrain.cluster.engine.drive import DrivenNode
 
 ATOMS = frozenset((NoneType, bool, int, float, complex, str, bytes, range))
 SELF_CONTAINED = ("datetime", "decimal", "fractions", "ipaddress", "numpy", "pathlib", "re", "uuid")
@@ -24,9 +26,29 @@ SELF_CONTAINED = ("datetime", "decimal", "fractions", "ipaddress", "numpy", "pat
 
 
 class NotCopied(msgspec.Struct, frozen=True):
-    """A placeholder for a value that is part of the running simulator, such as a node, a coroutine or a closure."""
+    """A placeholder for a value that can't be copied, such as a coroutine, a closure or a deeply nested one."""
 
     type_name: str
+
+
+class NodeCopy:
+    """What a copied actor has as its `node`: the values and clocks of that moment, and no call that has an effect."""
+
+    def __init__(self, node: DrivenNode | CheckingNode) -> None:
+        self.id, self.incarnation = node.id, node.incarnation
+        self.version, self.memory_left = node.version, node.memory_left
+        self.peers, self.regions = tuple(node.peers), tuple(node.regions)
+        self.services = {name: tuple(servers) for name, servers in node.services.items()}
+        self._now_ns, self._monotonic_ns = node.now_ns(), node.monotonic_ns()
+
+    def now_ns(self) -> int:
+        return self._now_ns
+
+    def monotonic_ns(self) -> int:
+        return self._monotonic_ns
+
+    def __getattr__(self, name: str) -> Any:
+        raise AttributeError(f"an inspected node is a copy and has no {name!r}; call only methods that read the actor")
 
 
 def detached(value: Any, copies: dict[int, Any] | None = None) -> Any:
@@ -40,7 +62,10 @@ def detached(value: Any, copies: dict[int, Any] | None = None) -> Any:
         return value
     copies = {} if copies is None else copies
     if id(value) not in copies:
-        copies[id(value)] = _copy(value, copies)
+        try:
+            copies[id(value)] = _copy(value, copies)
+        except RecursionError:  # such as a long linked list
+            copies[id(value)] = NotCopied(kind.__name__)
     return copies[id(value)]
 
 
@@ -60,11 +85,12 @@ def _copy(value: Any, copies: dict[int, Any]) -> Any:
     kind = type(value)
     if isinstance(value, Promise):
         return detached(value.value, copies) if value.done else NotCopied(kind.__name__)
+    if isinstance(value, DrivenNode | CheckingNode):
+        return NodeCopy(value)
     if isinstance(value, Flows | ServiceEngine) or kind.__module__.startswith("splitbrain.cluster.engine"):
         return NotCopied(kind.__name__)
     if isinstance(value, MethodType):
-        owner = detached(value.__self__, copies)
-        return owner if isinstance(owner, NotCopied) else MethodType(value.__func__, owner)
+        return _method_of(detached(value.__self__, copies), value)
     if isinstance(value, FunctionType):
         return NotCopied(kind.__name__) if value.__closure__ or value.__defaults__ else value
     if isinstance(value, tuple | frozenset):
@@ -82,6 +108,13 @@ def _copy(value: Any, copies: dict[int, Any]) -> Any:
     return copied
 
 
+def _method_of(owner: Any, method: MethodType) -> Any:
+    """A bound method for the copy of its owner."""
+    if isinstance(owner, NodeCopy):
+        return getattr(owner, method.__name__, NotCopied("method"))
+    return owner if isinstance(owner, NotCopied) else MethodType(method.__func__, owner)
+
+
 def _is_self_contained(kind: type) -> bool:
     return kind.__module__.partition(".")[0] in SELF_CONTAINED
 
@@ -91,7 +124,7 @@ def _empty(value: Any) -> Any:
     kind: Any = type(value)
     if isinstance(value, msgspec.Struct):
         return copy(value)
-    for base in (defaultdict, deque, dict, list, set):
+    for base in (defaultdict, deque, dict, list, set, SimpleNamespace):
         if isinstance(value, base):
             empty = kind.__new__(kind)
             if isinstance(value, deque):

@@ -126,8 +126,12 @@ class SteppedRun:
         return sorted(merged, key=lambda entry: NEVER_NS if entry.time_ns is None else entry.time_ns)
 
     def _faults(self) -> Iterator[Pending]:
+        now_ns = self.loop.now_ns
+        is_ending = self.simulator.phase < Phase.DRAIN and not self.simulator.takes_faults()  # also by `stop_when`
         for time_ns, action, step in self.controller.upcoming():
-            due_ns = None if time_ns is None else max(time_ns, self.loop.now_ns)
+            if is_ending and action != "heal":
+                continue
+            due_ns = now_ns if is_ending else None if time_ns is None else max(time_ns, now_ns)
             detail = timeline.describe(step, self.plan)
             yield Pending(kind="fault", time_ns=due_ns, name=step.name, action=action, detail=detail)
 

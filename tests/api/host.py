@@ -139,6 +139,13 @@ def calls(fabric):
         yield "run with files of the user"
         splitbrain.run(run.stored.path)
         yield "run again"
+        for experiment in ("project/store.yaml", run.stored.path):
+            simulation = splitbrain.simulate(experiment)
+            simulation.run_until(lambda: simulation.now_ns > 300_000_000)  # noqa: B023
+            assert simulation.pause("db1").is_active
+            yield f"simulate {experiment}, while it is open"
+            assert simulation.finish().ok
+            yield f"simulate {experiment}"
         run = splitbrain.load_run("@last", trust=True)
         assert splitbrain.check(run)
         assert run.check().ok

@@ -282,6 +282,7 @@ def test_wrong_requests_name_the_remedy() -> None:
         (lambda: sim.inject("crsh"), "did you mean crash"),
         (lambda: sim.crash("n1", duration="1s"), "write for_='1s'"),
         (lambda: sim.crash("n1", nodes="n2"), "got nodes twice"),
+        (lambda: sim.crash("n1", "n2"), "put nodes in one list"),
         (lambda: sim.pause("n1", until="commit > 30"), "use run_until and heal"),
         (lambda: late.heal(sim.pause("n1")), "no fault of this simulation"),
         (lambda: steady.crash("n1"), "before the steady state"),
