@@ -75,7 +75,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
         return []
 
     def misfits(self, servers: int) -> list[tuple[str, str]]:
-        """The settings that don't fit this number of servers, in the format of `problems`. The run ignores them."""
+        """The settings that don't fit this number of servers, in the format of `problems`. Each is a warning."""
         return []
 
 

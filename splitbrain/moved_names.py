@@ -345,6 +345,8 @@ RENAMED = {
     "benchmarks.store.Took": "Times",
     "chaos.agenda.Run": "TaskSteps",
     "chaos.agenda.Seen": "Until",
+    "chaos.cluster_fault.ASKS": "RESENDS",
+    "chaos.cluster_fault.ASK_EVERY_NS": "RESEND_INTERVAL_NS",
     "chaos.cluster_fault.ask_again": "resend",
     "chaos.cluster_view.Sight": "ClusterView",
     "chaos.conditions.TOLD_BY": "REQUIRED_EVENTS",
