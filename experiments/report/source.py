@@ -29,6 +29,7 @@ from splitbrain.cluster.journal import (
 )
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import event_types, models_of, topology_of
+from splitbrain.experiments.plan.fault_traits import with_traits
 from splitbrain.experiments.recording import Recording, parquet, record
 from splitbrain.experiments.recording.databases import small_connection
 from splitbrain.experiments.recording.long_history import HELD, LongHistory
@@ -176,4 +177,5 @@ def _recording(plan: Plan, connection: duckdb.DuckDBPyConnection, entries: list[
         "SELECT greatest((SELECT max(coalesce(ended_ns, invoke_ns)) FROM history), (SELECT max(time_ns) FROM events))"
     )
     [(last_ns,)] = connection.execute(last).fetchall()
-    return msgspec.structs.replace(recording, end_ns=last_ns or plan.duration_ns, models=models_of(plan))
+    faults = with_traits(recording.faults, plan)
+    return msgspec.structs.replace(recording, end_ns=last_ns or plan.duration_ns, models=models_of(plan), faults=faults)
