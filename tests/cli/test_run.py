@@ -169,7 +169,7 @@ class TestPlans:
             ({"duration_ns": -5}, "duration_ns is -5"),
             ({"warm_up_ns": 10**18}, "it lies between 0 and the duration"),
             ({"seed": -1}, "the seed is -1"),
-            ({"fabric": "cloud"}, "Invalid enum value 'cloud'"),
+            ({"fabric": "cloud"}, "there is no fabric 'cloud'"),
             ({"format": 99}, "format 99 is newer"),
             ({"system": {"name": "rafft", "settings": {}}}, "'rafft' is not known here"),
             ({"system": {"name": "raft", "settings": {"batch_sizes": 1}}}, "batch_sizes"),

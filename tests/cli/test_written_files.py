@@ -73,15 +73,15 @@ def test_a_pipe_gets_what_a_file_gets(form: str, store: Path, folder: Path) -> N
 
 
 def test_two_exports_to_one_file_both_succeed(store: Path, folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    answer = query._answer
+    answer = query._run_query
 
     def with_another_export(*args: Any, **more: Any) -> Any:
         count = answer(*args, **more)
-        monkeypatch.setattr(query, "_answer", answer)
+        monkeypatch.setattr(query, "_run_query", answer)
         assert query.write(store, "SELECT 2 AS n", folder / "out.yaml", form="csv", runs=[]) == 1
         return count
 
-    monkeypatch.setattr(query, "_answer", with_another_export)
+    monkeypatch.setattr(query, "_run_query", with_another_export)
     assert query.write(store, "SELECT 1 AS n", folder / "out.yaml", form="csv", runs=[]) == 1
     assert {path.name: path.read_text() for path in folder.iterdir()} == {"out.yaml": "n\n1\n"}
 
