@@ -4,8 +4,8 @@ from pathlib import Path
 
 import pytest
 import yaml
-from added.reseeded import RESEEDED
 from support.command import splitbrain as called
+from support.fabrics.reseeded import RESEEDED
 
 import splitbrain
 from splitbrain.cluster.fabric_table import FABRIC_TABLE

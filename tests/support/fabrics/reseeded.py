@@ -13,7 +13,7 @@ from splitbrain.cluster.fabric_table import SIMULATOR, FabricRow
 
 RESEEDED = FabricRow(
     "the reseeded simulator",
-    "added.reseeded:run",
+    "support.fabrics.reseeded:run",
     is_real_time=False,
     supported_faults=("crash", "partition"),
     unsupported_because="it models neither clocks nor disks",
