@@ -44,6 +44,9 @@ class Source(NamedTuple):
 
 
 added_folders: set[str] = set()  # the folders that `load_source` has added to `sys.path`
+in_use: set[ModuleType] = set()  # the files that `load_source` has returned since `UserImports` last cleaned up
+# Loaded files whose imports `UserImports` has removed -> a function that restores these, or returns False if it can't.
+suspended: dict[ModuleType, Callable[[], bool]] = {}
 _sent: dict[str, str] = {}  # path -> text of files that another process sent, or that a replayed run stored
 _copies: dict[str, str] = {}  # path -> text of files stored with runs, used if the original is gone
 _announcers: list[Callable[[str], None]] = []  # each gets the path of a file before a class is loaded from it
@@ -196,8 +199,14 @@ def load_source(source: Source) -> ModuleType:
         if folder not in sys.path:
             sys.path.append(folder)
             added_folders.add(folder)
-    if name in sys.modules:
-        return sys.modules[name]
+    module = sys.modules.get(name)
+    if module is None or (module in suspended and not suspended.pop(module)()):
+        module = _execute(source, name)
+    in_use.add(module)
+    return module
+
+
+def _execute(source: Source, name: str) -> ModuleType:
     module = ModuleType(name)
     module.__dict__.update(__file__=source.path, __source__=source)
     sys.modules[name] = module
@@ -206,14 +215,14 @@ def load_source(source: Source) -> ModuleType:
     except (Exception, SystemExit) as error:  # show the user every error of the file
         del sys.modules[name]
         lines = [frame.lineno for frame in extract_tb(error.__traceback__) if frame.filename == source.path]
-        where = f"{path}:{lines[-1]}" if lines else path
+        where = f"{source.path}:{lines[-1]}" if lines else source.path
         raise NoSuchClass(f"{where} can't be loaded: {type(error).__name__}: {error}") from error
     return module
 
 
 def loaded_sources() -> tuple[Source, ...]:
-    """All files that this process has loaded by `load_source`."""
-    modules = [module for name, module in sys.modules.items() if name.startswith(PREFIX)]
+    """All files that this process has loaded by `load_source`, except the suspended ones."""
+    modules = [module for name, module in sys.modules.items() if name.startswith(PREFIX) and module not in suspended]
     sources = (getattr(module, "__source__", None) for module in modules)
     return tuple(source for source in sources if isinstance(source, Source))
 

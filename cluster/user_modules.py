@@ -29,12 +29,12 @@ def imported_beside() -> dict[str, Source]:
             continue
         ends = (end for end in (f"{relative}.py", f"{relative}{os.sep}{PACKAGE}") if file.endswith(end))
         is_beside = any(os.path.normpath(file.removesuffix(end) or os.sep) in folders for end in ends)
-        if is_beside and (source := _source_of(name, module)) is not None:
+        if is_beside and (source := source_of(name, module)) is not None:
             sources[name] = source
     return sources
 
 
-def _source_of(name: str, module: ModuleType) -> Source | None:
+def source_of(name: str, module: ModuleType) -> Source | None:
     """An imported module's source as of the first call, because a later edit does not change the loaded module."""
     if isinstance(loader := getattr(module, "__loader__", None), SentModules):
         return loader.sources.get(name)
@@ -49,7 +49,7 @@ def _source_of(name: str, module: ModuleType) -> Source | None:
 def is_imported_from(name: str, source: Source) -> bool:
     """Whether importing `name` gives this source: the loaded module if there is one, else the file on disk."""
     module = sys.modules.get(name)
-    return text_in(source.path) == source.text if module is None else _source_of(name, module) == source
+    return text_in(source.path) == source.text if module is None else source_of(name, module) == source
 
 
 class SentModules(MetaPathFinder, InspectLoader):

@@ -1,6 +1,7 @@
 """Importing and calling the library changes nothing in the process that does so."""
 
 import json
+import pickle
 import subprocess
 import sys
 from pathlib import Path
@@ -44,3 +45,38 @@ def test_two_experiments_each_import_the_module_beside_their_file(tmp_path):
         (run,) = splitbrain.run(experiment, store=tmp_path / "runs").runs
         assert {operation.result for operation in run.recording().history} == {answer}
         assert "beside" in json.loads((run.stored.path / "code.json").read_text())["modules"]
+
+
+EMITTING = """
+import beside
+from splitbrain.nodes import Event, Service
+
+class Answered(Event, frozen=True):
+    answer: int
+
+class Store(Service):
+    events = (Answered,)
+
+    def on_get(self, key):
+        self.node.emit(Answered(beside.ANSWER))
+"""
+
+
+def test_calls_return_the_same_classes_until_an_imported_module_is_edited(tmp_path):
+    (tmp_path / "store.py").write_text(EMITTING)
+    (tmp_path / "beside.py").write_text("ANSWER = 1")
+    services, workload = {"db": {"use": f"{tmp_path}/store.py:Store"}}, {"calls": {"mix": {"get": "100%"}}}
+    experiment = {"name": "t", "services": services, "workload": workload, "duration": "100ms"}
+
+    def event_of(run):
+        return next(seen.event for seen in run.recording().events if hasattr(seen.event, "answer"))
+
+    first, second = (splitbrain.run(experiment, store=tmp_path / "runs").runs[0] for _ in range(2))
+    event = event_of(first)
+    assert event == event_of(first) == event_of(second) == pickle.loads(pickle.dumps(event))
+    assert "beside" not in sys.modules
+
+    (tmp_path / "beside.py").write_text("ANSWER = 22")
+    assert event_of(splitbrain.run(experiment, store=tmp_path / "runs").runs[0]).answer == 22
+    assert event_of(splitbrain.run(first.stored.path, store=tmp_path / "runs").runs[0]).answer == 1
+    assert event_of(splitbrain.run(experiment, store=tmp_path / "runs").runs[0]).answer == 22
