@@ -169,16 +169,15 @@ class Actor:
         def latest(handler: Any) -> Any:
             return getattr(cls, getattr(handler, "__name__", ""), handler)
 
+        for table, example in (("handlers", "{Request: on_request}"), ("timers", '{"tick": on_tick}')):
+            if not isinstance(getattr(cls, table), Mapping):
+                raise TypeError(f"{cls.__name__}.{table} must be a mapping to methods, such as {example}")
         if "quick" not in vars(cls):
             provider = next(base for base in cls.__mro__ if "quick" in vars(base))
-            redefined = {
-                name for base in cls.__mro__ if base not in provider.__mro__ for name in vars(base)
-            }  # mixins too
-            needed = {
-                "handlers",
-                "timers",
-                *fields_of(provider),
-            }  # compiled code would read a shadowed field's empty slot
+            additions = (base for base in cls.__mro__ if base not in provider.__mro__)  # mixins too
+            redefined = {name for base in additions for name in vars(base)}
+            # Compiled code would read the empty slot of a field that a subclass shadows.
+            needed = {"handlers", "timers", *fields_of(provider)}
             cls.quick = {
                 trigger: quick for trigger, quick in cls.quick.items() if not redefined & (quick.stands_for | needed)
             }

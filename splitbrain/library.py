@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 
 def run(
-    experiment: str | Path | Mapping[str, Any],
+    experiment: str | Path | Mapping[str, Any] | Run,
     *,
     fabric: str | None = None,
     seed: int | None = None,
@@ -30,7 +30,7 @@ def run(
     """Run an experiment, judge its runs and store them. A violation raises nothing: see `ok` of the result.
 
     Args:
-        experiment: a file, a run's `plan.json`, the name of a stored run or of a built-in experiment such as
+        experiment: a file, a `Run` or its `plan.json`, the name of a stored run or of a built-in experiment such as
             `leader-election`, or a mapping with the keys of a file.
         fabric: "sim" or "ray". This, `seed`, `repeat` and `duration` ("30s") replace the experiment's values.
         variant: the only one to run.
@@ -51,6 +51,8 @@ def run(
 
     assigned = tuple(f"{path}={value}" for path, value in (sets or {}).items())
     changes = Changes(fabric=fabric, seed=seed, sets=assigned, repeat=repeat, duration=duration, variant=variant)
+    if isinstance(experiment, Run):
+        experiment = experiment.stored.path
     if isinstance(experiment, Mapping):
         with UserImports():
             return _run_all(plans_of_mapping(experiment, changes), Path(store), address)

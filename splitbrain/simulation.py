@@ -33,7 +33,7 @@ from splitbrain.results import Run
 
 
 def simulate(
-    experiment: str | Path | Mapping[str, Any],
+    experiment: str | Path | Mapping[str, Any] | Run,
     *,
     seed: int | None = None,
     duration: str | None = None,
@@ -51,6 +51,8 @@ def simulate(
     """
     assigned = tuple(f"{path}={value}" for path, value in (sets or {}).items())
     changes = Changes(fabric=SIMULATOR, seed=seed, sets=assigned, duration=duration, variant=variant)
+    if isinstance(experiment, Run):
+        experiment = experiment.stored.path
     is_mapping, code = isinstance(experiment, Mapping), PinnedCode()
     stored = None if isinstance(experiment, Mapping) else folder_of(experiment, Path(store))
     with code.loading(), running_code_of(stored, current=current_code):

@@ -82,7 +82,7 @@ def test_the_same_setup_has_the_same_script(setup):
     assert script_of(setup, director()) == script_of(setup, director())
 
 
-def test_all_levers_of_the_simulator_are_written_down():
-    """A lever that nobody writes down would be one that steered hosts never pull."""
+def test_a_script_records_every_fault_primitive_of_the_simulator():
+    """Steered hosts would never apply one that is not recorded. `traffic` only reads."""
     own = {name for name, value in vars(SimControl).items() if callable(value) and not name.startswith("_")}
-    assert own <= set(vars(ScriptRecordingControl))
+    assert own - {"traffic"} <= set(vars(ScriptRecordingControl))

@@ -15,7 +15,7 @@ FILES = dict(re.findall(r"```(?:python|yaml)\n# (\S+)\n(.*?)```", TEXT, flags=re
 
 
 def test_every_link_resolves() -> None:
-    links = re.findall(r"\]\(([^)]+)\)", TEXT)
+    links = re.findall(r"\]\(([^)#]+)", TEXT)
     assert [link for link in links if not (PAGE.parent / link).exists()] == []
 
 
