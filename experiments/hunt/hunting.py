@@ -88,7 +88,7 @@ def _custom_target(swarm: Swarm, mutant: str, path: Place = ("system",)) -> Hunt
     Args:
         path: the key path of the system or service that the mutant replaces.
     """
-    from splitbrain.chaos.zoo import mutant_class  # here, as in `target_in`
+    from splitbrain.chaos.zoo import mutant_class  # imported late, as in `target_in`
 
     mutated = with_mutant(swarm, mutant, path)
     try:
@@ -104,7 +104,7 @@ def _custom_target(swarm: Swarm, mutant: str, path: Place = ("system",)) -> Hunt
 
 def _service_of(swarm: Swarm, mutant: str) -> str:
     """The name of the service that a mutant applies to. Raises BadRequest if there is none, or several."""
-    from splitbrain.chaos.zoo import MUTANTS, is_own  # here, as in `target_in`
+    from splitbrain.chaos.zoo import MUTANTS, is_own  # imported late, as in `target_in`
 
     systems = systems_of(file_model().model_validate(swarm.spaces[0].base))
     try:

@@ -9,7 +9,7 @@ def judges_of(system: str, mutant: str) -> frozenset[str]:
 
     Some cover more than one might expect: losing an acknowledged entry also violates linearizability.
     """
-    from splitbrain.chaos.zoo import FACTS  # here: a hunt without a mutant needs no zoo
+    from splitbrain.chaos.zoo import FACTS  # imported here: a hunt without a mutant needs no zoo
 
     broken = FACTS[system][mutant].breaks
     judges = {name for name, row in CHECKERS.items() if broken in row.properties}

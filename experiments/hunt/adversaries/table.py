@@ -1,9 +1,8 @@
 """The general adversaries, the table of all adversaries, and the themes that combine them.
 
 Faults at random times seldom hit the moment just after a vote, an election or a commit. Each adversary tests one kind
-of guarantee: of a leader, of a disk, or of overlapping quorums. Adversaries use only roles, the
-events that the file names under `answers`, and the file's faults. The target `teller` is the node that emitted the
-event.
+of guarantee: of a leader, of a disk, or of overlapping quorums. Adversaries use only roles, the events that the file
+names under `answers`, and the file's faults. The target `teller` is the node that emitted the event.
 """
 
 from collections.abc import Collection, Iterator

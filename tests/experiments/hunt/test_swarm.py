@@ -204,7 +204,7 @@ def test_a_value_that_its_path_does_not_take_is_named_with_its_place() -> None:
     with pytest.raises(InvalidFile, match="perhaps") as error:
         swarm_of_mapping(wrong)
     assert "pre_vote" in error.value.problems[0].path
-    with pytest.raises(InvalidFile, match="nothing is left"):
+    with pytest.raises(InvalidFile, match="takes up the whole run"):
         swarm_of_mapping({**BASE, "hunt": {"calm": "4s"}})
     with pytest.raises(InvalidFile, match="no metric"):
         swarm_of_mapping({**BASE, "hunt": {"sometimes": ["unicorns >= 1"]}})
