@@ -110,6 +110,7 @@ MOVED = {
     "experiments.checkers.places": "experiments.checkers.internal.ring_membership",
     "experiments.checkers.pram": "experiments.checkers.history.pram",
     "experiments.checkers.queues": "experiments.checkers.history.queues",
+    "experiments.checkers.quick_replay": "experiments.checkers.internal.quick_replay",
     "experiments.checkers.raft_logs": "experiments.checkers.internal.raft_logs",
     "experiments.checkers.raft_order": "experiments.checkers.internal.raft_order",
     "experiments.checkers.raft_quorums": "experiments.checkers.internal.raft_quorums",

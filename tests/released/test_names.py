@@ -46,3 +46,19 @@ def test_an_old_name_in_a_class_follows_the_current_one():
 
     assert Database((0,), ["promoted"]).told == ["promoted"]
     assert Emptied((0,), ["promoted"]).told == ()
+
+
+def test_star_imports_and_attributes_of_packages_have_the_old_names():
+    code = """
+import splitbrain.experiments.compare
+assert splitbrain.experiments.compare.whole
+from splitbrain.actors import clocks
+assert clocks.__name__ == "splitbrain.actors.clocks"
+from splitbrain.experiments.hunt.search import *
+assert Quarry is HuntTarget
+from splitbrain.experiments.store import *
+assert seal
+from splitbrain.actors.protocols.raft.messages import *
+assert Committed and AppendEntries
+"""
+    subprocess.run([sys.executable, "-c", code], check=True)
