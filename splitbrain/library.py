@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Mapping
+from numbers import Integral
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from splitbrain.cluster.user_imports import UserImports
+from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.results import Run, Runs
 
 if TYPE_CHECKING:
@@ -127,7 +130,14 @@ def hunt(
     from splitbrain.experiments.hunt.search import Effort
     from splitbrain.experiments.run.kept_code import folder_of, running_code_of
     from splitbrain.experiments.spec.catalogue import experiment_file
+    from splitbrain.experiments.spec.fields import MAX_SEED
 
+    if isinstance(experiment, Mapping):
+        raise BadRequest("hunt takes a file or the name of a built-in experiment; write the mapping to a YAML file")
+    _check_range("runs", runs, 1)
+    _check_range("seed", seed, 0, MAX_SEED)
+    _check_range("shrink_runs", shrink_runs, 0)
+    sets = {path: str(value) for path, value in (sets or {}).items()}
     effort = Effort(runs=runs, until_found=until_found, budget_s=budget_s, jobs=jobs, address=address)
     with UserImports(), running_code_of(folder_of(experiment, Path(store))):
         target = read_target(experiment_file(Path(experiment)), sets=sets, mutant=mutant)
@@ -135,6 +145,12 @@ def hunt(
     if outcome.interrupted:
         raise KeyboardInterrupt
     return outcome
+
+
+def _check_range(name: str, value: object, least: int, most: float = math.inf) -> None:
+    if not isinstance(value, Integral) or not least <= int(value) <= most:
+        bounds = f"from {least} to {most:,}" if most < math.inf else f"of at least {least}"
+        raise BadRequest(f"{name} is {value!r}; it must be a whole number {bounds}")
 
 
 def load_run(name: str | Path, *, store: str | Path = "runs", trust: bool = False) -> Run:

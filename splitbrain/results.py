@@ -10,8 +10,8 @@ from splitbrain.cluster.user_imports import UserImports
 if TYPE_CHECKING:
     import duckdb
 
+    from splitbrain.checking import Checked
     from splitbrain.experiments.checkers.verdict import Verdict
-    from splitbrain.experiments.judge import Judged
     from splitbrain.experiments.judge.claims import JudgedClaim
     from splitbrain.experiments.notebook.plots import Plot
     from splitbrain.experiments.recording import Recording
@@ -57,19 +57,22 @@ class Run(NamedTuple):
         with UserImports(), running_code_of(stored.path, say=lambda _: None):
             return recording_of(trusted(stored))
 
-    def check(self) -> Judged:
-        """Judge the run again, as `splitbrain check` does: the result has `verdicts`, `metrics` and `ok`.
+    def check(self) -> Checked:
+        """Judge the run again, as `splitbrain check` does: the result is true only if `ok`.
 
         Unless the run is trusted, a verdict that needs code of your own is the stored one, and is listed in `stored`.
 
         Raises: StoreError if the recording can't be read.
         """
+        from msgspec.structs import asdict
+
+        from splitbrain.checking import Checked
         from splitbrain.experiments.run.kept_code import running_code_of
         from splitbrain.experiments.run.recheck import recheck
         from splitbrain.experiments.store.recorded import recording_of
 
         with UserImports(), running_code_of(self.stored.path if self.stored.is_trusted else None, say=lambda _: None):
-            return recheck(self.stored, recording_of(self.stored))
+            return Checked(**asdict(recheck(self.stored, recording_of(self.stored))))
 
     def history(self) -> duckdb.DuckDBPyRelation:
         """One row per operation; `.df()` converts it to a pandas frame, `.arrow()` to an Arrow table."""

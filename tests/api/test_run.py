@@ -186,3 +186,21 @@ def test_packages_of_the_users_by_our_old_names_are_theirs(tmp_path: Path) -> No
         cwd=tmp_path,
     )
     assert done.returncode == 0, done.stderr
+
+
+@pytest.mark.parametrize("wrong", [{"runs": 0}, {"runs": "2"}, {"seed": -1}, {"seed": 1 << 63}, {"shrink_runs": -1}])
+def test_a_hunt_refuses_a_number_out_of_range(wrong, tmp_path):
+    with pytest.raises(BadRequest, match=f"^{next(iter(wrong))} is .* must be a whole number"):
+        splitbrain.hunt("hunt-raft", store=tmp_path, **wrong)
+
+
+def test_a_hunt_refuses_a_mapping_and_takes_the_sets_of_run(tmp_path):
+    with pytest.raises(BadRequest, match="write the mapping to a YAML file"):
+        splitbrain.hunt(SMALL, store=tmp_path)
+    (file := tmp_path / "small.yaml").write_text(json.dumps(SMALL))
+    assert splitbrain.hunt(file, runs=1, jobs=1, sets={"cluster.nodes": 1}, store=tmp_path).runs == 1
+
+
+def test_a_run_that_is_judged_again_is_false_unless_it_is_ok(tmp_path):
+    (run,) = splitbrain.run(SMALL | {"expect": ["linearizable is invalid"]}, store=tmp_path).runs
+    assert not run.check()
