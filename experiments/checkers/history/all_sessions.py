@@ -19,7 +19,8 @@ ALL = {**GUARANTEES, "causal": causal, "pram": pram}
 def all_sessions(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
     """All session guarantees at once: read your writes, monotonic reads and writes, writes follow reads, causal, PRAM.
 
-    Invalid if one of them is violated, with the anomalies of each by its name; unknown if none is and one is unknown.
+    Invalid if one of them is violated, with the anomalies of each by its name. Unknown if all are unknown: a key
+    can't be judged, or nobody read. A guarantee that no operation could have violated leaves the verdict to the others.
     """
     verdicts = {name: checker(history, initial=initial) for name, checker in ALL.items()}
     broken = [name for name, verdict in verdicts.items() if verdict.valid is False]

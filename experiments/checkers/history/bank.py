@@ -2,7 +2,7 @@
 
 import math
 from collections.abc import Mapping, Sequence
-from typing import Any
+from typing import Any, TypeAlias
 
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.anomalies import named, verdict_of
@@ -12,6 +12,8 @@ from splitbrain.experiments.checkers.linearizable.models import UnusableModel
 from splitbrain.experiments.checkers.verdict import Verdict
 
 READS, MOVES = ("read", "txn"), ("transfer",)
+
+_Read: TypeAlias = tuple[int, Operation, dict[Any, Any]]  # its index, the operation, account -> amount
 
 
 def bank(history: Sequence[Operation], *, total: Any = None, negative: bool = False, initial: Any = None) -> Verdict:
@@ -33,15 +35,33 @@ def bank(history: Sequence[Operation], *, total: Any = None, negative: bool = Fa
         (index, operation, dict(balances(operation))) for index, operation in enumerate(history) if _is_read(operation)
     ]
     accounts = {name for _, _, held in reads for name in held}
-    # A transaction names the accounts that it reads, and may want only some; another read is of all.
-    whole = [
+    whole = _whole_reads(reads, accounts, has_total=total is not None)
+    complete = [(index, held) for index, _, held in whole if held.keys() == accounts and None not in held.values()]
+    expected = _sum(total) if total is not None else sum(complete[0][1].values()) if complete else 0
+    anomalies = _anomalies(whole, () if negative else reads, accounts, expected)
+    unknown = "" if whole else "nobody read the accounts"
+    method = "the sum of every read"
+    verdict = verdict_of(
+        anomalies, history=history, checked=len(whole), method=method, unknown=unknown, total=expected, keys=1
+    )
+    if total is None and complete:
+        verdict.evidence["assumed"] = [f"the total is taken from the first read, {expected}; --initial TOTAL gives it"]
+    return verdict
+
+
+def _whole_reads(reads: Sequence[_Read], accounts: set[Any], *, has_total: bool) -> list[_Read]:
+    """The reads that should show all accounts. A transaction names those that it reads, and may want only some."""
+    return [
         (index, operation, held)
         for index, operation, held in reads
         if (held.keys() == accounts if _names_accounts(operation) else bool(held) or not operation.result)
-        and (accounts or (total is not None and operation.function == "read"))
+        and (accounts or (has_total and operation.function == "read"))
     ]
-    complete = [(index, held) for index, _, held in whole if held.keys() == accounts and None not in held.values()]
-    expected = _sum(total) if total is not None else sum(complete[0][1].values()) if complete else 0
+
+
+def _anomalies(
+    whole: Sequence[_Read], never_negative: Sequence[_Read], accounts: set[Any], expected: Any
+) -> dict[str, list[Any]]:
     anomalies: dict[str, list[Any]] = {"wrong-total": [], "negative": [], "missing": []}
     for index, operation, held in whole:
         if held.keys() != accounts or None in held.values():
@@ -50,23 +70,11 @@ def bank(history: Sequence[Operation], *, total: Any = None, negative: bool = Fa
             anomalies["wrong-total"].append(
                 _case(operation, index, held, f"shows a total of {shown} instead of {expected}")
             )
-    for index, operation, held in () if negative else reads:
+    for index, operation, held in never_negative:
         below = [name for name, amount in held.items() if amount is not None and amount < 0]
         if below:
             anomalies["negative"].append(_case(operation, index, held, f"shows a negative balance for {below[0]!r}"))
-    unknown = "" if whole else "nobody read the accounts"
-    verdict = verdict_of(
-        anomalies,
-        history=history,
-        checked=len(whole),
-        method="the sum of every read",
-        unknown=unknown,
-        total=expected,
-        keys=1,
-    )
-    if total is None and complete:
-        verdict.evidence["assumed"] = [f"the total is taken from the first read, {expected}; --initial TOTAL gives it"]
-    return verdict
+    return anomalies
 
 
 def _case(operation: Operation, index: int, held: Mapping[Any, Any], problem: str) -> dict[str, Any]:
