@@ -6,7 +6,7 @@ from typing import Any, Literal
 
 import msgspec
 
-from splitbrain.experiments.checkers.violation import Violation
+from splitbrain.experiments.checkers.violation import Violation, bounded
 
 MOST_VIOLATIONS = 20
 
@@ -26,7 +26,7 @@ class Verdict(msgspec.Struct, frozen=True, kw_only=True):
         if wrong := [violation for violation in self.violations if not isinstance(violation, Violation)]:
             raise TypeError(f"Verdict: violations has {wrong[0]!r}; give a Violation for each case")
         ordered = sorted(self.violations, key=lambda violation: not violation.in_reason)
-        msgspec.structs.force_setattr(self, "violations", tuple(ordered[:MOST_VIOLATIONS]))
+        msgspec.structs.force_setattr(self, "violations", tuple(map(bounded, ordered[:MOST_VIOLATIONS])))
 
 
 def worst_of(verdicts: Iterable[Verdict]) -> Verdict:

@@ -4,11 +4,12 @@ from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, Self, TypeAlias
 
 import msgspec
-from msgspec.structs import force_setattr
+from msgspec.structs import force_setattr, replace
 
 from splitbrain.actors.history import Operation
 
 MOST_ITEMS = 32  # in each field of a violation
+MOST_CHARACTERS = 2_000  # of a verdict's violation: its text, and each key or value as JSON
 
 Indexed: TypeAlias = Sequence[Operation] | Mapping[int, Operation]
 """Operations by index: a whole history, or only some of its operations."""
@@ -73,6 +74,21 @@ class Violation(msgspec.Struct, frozen=True, kw_only=True):
 
 
 _FIELDS = dict(Violation.__annotations__)
+
+
+def bounded(violation: Violation) -> Violation:
+    """A violation as a verdict keeps it: with its text cut, and without keys and values that are long or not JSON."""
+    text = violation.text if len(violation.text) <= MOST_CHARACTERS else f"{violation.text[: MOST_CHARACTERS - 3]}..."
+    keys, values = (tuple(filter(_is_storable, items)) for items in (violation.keys, violation.values))
+    is_same = (text, len(keys), len(values)) == (violation.text, len(violation.keys), len(violation.values))
+    return violation if is_same else replace(violation, text=text, keys=keys, values=values)
+
+
+def _is_storable(value: Any) -> bool:
+    try:
+        return len(msgspec.json.encode(value)) <= MOST_CHARACTERS
+    except (TypeError, ValueError, RecursionError):
+        return False
 
 
 def located(references: Iterable[OperationRef], history: Iterable[tuple[int, Operation]]) -> dict[OperationRef, int]:

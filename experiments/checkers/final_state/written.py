@@ -75,7 +75,8 @@ def _violation(
     origin = why if other_key is None else f"which was written to key {other_key}"
     text = f"{read.key}: {reader} returned {value}, {origin}"
     operations = dict([indexed_put, indexed_read] if indexed_put and other_key is None else [indexed_read])
-    return Violation.of(operations, *operations, property="foreign-value", text=text, values=(value,))
+    keys = [key for key in (read.key, other_key) if key]
+    return Violation.of(operations, *operations, property="foreign-value", text=text, keys=keys, values=(value,))
 
 
 def _shown(read: Operation) -> tuple[Value, ...]:

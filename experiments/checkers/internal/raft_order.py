@@ -8,11 +8,17 @@ given up. From then on only the survivors' commits count, and Raft's rules hold 
 """
 
 from abc import ABC, abstractmethod
+from collections.abc import Iterable, Iterator
+from itertools import islice
+from operator import length_hint
 
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.logs import Committed, Compacted, MembersChanged, QuorumForced
 from splitbrain.actors.message import Event
+from splitbrain.cluster.journal import Written
 from splitbrain.experiments.recording import Observed
+
+BATCH = 4_096  # entries
 
 
 class EventOrder(ABC):
@@ -26,6 +32,22 @@ class EventOrder(ABC):
         self.terms: dict[int, int] = {}
         self.obeyed: set[tuple[int, int]] = set()  # (node, term) for each term that a forced quorum began
         self.early: dict[int, list[Observed]] = {}  # by node: a snapshot that waits for its commits, and later events
+        self._batch: list[Written] = []
+        self._unread: Iterator[Written] = iter(())  # the rest of the batch
+        self._taken_ns: int | None = None  # of the event in `hand_on`, which may have waited
+
+    def batches(self, entries: Iterable[Written]) -> Iterator[Iterator[Written]]:
+        """The entries in batches, so that `now_ns` knows the current one without any work for each entry."""
+        entries = iter(entries)
+        while batch := list(islice(entries, BATCH)):
+            self._batch, self._unread = batch, iter(batch)
+            yield self._unread
+
+    def now_ns(self) -> int | None:
+        """The time of the event that is being judged; None if it was passed without one."""
+        if self._taken_ns is not None or not self._batch:
+            return self._taken_ns
+        return self._batch[-1 - length_hint(self._unread)][0]
 
     @abstractmethod
     def last_committed(self) -> int:
@@ -50,6 +72,11 @@ class EventOrder(ABC):
     def may_be_given_up(self, node: int, term: int) -> bool:
         """Whether an entry of this term is from before a forced quorum: a commit index from then promises nothing."""
         return self.survivors is not None and term <= self.forced_terms.get(node, self.forced_term)
+
+    def _judge(self, observed: Observed) -> None:
+        self._taken_ns = observed.time_ns
+        self.hand_on(observed.node, observed.event)
+        self._taken_ns = None
 
     def hand_on(self, node: int, event: Event) -> None:
         """Update which servers are judged, then pass the event to `go_on`."""
@@ -86,7 +113,7 @@ class EventOrder(ABC):
         elif isinstance(event, Compacted) and event.index > self.last_committed() and not self.stands(node, event):
             self.early[node] = [observed]
         else:
-            self.hand_on(node, event)
+            self._judge(observed)
             if self.early and isinstance(event, Committed):
                 self.catch_up()
 
@@ -106,6 +133,6 @@ class EventOrder(ABC):
     def end(self) -> None:
         """Flush all waiting events at the end of the run. A node whose snapshot still waits has an unknown log."""
         while self.early:
-            node, waiting = self.early.popitem()
+            _, waiting = self.early.popitem()
             for observed in waiting:
-                self.hand_on(node, observed.event)
+                self._judge(observed)

@@ -76,6 +76,7 @@ class Election(NamedTuple):
     node: int
     term: int
     log: NodeLog
+    time_ns: int | None = None
 
 
 class Replay(EventOrder):
@@ -97,15 +98,19 @@ class Replay(EventOrder):
         self.hole = ""  # describes the first gap in the recording
         self.leading: set[int] = set()
         self.leaders: dict[int, set[int]] = defaultdict(set)  # by term
-        self.elected_ns: dict[int, int] = {}  # by term: when its last leader was elected
+        self.elected_ns: dict[int, int | None] = {}  # by term: when its last leader was elected
         self.members: dict[tuple[int, int], MembersChanged] = {}  # by (index, term) of its entry
         self.states: dict[int, tuple[int, int]] = {}  # by index: the first checksum of a state machine, and its node
         self.unseen: set[int] = set()  # nodes with an incomplete record of the log: missing entries are no violation
 
     def follow(self, entries: Iterable[Written]) -> None:
-        if quick_follow is not None:
-            quick_follow(self, entries, KINDS)
-            return
+        for batch in self.batches(entries):
+            if quick_follow is not None:
+                quick_follow(self, batch, KINDS)
+            else:
+                self._follow(batch)
+
+    def _follow(self, entries: Iterable[Written]) -> None:
         handlers: dict[type[Event], Callable[[int, Any], None] | None] = {
             **dict.fromkeys(TAKEN),
             LogChanged: self.change_log,
@@ -131,8 +136,6 @@ class Replay(EventOrder):
         They are then copied from a log that has the snapshot's last entry, and so all earlier ones (log matching).
         """
         node, event = observed.node, observed.event
-        if isinstance(event, RoleChanged) and event.role == "leader":
-            self.elected_ns[event.term] = observed.time_ns
         if self.survivors is not None and isinstance(event, Compacted) and node not in self.early:
             source = next((holder for holder in (node, *self.logs) if self.stands(holder, event)), node)
             if source != node:
@@ -160,8 +163,9 @@ class Replay(EventOrder):
                 self.leading.add(node)
                 if self.is_judged(node):
                     self.leaders[event.term].add(node)
+                    self.elected_ns[event.term] = self.now_ns()
                 if self.is_judged(node) and node not in self.unseen:
-                    self.elections.append(Election(node, event.term, self.logs[node].copy()))
+                    self.elections.append(Election(node, event.term, self.logs[node].copy(), self.now_ns()))
 
     def begin_anew(self) -> None:
         self.judge_leaders()
@@ -230,7 +234,7 @@ class Replay(EventOrder):
                 "terms": [case["term"]] if "term" in case else (),
                 "log_indexes": [case["index"]] if name in OF_AN_ENTRY else (),
                 "commands": [(process, serial) for _, process, serial in entries if process >= 0],
-                "time_ns": time_ns,
+                "time_ns": self.now_ns() if time_ns is None else time_ns,
             }
             self.found[name].append({**case, "about": about})
 
@@ -381,7 +385,7 @@ class Replay(EventOrder):
         what = f"{self.name(election.node)} became leader of term {election.term} with {has} in place of {lost}"
         case = {"index": index, "term": election.term, "nodes": [self.name(election.node)], "what": what}
         entries = [*([log[index - 1]] if index <= len(log) else ()), self.committed[index - 1].entry]
-        self.report("leader completeness", case, *entries, time_ns=self.elected_ns.get(election.term))
+        self.report("leader completeness", case, *entries, time_ns=election.time_ns)
 
 
 def entry_named(entry: EntryName) -> str:

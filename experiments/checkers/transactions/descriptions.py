@@ -30,7 +30,15 @@ def cycle_case(cycle: Sequence[Hop], acts: MicroOps) -> Case:
     reasons = [_hop(hop, acts) for hop in cycle]
     nodes = [hop.source for hop in cycle if hop.source < len(acts.history)]
     keys = [acts.step(hop.row)[1] for hop in cycle if hop.kind not in (PROCESS, REALTIME) and hop.row >= 0]
-    return case(", ".join(reasons[:-1]) + f", but {reasons[-1]}", *nodes, keys=keys, cycle=[*nodes, nodes[0]])
+    described = case(", ".join(reasons[:-1]) + f", but {reasons[-1]}", *nodes, keys=keys, cycle=[*nodes, nodes[0]])
+    readers = {int(acts.node[hop.row]) for hop in cycle if _is_shown_by_read(hop, acts)}
+    described["about"]["operations"] = sorted({*nodes, *readers})
+    return described
+
+
+def _is_shown_by_read(hop: Hop, acts: MicroOps) -> bool:
+    """Whether two writes are ordered by what a third transaction read."""
+    return hop.kind in (RW, FORCED) and hop.row >= 0 and acts.step(hop.row)[0] == "r"
 
 
 def _hop(hop: Hop, acts: MicroOps) -> str:
@@ -46,7 +54,7 @@ def _hop(hop: Hop, acts: MicroOps) -> str:
     if hop.kind == WR:
         last = _last_of(acts.of(hop.source), key, value) if isinstance(value, tuple) else value
         return f"{target} read {show(last)} in {show(key)} from {source}"
-    if hop.kind in (RW, FORCED) and function == "r":
+    if _is_shown_by_read(hop, acts):
         return f"{source} wrote {show(key)} before {target} did (txn {acts.node[hop.row]} later read its {show(value)})"
     if hop.kind in (RW, FORCED):
         return f"{source} read {show(key)} and missed the {show(value)} that {target} wrote"

@@ -29,6 +29,7 @@ from splitbrain.experiments.checkers.transactions.levels import (
 from splitbrain.experiments.checkers.transactions.micro_ops import MicroOps
 from splitbrain.experiments.checkers.transactions.time_order import process_order, realtime_order
 from splitbrain.experiments.checkers.verdict import Verdict, first_in_reason
+from splitbrain.experiments.checkers.violation import bounded
 
 NEVER = (1 << 63) - 1
 Steps = Sequence[tuple[str, Any, Any]]
@@ -75,7 +76,7 @@ def judge(
     verdict.evidence.update(evidence | ({"assumed": list(notes)} if notes else {}))
     if verdict.valid is not False:
         return verdict
-    smallest = violation_of(*_smallest(acts, cases, evidence["breaks"], level), acts.history)
+    smallest = bounded(violation_of(*_smallest(acts, cases, evidence["breaks"], level), acts.history))
     further_cases = (
         violation for violation in verdict.violations if structs.replace(violation, in_reason=True) != smallest
     )

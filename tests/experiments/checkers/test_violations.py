@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from support.histories.made import MS, TOPOLOGY, recording
 
 from splitbrain.actors.election import RoleChanged
-from splitbrain.actors.events.logs import Committed, LogChanged
+from splitbrain.actors.events.logs import Committed, Compacted, LogChanged
 from splitbrain.actors.events.members import HealthChanged
 from splitbrain.actors.events.regions import CaughtUp, ChangeHeld
 from splitbrain.actors.events.replicas import Held
@@ -17,8 +17,9 @@ from splitbrain.actors.operator import CommandDone, CommandRefused
 from splitbrain.actors.request_formats import FIRST_BALANCE
 from splitbrain.cluster.journal import CommandGiven, InvariantBroken
 from splitbrain.experiments.checkers import CHECKERS
+from splitbrain.experiments.checkers.internal import raft_order, raft_replay
 from splitbrain.experiments.checkers.verdict import MOST_VIOLATIONS, Verdict
-from splitbrain.experiments.checkers.violation import MOST_ITEMS, OperationRef, Violation, located
+from splitbrain.experiments.checkers.violation import MOST_CHARACTERS, MOST_ITEMS, OperationRef, Violation, located
 from splitbrain.experiments.judge.schedule import schedule_verdict
 from splitbrain.experiments.recording import Observed, Recording
 
@@ -243,6 +244,57 @@ def test_a_verdict_is_bounded_and_keeps_the_cases_of_its_reason() -> None:
     verdict = Verdict(valid=False, checked=1, violations=(*further, Violation.of(history, *range(100))))
     assert len(verdict.violations) == MOST_VIOLATIONS
     assert [one.index for one in verdict.violations[0].operations] == list(range(100 - MOST_ITEMS, 100))
+
+
+def test_a_verdict_cuts_long_texts_and_leaves_out_values_that_a_summary_could_not_hold() -> None:
+    long = "x" * 100_000
+    violation = Violation(text=long, keys=("k", long), values=(long, object(), "\udc80", 2**200, (1, "a")))
+    (kept,) = Verdict(valid=False, checked=1, violations=(violation,)).violations
+    assert (len(kept.text), kept.keys, kept.values) == (MOST_CHARACTERS, ("k",), (2**200, (1, "a")))
+
+
+def test_a_long_value_stays_whole_in_the_reason() -> None:
+    long = "x" * 2 * MOST_CHARACTERS
+    verdict = verdict_on("unique-ids", run_of(history_of(read(0, long), read(1, long))))
+    assert long in verdict.reason
+    assert len(msgspec.json.encode(verdict.violations)) < 2 * MOST_CHARACTERS
+
+
+def test_a_cycle_refers_to_the_read_that_orders_two_of_its_writes() -> None:
+    writes = (txn(value, ("w", "x", value), ("w", "y", value)) for value in (1, 2))
+    history = history_of(*writes, txn(3, ("r", "x", 1), ("r", "y", 2)))
+    violations = CHECKERS["serializable"].function(history).violations
+    (cycle,) = (violation for violation in violations if "txn 2 later read" in violation.text)
+    assert [reference.index for reference in cycle.operations] == [0, 1, 2]
+
+
+FIRST_ENTRY, OTHER_ENTRY = LogChanged(0, ((1, 4, 1),)), LogChanged(0, ((1, 5, 1),))
+RAFT_VIOLATIONS = {  # property -> events, and the index of the one that shows it
+    "log matching": ([(0, FIRST_ENTRY), (1, OTHER_ENTRY)], 1),
+    "leader append-only": ([(0, FIRST_ENTRY), (0, LogChanged(0, ()))], 1),
+    "commit safety": ([(0, FIRST_ENTRY), (0, Committed(1, 1)), (0, Committed(1, 1))], 2),
+    "state machine safety": (  # the snapshot is judged only after the commit
+        [(0, FIRST_ENTRY), (1, Compacted(2, 1)), (0, Committed(1, 1))], 1,
+    ),
+    "leader completeness": (  # the later leader of that term has the entry
+        [(0, FIRST_ENTRY), (2, FIRST_ENTRY), (0, Committed(1, 1)), elected(1, 2), elected(2, 2)], 3,
+    ),
+}  # fmt: skip
+
+
+@pytest.mark.parametrize("batch", [1, 3, 100])
+@pytest.mark.parametrize("is_compiled", [True, False])
+@pytest.mark.parametrize("broken", RAFT_VIOLATIONS)
+def test_a_violation_of_raft_has_the_time_of_its_event(
+    broken: str, is_compiled: bool, batch: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(raft_order, "BATCH", batch)
+    if not is_compiled:
+        monkeypatch.setattr(raft_replay, "quick_follow", None)
+    events, index = RAFT_VIOLATIONS[broken]
+    verdict = verdict_on("raft-safety", run_of([], (elected(0, 1), *events, (2, RoleChanged("follower", 9)))))
+    times_ns = [violation.time_ns for violation in verdict.violations if violation.property == broken]
+    assert times_ns == [(index + 1) * APART_NS]
 
 
 @pytest.mark.parametrize("fields", [{"operations": (3,)}, {"nodes": (0,)}, {"keys": "k1"}, {"time_ns": 1.5}])
