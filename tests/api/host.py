@@ -58,7 +58,7 @@ check: [linearizable]
 """,
     "history.csv": "client,f,value,call,return\n1,write,1,1,2\n2,read,1,3,4\n",
 }
-BROKEN = {"services.db.use": "store.py:Broken"}
+BROKEN = {"services.db.use": "project/store.py:Broken"}
 
 
 def set_up():
