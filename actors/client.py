@@ -307,12 +307,14 @@ class Client(Caller):
         """Make the final reads, as many at a time as there are processes."""
         workload = self.settings.workload
         self.final_reads = FinalReads.of(workload.final_calls(), start.servers)
-        # Processes pause after a failed read. With a pause in the load, the compiled handlers pass all replies to
-        # `end`.
+        # The pause follows failed reads. It also makes the compiled handlers pass all replies to `end`.
         self.load = Load(pause_ns=workload.retry_pause_ns)
         self.node.emit(FinalReadsLeft(self.final_reads.left))
+        self.rests.clear()  # a pause that began under `slow_client` may outlast the phase
+        self.node.cancel_timer("rest")
         for slot in self.slots:
-            if slot.open is None and not slot.resting:
+            slot.resting = False
+            if slot.open is None:
                 self._begin_final_read(slot, self.final_reads)
 
     def _begin_final_read(self, slot: Slot, reads: FinalReads) -> None:

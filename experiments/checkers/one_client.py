@@ -6,7 +6,8 @@ never get a turn.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
+from itertools import pairwise
 from typing import TYPE_CHECKING
 
 import msgspec
@@ -43,6 +44,14 @@ def is_of_one_client(history: Iterable[Operation]) -> bool:
             return False
         last = operation
     return last is not None
+
+
+def notes_on(history: Sequence[Operation]) -> tuple[str, ...]:
+    """The note for a run in which one client made every call, each after the one before it had ended."""
+    if not is_of_one_client(history):
+        return ()
+    overlaps = (call.ended_ns is None or later.invoke_ns < call.ended_ns for call, later in pairwise(history))
+    return () if any(overlaps) else (NOTE,)
 
 
 def is_of_one_process(history: Columns) -> bool:

@@ -73,7 +73,7 @@ def judge_run(
         metrics={name: value for name, value in measured.items() if value is not None and math.isfinite(value)},
         expect=expected,
         ok=all(line.holds is True for line in expected) and all(verdict.valid is True for verdict in unnamed),
-        notes=(one_client.NOTE,) if one_client.is_of_one_client(ordinary_operations(recording)) else (),
+        notes=one_client.notes_on(ordinary_operations(recording)),
         no_value=no_value,
     )
     return with_stored(judged, stored, "its model is in a Python file that the run names", recording)

@@ -1,6 +1,7 @@
 """The final phase: heal, wait, read. The system and the workload are those of docs/final-reads.md."""
 
 import re
+from itertools import pairwise
 from pathlib import Path
 from typing import Any
 
@@ -15,6 +16,7 @@ from splitbrain.cluster.journal import Journal, NodeStarted, NodeStopped
 from splitbrain.cluster.sim.fabric import loop_of
 from splitbrain.cluster.sim.simulation import Simulator
 from splitbrain.experiments.checkers import CHECKERS
+from splitbrain.experiments.checkers.one_client import is_of_one_client
 from splitbrain.experiments.formats.writing import edn_lines, json_lines
 from splitbrain.experiments.judge.judge import Judged, judge_run
 from splitbrain.experiments.metrics import METRICS
@@ -200,6 +202,19 @@ def test_a_read_that_never_succeeds_gives_unknown_unless_the_others_show_a_loss(
         assert "1 of 3 final reads had not succeeded when the run ended, such as read set at n3" in (
             judged.verdicts["set"].reason
         )
+
+
+def test_a_pause_of_the_clients_does_not_outlast_its_fault_into_the_reads(file: Path) -> None:
+    recording, judged = run(document(file, chaos=[{"at": "2s", "slow_client": {"time": "60s"}}]))
+    assert [read.outcome for _, read in final_reads(recording)] == ["ok"] * 3
+    assert valid(judged) == {True}
+
+
+def test_calls_that_overlap_get_no_note_of_a_single_client(file: Path) -> None:
+    recording, judged = run(document(file, durable=False))
+    assert any(later.invoke_ns < call.ended_ns for call, later in pairwise(ordinary_operations(recording)))
+    assert is_of_one_client(ordinary_operations(recording))  # by the process numbers alone
+    assert judged.notes == ()
 
 
 def test_a_counter_needs_the_phase_and_is_judged_by_it(file: Path) -> None:
