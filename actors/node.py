@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, Protocol, TypeAlias
 import msgspec
 
 from splitbrain.actors.fault_model import Bound
-from splitbrain.actors.guarantees import Quorums, SettleTimes
+from splitbrain.actors.guarantees import RETRIED_CALLS, Quorums, SettleTimes
 from splitbrain.actors.layout import fields_of
 from splitbrain.actors.message import Event, Message, NodeId
 from splitbrain.actors.request import Redirect, Request, TimedRequest, WrongIncarnation
@@ -152,7 +152,7 @@ class Actor:
     supported_faults: ClassVar[tuple[str, ...] | None] = None
     """The only faults that can be injected into it, by their names in files; None: all. Others are refused."""
     is_repeatable: ClassVar[bool] = True  # whether the seed alone determines what it does on the simulator
-    retried_calls: ClassVar[tuple[str, ...]] = ()
+    retried_calls: ClassVar[tuple[str, ...]] = RETRIED_CALLS
     """Functions of other services that it retries until they answer. Meanwhile a last read can't prove a lost write."""
     client_type: ClassVar["type[Client] | None"] = None  # the class of its clients, if not the default `Client`
     leader_names: ClassVar[tuple[str, ...]] = ()  # aliases of `leader` in schedules, such as coordinator

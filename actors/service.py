@@ -18,7 +18,7 @@ from types import FunctionType
 from typing import Any, ClassVar
 
 from splitbrain.actors.flow import Busy, Failed, Flow, Named, Promise, Refused, Steps, first_of, shown
-from splitbrain.actors.guarantees import RETRIED_CALLS, SettleTimes
+from splitbrain.actors.guarantees import SettleTimes
 from splitbrain.actors.history import CallBegan, CallEnded, Retried
 from splitbrain.actors.layout import compiled
 from splitbrain.actors.message import Event, NodeId
@@ -42,7 +42,6 @@ class Service(Actor):
 
     settings_type = ServiceSettings
     any_server = True
-    retried_calls: ClassVar[tuple[str, ...]] = RETRIED_CALLS
     functions: ClassVar[Mapping[str, Function]] = {}
     at_most_once: ClassVar[Collection[str]] = ()  # functions that one incarnation does not run again for a retry
     any_order: ClassVar[Collection[str]] = ()  # idempotent functions that run even after the caller's next request

@@ -35,8 +35,7 @@ class Injected(msgspec.Struct, frozen=True):
     """An active fault: the nodes that it affects, a description, and the function that heals it.
 
     A multi-step fault also has `moves`: an iterator that performs one action on each `next`, and yields the time in ns
-    to
-    wait before the following one. Once the fault is healed, the iterator is not advanced any more.
+    to wait before the following one. Once the fault is healed, the iterator is not advanced any more.
     """
 
     nodes: tuple[int, ...]

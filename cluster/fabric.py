@@ -113,19 +113,20 @@ class Fabric(Protocol):
 
 
 MAP_TASKS = "splitbrain.cluster.live.tasks:map_tasks"
-FABRICS = {name: row.run for name, row in FABRIC_TABLE.items()}  # this and the next: for programs of earlier releases
+# Programs for earlier releases read these two tables, or replace their entries.
+FABRICS = {name: row.run for name, row in FABRIC_TABLE.items()}
 SESSIONS = {name: row.session for name, row in FABRIC_TABLE.items() if row.session}
 
 
 def load_fabric(name: str) -> Fabric:
     """The fabric of this name, imported now. Raises KeyError."""
-    fabric: Fabric = _imported(FABRIC_TABLE[name].run)
+    fabric: Fabric = _imported(FABRICS.get(name) or FABRIC_TABLE[name].run)
     return fabric
 
 
 def fabric_session(name: str, address: str | None) -> AbstractContextManager[None]:
     """Resources that several runs of a fabric can share, such as a Ray cluster. Raises FabricError if unavailable."""
-    if (shared := FABRIC_TABLE[name].session) is None:
+    if (shared := SESSIONS.get(name) or FABRIC_TABLE[name].session) is None:
         return nullcontext()
     session: AbstractContextManager[None] = _imported(shared)(address)
     return session

@@ -12,8 +12,6 @@ from splitbrain.experiments.metrics.sample import Metric, NoValue, Sample, in_ms
 from splitbrain.experiments.recording import Recording, of_kinds
 from splitbrain.experiments.recording.long_history import LongHistory
 
-"""Faults that change the working time that a server reports."""
-
 
 def _replayed(sample: Sample) -> int | None:
     replays = (

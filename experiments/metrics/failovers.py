@@ -18,7 +18,6 @@ from splitbrain.experiments.recording.intervals import Intervals
 from splitbrain.experiments.recording.long_history import LongHistory
 from splitbrain.experiments.recording.services import sent_by
 
-"""Faults that drop all messages between their nodes and the other side, in one or both directions."""
 NEAR_NS = round(100 * MS)
 """On Ray a server stops up to this long before or after its fault's injection is recorded."""
 

@@ -9,14 +9,12 @@ import msgspec
 from splitbrain.chaos.fault import Fault
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.schedule import every_step
-from splitbrain.chaos.user_fault import load
+from splitbrain.chaos.user_fault import USER_TRAITS, load
 from splitbrain.experiments.plan.plan import Plan
 from splitbrain.experiments.plan.stored import StoredPlan
 from splitbrain.experiments.recording import FaultRecord
 from splitbrain.experiments.recording.fault_traits import UNKNOWN, FaultTraits
 
-USER_TRAITS = ("delays_work", "loses_requests", "repeats_messages", "loses_saved_data")
-"""The traits that a user-defined fault can declare. Checkers assume the worst about all others."""
 INHERITED = ("stops", "takes_down", "is_momentary", "stays", "cuts", "is_on_links", "is_intermittent")
 """The traits that a built-in fault inherits from another built-in fault."""
 

@@ -7,6 +7,7 @@ from splitbrain.actors.node import Actor
 from splitbrain.actors.settings import targets_in
 from splitbrain.chaos.fault import Fault
 from splitbrain.chaos.faults import FAULTS
+from splitbrain.chaos.faults.crash import Crash
 from splitbrain.chaos.targets import service_named
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.cluster.topology import Topology
@@ -16,6 +17,7 @@ from splitbrain.experiments.spec.models import ExperimentFile
 from splitbrain.experiments.spec.parts import ChosenSystem, chosen, fault_of_step, systems_of, topology_of
 from splitbrain.experiments.spec.problem import Finding, Path
 from splitbrain.experiments.spec.schedule import BLOCKS, step_model
+from splitbrain.experiments.spec.systems import why_unsupported
 
 
 class FaultSupport(NamedTuple):
@@ -33,7 +35,7 @@ class FaultSupport(NamedTuple):
         named = {service_named(word, self.topology) for _, word in targets_in(fault)}
         for service, system in self.systems.items():
             may_hit = not named or None in named or service in named
-            if may_hit and (reason := system.kind.why_unsupported(name, system.settings)) is not None:
+            if may_hit and (reason := why_unsupported(system.kind, name, system.settings)) is not None:
                 where = f", and this step may hit {service}" if len(self.systems) > 1 else ""
                 return f"{short_name(system.name)} does not support {name}{where}: {reason}"
         return None
@@ -76,3 +78,5 @@ def check_support(file: ExperimentFile, fabric: str) -> Iterator[Finding]:
         yield from support.refusals(path, step)
     for index, written in enumerate(file.hunt.outside):
         yield from support.refusals(("hunt", "outside", index), step_model().model_validate(written))
+    if file.crash_points and (message := support.refusal("crash", Crash(nodes=("all",)))) is not None:
+        yield ("crash_points",), message

@@ -17,6 +17,7 @@ from splitbrain.experiments.spec.file_model import FileModel
 from splitbrain.experiments.spec.models import ExperimentFile
 from splitbrain.experiments.spec.parts import ChosenSystem, chosen, model_of, settings_of, systems_of, topology_of
 from splitbrain.experiments.spec.problem import Path
+from splitbrain.experiments.spec.systems import why_unsupported
 
 ALL = ("all", "majority", "random majority")  # targets that always mean more than a minority
 ON = " on "
@@ -51,7 +52,7 @@ def _fit(step: Any, name: str, system: ChosenSystem, *, beyond: bool) -> Fitted:
     kind, settings = system.kind, system.settings
     model: FileModel = getattr(step, f"{name}_")
     fault = settings_of(FAULTS[name], model)
-    is_supported = fault.lacks(kind) is None and kind.why_unsupported(name, settings) is None
+    is_supported = fault.lacks(kind) is None and why_unsupported(kind, name, settings) is None
     if not is_supported or (name in kind.beyond_model and not beyond):
         return Fitted(None)
     if beyond:

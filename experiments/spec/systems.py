@@ -1,12 +1,16 @@
 """Resolves the system that a file or a plan names: a row of SYSTEMS, or a user-defined class."""
 
+import inspect
+from collections.abc import Iterator
+
 from splitbrain.actors.client import Request
 from splitbrain.actors.message import Event
 from splitbrain.actors.node import Actor
+from splitbrain.actors.settings import Settings
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.chaos.fault import WrongFault
 from splitbrain.cluster.journal import KEPT
-from splitbrain.cluster.user_class import NoSuchClass, load_subclass, user_frame
+from splitbrain.cluster.user_class import NoSuchClass, load_subclass, user_frame, written_at
 from splitbrain.cluster.user_class import short_name as short_name
 from splitbrain.experiments.spec.problem import InvalidFile, Problem
 
@@ -21,7 +25,37 @@ def own_system(place: str) -> type[Actor]:
     kind = load_subclass(place, Actor)
     if Request not in kind.handlers:
         raise NoSuchClass(f"{place}: {kind.__name__} has no handler for splitbrain.nodes.Request, which clients send")
+    if problem := next(_wrong_declarations(kind), None):
+        raise NoSuchClass(f"{place}: {problem}")
     return kind
+
+
+def _wrong_declarations(kind: type[Actor]) -> Iterator[str]:
+    names = {"retried_calls": kind.retried_calls}
+    if kind.supported_faults is not None:
+        names["supported_faults"] = kind.supported_faults
+    for attribute, value in names.items():
+        if not isinstance(value, tuple | list) or not all(isinstance(name, str) for name in value):
+            yield f'{attribute} is {value!r}; make it a tuple of names, such as ("a", "b") or ("a",)'
+    if not isinstance(kind.is_repeatable, bool):
+        yield f"is_repeatable is a {type(kind.is_repeatable).__name__}; set it to True or False"
+    try:
+        inspect.signature(kind.why_unsupported).bind("fault", "settings")
+    except TypeError:
+        yield "why_unsupported must be a class method with the parameters (cls, fault, settings)"
+
+
+def why_unsupported(kind: type[Actor], fault: str, settings: Settings) -> str | None:
+    """Call a system's `why_unsupported`. Raises InvalidFile if a user's method fails or returns no text."""
+    try:
+        reason = kind.why_unsupported(fault, settings)
+    except Exception as error:
+        raise user_code_error(error, "") or error from None
+    if not isinstance(reason, str | None):
+        path, name = written_at(kind)
+        message = f"why_unsupported returns {reason!r}; return the reason as a text, or None for a supported fault"
+        raise InvalidFile([Problem(path, 0, name, message)])
+    return reason
 
 
 def recorded_events(system: type[Actor], record: str) -> tuple[type[Event], ...]:

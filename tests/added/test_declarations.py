@@ -8,6 +8,7 @@ from support.command import splitbrain as called
 from support.fabrics.reseeded import RESEEDED
 
 import splitbrain
+from splitbrain.cluster.fabric import FABRICS, load_fabric
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.hunt.swarm import draw_document, swarm_of
@@ -170,3 +171,40 @@ def test_a_hunt_saves_a_failure_of_such_a_system_without_shrinking_it(tmp_path):
     assert said.code == 1
     assert "Not shrunk: Server is not repeatable" in said.out
     assert "replay" not in said.out
+
+
+@pytest.mark.parametrize(
+    ("line", "message"),
+    [
+        ('supported_faults = ("crash")', "supported_faults is 'crash'; make it a tuple"),
+        ("supported_faults = (3,)", "make it a tuple of names"),
+        ("retried_calls = None", "retried_calls is None"),
+        ('is_repeatable = "no"', "set it to True or False"),
+        ("why_unsupported = classmethod(lambda cls, fault: None)", "with the parameters (cls, fault, settings)"),
+        ("why_unsupported = classmethod(lambda cls, fault, settings: settings.nope)", "AttributeError"),
+        ("why_unsupported = classmethod(lambda cls, fault, settings: False)", "returns False"),
+    ],
+)
+@pytest.mark.parametrize("chaos", [CRASH, "{mixes: [standard]}"])
+def test_a_wrong_declaration_of_a_system_is_reported(line, message, chaos):
+    Path("own.py").write_text(f"{OWN}\nclass Wrong(Server):\n    {line}\n")
+    ((_, problem),) = problems_of(file_of(SERVER.replace("Server", "Wrong"), chaos))
+    assert message in problem
+
+
+@pytest.mark.parametrize("line", ["loses_saved_data = 1", "loses_saved_data: bool = True"])
+def test_a_trait_that_would_be_ignored_is_reported(line):
+    Path("own.py").write_text(f"{OWN}\nclass Wrong(Crash, frozen=True):\n    {line}\n")
+    ((_, problem),) = problems_of(file_of(RAFT, "[{at: 1s, fault: own.py:Wrong, with: {nodes: n1}}]"))
+    assert "write `loses_saved_data = True`" in problem
+
+
+def test_a_replaced_entry_of_the_released_table_of_fabrics_takes_effect(monkeypatch):
+    monkeypatch.setitem(FABRICS, "sim", RESEEDED.run)
+    assert load_fabric("sim") is load_fabric("reseeded")
+
+
+def test_crash_points_are_refused_for_a_system_that_supports_no_crash():
+    Path("own.py").write_text(f"{OWN}\nclass Stays(Server):\n    supported_faults = ()\n")
+    ((_, problem),) = problems_of(file_of(SERVER.replace("Server", "Stays"), "[]", "crash_points: all\n"))
+    assert problem == "Stays does not support crash: it supports no fault"

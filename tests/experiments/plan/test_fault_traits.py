@@ -8,6 +8,7 @@ import msgspec
 import pytest
 
 import splitbrain
+from splitbrain.actors.node import Actor
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.experiments.checkers.final_state.delays import held_up_in
 from splitbrain.experiments.plan.fault_traits import traits_of
@@ -94,3 +95,7 @@ def test_an_unanswered_call_excuses_a_last_read_only_if_its_caller_retries_it(ow
     run = splitbrain.run({**FILE, "services": services, "chaos": chaos}, store=own.parent / "store").runs[0]
     recording = run.recording()
     assert (len(held_up_in(recording)) > len(faults_in(recording))) == is_excused
+
+
+def test_a_plain_actor_keeps_the_allowance_that_releases_gave_every_caller():
+    assert Actor.retried_calls == ("do", "undo", "commit", "take")
