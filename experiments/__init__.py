@@ -1,4 +1,4 @@
-"""Experiments: everything between an experiment file and its report. Start with docs/architecture.md.
+"""Experiments: everything between an experiment file and its report. Start with docs/internals/architecture.md.
 
 spec/   reads and validates the file
 plan/   fills in every default

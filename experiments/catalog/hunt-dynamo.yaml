@@ -425,7 +425,7 @@ variants:
         workload.siblings.rate: [100/s]
         workload.siblings.mix: [{get: 30%, put: 30%, delete: 40%}]
   cut-off: # who was cut off during a change hears heartbeats again before any gossip
-    # It takes the others for dead before a change can end, or else it might read by its old ring (docs/dynamo.md).
+    # It takes the others for dead before a change can end, or else it might read by its old ring (docs/systems/dynamo.md).
     system.dynamo: {ring_delay: 700ms, spares: 1, detector: phi, probe_every: 100ms, phi_threshold: 2, anti_entropy: none}
     workload.siblings.settle: 1s
     duration: 9s

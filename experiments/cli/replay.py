@@ -249,7 +249,7 @@ def _node_states(loop: Rerun, at_ns: int, nodes: Iterable[NodeId], *, whole: boo
             for line in _detail_lines(snapshot, state) if whole else [_summary_line(snapshot, state)]:
                 out.print(line, soft_wrap=True)
         if any(snapshot.state == {} for snapshot in snapshots):
-            out.print("a server shows the attributes that its class lists in `volatile`; see docs/own.md")
+            out.print("a server shows the attributes that its class lists in `volatile`; see docs/guides/own-code.md")
         if not whole:
             out.print(f"zero, false and empty values are hidden; for a node's full state: --node {snapshots[0].node}")
 

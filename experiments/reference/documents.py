@@ -28,7 +28,7 @@ from splitbrain.experiments.store.document import store_md
 from splitbrain.experiments.workloads import WORKLOADS
 
 DOCS = Path(__file__).resolve().parents[2] / "docs"
-SAMPLED = (DOCS.parent / "README.md", DOCS / "tutorial.md", DOCS / "results.md")
+SAMPLED = (DOCS.parent / "README.md", DOCS / "start/tutorial.md", DOCS / "start/results.md")
 """Pages that show commands with what they print."""
 
 WIDTH = 118  # line width, in characters
@@ -252,12 +252,12 @@ def _default(key: Key) -> str:
 
 
 _CLAIM = """A statement, and what measures it. A figure is compared with the median over the runs, a bound with every
-run. The computed verdict must be the declared one. [Claims](claims.md) explains the kinds and the headline."""
+run. The computed verdict must be the declared one. [Claims](../guides/claims.md) explains the kinds and the headline."""
 
-_SIZE = "The resources a system needs, computed by `splitbrain size`; see [sizing.md](sizing.md). A run ignores it."
+_SIZE = "The resources a system needs, computed by `splitbrain size`; see [sizing.md](../guides/sizing.md). A run ignores it."
 
-_FINAL = "Off without this key; `final: {}` takes the defaults. See [final reads](final-reads.md)."
-_HUNT = "Settings for `splitbrain hunt`; see [hunt.md](hunt.md). A plain run ignores them."
+_FINAL = "Off without this key; `final: {}` takes the defaults. See [final reads](../guides/final-reads.md)."
+_HUNT = "Settings for `splitbrain hunt`; see [hunt.md](../guides/hunt.md). A plain run ignores them."
 
 _CHAOS = """\
 A list of steps, the name of a mix (`chaos: cloud-weather`), or a mapping with both and with settings for all steps. A
@@ -278,7 +278,7 @@ One direction is used for both if the other is missing, and the trip from a regi
 (else 0.5 ms). A CSV file may come from any spreadsheet, with semicolons, decimal commas and a title above. Its numbers
 are in ms, unless a cell, the corner or the column's head gives another unit. Ambiguous input is refused."""
 
-_USER_SYSTEM = "One of your own: `{use: path/to/file.py:ClassName, with: {...}}`; see [own.md](own.md)."
+_USER_SYSTEM = "One of your own: `{use: path/to/file.py:ClassName, with: {...}}`; see [own.md](../guides/own-code.md)."
 
 _HEAD = """\
 # The experiment file
@@ -346,9 +346,9 @@ def main() -> None:
 def documents() -> dict[str, str]:
     """File name -> its expected content."""
     return {
-        "metrics.md": metrics_md(),
-        "file-format.md": file_format_md(),
-        "store.md": store_md(),
+        "reference/metrics.md": metrics_md(),
+        "reference/file.md": file_format_md(),
+        "guides/store.md": store_md(),
         "reference/api.md": api_md(),
     }
 

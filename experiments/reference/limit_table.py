@@ -1,4 +1,4 @@
-"""The section "Limits" of docs/file-format.md, from the constants and the fields that declare them."""
+"""The section "Limits" of docs/reference/file.md, from the constants and the fields that declare them."""
 
 from collections import defaultdict
 from collections.abc import Iterator, Mapping

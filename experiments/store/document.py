@@ -1,4 +1,4 @@
-"""Generates docs/store.md: how to use the store, and the tables of `sql`."""
+"""Generates docs/guides/store.md: how to use the store, and the tables of `sql`."""
 
 from collections.abc import Iterator
 
@@ -6,7 +6,7 @@ from splitbrain.experiments.store.views import EXAMPLES, VIEWS
 
 
 def store_md() -> str:
-    """The text of docs/store.md."""
+    """The text of docs/guides/store.md."""
     return "\n".join((_HEAD, *_tables(), _TAIL)) + "\n"
 
 

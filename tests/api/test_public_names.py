@@ -18,7 +18,7 @@ PACKAGES = "actors|chaos|cluster|experiments"
 IMPORT = re.compile(rf"\bfrom ((?:splitbrain|{PACKAGES})[\w.]*) import (\([^)]*\)|\w+(?:, \w+)*)")
 PRIVATE_PATH = re.compile(rf"\bsplitbrain\.(?:{PACKAGES})\.[\w.]+|\bimport (?:{PACKAGES})\b")
 ATTRIBUTE = re.compile(r"\bsplitbrain\.(\w+)\(")
-ABOUT_THE_SOURCE = ("architecture.md", "decisions")
+ABOUT_THE_SOURCE = ("internals",)
 
 
 def private_names(text: str) -> list[str]:
@@ -53,7 +53,7 @@ def test_docs_and_examples_use_only_public_names():
 
 
 def test_an_example_has_one_import_line_of_ours():
-    for page in (ROOT / "docs").glob("*.md"):
+    for page in (ROOT / "docs").glob("*/*.md"):
         for block in re.findall(r"```python\n(.*?)```", page.read_text(), flags=re.S):
             assert len(IMPORT.findall(block)) <= 1, page.name
 

@@ -9,7 +9,7 @@ import pytest
 from support.command import splitbrain, start, write
 from support.waiting import PATIENCE_S, until
 
-OWN_DOCUMENT = Path(__file__).parents[2] / "docs" / "own.md"
+OWN_DOCUMENT = Path(__file__).parents[2] / "docs/guides/own-code.md"
 HUNTED = """\
 name: hunted
 cluster: {nodes: 5, latency: lan}
@@ -54,7 +54,7 @@ class Forgetful(Store):
 
 
 def test_a_system_of_the_users_own_is_hunted_with_a_wrong_variant_of_it(tmp_path: Path) -> None:
-    """As docs/own.md writes the right one; its find names both, and fails again from the file alone."""
+    """As docs/guides/own-code.md writes the right one; its find names both, and fails again from the file alone."""
     (document,) = re.findall(r"```python\n(# store.py\n.*?)```", OWN_DOCUMENT.read_text(), re.DOTALL)
     (tmp_path / "store.py").write_text(document)
     (tmp_path / "wrong.py").write_text(WRONG)

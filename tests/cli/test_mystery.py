@@ -10,7 +10,7 @@ from support.file_limit import files_of_at_most
 
 from splitbrain.experiments.teaching import evidence
 
-TEACHING = Path(__file__).parents[2] / "docs" / "teaching.md"
+TEACHING = Path(__file__).parents[2] / "docs/guides/teaching.md"
 RAFT = "{raft: {mutant: wrong.py:AnswersTooSoon}}"
 STORE = """\
 from splitbrain.actors.client import Command, Reply, Request

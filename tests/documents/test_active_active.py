@@ -1,4 +1,4 @@
-"""docs/active-active.md does what it shows, and names what there is."""
+"""docs/systems/active-active.md does what it shows, and names what there is."""
 
 import doctest
 import re
@@ -10,7 +10,7 @@ import splitbrain
 from splitbrain.actors.replicated_types import TYPES
 from splitbrain.chaos.zoo import MUTANTS
 
-PAGE = Path(splitbrain.__file__).parents[1] / "docs" / "active-active.md"
+PAGE = Path(splitbrain.__file__).parents[1] / "docs/systems/active-active.md"
 TEXT = PAGE.read_text()
 FILES = dict(re.findall(r"```(?:yaml|python)\n# (\S+)\n(.*?)```", TEXT, flags=re.S))
 

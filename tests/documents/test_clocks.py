@@ -1,4 +1,4 @@
-"""docs/clocks.md does what it shows, and its figures of sizes are those of today's messages."""
+"""docs/systems/clocks.md does what it shows, and its figures of sizes are those of today's messages."""
 
 import re
 from pathlib import Path
@@ -12,7 +12,7 @@ from splitbrain.actors.versions.content import Content, Writer
 from splitbrain.actors.versions.vector_siblings import VectorSiblings, VectorVersion
 from splitbrain.cluster.models.codec import size_bytes
 
-DOCUMENT = Path(__file__).parents[2] / "docs" / "clocks.md"
+DOCUMENT = Path(__file__).parents[2] / "docs/systems/clocks.md"
 WRITERS = (10, 100, 1_000, 10_000)
 MORNING_NS = 1_700_000_000_000_000_000
 

@@ -1,4 +1,4 @@
-"""docs/distributed-transactions.md does what it shows, and names what there is."""
+"""docs/systems/distributed-transactions.md does what it shows, and names what there is."""
 
 import re
 from pathlib import Path
@@ -7,7 +7,7 @@ import splitbrain
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.chaos.zoo import MUTANTS
 
-PAGE = Path(splitbrain.__file__).parents[1] / "docs" / "distributed-transactions.md"
+PAGE = Path(splitbrain.__file__).parents[1] / "docs/systems/distributed-transactions.md"
 TEXT = PAGE.read_text()
 FILES = dict(re.findall(r"```yaml\n# (\S+)\n(.*?)```", TEXT, flags=re.S))
 

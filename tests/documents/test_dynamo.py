@@ -1,4 +1,4 @@
-"""docs/dynamo.md says what is there: its links resolve, and its mutants are the zoo's."""
+"""docs/systems/dynamo.md says what is there: its links resolve, and its mutants are the zoo's."""
 
 import re
 from pathlib import Path
@@ -7,7 +7,7 @@ import splitbrain
 from splitbrain.chaos.zoo import MUTANTS
 
 ROOT = Path(splitbrain.__file__).parents[1]
-DOCUMENT = ROOT / "docs" / "dynamo.md"
+DOCUMENT = ROOT / "docs/systems/dynamo.md"
 FEATURES = [line for line in DOCUMENT.read_text().split("## What is judged")[0].splitlines() if line.startswith("| ")]
 
 

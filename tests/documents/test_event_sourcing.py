@@ -1,4 +1,4 @@
-"""docs/event-sourcing.md does what it shows, and names what there is."""
+"""docs/systems/event-sourcing.md does what it shows, and names what there is."""
 
 import re
 from pathlib import Path
@@ -12,7 +12,7 @@ from splitbrain.experiments.metrics.event_stores import EVENT_STORES
 from splitbrain.experiments.recording.services import calls
 
 ROOT = Path(splitbrain.__file__).parents[1]
-TEXT = (ROOT / "docs" / "event-sourcing.md").read_text()
+TEXT = (ROOT / "docs/systems/event-sourcing.md").read_text()
 FIRST = re.search(r"```yaml\n(name.*?)```", TEXT, flags=re.S)[1]
 
 

@@ -13,7 +13,7 @@ from splitbrain.experiments.spec.catalogue import CATALOG, names_of_experiments
 
 TAKE_A_FILE = ("run", "hunt", "validate", "sweep", "tip", "size")
 EXAMPLE = re.compile(rf"splitbrain (?:{'|'.join(TAKE_A_FILE)}) [a-z].*?(?=  |[`'\n]| &&|$)")
-PAGES = [ROOT / "README.md", ROOT / "splitbrain/__init__.py", *ROOT.glob("docs/*.md"), *CATALOG.glob("*.yaml")]
+PAGES = [ROOT / "README.md", ROOT / "splitbrain/__init__.py", *ROOT.glob("docs/*/*.md"), *CATALOG.glob("*.yaml")]
 
 
 def test_no_example_names_a_file_of_the_checkout():

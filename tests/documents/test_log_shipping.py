@@ -1,11 +1,11 @@
-"""docs/log-shipping.md does what it shows."""
+"""docs/systems/log-shipping.md does what it shows."""
 
 import re
 from pathlib import Path
 
 import splitbrain
 
-PAGE = Path(__file__).parents[2] / "docs" / "log-shipping.md"
+PAGE = Path(__file__).parents[2] / "docs/systems/log-shipping.md"
 
 
 def test_a_standby_takes_over_and_nothing_is_lost(tmp_path):

@@ -5,6 +5,6 @@ import pytest
 from splitbrain.experiments.reference.documents import DOCS, documents
 
 
-@pytest.mark.parametrize("name", ["metrics.md", "file-format.md", "store.md", "reference/api.md"])
+@pytest.mark.parametrize("name", documents())
 def test_a_document_is_as_new_as_the_code(name: str) -> None:
     assert (DOCS / name).read_text() == documents()[name], "run `make docs`"

@@ -14,7 +14,7 @@ import pytest
 from splitbrain.experiments.notebook.plots import Plot
 
 ROOT = Path(__file__).parents[2]
-NOTEBOOKS = sorted((ROOT / "docs" / "notebooks").glob("*.ipynb"))
+NOTEBOOKS = sorted((ROOT / "docs/guides/notebooks").glob("*.ipynb"))
 SVG = "{http://www.w3.org/2000/svg}"
 
 

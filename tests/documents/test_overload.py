@@ -1,4 +1,4 @@
-"""docs/overload.md does what it shows, and names every cure."""
+"""docs/systems/overload.md does what it shows, and names every cure."""
 
 import re
 from pathlib import Path
@@ -10,7 +10,7 @@ from splitbrain.experiments.spec.load import read_extended
 from splitbrain.experiments.tip.cases import cases_of
 from splitbrain.experiments.tip.trigger import trigger_of
 
-PAGE = (Path(__file__).parents[2] / "docs" / "overload.md").read_text()
+PAGE = (Path(__file__).parents[2] / "docs/systems/overload.md").read_text()
 
 
 def test_two_cures_help_a_service_of_ones_own(tmp_path):

@@ -1,4 +1,4 @@
-"""docs/own.md does what it shows: a system, a fault and a workload in files of the user's."""
+"""docs/guides/own-code.md does what it shows: a system, a fault and a workload in files of the user's."""
 
 import re
 from pathlib import Path
@@ -18,7 +18,9 @@ ROOT = Path(__file__).parents[2]
 @pytest.fixture
 def folder(tmp_path: Path) -> Path:
     """The document's files, each named by its first line."""
-    blocks = re.findall(r"```(?:python|yaml)\n# (\S+)\n(.*?)```", (ROOT / "docs" / "own.md").read_text(), flags=re.S)
+    blocks = re.findall(
+        r"```(?:python|yaml)\n# (\S+)\n(.*?)```", (ROOT / "docs/guides/own-code.md").read_text(), flags=re.S
+    )
     assert [name for name, _ in blocks] == ["store.py", "brownout.py", "store.yaml", "hot.py"]
     for name, text in blocks:
         (tmp_path / name).write_text(text)
@@ -35,7 +37,7 @@ def test_its_store_keeps_what_it_writes_to_disk_and_nothing_else(folder: Path) -
 
 
 def test_its_workload_uses_its_setting_and_can_be_judged(folder: Path) -> None:
-    (line,) = re.findall(r"`(workload: .*?)`", (ROOT / "docs" / "own.md").read_text())
+    (line,) = re.findall(r"`(workload: .*?)`", (ROOT / "docs/guides/own-code.md").read_text())
     file = folder / "store.yaml"
     file.write_text(re.sub("workload: .*", line, file.read_text()))
     (run,) = splitbrain.run(file, variant="durable", store=folder / "runs").runs
@@ -44,7 +46,7 @@ def test_its_workload_uses_its_setting_and_can_be_judged(folder: Path) -> None:
 
 
 def test_its_store_is_broken_by_the_class_that_the_page_for_teachers_has(folder: Path) -> None:
-    _, text = re.findall(r"```python\n(.*?)```", (ROOT / "docs" / "teaching.md").read_text(), re.DOTALL)
+    _, text = re.findall(r"```python\n(.*?)```", (ROOT / "docs/guides/teaching.md").read_text(), re.DOTALL)
     (folder / "wrong.py").write_text(text)
     file, wrong = folder / "store.yaml", {"system.mutant": f"{folder}/wrong.py:Forgetful"}
     run = splitbrain.run(file, variant="durable", sets=wrong, store=folder / "runs").runs[0]

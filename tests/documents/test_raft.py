@@ -1,4 +1,4 @@
-"""docs/raft.md names code, tests and mutants; all of them must exist, and no mutant may be missing."""
+"""docs/systems/raft.md names code, tests and mutants; all of them must exist, and no mutant may be missing."""
 
 import re
 from importlib import import_module
@@ -10,7 +10,7 @@ import splitbrain
 from splitbrain.chaos.zoo.raft import RAFT
 
 ROOT = Path(splitbrain.__file__).parents[1]
-DOCUMENT = (ROOT / "docs" / "raft.md").read_text()
+DOCUMENT = (ROOT / "docs/systems/raft.md").read_text()
 ROWS = [line for line in DOCUMENT.splitlines() if line.startswith("| ") and "`" in line]
 
 

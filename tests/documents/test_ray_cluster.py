@@ -1,4 +1,4 @@
-"""The experiment in docs/ray-cluster.md is one."""
+"""The experiment in docs/guides/ray-cluster.md is one."""
 
 import re
 from pathlib import Path
@@ -6,7 +6,7 @@ from pathlib import Path
 from splitbrain.experiments.plan.unfold import unfold
 from splitbrain.experiments.spec import load_spec
 
-DOCUMENT = Path(__file__).parents[2] / "docs" / "ray-cluster.md"
+DOCUMENT = Path(__file__).parents[2] / "docs/guides/ray-cluster.md"
 
 
 def test_the_experiment_for_machines_that_are_truly_far_apart(tmp_path: Path) -> None:

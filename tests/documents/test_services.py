@@ -1,4 +1,4 @@
-"""docs/services.md does what it shows, and `splitbrain new --services` writes its first example."""
+"""docs/guides/services.md does what it shows, and `splitbrain new --services` writes its first example."""
 
 import re
 from pathlib import Path
@@ -25,7 +25,7 @@ class Forgetful(Locks):
 @pytest.fixture
 def folder(tmp_path):
     """The document's files, each named by its first line."""
-    text = (ROOT / "docs" / "services.md").read_text()
+    text = (ROOT / "docs/guides/services.md").read_text()
     blocks = re.findall(r"```(?:python|yaml)\n# (\S+)\n(.*?)```", text, flags=re.S)
     assert [name for name, _ in blocks] == FILES
     for name, code in blocks:

@@ -1,4 +1,4 @@
-"""docs/transactional-store.md does what it shows, and names what there is."""
+"""docs/systems/transactional-store.md does what it shows, and names what there is."""
 
 import re
 from pathlib import Path
@@ -9,7 +9,7 @@ from splitbrain.actors.services.transactions.steps import STEPS
 from splitbrain.actors.services.transactions.transactions import Transactions
 from splitbrain.chaos.zoo import MUTANTS
 
-PAGE = Path(splitbrain.__file__).parents[1] / "docs" / "transactional-store.md"
+PAGE = Path(splitbrain.__file__).parents[1] / "docs/systems/transactional-store.md"
 TEXT = PAGE.read_text()
 FILES = dict(re.findall(r"```(?:python|yaml)\n# (\S+)\n(.*?)```", TEXT, flags=re.S))
 

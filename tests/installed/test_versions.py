@@ -26,7 +26,7 @@ from splitbrain.experiments.recording.long_history import HELD
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(3600)]  # the first test of a venv compiles and installs
 
-TOKEN_BY_DEFAULT = Version("2.59")  # as docs/ray-cluster.md says
+TOKEN_BY_DEFAULT = Version("2.59")  # as docs/guides/ray-cluster.md says
 CRASH = """
 name: crash
 cluster: {nodes: 3}
@@ -139,7 +139,7 @@ def test_runs_are_read_compared_and_queried(user):
     user.run("splitbrain", "trace", "@last", "--to", "otlp", "--out", "run.jsonl")
     user.run("splitbrain", "trace", "@last", "--why", "p99")
     user.run("splitbrain", "list", "--where", "availability < 0.99")
-    queries = re.findall(r"^SELECT .*", (ROOT / "docs/store.md").read_text(), flags=re.M)
+    queries = re.findall(r"^SELECT .*", (ROOT / "docs/guides/store.md").read_text(), flags=re.M)
     assert sum(bool(rows(user, query)) for query in queries) >= 4
 
 

@@ -163,7 +163,7 @@ def test_a_run_whose_own_class_is_gone_is_exported_from_its_data(
 
 
 def test_the_document_names_every_metric_as_it_is_shown() -> None:
-    text = (Path(door.__file__).parents[1] / "docs" / "prometheus.md").read_text()
+    text = (Path(door.__file__).parents[1] / "docs/guides/prometheus.md").read_text()
     for family in FAMILIES.values():
         shown = f"{family.name}_total" if family.kind == "counter" else family.name
         assert re.search(rf"^\| `{shown}` \| {family.kind} \| .*{re.escape(family.help)} \|$", text, re.MULTILINE)

@@ -304,5 +304,5 @@ def test_an_adversary_that_cannot_act_is_refused(theme: str, said: str) -> None:
 
 
 def test_the_documents_name_every_adversary() -> None:
-    page = (Path(__file__).parents[3] / "docs" / "hunt.md").read_text()
+    page = (Path(__file__).parents[3] / "docs/guides/hunt.md").read_text()
     assert [name for name in ADVERSARIES if f"| `{name}` |" not in page] == []

@@ -1,4 +1,4 @@
-"""The final phase: heal, wait, read. The system and the workload are those of docs/final-reads.md."""
+"""The final phase: heal, wait, read. The system and the workload are those of docs/guides/final-reads.md."""
 
 import re
 from itertools import pairwise
@@ -29,7 +29,7 @@ from splitbrain.experiments.run.trial import plan_of, run_in_memory
 from splitbrain.experiments.spec import InvalidFile, load_spec
 from splitbrain.experiments.workloads.siblings import Siblings
 
-PAGE = Path(__file__).parents[3] / "docs" / "final-reads.md"
+PAGE = Path(__file__).parents[3] / "docs/guides/final-reads.md"
 SECOND = 1_000_000_000
 
 MORE = '''
