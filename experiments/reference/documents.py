@@ -28,7 +28,8 @@ from splitbrain.experiments.store.document import store_md
 from splitbrain.experiments.workloads import WORKLOADS
 
 DOCS = Path(__file__).resolve().parents[2] / "docs"
-SAMPLED = (DOCS.parent / "README.md", DOCS / "start/tutorial.md", DOCS / "start/results.md")
+_PAGES = (*DOCS.parent.glob("README.md"), *sorted(DOCS.rglob("*.md")))
+SAMPLED = tuple(page for page in _PAGES if "```console" in page.read_text(encoding="utf-8"))
 """Pages that show commands with what they print."""
 
 WIDTH = 118  # line width, in characters

@@ -1,8 +1,9 @@
 """Samples in documents: keep the output shown on each page up to date.
 
 A YAML or Python block whose first line is a comment with a file name defines that file. In a `console` block each line
-that begins with `$ ` is a command, followed by its output. It runs in a folder with the files defined above it. `make
-docs` rewrites the output, unless only values that vary from run to run differ, such as ids and the wall time.
+that begins with `$ ` is a command, followed by its output. It runs in a folder with the files defined above it, after
+the `splitbrain` lines of unmarked `sh` blocks above it. `make docs` rewrites the output, unless only values that vary
+from run to run differ, such as ids and the wall time. `tests/documents/test_pages.py` runs the other blocks.
 """
 
 import os
@@ -12,8 +13,14 @@ import subprocess
 import sys
 import tempfile
 from pathlib import Path
+from textwrap import dedent
+from typing import NamedTuple
 
 BLOCK = re.compile(r"^```(\w+)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
+_FENCED = re.compile(
+    r"^(?: *<!-- test: (?P<mark>skip|long)\b[^\n]*-->\n+)? *```(?P<language>\w*)[^\n]*\n(?P<text>.*?)^ *```$",
+    re.MULTILINE | re.DOTALL,
+)
 FILE_NAME = re.compile(r"# ([\w-]+\.(?:yaml|py))\n")
 PROMPT = "$ "
 COLUMNS = 100
@@ -21,17 +28,56 @@ CHANGING = re.compile(r"\b\d{8}-\d{6}\b|\bg?[0-9a-f]{8}\b|\b\d+\.\d+ s(?= \()|, 
 """Output that varies between runs: timestamps, ids, wall times, the commit, and trailing blanks."""
 
 
+class Block(NamedTuple):
+    """A fenced code block of a page."""
+
+    language: str
+    text: str
+    mark: str  # "skip" or "long" from the comment `<!-- test: MARK -->` before it, else ""
+    start: int  # offset of the text in the page
+    end: int
+
+    @property
+    def file_name(self) -> str | None:
+        """The file that the block defines, if any."""
+        named = FILE_NAME.match(self.text) if self.language in ("yaml", "python") else None
+        return named[1] if named else None
+
+    @property
+    def commands(self) -> list[str]:
+        """The command lines of a `sh` or `console` block, with continued lines joined."""
+        lines = [line.strip() for line in self.text.replace("\\\n", " ").splitlines()]
+        if self.language == "console":
+            return [line.removeprefix(PROMPT) for line in lines if line.startswith(PROMPT)]
+        return [line for line in lines if line and not line.startswith("#")] if self.language == "sh" else []
+
+
+def blocks_of(page: str) -> list[Block]:
+    """The fenced blocks of a page, in order."""
+    return [
+        Block(found["language"], dedent(found["text"]), found["mark"] or "", *found.span("text"))
+        for found in _FENCED.finditer(page)
+    ]
+
+
 def with_current_output(page: str) -> str:
     """The page with the current output of its commands."""
-    with tempfile.TemporaryDirectory() as folder:
-
-        def answered(block: re.Match[str]) -> str:
-            kind, text = block[1], block[2]
-            if kind in ("yaml", "python") and (name := FILE_NAME.match(text)):
-                (Path(folder) / name[1]).write_text(text)
-            return f"```{kind}\n{_with_output(text, Path(folder))}```" if kind == "console" else block[0]
-
-        return BLOCK.sub(answered, page)
+    blocks = blocks_of(page)
+    while blocks and blocks[-1].language != "console":
+        blocks.pop()
+    parts, copied = [], 0
+    with tempfile.TemporaryDirectory() as name:
+        folder = Path(name)
+        for block in blocks:
+            if block.file_name:
+                (folder / block.file_name).write_text(block.text)
+            elif block.language == "console":
+                parts += [page[copied : block.start], _with_output(block.text, folder)]
+                copied = block.end
+            elif not block.mark:  # a later console block may show what these commands store
+                for command in filter(re.compile("splitbrain ").match, block.commands):
+                    _stdout_of(command, folder)
+    return "".join(parts) + page[copied:]
 
 
 def _with_output(text: str, folder: Path) -> str:
@@ -47,7 +93,7 @@ def _with_output(text: str, folder: Path) -> str:
 
 def _stdout_of(command: str, folder: Path) -> str:
     """What a command `splitbrain ...` prints on standard output. Raises ValueError for any other."""
-    name, *words = shlex.split(command)
+    name, *words = shlex.split(command, comments=True)
     if name != "splitbrain":
         raise ValueError(f"a sample runs splitbrain, not {name}")
     inherited = {key: value for key, value in os.environ.items() if key != "SPLITBRAIN_STORE"}  # its path is printed
