@@ -17,6 +17,7 @@ from importlib import import_module
 
 import click
 
+from splitbrain.experiments.folding import folded, print_to_stderr, screen_width
 from splitbrain.experiments.run.collecting import SELDOM, own_process
 
 COMMANDS = {
@@ -136,7 +137,7 @@ def show_version(context: click.Context, _: click.Parameter, wanted: bool) -> No
     if wanted:
         from splitbrain.experiments.reference.version import version_text
 
-        click.echo(version_text())
+        click.echo(folded(version_text(), screen_width(sys.stdout)))
         context.exit()
 
 
@@ -175,7 +176,8 @@ def main() -> None:
     try:
         cli(standalone_mode=False)
     except click.ClickException as error:
-        error.show()
+        error.show(shown := io.StringIO())
+        print_to_stderr(shown.getvalue().rstrip())
         if "--json" in sys.argv:
             print(json.dumps({"error": error.format_message(), "problems": []}, indent=2))
         sys.exit(error.exit_code)

@@ -30,6 +30,7 @@ from splitbrain.experiments.cli.output import (
     resource_error,
     store_option,
 )
+from splitbrain.experiments.folding import print_to_stderr
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.store import StoreError
 from splitbrain.experiments.store.summary import Summary
@@ -105,7 +106,7 @@ def _write_course(rows: Sequence[JudgedRow], runs: Mapping[str, Runs], folder: P
         index = write_course(rows, {claim: stored(claim_runs) for claim, claim_runs in runs.items()}, folder)
     except OSError as error:
         raise BadRequest(f"{folder} can't be written: {error.strerror or error}") from error
-    click.echo(f"course: {index}", err=True)
+    print_to_stderr(f"course: {index}")
 
 
 def _selected(only: str | None) -> list[Claim]:

@@ -29,6 +29,7 @@ from splitbrain.experiments.cli.output import (
 )
 from splitbrain.experiments.counterexample.shrink import Progress as Shrinking
 from splitbrain.experiments.counterexample.shrink.shrinking import BUDGET_RUNS
+from splitbrain.experiments.folding import print_to_stderr
 from splitbrain.experiments.hunt.hunting import HuntResult, hunt, idle_in, read_target
 from splitbrain.experiments.hunt.search import MAX_JOBS, Effort, Progress
 from splitbrain.experiments.plurals import counted
@@ -80,7 +81,7 @@ def hunt_command(file: Path, store: Path, **options: Any) -> Answer:
     sets = overrides(Changes(sets=options["sets"]))
     target = read_target(file, sets=sets, mutant=options["mutant"])
     if (reason := idle_in(target)) is not None:
-        click.echo(f"--mutant {target.mutant}: {reason} (warning)", err=True)
+        print_to_stderr(f"--mutant {target.mutant}: {reason} (warning)")
     for problem in load_spec(file, sets).idle:
         warn(text(problem))
     effort = Effort(

@@ -13,6 +13,7 @@ from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.list_groups import groups_of, when
 from splitbrain.experiments.cli.output import Answer, answering, plain_table, store_option
+from splitbrain.experiments.folding import print_to_stderr
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plan import title_of
 from splitbrain.experiments.printable import one_line
@@ -101,7 +102,7 @@ def list_runs(what: str, *, sort: str | None, limit: int | None, store: Path, **
     all_entries = entries(store)
     problems = [entry.problem for entry in all_entries if entry.state == "unreadable"]
     for problem in problems:
-        click.echo(one_line(problem), err=True)
+        print_to_stderr(one_line(problem))
     left_out = {"left_out": problems} if problems else {}
     readable = [entry for entry in all_entries if entry.state != "unreadable"]
     matches = _sorted(list(_filtered(store, readable[::-1], filters)), sort)

@@ -20,6 +20,7 @@ from click.shell_completion import CompletionItem
 
 from splitbrain.cluster.failures import FabricError
 from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.folding import print_to_stderr, screen_width
 from splitbrain.experiments.printable import one_line, printable
 from splitbrain.experiments.spec import InvalidFile, Problem
 from splitbrain.experiments.spec.catalogue import experiment_file, names_of_experiments
@@ -115,7 +116,7 @@ def console(stream: Any) -> "Console":
     """A rich console that prints texts literally: no markup, no emoji, and colours only on a terminal."""
     from splitbrain.experiments.cli.plain_console import PlainConsole  # lazy: --json output needs no rich
 
-    width = None if stream.isatty() else int(os.environ.get("COLUMNS") or WIDTH)
+    width = None if stream.isatty() else screen_width(stream) or WIDTH
     return PlainConsole(file=stream, markup=False, emoji=False, highlight=False, width=width)
 
 
@@ -169,7 +170,7 @@ def refusal(messages: Sequence[str], *, problems: Sequence[Problem] = (), code: 
     """The answer for a command that failed. The messages are printed to standard error at once."""
     messages = [printable(message) for message in messages]
     for message in messages:
-        click.echo(message, err=True)
+        print_to_stderr(message)
     return Answer({"error": "\n".join(messages), "problems": msgspec.to_builtins(list(problems))}, _silent, code)
 
 
@@ -181,7 +182,7 @@ def text(problem: Problem) -> str:
 
 def warn(message: str) -> None:
     """Print a warning to standard error."""
-    click.echo(f"{printable(message)} (warning)", err=True)
+    print_to_stderr(f"{message} (warning)")
 
 
 def incomplete(answer: Answer, left_out: Sequence[str]) -> Answer:

@@ -9,6 +9,7 @@ from rich.console import Console
 
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.output import Answer, answering, store_option
+from splitbrain.experiments.folding import print_to_stderr
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.store import StoredRun
 from splitbrain.experiments.store.index import Entry, entry_of
@@ -73,7 +74,7 @@ def _confirm(runs: Sequence[Entry], summary: str) -> None:
     if not sys.stdin.isatty():
         raise BadRequest(f"this would remove {summary}; add --yes to do so, or --dry-run to see which")
     for run in runs[:SHOWN]:
-        click.echo(described(run), err=True)
+        print_to_stderr(described(run))
     if len(runs) > SHOWN:
-        click.echo(f"and {len(runs) - SHOWN} more", err=True)
+        print_to_stderr(f"and {len(runs) - SHOWN} more")
     click.confirm(f"remove {summary}?", abort=True, err=True)

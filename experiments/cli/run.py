@@ -28,6 +28,7 @@ from splitbrain.experiments.cli.output import (
     store_option,
     text,
 )
+from splitbrain.experiments.folding import print_to_stderr
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.repeatable import why_not_repeatable
 from splitbrain.experiments.run.batch import Batch, ends_batch, run_batch
@@ -85,7 +86,7 @@ def run(
     for number in (signal.SIGINT, signal.SIGTERM):  # even if the shell started us with interrupts ignored
         signal.signal(number, signal.default_int_handler)
     for warning in () if quiet else request.warnings:
-        click.echo(f"{text(warning)} (warning)", err=True)
+        print_to_stderr(f"{text(warning)} (warning)")
     group = new_group()
     finished = run_all(request, store, group=group, address=address, quiet=quiet, metrics_port=metrics_port)
     result = answer(finished, group, total=len(request.plans))
@@ -159,7 +160,7 @@ def _endpoint(port: int | None) -> "Iterator[Endpoint | None]":
     from splitbrain.experiments.exporters.scrape import Endpoint  # lazy: few runs serve their metrics
 
     with Endpoint(port) as endpoint:
-        click.echo(f"metrics: {endpoint.url}", err=True)
+        print_to_stderr(f"metrics: {endpoint.url}")
         yield endpoint
 
 
@@ -176,7 +177,7 @@ def answer(finished: list[Finished], group: str, *, total: int) -> Answer:
     code = OK if judgement.ok else NOT_OK
     failed = [done.summary.failed for done in finished if done.summary.failed is not None]
     if failed:
-        click.echo(f"the fabric failed: {failed[0]}", err=True)
+        print_to_stderr(f"the fabric failed: {failed[0]}")
         document["error"], code = failed[0], FABRIC_FAILED
     elif not is_complete:
         document["error"], code = "interrupted", INTERRUPTED

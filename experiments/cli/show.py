@@ -11,6 +11,7 @@ from rich.table import Table
 from splitbrain.actors.service_engine import FlowFailed
 from splitbrain.experiments.cli.output import Answer, answering, is_json_output, plain_table, store_option
 from splitbrain.experiments.cli.run_view import run_view
+from splitbrain.experiments.folding import print_to_stderr
 from splitbrain.experiments.plan.actors import event_types
 from splitbrain.experiments.report.caveats import of_missing_values
 from splitbrain.experiments.report.words import format_metric
@@ -82,7 +83,7 @@ def _effects(stored: StoredRun) -> Effects | None:
     except DamagedRun:
         raise
     except StoreError as error:
-        click.echo(str(error), err=True)
+        print_to_stderr(str(error))
         return None
 
 

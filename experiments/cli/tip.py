@@ -31,6 +31,7 @@ from splitbrain.experiments.cli.output import (
     refusal,
     store_option,
 )
+from splitbrain.experiments.folding import print_to_stderr
 from splitbrain.experiments.run.request import Changes, overrides
 from splitbrain.experiments.short_path import near
 from splitbrain.experiments.spec.load import read_extended
@@ -100,7 +101,7 @@ def tip(file: Path, store: Path, **options: Any) -> Answer:
     except FabricError as error:
         if outcome is None:  # else the simulator's result is still valid
             raise
-        click.echo(f"not confirmed, because the fabric failed: {error}", err=True)
+        print_to_stderr(f"not confirmed, because the fabric failed: {error}")
         code, failed = FABRIC_FAILED, {"error": str(error)}
     except KeyboardInterrupt:
         return refusal(["interrupted; the same command continues from here"], code=INTERRUPTED)
@@ -140,7 +141,7 @@ def _warn_of_overridden(tipping: TippingSearch, sets: Mapping[str, str]) -> None
     changes = [case.changes if case.variant else first | case.changes for case in tipping.cases]
     for path, text in sets.items():
         if all(str(changed.get(path, text)) != text for changed in changes):
-            click.echo(f"--set {path}={text} has no effect: the file's variants or its matrix set it again", err=True)
+            print_to_stderr(f"--set {path}={text} has no effect: the file's variants or its matrix set it again")
 
 
 def _commands(outcome: Outcome, file: Path, sets: Mapping[str, str]) -> dict[str, str]:

@@ -1,7 +1,6 @@
 """Loads the user's Python files from the copies in a stored run, and announces each before executing it."""
 
 import os
-import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
@@ -11,7 +10,7 @@ import msgspec
 from splitbrain.cluster.user_class import Source, announcing, text_in
 from splitbrain.cluster.user_modules import in_place_of_files, is_imported_from
 from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.printable import printable
+from splitbrain.experiments.folding import print_to_stderr
 from splitbrain.experiments.spec.catalogue import experiment_file
 from splitbrain.experiments.store import StoreError, find_run
 from splitbrain.experiments.store.description import PLAN
@@ -32,7 +31,7 @@ def folder_of(target: str | Path, store: Path) -> Path | None:
 
 def to_stderr(line: str) -> None:
     """Print a line that may hold text from a run's folder."""
-    print(printable(line), file=sys.stderr, flush=True)
+    print_to_stderr(line)
 
 
 @contextmanager
