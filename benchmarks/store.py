@@ -26,7 +26,7 @@ from splitbrain.experiments.store.index import INDEX, LOCK
 Progress = Callable[[object], None]
 ROOT = Path(__file__).parents[2]
 RUNS = 10_000
-OF_A_GROUP = 16
+OF_A_GROUP = 16  # runs per group
 TRIES = 5  # the best one counts, since other work on the machine only adds time
 
 EXPERIMENT = {
@@ -49,7 +49,7 @@ COMMANDS = {
 
 
 def figures(progress: Progress) -> dict[str, float]:
-    """The times of commands on a store of 10,000 runs, that of making its index, and that of an empty store.
+    """Time the commands on a store of 10,000 runs, and `list` without an index and on an empty store.
 
     On a busy machine CPU times are more reliable than wall times.
     """

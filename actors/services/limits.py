@@ -31,7 +31,7 @@ class TokenBucket:
 
     def __init__(self, rate: float, burst: int) -> None:
         self.token_ns = int(SECOND / rate)
-        self.room_ns = self.full_ns = self.token_ns * burst
+        self.room_ns = self.full_ns = self.token_ns * burst  # the bucket's capacity, and its current level
         self.since_ns = 0
 
     def allows(self, now_ns: int) -> bool:
@@ -126,9 +126,7 @@ class Limits:
     """The limits of all customers, each with its own count."""
 
     def __init__(self, settings: LimitSettings, share: float = 1.0) -> None:
-        """Args:
-        share: the part of the rate and the burst that is allowed here, if several servers divide them.
-        """
+        """`share` is this server's fraction of the rate and the burst, if several servers divide them."""
         self.algorithm = ALGORITHMS[settings.algorithm]
         self.rate = settings.rate * share
         self.burst = max(1, int(round(settings.burst * share, DIGITS)))

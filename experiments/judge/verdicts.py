@@ -41,9 +41,8 @@ def verdicts_of(
     """Checker -> its verdict.
 
     `linearizable of db` judges the calls of clients and other services to db. Without `of`, a checker of operations
-    judges the clients' calls to any service, and separately where no calls connect the services. A checker of events
-    judges each service separately, because two groups may elect a leader in the same term. The same goes for many
-    groups of one service.
+    judges the clients' calls to all services, but separates services that no calls connect. A checker of events judges
+    each service, and each group of a service, separately, because two of them may elect a leader in the same term.
 
     Args:
         views: what `by_service` gives for this run, if the caller has it already.
@@ -119,7 +118,7 @@ def _understood(checker: str, run: Recording) -> Recording:
 def _of_each(checker: str, views: Mapping[_Part, Recording]) -> Verdict:
     """One verdict on all services that the checker can judge: invalid if one is, else unknown if one is.
 
-    A part that had nothing to judge yet leaves the verdict to the others: see `_is_idle`.
+    Idle parts (see `_is_idle`) are ignored, unless all parts are idle.
     """
     judgeable = {name: view for name, view in views.items() if CHECKERS[checker].applies_to(view)}
     verdicts = {name: verdict_of(checker, view) for name, view in (judgeable or views).items()}

@@ -39,7 +39,7 @@ def run_plan(
 
     Args:
         address: of a running Ray cluster, for the Ray fabric; None starts one on this machine.
-        about: labels of the metrics that `watch` gets; None: it gets no metrics.
+        about: labels of the live metrics that are passed to `watch`; with None it gets no metrics.
         options: specific to a fabric, such as the simulator's `trace`.
 
     Raises: splitbrain.cluster.fabric.FabricError if the fabric failed.
@@ -121,7 +121,7 @@ def machine_of(plan: Plan) -> MachineModel | None:
 
 
 def fsync_ns_of(plan: Plan) -> int:
-    """How long a sync takes: as modelled, and on the simulator at least as long as on the machine that is named."""
+    """How long a sync takes: `cluster.fsync`, and on the simulator at least the time in `cluster.capacity`."""
     cluster = plan.cluster
     is_virtual = not FABRIC_TABLE[plan.fabric].is_real_time
     real_ns = cluster.capacity.fsync_ns if cluster.capacity is not None and is_virtual else 0

@@ -24,7 +24,7 @@ class Case(NamedTuple):
     variant: str | None
     changes: dict[str, Any]  # dotted path -> value as written; {}: none
     is_single: bool  # whether it is one change away from the first case
-    tree: Tree  # the file of one run, except for the seed
+    tree: Tree  # the experiment file with the changes applied
 
 
 def cases_of(tree: Tree, path: Path, sets: Mapping[str, str], *, combined: bool = False) -> list[Case]:

@@ -1,6 +1,6 @@
 """The format of transfers between accounts at several services, as all services of this package take them.
 
-A transfer is `((account, change), ...)`. The account `east/k1` is at the service `east`.
+A transfer is `((account, amount), ...)`. The account `east/k1` is at the service `east`.
 """
 
 from typing import Any, TypeAlias

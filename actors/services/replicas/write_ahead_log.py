@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from splitbrain.actors.message import Message, Value
 
-NOBODY = -1
+NOBODY = -1  # the process of a no-op entry
 TERM = attrgetter("term")
 
 
@@ -62,7 +62,7 @@ class WriteAheadLog:
         return self.entries[position - 1].term if position else 0
 
     def until(self, term: int) -> int:
-        """The position up to which no entry is of a later term."""
+        """The position of the last entry of `term` or an earlier term; 0 if there is none."""
         return bisect_right(self.entries, term, key=TERM)
 
     def has(self, position: int, term: int) -> bool:

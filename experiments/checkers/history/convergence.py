@@ -13,7 +13,7 @@ from splitbrain.experiments.recording.final_phase import final_reads
 from splitbrain.experiments.recording.long_history import by_key
 
 READS = (*functions.READS, "r")
-WITHIN_NS = 10_000_000_000  # after the last write and the last fault: until then replicas may differ
+WITHIN_NS = 10_000_000_000  # how long replicas may differ after the last write and the last fault
 
 Read: TypeAlias = tuple[int, Operation]
 """(index in the history, operation)"""

@@ -35,10 +35,10 @@ from splitbrain.experiments.checkers.verdict import Verdict, first_in_reason
 from splitbrain.experiments.checkers.violation import OperationRef, Violation
 
 TIMEOUT_S = 60.0
-CONFIGURATIONS = 2_000_000  # per key; about 250 bytes each
+CONFIGURATIONS = 2_000_000  # the most search states held for one key; about 250 bytes each
 ANOMALIES_LISTED = 10
-EXPLAINING_S = 10.0  # to find a key's shortest failing prefix; at most the time left for judging
-SOON_S = 0.1
+EXPLAINING_S = 10.0  # time limit for finding a key's shortest failing prefix, if the check has that much left
+SOON_S = 0.1  # the least time for that, even after the deadline
 SEARCH = "Wing-Gong search with Lowe's memoisation, just in time, key by key"
 ZONES = "zones of unique writes (Gibbons and Korach)"
 NOTHING_TESTED = "no operation has an answer that depends on the state, as a read has, so nothing was tested"
@@ -258,7 +258,7 @@ def verdict_of_parts(parts: Sequence[Part], bound_ns: int) -> Verdict:
 
 
 def _method(zoned: int, searched: int) -> str:
-    """Which algorithm ran; on how many keys, where both did."""
+    """The name of the algorithm that ran. If both ran, each with its number of keys."""
     if zoned and searched:
         return f"{ZONES} on {zoned} keys, {SEARCH} on {searched}"
     return ZONES if zoned else SEARCH

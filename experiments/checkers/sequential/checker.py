@@ -24,7 +24,7 @@ from splitbrain.experiments.checkers.sequential.steps import Step, Steps
 from splitbrain.experiments.checkers.verdict import Verdict
 
 SEARCH = "search for one order of all keys, with learning"
-FIRST_S = 1.0  # for the search, before linearizability is tried
+FIRST_S = 1.0  # how long the search runs before linearizability is tried
 SHOWN = 16  # most operations in an explanation
 
 
@@ -78,7 +78,10 @@ def _decided(steps: Steps, history: Sequence[Operation], deadline_s: float) -> F
 
 
 def _without_ties(history: Sequence[Operation]) -> list[Operation]:
-    """The history with ranks as times. Where intervals touch, the orders of two keys could contradict a process's."""
+    """The history with each time replaced by its rank, so that no two intervals touch.
+
+    Touching intervals count as concurrent, so the orders found for two keys could contradict the order of a process.
+    """
     ends = [(operation.invoke_ns, index, 0) for index, operation in enumerate(history)]
     ends += [
         (operation.return_ns, index, 1) for index, operation in enumerate(history) if operation.return_ns is not None

@@ -38,7 +38,7 @@ class Quantity(NamedTuple):
 
     @property
     def cost(self) -> tuple[bool, int, Fraction]:
-        """Sort key for how hard it is to read: fractions of a millisecond first, then digits, then size."""
+        """Sort key; lower is easier to read. Fractions of a millisecond weigh most, then digits, then size."""
         fine = self.is_time and self.number % MS != 0
         return fine, digits(self.number), abs(self.number)
 
@@ -92,7 +92,7 @@ def _simpler_ranges(least: str, most: str) -> Iterator[str]:
 
 
 def _candidates(number: Fraction, *, whole: bool) -> Iterator[Fraction]:
-    """Smaller by a half, a quarter, an eighth; then rounded to one digit, to two, ... down and up."""
+    """The number reduced by a half, a quarter and an eighth; then rounded down and up to ever more digits."""
     for share in (Fraction(1, 2), Fraction(3, 4), Fraction(7, 8)):
         for count in (1, 2):
             yield _whole(rounded(number * share, count, math.floor), whole)
