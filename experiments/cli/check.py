@@ -156,8 +156,6 @@ def _view(out: Console, target: str, document: dict[str, Any], verdict: Verdict,
     out.print(f"{target}: {document['model']} ", word(verdict.valid), sep="", soft_wrap=True)
     keys = "1 key" if document["keys"] == 1 else f"{document['keys']:,} keys"
     out.print(f"{document['ops']:,} operations, {keys}, {document['wall_s']:.2f} s", soft_wrap=True)
-    if document["method"]:
-        out.print(document["method"], soft_wrap=True)
     left_out = notes_of(skipped)
     if left_out:
         out.print(f"{left_out['skipped']:,} lines left out; the first: {skipped[0].at(target)}", soft_wrap=True)
@@ -224,10 +222,10 @@ def _judge_run(run: str, store: Path, within_ns: int | None, *, trust: bool) -> 
     judged = judge_stored(stored, within_ns)
 
     def view(out: Console) -> None:
-        state = "" if stored.state == "complete" else f" ({stored.state}: what was recorded is judged)"
+        state = "" if stored.state == "complete" else f" ({stored.state}: only what was recorded is checked)"
         out.print(f"{stored.plan.experiment}  run {stored.origin.run}{state}", soft_wrap=True)
         out.print()
-        out.print(verdicts_table(judged.verdicts, judged.expect, judged.metrics))
+        out.print(verdicts_table(judged.verdicts, judged.expect, judged.metrics, ok=judged.ok))
         for note in judged.notes:
             out.print(f"note: {note}", soft_wrap=True)
         out.print()

@@ -22,11 +22,11 @@ from splitbrain.experiments.cli.run_view import (
     print_staleness,
     replay_of,
     verdicts_table,
-    word,
 )
 from splitbrain.experiments.plan import point_name
 from splitbrain.experiments.plan.plan import last_word
 from splitbrain.experiments.plan.repeatable import is_repeatable
+from splitbrain.experiments.report.check_results import PASSED, check_results
 from splitbrain.experiments.report.surfaces import surfaces
 from splitbrain.experiments.report.words import all_broken, broken_lines, format_metric, metrics_named
 from splitbrain.experiments.run.execute import Finished
@@ -45,9 +45,9 @@ def print_group(out: Console, done: Sequence[Finished], group: str, together: Gr
     group_view(out, done, expected=together.expected)
     print_claims(out, together.claims)
     ok_count = sum(run.summary.ok for run in done)
-    group_note = "" if together.ok or ok_count < total else ", but not together"
+    group_note = "" if together.ok or ok_count < total else ", but an expectation of the whole group is not met"
     valid = [name for name in done[0].summary.verdicts if all(_is_valid(run, name) for run in done)] if done else []
-    checks = f"; valid in all: {', '.join(valid)}" if valid else ""
+    checks = f"; passed in all: {', '.join(valid)}" if valid else ""
     out.print(f"{ok_count} of {total} runs ok{_interrupted(done)}{group_note}{checks}", soft_wrap=True)
     print_broken_of(out, done, group)
 
@@ -101,7 +101,7 @@ def _outcomes(done: Sequence[Finished]) -> TextTable:
     rows = [(name, runs, broken_lines([run.summary for run in runs])) for name, runs in columns.items()]
     if len(rows) > BROKEN_SHOWN:
         rows.sort(key=lambda row: not row[2])  # if rows must be left out, drop the ok ones first
-    table = plain_table("variant", "runs ok", "what broke")
+    table = plain_table("variant", "runs ok", "checks that did not pass")
     for name, runs, broken in rows[:BROKEN_SHOWN]:
         ok_count = sum(run.summary.ok for run in runs)
         style = RED if ok_count < len(runs) else YELLOW if broken else GREEN
@@ -138,7 +138,7 @@ def _print_surfaces(out: Console, done: Sequence[Finished]) -> None:
         out.print(table)
         if surface.figures:
             lines = " and ".join(str(format_metric(surface.metric, claimed)) for claimed in surface.figures)
-            out.print(f"a star for each figure of the text that it reaches: {lines}", soft_wrap=True, highlight=False)
+            out.print(f"a star for each claimed value that it reaches: {lines}", soft_wrap=True, highlight=False)
         out.print()
 
 
@@ -151,14 +151,14 @@ def side_by_side(done: Sequence[Finished]) -> dict[str, list[Finished]]:
 
 
 def _runs(done: Sequence[Finished]) -> TextTable:
-    """A row for each run, with those of its checks that are not valid."""
-    not_valid = [_not_valid(run) for run in done]
-    last = ("not valid",) if any(not_valid) else ()
-    table = plain_table("run", "variant", "fabric", "seed", "", "available", "uptime", "p50 ms", "p99 ms", *last)
+    """A row for each run, with those of its checks that did not pass."""
+    not_passed = [_not_passed(run) for run in done]
+    last = ("checks",) if any(not_passed) else ()
+    table = plain_table("run", "variant", "fabric", "seed", "", "answered", "uptime", "p50 ms", "p99 ms", *last)
     table.columns[4].no_wrap = True
     for column in table.columns[5:9]:
         column.justify, column.no_wrap = "right", True
-    for run, checks in list(zip(done, not_valid, strict=True))[:RUNS_SHOWN]:
+    for run, checks in list(zip(done, not_passed, strict=True))[:RUNS_SHOWN]:
         summary, metrics = run.summary, run.summary.metrics
         cells = (cell(name, metrics.get(name)) for name in SHOWN)
         identity = (summary.run, point_name(run.plan), summary.fabric, str(summary.seed), ended(summary))
@@ -168,10 +168,10 @@ def _runs(done: Sequence[Finished]) -> TextTable:
     return table
 
 
-def _not_valid(run: Finished) -> str:
-    """The checks of a run that are invalid or unknown."""
-    verdicts = run.summary.verdicts.items()
-    return ", ".join(f"{name} {word(verdict.valid).plain}" for name, verdict in verdicts if verdict.valid is not True)
+def _not_passed(run: Finished) -> str:
+    """The checks of a run that did not simply pass."""
+    results = check_results(run.summary.verdicts, run.summary.expect, ok=run.summary.ok)
+    return ", ".join(f"{name} {result}" for name, result, _ in results if result != PASSED)
 
 
 def _columns(columns: Mapping[str, Sequence[Finished]], metrics: Sequence[str]) -> TextTable:

@@ -75,7 +75,7 @@ def hunt_command(file: Path, store: Path, **options: Any) -> Answer:
 
     Each seed picks values for what the file leaves open: faults, their times, strengths and targets, and the settings
     under `hunt: vary`. A file without `chaos:` gets the mix `standard`. Each finding is saved as a file that reproduces
-    it. Exits 1 if something was found, 2 if no run could be judged, 3 if nothing was found and runs were lost.
+    it. Exits 1 if something was found, 2 if no run could be checked, 3 if nothing was found and runs were lost.
     """
     use_kept_code(file, store)
     sets = overrides(Changes(sets=options["sets"]))
@@ -108,7 +108,7 @@ def hunt_command(file: Path, store: Path, **options: Any) -> Answer:
         raise BadRequest(f"no run could be made of this file: {outcome.lost[0].lost}")
     if not (outcome.judged or outcome.found or outcome.accused or outcome.interrupted):
         why = "; ".join(f"{name}: {reason}" for name, reason in outcome.never_judged.items())
-        raise BadRequest(f"no run of this file could be judged: {why or 'each took too many steps; lower the load'}")
+        raise BadRequest(f"no run of this file could be checked: {why or 'each took too many steps; lower the load'}")
     code = NOT_OK if outcome.found or outcome.accused else FABRIC_FAILED if outcome.lost else OK
     return Answer(_document(outcome), lambda out: _view(out, outcome), INTERRUPTED if outcome.interrupted else code)
 
@@ -158,10 +158,10 @@ def _view(out: Console, outcome: HuntResult) -> None:
     status = "interrupted; --resume continues" if outcome.interrupted else f"{len(outcome.found)} found"
     status += f", {len(outcome.lost):,} lost" if outcome.lost else ""
     runs, faults = counted(outcome.runs, "run"), counted(outcome.faults, "fault")
-    out.print(f"{runs}, {outcome.runs_s:.1f} a second, {faults}: {status}")
+    out.print(f"{runs}, {outcome.runs_s:.1f} runs/s, {faults}: {status}")
     for finding in outcome.found[:SHOWN]:
         out.print()
-        out.print(f"seed {finding.seed}, run {finding.runs:,}: {finding.violation} is violated", soft_wrap=True)
+        out.print(f"seed {finding.seed}, run {finding.runs:,}: {finding.violation} failed", soft_wrap=True)
         out.print(f"  {finding.reason}", soft_wrap=True)
         before, tried = counted(finding.faults_before, "fault"), counted(finding.shrink_runs, "run")
         shrunk = f"shrunk from {before} to {finding.faults_after} in {tried}"
@@ -177,15 +177,17 @@ def _view(out: Console, outcome: HuntResult) -> None:
         )
     for accused in outcome.accused[:SHOWN]:
         names = ", ".join(accused.right_violated)
-        out.print(f"THE CORRECT CODE FAILS TOO: seed {accused.seed} breaks {names} without the mutant", soft_wrap=True)
+        out.print(
+            f"THE CORRECT CODE FAILS TOO: with seed {accused.seed}, {names} failed without the mutant", soft_wrap=True
+        )
     if outcome.cut_off:
         seeds = ", ".join(map(str, outcome.cut_off[:SHOWN])) + (", ..." if len(outcome.cut_off) > SHOWN else "")
         cut_off = counted(len(outcome.cut_off), "run")
-        out.print(f"not judged: {cut_off} took too many steps (seeds {seeds})", soft_wrap=True)
+        out.print(f"not checked: {cut_off} took too many steps (seeds {seeds})", soft_wrap=True)
     for lost in outcome.lost[:SHOWN]:
         out.print(f"lost: seed {lost.seed}: {lost.lost}", soft_wrap=True)
     for name, reason in outcome.never_judged.items():
-        out.print(f"never judged: {name} was unknown in every run; in the first: {reason}", soft_wrap=True)
+        out.print(f"never checked: {name} was unknown in every run; in the first: {reason}", soft_wrap=True)
     for note in outcome.notes:
         out.print(f"note: {note}", soft_wrap=True)
     for line in () if outcome.found else outcome.never_seen:  # of no interest once something was found

@@ -83,7 +83,7 @@ class LiveView:
             curve = sparkline(list(values)[-max(1, width - 2 * LABEL - 1) :], bars)
             lines.append(Text(f"{label:<{LABEL}}{latest:>{LABEL}} {curve}", no_wrap=True, overflow="crop"))
         leads = f"; {led}" if (led := leader_words(progress)) else ""
-        counts = f"{progress.answered:,} answered, {progress.failed:,} not{leads}"
+        counts = f"{progress.answered:,} answered, {progress.failed:,} unanswered{leads}"
         return [*lines, Text(counts, no_wrap=True, overflow="ellipsis")]
 
     def _cluster(self, scene: ClusterSnapshot, width: int, room: int) -> RenderableType:
@@ -101,7 +101,7 @@ class LiveView:
 
     def _nodes(self, scene: ClusterSnapshot, rows: int, width: int) -> RenderableType:
         table = Table(
-            "node", "state", "role", "term", "region", "under", box=None, padding=(0, 2, 0, 0), pad_edge=False
+            "node", "state", "role", "term", "region", "faults", box=None, padding=(0, 2, 0, 0), pad_edge=False
         )
         total = sum(scene.states.values())
         shown = scene.nodes if total <= rows else _first(scene.nodes, rows - 1)
@@ -136,7 +136,7 @@ class LiveView:
         if isinstance(scene, ClusterSnapshot):
             for fault in scene.faults[:3]:
                 lasted_s = (progress.now_ns - fault.injected_ns) / SECOND
-                lines.append(Text(f"at work: {fault.words}, for {lasted_s:.1f} s so far", style="red"))
+                lines.append(Text(f"active:  {fault.words}, for {lasted_s:.1f} s so far", style="red"))
             if len(scene.faults) > 3:
                 lines.append(Text(f"         and {len(scene.faults) - 3} more", style="red"))
         upcoming = next((bar for bar in self._bars if bar.start_ns > progress.now_ns), None)

@@ -18,9 +18,9 @@ def marks_in(target: str) -> Marks | None:
 def counterexample_again(marks: Marks, trial: Trial) -> Answer:
     """Whether a counterexample still fails, and whether it is the same run."""
     same, fails = trial.digest == marks.digest, marks.violation in trial.violated
-    lines = [f"{name} is violated: {reason}" for name, reason in sorted(trial.reasons.items())]
+    lines = [f"{name} failed: {reason}" for name, reason in sorted(trial.reasons.items())]
     if not fails:
-        lines.append(f"{marks.violation} is not violated any more")
+        lines.append(f"{marks.violation} no longer fails")
     run = f"{trial.messages:,} messages, digest {trial.digest}"
     if same:
         lines.append(f"{run}: the same run")

@@ -130,6 +130,6 @@ def same_flight(loop: FlightLoop) -> Answer:
                 f"{loop.compared[node]:,} outputs as recorded{failed}",
                 soft_wrap=True,
             )
-        out.print("the same run: the pure core did what the nodes did on Ray")
+        out.print("the same run: with the recorded inputs, every node did what it did on Ray")
 
     return Answer({"same": True, "nodes": nodes}, view, OK)

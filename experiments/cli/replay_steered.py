@@ -58,16 +58,16 @@ def steered_again(plan: Plan, asked: SteerOptions, *, looks: bool) -> Answer:
 
 def answer(plan: Plan, steering: Steering) -> Answer:
     """Whether the order could be kept on real sockets, and the verdicts on the run."""
-    lines = [f"{name} is violated: {reason}" for name, reason in sorted(steering.violated.items())]
+    lines = [f"{name} failed: {reason}" for name, reason in sorted(steering.violated.items())]
     if not lines:
-        checks = ", ".join((*plan.check, *plan.expect)) or "nothing was asked"
-        lines.append(f"nothing is violated on the Ray fabric ({checks})")
+        checks = ", ".join((*plan.check, *plan.expect)) or "the file has no checks"
+        lines.append(f"no check failed on Ray ({checks})")
     if steering.failed:
         lines.append(f"on the simulator a node's code fails, and the order ends just before that: {steering.failed}")
     lines.append(
         f"the order was kept in {steering.kept:,} of {steering.turns:,} steps ({steering.share_kept:.1%}), on "
-        f"{steering.hosts} processes; of {steering.messages:,} messages that were handed to nodes {steering.alike:,} "
-        "were the simulator's to the byte"
+        f"{steering.hosts} processes; {steering.alike:,} of {steering.messages:,} delivered messages "
+        "were identical to the simulator's"
     )
     lines += [f"not kept: {missed}" for missed in steering.missed[:SHOWN]]
     if len(steering.missed) > SHOWN:

@@ -23,13 +23,22 @@ from splitbrain.experiments.plan.actors import topology_of
 from splitbrain.experiments.plan.repeatable import is_repeatable
 from splitbrain.experiments.recording.fault_details import plain_detail
 from splitbrain.experiments.report import caveats
+from splitbrain.experiments.report.check_results import (
+    EXPECTED_FAILURE,
+    PASSED,
+    UNKNOWN,
+    check_results,
+    other_expectations,
+    result_word,
+)
 from splitbrain.experiments.report.claim_words import measured_text, notes, statement_text, subject_text, verdict_text
-from splitbrain.experiments.report.words import judged_by, recovery_text, seconds, what_broke
+from splitbrain.experiments.report.words import NOTICED_OUTAGE_MS, all_broken, judged_by, recovery_text, seconds
 from splitbrain.experiments.short_path import near
 from splitbrain.experiments.store import Expected, Summary
 from splitbrain.experiments.store.summary import Effects
 
 GREEN, RED, YELLOW = "green", "red", "yellow"
+RESULT_STYLES = {PASSED: GREEN, EXPECTED_FAILURE: YELLOW, UNKNOWN: YELLOW}  # the others are red
 SHOWN_REASONS = 3
 USUALLY_MISSING = ("write_skews",)  # missing in any run with appends or blind writes; only `show` explains it
 OPERATION_COLUMNS = {
@@ -40,9 +49,9 @@ OPERATION_COLUMNS = {
     "unsent": "unsent",  # shown only if there are any; they count against availability too
     "p50 ms": "latency_p50_ms",
     "p99 ms": "latency_p99_ms",
-    "avail": "availability",
+    "answered": "availability",
     "uptime": "uptime",
-    "outage ms": "longest_outage_ms",
+    "max outage ms": "longest_outage_ms",
 }
 
 
@@ -58,6 +67,8 @@ def run_view(out: Console, path: Path, plan: Plan, summary: Summary, *, brief: b
         out.print(operations_table(plan, summary.metrics))
         if left_out := caveats.of_latencies(summary.metrics, summary.effects):
             out.print(left_out, soft_wrap=True)
+        if _hides_regional_outage(summary.metrics):
+            out.print("the outage of all counts only the time in which no region got an answer", soft_wrap=True)
         if (services := services_table(plan, summary.metrics, cell)) is not None:
             out.print()
             out.print(services)
@@ -74,10 +85,16 @@ def run_view(out: Console, path: Path, plan: Plan, summary: Summary, *, brief: b
         out.print(f"note: {note}", soft_wrap=True)
     if summary.verdicts or summary.expect:
         out.print()
-        out.print(verdicts_table(summary.verdicts, summary.expect, summary.metrics))
+        out.print(verdicts_table(summary.verdicts, summary.expect, summary.metrics, ok=summary.ok))
     out.print()
     if not print_broken(out, path, summary, fabric=plan.fabric, repeats=is_repeatable(plan)):
         out.print(look_at(path), soft_wrap=True)
+
+
+def _hides_regional_outage(metrics: Mapping[str, float]) -> bool:
+    """Whether one region's outage was much longer than that of all clients together."""
+    regional_ms = (value for name, value in metrics.items() if name.startswith("longest_outage_ms[region="))
+    return max(regional_ms, default=0) > metrics.get("longest_outage_ms", 0) + NOTICED_OUTAGE_MS
 
 
 def _missing_values(summary: Summary) -> list[str]:
@@ -109,13 +126,15 @@ def print_claims(out: Console, claims: Sequence[JudgedClaim]) -> None:
 def print_broken(
     out: Console, path: Path, judged: Summary | Judged, *, fabric: str = SIMULATOR, repeats: bool = True
 ) -> bool:
-    """Print three lines on what broke: the failure, the command that repeats the run, the one that opens its page.
+    """Print which checks did not pass, the command that repeats the run, and the one that opens its page.
 
-    Returns: False if nothing broke, and nothing was printed.
+    Returns: False if all passed, and nothing was printed.
     """
-    broken = what_broke(judged)
+    broken = all_broken(judged)
     if broken:
-        out.print(Text(f"broke:  {broken}", style=YELLOW if judged.ok else RED), soft_wrap=True)
+        label, style = ("ok:    ", GREEN) if judged.ok else ("NOT OK:", RED)
+        results = "; ".join(failure.headline for failure in broken)
+        out.print(Text(f"{label} {results}", style=style), soft_wrap=True)
         out.print(replay_of(path, fabric=fabric, repeats=repeats), soft_wrap=True)
         out.print(look_at(path), soft_wrap=True)
     return bool(broken)
@@ -151,7 +170,7 @@ def print_models(out: Console, systems: Mapping[str, Sequence[Mapping[str, Verdi
     if rows:
         table = plain_table("model", *systems)
         for model, outcomes in rows:
-            table.add_row(model, *({True: "kept", False: "ruled out", None: "open"}[outcome] for outcome in outcomes))
+            table.add_row(model, *(result_word(outcome) for outcome in outcomes))
         out.print(table)
         out.print()
 
@@ -174,9 +193,9 @@ def operations_table(plan: Plan, metrics: Mapping[str, float]) -> Table:
 
 def faults_table(effects: Effects) -> Table:
     """A table of the injected faults, with the time until operations succeeded again for good."""
-    table = plain_table("fault", "hit", "at", "for", "recovery", "messages hit", "unanswered", right=2)
+    table = plain_table("fault", "hit", "at", "for", "recovered after", "messages hit", "ops unanswered", right=2)
     for fault in effects.faults:
-        lasted = "open" if fault.healed_ns is None else seconds(fault.healed_ns - fault.injected_ns)
+        lasted = "not healed" if fault.healed_ns is None else seconds(fault.healed_ns - fault.injected_ns)
         cells = (lasted, recovery_text(fault), f"{fault.messages:,}", f"{fault.operations:,}")
         hit = with_ranges(plain_detail(fault.fault, fault.detail))
         table.add_row(fault.fault, hit, seconds(fault.injected_ns), *cells)
@@ -186,20 +205,19 @@ def faults_table(effects: Effects) -> Table:
 
 
 def verdicts_table(
-    verdicts: dict[str, Verdict], expected: Sequence[Expected], metrics: Mapping[str, float | None]
+    verdicts: dict[str, Verdict], expected: Sequence[Expected], metrics: Mapping[str, float | None], *, ok: bool = False
 ) -> Table:
     """The results of checkers and expectations, for a run with these metrics; a group has none."""
-    table = plain_table("judged", "", "because")
-    for name, verdict in verdicts.items():
-        reason = verdict.reason or f"{verdict.checked:,} checked{f' by {verdict.method}' if verdict.method else ''}"
-        table.add_row(name, word(verdict.valid), reason)
-    for line in expected:
+    table = plain_table("check", "result", "details")
+    for name, result, details in check_results(verdicts, expected, ok=ok):
+        table.add_row(name, Text(result, style=RESULT_STYLES.get(result, RED)), details)
+    for line in other_expectations(verdicts, expected):
         because = "; ".join((judged_by(line, metrics), *caveats.caveats(line.text, metrics)))
-        table.add_row(line.text, word(line.holds, yes="holds", no="violated"), because)
+        table.add_row(line.text, word(line.holds), because)
     return table
 
 
-def word(value: bool | str, *, yes: str = "valid", no: str = "invalid") -> Text:
+def word(value: bool | str, *, yes: str = "passed", no: str = "failed") -> Text:
     """A verdict in one coloured word."""
     if value is True:
         return Text(yes, style=GREEN)
@@ -209,7 +227,7 @@ def word(value: bool | str, *, yes: str = "valid", no: str = "invalid") -> Text:
 def ended(summary: Summary) -> Text:
     """Whether a run is ok, or why it ended early."""
     if summary.failed is not None or summary.interrupted:
-        return Text("failed" if summary.failed is not None else "interrupted", style=RED)
+        return Text("fabric failed" if summary.failed is not None else "interrupted", style=RED)
     small = " (machine too small)" if summary.too_small else ""
     return Text(f"ok{small}", style=GREEN) if summary.ok else Text(f"NOT OK{small}", style=RED)
 

@@ -60,8 +60,8 @@ def _run(stored: StoredRun, *, labels: bool) -> Answer:
             if line:
                 out.print(line, soft_wrap=True)
         if summary is None:
-            out.print(f"{stored.plan.experiment}  run {stored.origin.run}: {stored.state}; it has not been judged")
-            out.print(f"judge:  splitbrain check {stored.origin.run}")
+            out.print(f"{stored.plan.experiment}  run {stored.origin.run}: {stored.state}; it has not been checked")
+            out.print(f"check:  splitbrain check {stored.origin.run}")
             return
         run_view(out, stored.path, stored.plan, summary, brief=False)
         out.print(_metrics(summary.metrics, labels))

@@ -28,7 +28,7 @@ def show_group(name: str, runs: Sequence[StoredRun]) -> Answer:
     def view(out: Console) -> None:
         for run in runs:
             if run.summary is None:
-                out.print(f"run {run.origin.run} is {run.state}; it has not been judged")
+                out.print(f"run {run.origin.run} is {run.state}; it has not been checked")
         print_group(out, done, name, judgement, total=len(runs))
         for line in lost:
             out.print(f"lost: {line}", soft_wrap=True)

@@ -35,7 +35,7 @@ def why(target: str, store: Path) -> Answer:
         raise BadRequest(f"{reason}, so two runs differ by chance too; use `splitbrain compare` on many runs of each")
     if (fabric := fabric_of(target, store)) != SIMULATOR:
         title = FABRIC_TABLE[fabric].title
-        warn(f"{target} ran on {title}: these runs of its plan are simulated, so figures and verdicts may differ")
+        warn(f"{target} ran on {title}: these runs of its plan are simulated, so metrics and results may differ")
     stderr = console(sys.stderr)
     attribution = find_why(plan, lambda line: stderr.print(f"running {line}"))
 

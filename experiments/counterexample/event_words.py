@@ -12,6 +12,7 @@ from splitbrain.actors.message import NodeId
 from splitbrain.actors.state.configuration import Configuration
 from splitbrain.cluster.journal import DiskFailed, InvariantBroken, NodePaused, NodeResumed, NodeStarted, NodeStopped
 from splitbrain.cluster.named import who_is
+from splitbrain.experiments.checkers.internal.invariants import after_what
 from splitbrain.experiments.checkers.internal.raft_replay import entry_named
 from splitbrain.experiments.counterexample.focus import Focus
 from splitbrain.experiments.counterexample.message_capture import CapturedMessage, voters
@@ -66,8 +67,8 @@ class EventDescriber:
             case DiskFailed():
                 return FIRST, f"{who} stops because its disk failed: {event.reason}"
             case InvariantBroken():
-                after = f" after handling {event.after}" if event.after else ""
-                return NAMED, f'{self.standing(one.node)} violates the invariant "{event.invariant}"{after}'
+                after = f" ({after_what(event)})" if event.after else ""
+                return NAMED, f"assertion failed on {self.standing(one.node)}: {event.invariant}{after}"
             case LogChanged():
                 return self._log(one.node, who, event)
             case Compacted():

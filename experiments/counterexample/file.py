@@ -85,7 +85,7 @@ def head_of(shrunk: Shrunk, path: Path, found: str) -> Iterator[str]:
     """The header's lines: the violation, the events that led to it, the faults it needs, and how to replay it."""
     document = shrunk.document
     exact = f" ({shrunk.like[0]})" if shrunk.like else ""
-    yield f"What goes wrong: {shrunk.violation}{exact} is violated."
+    yield f"What goes wrong: {shrunk.violation}{exact} failed."
     for part in shrunk.reason.split("; "):
         yield from textwrap.wrap(part, WIDTH - 4, initial_indent="  ", subsequent_indent="    ")
     if shrunk.violation != "invariants" and (rule := rule_of(shrunk.violation)):  # an invariant states its own rule

@@ -102,7 +102,7 @@ def resolve_document(document: Mapping[str, Any], *, violation: str) -> Resolved
     explicit = explicit_document(document)
     if violation in try_document(explicit, with_digest=False).violated:
         return Resolved(explicit, True, "")
-    note = f"with its faults at fixed times and on fixed nodes it no longer violates {violation}"
+    note = f"with its faults at fixed times and on fixed nodes {violation} no longer fails"
     return Resolved(copy.deepcopy(dict(document)), False, note)
 
 

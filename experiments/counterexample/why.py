@@ -128,7 +128,7 @@ def _removed(step: Step, name: str, baseline: Summary, rest: Summary) -> Removed
         for metric in REPORTED_METRICS
         if _worse(metric, baseline.metrics.get(metric), rest.metrics.get(metric))
     }
-    caused = [f"{failure} fails with this fault and holds without it" for failure in violations]
+    caused = [f"{failure} fails with this fault and passes without it" for failure in violations]
     caused += [
         f"{metric}: {format_metric(metric, both['with'])} with this fault, "
         f"{format_metric(metric, both['without'])} without it"

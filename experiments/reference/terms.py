@@ -64,6 +64,9 @@ TERMS: dict[str, str] = {
     ),
     "valid": "A checker's verdict: this run keeps the guarantee. Another seed or fault may still break it.",
     "invalid": "A checker's verdict: this run breaks the guarantee. The reason names the evidence.",
+    "passed": "The check found no violation in this run, or the expectation is true. Files and JSON say `valid`.",
+    "failed-as-expected": "The check found a violation, and the file's `expect` says that it should. The run stays ok.",
+    "passed-unexpectedly": "The file expects the check to fail, but it found no violation. The run is not ok.",
     "holds": "The expectation is true of this run, or the measurement agrees with the claim.",
     "violated": "The expectation is false for this run, or a checker found the run invalid.",
     "disagrees": "The measurement contradicts a text's claim. The experiment's file gives the reason.",
@@ -104,7 +107,23 @@ TERMS: dict[str, str] = {
         "Operations that were never sent: all clients were busy until the time-out had passed. More clients or a "
         "lower rate would help."
     ),
-    "failed": "Operations that were answered with an error. They were certainly not done.",
+    "failed": (
+        "Of operations: they were answered with an error, and were certainly not done. Of a check: it found a "
+        "violation, for which files and JSON say `invalid`."
+    ),
+    "answered": (
+        "The share of operations that got an answer in time: the metric `availability`. It counts operations, while "
+        "`uptime` counts time."
+    ),
+    "max-outage": (
+        "The longest time in which these clients waited and none of them got an answer, whatever the cause: the "
+        "metric `longest_outage_ms`. That of `all` is short if any region was still served."
+    ),
+    "recovered-after": "For each fault: the time from its start until the service worked again and kept working.",
+    "ops-unanswered": "Operations that were under way during a fault and got no answer, or an error such as busy.",
+    "result": "Whether a check or an expectation passed, failed or is unknown.",
+    "details": "Why a check failed, how many operations or events it checked, or the value that was measured.",
+    "checks-that-did-not-pass": "Checks and expectations that failed or are unknown, each with one run and its reason.",
     "recovery": "For each fault: the time from its start until the service worked again and kept working.",
     "messages-hit": "How many messages a fault dropped, delayed, duplicated or corrupted.",
     "unanswered": "Operations that were under way during a fault and got no answer, or an error such as busy.",
@@ -194,6 +213,7 @@ TERMS: dict[str, str] = {
     "node": "One server of the cluster.",
     "state": "Whether the server runs, is paused or is down.",
     "role": "What the server is in its protocol at present, such as leader or follower.",
+    "faults": "The faults that hit the server now.",
     "under": "The faults that hit the server now.",
     "from-\\-to": "The links from the server of the line to the servers of the columns, and the faults on them.",
     # sums and searches

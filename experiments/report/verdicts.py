@@ -83,9 +83,7 @@ def outcome(stored: StoredRun) -> Markup:
         names = [failure.name for failure in broken]
         more = f" and {len(names) - NAMED} more" if len(names) > NAMED else ""
         words = f"{words}: {', '.join(names[:NAMED])}{more}"
-    reasons: list[Child] = [
-        h("p", h("b", f"{failure.name} is {failure.outcome}: "), failure.because) for failure in broken
-    ]
+    reasons: list[Child] = [h("p", h("b", f"{failure.headline}: "), failure.because) for failure in broken]
     return banner(state, words, sentence, reasons)
 
 

@@ -9,6 +9,16 @@ from splitbrain.experiments.judge import Judged
 from splitbrain.experiments.metrics import KEY_METRICS, METRICS, Recovery
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plurals import counted
+from splitbrain.experiments.report.check_results import (
+    EXPECTED_FAILURE,
+    PASSED,
+    UNKNOWN,
+    check_results,
+    other_expectations,
+    result_word,
+    verdict_words,
+)
+from splitbrain.experiments.report.check_results import checker_of as checker_of
 from splitbrain.experiments.report.markup import Child, Markup, h
 from splitbrain.experiments.store import Expected, StoredRun, Summary
 from splitbrain.experiments.store.summary import FaultEffect
@@ -78,7 +88,7 @@ def seconds(time_ns: int) -> str:
 def recovery_text(row: Recovery | FaultEffect) -> str:
     """How long a recovery took, or that it did not end."""
     if row.open:
-        return "not by the end" if row.asked else "nobody asked"
+        return "not by the end" if row.asked else "no requests"
     return str(duration(row.recovery_ns))
 
 
@@ -120,6 +130,8 @@ def value_words(line: Expected) -> str:
     value, metric = line.value, _left_metric(line.text)
     if value is None:
         return "no value"
+    if checker_of(line.text):
+        return verdict_words(value)
 
     def number(amount: float) -> str:
         return plain(amount) if metric is None else str(format_metric(metric, amount))
@@ -146,44 +158,49 @@ def judged_by(line: Expected, metrics: Mapping[str, float | None]) -> str:
     value_text, metrics_named = value_words(line), references(line.text)
     if line.value is None and len(metrics_named) == 1 and metrics_named[0].name in METRICS:
         measured = metrics.get(metrics_named[0].name + metrics_named[0].labels)
-        small = "not judged: the machine was too small for this run"
+        small = "not checked: the machine was too small for this run"
         return f"{value_text}: {METRICS[metrics_named[0].name].formula}" if measured is None else small
-    if isinstance(line.value, list):
-        return value_text
-    return f"the verdict is {value_text}" if checker_of(line.text) and line.value is not None else f"it is {value_text}"
+    if line.value is not None and (checker := checker_of(line.text)):
+        return f"{checker} {value_text}"
+    return value_text if line.value is None else f"measured {value_text}"
 
 
 class Broken(NamedTuple):
-    """A check or an expectation that failed or is unknown."""
+    """A check or an expectation that did not simply pass."""
 
     name: str
-    outcome: str  # invalid, violated or unknown
+    outcome: str  # failed, failed as expected, passed unexpectedly or unknown
     because: str
-    text: str  # name and reason together, for a single run
+
+    @property
+    def headline(self) -> str:
+        """The name and the outcome: "linearizable failed"."""
+        return f"{self.name} {'is ' if self.outcome == UNKNOWN else ''}{self.outcome}"
+
+    @property
+    def text(self) -> str:
+        """The headline with the reason."""
+        return f"{self.headline}: {self.because}"
 
 
 def all_broken(judged: Summary | Judged) -> list[Broken]:
-    """The checks and expectations that failed; if none did and the run is not ok, the verdicts that are unknown."""
+    """The checks and expectations that did not pass. Unknown checks count only if they explain a run that is not ok."""
+    results = check_results(judged.verdicts, judged.expect, ok=judged.ok)
+    named = {checker_of(line.text) for line in judged.expect}
     failed, unknown = [], []
-    for name, verdict in judged.verdicts.items():
-        if verdict.valid is False:
-            failed.append(Broken(name, "invalid", verdict.reason, f"{name}: {verdict.reason or 'invalid'}"))
-        elif verdict.valid == "unknown":
-            unknown.append(Broken(name, "unknown", verdict.reason, f"{name}: unknown, {verdict.reason}"))
-    for line in judged.expect:
+    for name, result, details in results:
+        if result != PASSED:
+            (unknown if result == UNKNOWN and name not in named else failed).append(Broken(name, result, details))
+    for line in other_expectations(judged.verdicts, judged.expect):
         if line.holds is not True:
-            because = judged_by(line, judged.metrics)
-            outcome = "violated" if line.holds is False else "unknown"
-            failed.append(Broken(line.text, outcome, because, f"{line.text} ({because})"))
-    return failed or ([] if judged.ok else unknown)
+            failed.append(Broken(line.text, result_word(line.holds), judged_by(line, judged.metrics)))
+    is_explained = judged.ok or any(broken.outcome != EXPECTED_FAILURE for broken in failed)
+    return failed if is_explained else [*failed, *unknown]
 
 
 def what_broke(judged: Summary | Judged) -> str:
-    """What failed, in words: invalid verdicts, and what keeps the run from being ok. Empty if nothing did."""
-    failures = all_broken(judged)
-    return "; ".join(failure.text for failure in failures) + (
-        " (as this file expects)" if judged.ok and failures else ""
-    )
+    """The checks and expectations that did not pass, with their reasons. Empty if all passed."""
+    return "; ".join(failure.text for failure in all_broken(judged))
 
 
 def broken_lines(summaries: Sequence[Summary]) -> list[str]:
@@ -198,14 +215,10 @@ def broken_lines(summaries: Sequence[Summary]) -> list[str]:
         for broken in all_broken(summary):
             by_outcome.setdefault((broken.name, broken.outcome), []).append((summary, broken))
     lines = []
-    for (name, outcome), failures in by_outcome.items():
+    for (name, _), failures in by_outcome.items():
         first, broken = failures[0]
-        expected = ", as this file expects" if all(summary.ok for summary, _ in failures) else ""
-        # An expectation has its own verb, so it is quoted.
-        is_check = name in first.verdicts
-        judged = f"{name} is {outcome}" if is_check else f'the expectation "{name}" is {outcome}'
-        because = "; ".join((broken.because, *(() if is_check else caveats(name, first.metrics))))
-        lines.append(f"{judged} in {counted(len(failures), 'run')}{expected} (run {first.run}: {because})")
+        because = "; ".join((broken.because, *(() if name in first.verdicts else caveats(name, first.metrics))))
+        lines.append(f"{broken.headline} in {counted(len(failures), 'run')} (run {first.run}: {because})")
     return [*lines, *_notes([summary for summary in summaries if all_broken(summary)])]
 
 
@@ -244,14 +257,6 @@ def _regional_outages(runs: Iterable[Mapping[str, float]]) -> Iterator[str]:
         hidden_ms = metrics.get("longest_outage_ms", 0) + NOTICED_OUTAGE_MS
         regional = (name for name in metrics if name.startswith("longest_outage_ms[region=") and "," not in name)
         yield from (name for name in regional if metrics[name] > hidden_ms)
-
-
-def checker_of(text: str) -> str | None:
-    """The checker that an expectation names, if it names one."""
-    try:
-        return expect.parse(text).checker
-    except ValueError:
-        return None
 
 
 def when(stored: StoredRun) -> str:

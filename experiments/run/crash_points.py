@@ -109,13 +109,13 @@ def _reason(plan: Plan, point: CrashPoint) -> str | None:
     try:
         _, recording = _run(plan, point)
     except AssertionError as broken:  # in a handler itself
-        return f"an invariant broke: {broken or 'see the actor'}"
+        return f"assertion failed: {broken or 'see the actor'}"
     for observed in of_kinds(recording.events, InvariantBroken):
         if isinstance(observed.event, InvariantBroken):
-            return f"an invariant broke: {observed.event.invariant}"
+            return f"assertion failed: {observed.event.invariant}"
     judged = judge_run(plan, plan_actors.with_plan(recording, plan), with_metrics=False)
     failures = [f"{name}: {verdict.reason}" for name, verdict in judged.verdicts.items() if verdict.valid is False]
-    failures += [f"{line.text} does not hold" for line in judged.expect if line.holds is False]
+    failures += [f"{line.text} failed" for line in judged.expect if line.holds is False]
     return "; ".join(failures) or None
 
 

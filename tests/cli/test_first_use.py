@@ -46,7 +46,7 @@ def test_a_table_of_many_figures_fits(tmp_path, monkeypatch, width):
     out = splitbrain("run", write(tmp_path, REGIONS), "--variant", "a", store=tmp_path / "runs").out
     table = [line for line in out.splitlines() if line.startswith(("clients", "us-east-1", "ap-southeast-1", "all"))]
     assert max(map(len, table)) <= width
-    assert all(head in " ".join(table) for head in ("ops", "unsent", "outage ms"))
+    assert all(head in " ".join(table) for head in ("ops", "unsent", "outage"))
 
 
 def test_a_setting_is_explained_by_its_path_too():

@@ -37,11 +37,11 @@ def test_what_broke_is_a_line_a_variant_with_counts(tmp_path: Path) -> None:
         make_run(tmp_path, number, group="g", variant=variant, verdicts=verdicts[variant], ok=variant == "calm")
     lines = [" ".join(line.split()) for line in shown(tmp_path).splitlines()]
     assert "8 of 24 runs ok" in lines
-    start = lines.index("variant runs ok what broke")
+    start = lines.index("variant runs ok checks that did not pass")
     assert lines[start + 1 : start + 4] == [
         "calm 8 of 8",
         "late 0 of 8 recovers is unknown in 8 runs (run 00000001: nothing broke)",
-        "stale 0 of 8 linearizable is invalid in 8 runs (run 00000002: k1 is stale)",
+        "stale 0 of 8 linearizable failed in 8 runs (run 00000002: k1 is stale)",
     ]
 
 
@@ -53,7 +53,7 @@ def test_ids_heads_and_figures_are_whole(tmp_path: Path, variants: int) -> None:
     text = shown(tmp_path)
     assert "…" not in text
     words = text.split()
-    assert {f"{number:08x}" for number in range(variants)} | set(names) | {"available", "uptime"} <= set(words)
+    assert {f"{number:08x}" for number in range(variants)} | set(names) | {"answered", "uptime"} <= set(words)
     assert words.count("12,345.6") == variants * (2 + 4), "two in the line of a run, four in its variant's column"
     assert max(len(line.rstrip()) for line in text.splitlines()) <= 80
 
@@ -62,15 +62,17 @@ def test_checks_that_all_runs_pass_are_named_once(tmp_path: Path) -> None:
     for number in range(3):
         verdicts = {"linearizable": Verdict(valid=True, checked=9), "raft-safety": Verdict(valid=True, checked=9)}
         make_run(tmp_path, number, group="g", verdicts=verdicts)
-    assert "3 of 3 runs ok; valid in all: linearizable, raft-safety" in shown(tmp_path).splitlines()
+    assert "3 of 3 runs ok; passed in all: linearizable, raft-safety" in shown(tmp_path).splitlines()
 
 
-def test_a_violated_expectation_about_a_verdict_is_quoted(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_check_that_should_fail_and_does_not_passes_unexpectedly(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setenv("COLUMNS", "200")
     file = write(tmp_path, TWO.replace("availability >= 1%", "linearizable is invalid"))
     said = splitbrain("run", file, "--variant", "a", store=tmp_path / "runs")
-    assert 'the expectation "linearizable is invalid" is violated in 2 runs (run ' in said.out
-    assert ": the verdict is valid)" in said.out
+    assert "linearizable passed unexpectedly in 2 runs (run " in said.out
+    assert ": the file expects this check to fail)" in said.out
 
 
 def test_what_broke_has_the_notes_of_a_single_run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -81,5 +83,5 @@ def test_what_broke_has_the_notes_of_a_single_run(tmp_path: Path, monkeypatch: p
         summary = make_run(tmp_path, number, group="g", metrics=metrics, ok=False, notes=("a host was lost",)) / SUMMARY
         summary.write_text(json.dumps(json.loads(summary.read_text()) | {"expect": missed}))
     text = shown(tmp_path)
-    assert "(run 00000000: it is 50%; 40 operations were never sent, as all clients were busy: with more" in text
+    assert "(run 00000000: measured 50%; 40 operations were never sent, as all clients were busy: with more" in text
     assert text.count("note on run 00000000: a host was lost") == 1

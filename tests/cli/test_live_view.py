@@ -93,7 +93,7 @@ def test_it_shows_roles_faults_links_curves_and_what_is_next() -> None:
     assert "n1    up     leader    3     us-east-1  partition" in text
     assert "n2    down" in text
     assert "n1           x  x  x  x" in text, "the links of the node that is cut off"
-    assert "at work: partition n1 | n2,n3, for 6.0 s so far" in text
+    assert "active:  partition n1 | n2,n3, for 6.0 s so far" in text
     assert "next:    crash {nodes: leader} at 20 s, in 12.0 s" in text
 
 

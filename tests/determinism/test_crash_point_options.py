@@ -51,7 +51,7 @@ def crash_points_of(tmp_path, invariant, chaos=()):
 
 
 def test_invariants_between_servers_count_at_each_crash_point(tmp_path):
-    assert "an invariant broke: its own rule" in crash_points_of(tmp_path, "not self.node.incarnation").reason
+    assert "assertion failed: its own rule" in crash_points_of(tmp_path, "not self.node.incarnation").reason
 
 
 def test_a_server_that_the_schedule_holds_down_stays_down_after_a_crash_point(tmp_path):

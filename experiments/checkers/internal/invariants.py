@@ -52,9 +52,17 @@ def invariants(events: Sequence[Observed], topology: Topology, *, looked: bool =
 
 
 def _violation(broken: InvariantBroken, node: str, time_ns: int, terms: tuple[int, ...]) -> Violation:
-    after = f", after handling {broken.after}" if broken.after else ""
-    text = f'{node} violated the invariant "{broken.invariant}" at {time_ns / 1e6:.1f} ms{after}'
+    after = f", {after_what(broken)}" if broken.after else ""
+    text = f"assertion failed on {node}: {broken.invariant} (at {time_ns / 1e6:.1f} ms{after})"
     return Violation(property=broken.invariant, text=text, nodes=(node,), terms=terms, time_ns=time_ns)
+
+
+def after_what(broken: InvariantBroken) -> str:
+    """What the node had just done. The event's own text is part of the run's digest, so it is reworded here."""
+    timer = broken.after.removeprefix("its timer ")
+    if timer == broken.after:
+        return f"after it received {broken.after}"
+    return "after a sleep ended" if timer == "sleep" else f"after its {timer} timer fired"
 
 
 def _elections_at(broken: Observed, events: Sequence[Observed]) -> tuple[int, ...]:

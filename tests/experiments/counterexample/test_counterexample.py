@@ -78,7 +78,7 @@ def test_its_comments_say_what_went_wrong_who_did_what_and_what_it_takes(file):
     lines = [line for line in file.read_text().splitlines() if line.startswith("#")]
     told = "\n".join(lines)
     for said in (
-        "What goes wrong: raft-safety (leader completeness) is violated.",
+        "What goes wrong: raft-safety (leader completeness) failed.",
         "n2 became leader of term",
         "The rule: ",
         "Setup: 3 servers running raft with the bug no-log-freshness; seed",

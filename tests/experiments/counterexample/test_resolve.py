@@ -67,4 +67,4 @@ def test_where_explicit_steps_lose_the_bug_the_drawn_ones_stay(monkeypatch: pyte
     resolved = resolve_document(drawn, violation="raft-safety")
     assert not resolved.is_explicit
     assert resolved.document == drawn
-    assert "no longer violates raft-safety" in resolved.note
+    assert "raft-safety no longer fails" in resolved.note

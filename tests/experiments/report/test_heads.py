@@ -22,7 +22,7 @@ def words_of(markup: object) -> str:
 def test_the_head_of_a_failed_run_names_the_check_and_why(tmp_path: Path) -> None:
     run = open_run(make_run(tmp_path, 1, verdicts=STALE, ok=False))
     assert words_of(verdicts.outcome(run)) == (
-        "✕ Not ok: linearizable The check is not valid. linearizable is invalid: k1 is stale"
+        "✕ Not ok: linearizable The check is not valid. linearizable failed: k1 is stale"
     )
 
 
@@ -37,7 +37,7 @@ def test_the_head_of_a_group_has_a_line_a_variant_that_failed(tmp_path: Path) ->
         more = {"variant": "stale", "verdicts": STALE, "ok": False} if number % 2 else {"variant": "calm"}
         make_run(tmp_path, number, group="g", **more)
     head = words_of(join(group_page._reasons(find_group(tmp_path, "g"), {})))
-    assert head == ("00000001 stale: 0 of 8 runs ok. linearizable is invalid in 8 runs (run 00000001: k1 is stale)")
+    assert head == ("00000001 stale: 0 of 8 runs ok. linearizable failed in 8 runs (run 00000001: k1 is stale)")
 
 
 def test_a_comparison_that_is_better_and_worse_is_headed_so(tmp_path: Path) -> None:

@@ -134,7 +134,7 @@ def test_a_leader_outside_the_core_may_be_replaced_and_so_may_one_soon_after_the
 def test_what_a_node_broke_is_told_with_the_node_and_the_time() -> None:
     verdict = invariants([Observed(SECOND, 2, InvariantBroken("a term only grows"))], FIVE)
     assert verdict.valid is False
-    assert verdict.reason == 'n3 violated the invariant "a term only grows" at 1000.0 ms'
+    assert verdict.reason == "assertion failed on n3: a term only grows (at 1000.0 ms)"
 
 
 def test_where_nobody_looked_nothing_is_known() -> None:
