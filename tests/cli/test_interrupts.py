@@ -115,7 +115,7 @@ def test_a_killed_driver_leaves_folders_that_are_cut_off_and_can_be_judged(
     assert {row["ok"] for row in rows} == {None}
     checked = splitbrain("check", "@last", "--json", store=store)
     assert checked.document["verdicts"]["linearizable"]["checked"] > 0
-    assert "it has not been judged" in splitbrain("show", "@last", store=store).out
+    assert "it has not been checked" in splitbrain("show", "@last", store=store).out
 
 
 @pytest.mark.skipif(cores() == 1, reason="a run has a second process only with a second core")

@@ -121,7 +121,7 @@ class TestRun:
 
     def test_the_view_for_people_has_the_tables_and_no_escape_signs(self, tmp_path: Path) -> None:
         said = splitbrain("run", write(tmp_path), store=tmp_path / "s")
-        assert all(word in said.out for word in ("p99 ms", "crash", "linearizable", "valid", "holds", "look: "))
+        assert all(word in said.out for word in ("p99 ms", "crash", "linearizable", "passed", "measured", "look: "))
         assert "\x1b" not in said.out + said.err
 
     @pytest.mark.parametrize(

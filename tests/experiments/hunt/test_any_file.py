@@ -90,7 +90,7 @@ def test_a_checker_that_judged_no_run_is_named(tmp_path):
     both = FILE.replace("[linearizable]", "[linearizable, invariants]") + "chaos: []"
     assert list(hunt(tmp_path, "--runs", 2, text=both).document["never_judged"]) == ["invariants"]
     alone = FILE.replace("[linearizable]", "[invariants]")
-    assert "no run of this file could be judged: invariants:" in refused(hunt(tmp_path, "--runs", 2, text=alone))
+    assert "no run of this file could be checked: invariants:" in refused(hunt(tmp_path, "--runs", 2, text=alone))
 
 
 @pytest.mark.parametrize(
