@@ -22,7 +22,7 @@ from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.journal import Journal
 from splitbrain.cluster.named import Names, named
 from splitbrain.cluster.sim.simulation import Simulator
-from splitbrain.cluster.sim.trace import TracedLoop, TraceLine
+from splitbrain.cluster.sim.trace import TracedLoop, TraceLine, with_short_processes
 
 LAST = 12  # lines to keep per node, and on either side of a moment
 
@@ -204,7 +204,7 @@ def snapshot_of(loop: Rerun, node_id: NodeId) -> NodeSnapshot:
     last = [text(line, name) for line in loop.reel.last[node_id]]
     coming = sorted(due for due in loop.heap if due[2] == DELIVER and due[3] == node_id)
     in_flight = [
-        f"{due_ns / 1e6:.3f} ms from {named(sender, NodeId, name)}: {named(message, type(message), name)}"
+        f"{due_ns / 1e6:.3f} ms from {named(sender, NodeId, name)}: {_message_text(message, name)}"
         for due_ns, _, _, _, sender, message in coming
     ]
     node = loop.nodes.get(node_id)
@@ -218,11 +218,15 @@ def snapshot_of(loop: Rerun, node_id: NodeId) -> NodeSnapshot:
         incarnation=node.incarnation,
         state=hook_of(node.actor, "state")(),
         timers=node.deadlines(),
-        waiting=[f"{named(what, type(what), name)}" for _, _, what in node.mailbox],
+        waiting=[_message_text(what, name) for _, _, what in node.mailbox],
         coming=in_flight,
         disk=on_disk(node.disk.load(), unsynced=node.disk.asked - node.disk.durable),
         last=last,
     )
+
+
+def _message_text(message: Any, name: Names) -> str:
+    return with_short_processes(str(named(message, type(message), name)))
 
 
 def in_words(loop: Rerun, node_id: NodeId, part: str, value: Any) -> Any:

@@ -4,6 +4,7 @@ Two runs of one setup must have the same trace. Look at the code line of the fir
 set, a hash, a wall clock or the like caused it there, or earlier in the same handler.
 """
 
+import re
 import sys
 from collections.abc import Callable, Iterator
 from itertools import zip_longest
@@ -16,6 +17,7 @@ import msgspec
 
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.node import Node
+from splitbrain.actors.service_caller import FIRST_PROCESS
 from splitbrain.cluster.control import LinkRule
 from splitbrain.cluster.director import Director
 from splitbrain.cluster.engine.drive import DrivenNode
@@ -37,6 +39,24 @@ STEPS = {
 WITH = {"deliver": "from", "send": "to", "send_unsaved": "to"}
 """Kinds of lines with a node as their first value, and the word before it."""
 
+_IN_WORDS = {
+    "synced": "disk sync ends",
+    "served": "CPU work ends",
+    "turn": "host gets the CPU",
+    "detours": "routes change",
+}
+"""Steps whose values mean something only to the loop."""
+
+
+def with_short_processes(text: str) -> str:
+    """Number the processes of services from 0, as those of clients are: `process=service/9`."""
+
+    def short(match: re.Match[str]) -> str:
+        number = int(match[1]) - FIRST_PROCESS
+        return match[0] if number < 0 else f"service/{number}"
+
+    return re.sub(r"(?:(?<=\bprocess=)|(?<=\bcause=))(\d+)", short, text)
+
 
 class TraceLine(msgspec.Struct, frozen=True, array_like=True):
     """One step or call."""
@@ -50,7 +70,8 @@ class TraceLine(msgspec.Struct, frozen=True, array_like=True):
     def words(self, name: Names) -> str:
         """The time, the node, the step or call, and its line of code, in words."""
         at = f"  at {self.line}" if self.line else ""
-        return f"{self.time_ns / 1e6:.6f} ms {who_is(self.node, name)} {self._what(name)}".rstrip() + at
+        what = _IN_WORDS.get(self.what) or with_short_processes(self._what(name))
+        return f"{self.time_ns / 1e6:.6f} ms {who_is(self.node, name)} {what}".rstrip() + at
 
     def _what(self, name: Names) -> str:
         what, values = self.what, self.content if isinstance(self.content, tuple | list) else (self.content,)

@@ -144,7 +144,9 @@ def _shrinking(stderr: Console) -> Callable[[Shrinking], None]:
         nonlocal printed_s
         if (now_s := time.monotonic()) - printed_s >= PROGRESS_EVERY_S:
             printed_s = now_s
-            stderr.print(f"shrinking: {progress.runs:,} runs, {counted(progress.faults, 'fault')} left", soft_wrap=True)
+            stderr.print(
+                f"shrinking: {counted(progress.runs, 'run')}, {counted(progress.faults, 'fault')} left", soft_wrap=True
+            )
 
     return report
 
