@@ -72,7 +72,9 @@ def index_page(rows: Sequence[JudgedRow]) -> Page:
         "What texts on distributed systems say, run and measured. Chapters end with questions whose answers are runs."
     )
     head = h("header", h("h1", "Distributed systems, measured"), h("p", about, cls="about"), cls="head")
-    body = h("div", h("h2", "Chapters"), table(["chapter", "says", "verdict", "text statements"], listed, stack=True))
+    body = h(
+        "div", h("h2", "Chapters"), table(["chapter", "says", "result", "published statements"], listed, stack=True)
+    )
     return Page("Distributed systems, measured", head, [Section("chapters", "Chapters", body)], {})
 
 
@@ -121,7 +123,7 @@ def _lost(row: JudgedRow) -> Section:
 
 def statement_tables(row: JudgedRow) -> Markup:
     """A table for each kind of statement, with what each fabric has measured."""
-    head = ["says", "what is measured", *row.statements, "holds if", "verdict"]
+    head = ["says", "what is measured", *row.statements, "holds if", "result"]
     parts = [
         [h("h2", title), table(head, [_statement(list(same.values())) for same in statements], stack=True)]
         for kind, title in KINDS.items()
@@ -137,7 +139,7 @@ def _statement(same: Sequence[JudgedClaim]) -> list[Child]:
     verdict = (
         _word(combined(judged.verdict for judged in same)) if shown.as_declared else word(False, no=verdict_text(shown))
     )
-    decides = h("span", "decides the headline", cls="more") if shown.headline else None
+    decides = h("span", "decides the result of the claim", cls="more") if shown.headline else None
     return [says, subject_text(shown), *map(measured_text, same), condition_text(shown), [verdict, decides]]
 
 
@@ -175,8 +177,8 @@ def _file(experiment: str) -> Markup:
 def _questions(chapter: Chapter) -> Markup:
     """The section with questions that a reader can answer by running a command."""
     about = (
-        "Guess first, then run it, and compare with the figures above. An expectation may fail, and that is fine: the "
-        "file expects what happens without the change. All figures of the run: "
+        "Guess first, then run it, and compare with the values above. An expectation may fail, and that is fine: the "
+        "file expects what happens without the change. All metrics of the run: "
     )
     items = [
         h(

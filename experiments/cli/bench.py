@@ -24,7 +24,11 @@ from splitbrain.experiments.store.origin import machine
 @click.option("--seed", type=click.IntRange(min=0), help="hunt: the first seed; 0 if not given.")
 @answering
 def bench(name: str, *, scale: bool, peers: bool, budget: str | None, runs: int | None, seed: int | None) -> Answer:
-    """Measure splitbrain itself on this machine; ratios are to a bare counterpart measured in the same run."""
+    """Measure splitbrain itself on this machine; a ratio compares it with a baseline measured in the same run.
+
+    \b
+    splitbrain bench sim
+    """
     if name not in BENCHES:
         raise BadRequest(f"no benchmark {name!r}; there are {', '.join(BENCHES)}")
     if scale and name not in SCALES:
@@ -35,7 +39,7 @@ def bench(name: str, *, scale: bool, peers: bool, budget: str | None, runs: int 
     if peers and find_spec(WITH_PEERS[name]) is None:
         raise BadRequest(f"{WITH_PEERS[name]} is not installed: in a checkout, pip install '.[bench]'")
     if budget is not None and name not in WITH_BUDGET:
-        raise BadRequest(f"bench {name} takes as long as it takes; --budget goes with {', '.join(WITH_BUDGET)}")
+        raise BadRequest(f"bench {name} has no time limit; --budget goes with {', '.join(WITH_BUDGET)}")
     hunt_options = {key: value for key, value in (("runs", runs), ("first", seed)) if value is not None}
     if hunt_options and name != "hunt":
         raise BadRequest(f"--runs and --seed go with bench hunt, not with bench {name}")
@@ -48,7 +52,7 @@ def bench(name: str, *, scale: bool, peers: bool, budget: str | None, runs: int 
     results = getattr(import_module(module), function)(lambda line: stderr.print(str(line), soft_wrap=True), **options)
 
     def view(out: Console) -> None:
-        table = plain_table("figure", name, right=1)
+        table = plain_table("metric", name, right=1)
         for metric, value in results.items():
             table.add_row(metric, f"{value:,.0f}" if abs(value) >= 1000 else f"{value:.4g}")
         out.print(table)

@@ -23,7 +23,7 @@ def calibrate(file: Path) -> Answer:
 
     \b
     splitbrain calibrate machine.yaml
-    splitbrain run FILE --set cluster.capacity=machine.yaml
+    splitbrain run leader-election --set cluster.capacity=machine.yaml
     """
     if file.is_dir() or not file.absolute().parent.is_dir():
         raise BadRequest(f"{file} can't be written: name a file in an existing folder")
@@ -35,7 +35,7 @@ def calibrate(file: Path) -> Answer:
         write_capacity(file, capacity)
 
     def view(out: Console) -> None:
-        table = plain_table("cost", "ns", right=1)
+        table = plain_table("cost of", "ns", right=1)
         for name, value in times_by_name(capacity).items():
             table.add_row(name, f"{value:,.2f}" if name.endswith("byte") else f"{value:,}")
         out.print(table)

@@ -40,7 +40,7 @@ FABRICS = {**{name: (name,) for name in FABRIC_TABLE}, "both": (SIMULATOR, RAY)}
 
 
 @click.command
-@click.option("--only", metavar="CLAIMS", help="Judge only these claims, by number or by a word: C03,stampede.")
+@click.option("--only", metavar="CLAIMS", help="Test only these claims, by number or by a word: C03,stampede.")
 @click.option("--fabric", type=click.Choice(tuple(FABRICS)), default=SIMULATOR, show_default=True)
 @click.option("--seed", type=click.IntRange(min=0), help="The first run's seed; default: the file's.")
 @click.option("--full", is_flag=True, help="All experiments of each claim, every variant, with 8 seeds: hours.")
@@ -48,12 +48,12 @@ FABRICS = {**{name: (name,) for name in FABRIC_TABLE}, "both": (SIMULATOR, RAY)}
 @store_option
 @answering
 def claims(*, only: str | None, fabric: str, seed: int | None, full: bool, report: Path | None, store: Path) -> Answer:
-    """Run what texts on distributed systems say, and show what was measured.
+    """Test common claims about distributed systems, and show what was measured.
 
     Runs that this version has made before are reused, so repeating the command continues an interrupted one.
 
     \b
-    splitbrain list claims                     which there are
+    splitbrain list claims
     splitbrain claims --only C03,stampede
     splitbrain claims --only C03 --fabric both
     splitbrain claims --report course
@@ -87,7 +87,7 @@ def _answer(rows: Sequence[JudgedRow], *, total: int, interrupted: bool) -> Answ
         is_resource_error = any(isinstance(run.error, StoreError) or resource_error(run.error) for run in lost)
         code = BAD_INPUT if is_resource_error else FABRIC_FAILED
     if interrupted:
-        document["error"], code = "interrupted; the same call goes on from here", INTERRUPTED
+        document["error"], code = "interrupted; the same command continues from here", INTERRUPTED
     return Answer(document, lambda out: print_rows(out, rows, total=total), code)
 
 

@@ -30,7 +30,7 @@ def print_rows(out: Console, rows: Sequence[JudgedRow], *, total: int) -> None:
                 out.print(Padding(_statements(statements), (0, 0, 0, 4), expand=False))
         out.print()
     if len(rows) > 1:
-        table = plain_table("claim", "says", "verdict", "text statements")
+        table = plain_table("claim", "says", "result", "published statements")
         for row in rows:
             table.add_row(row.id, row.says, _verdict(row), row.text_words)
         out.print(table)
@@ -39,9 +39,9 @@ def print_rows(out: Console, rows: Sequence[JudgedRow], *, total: int) -> None:
         if not row.ok:
             out.print(Text(f"{row.id} is not ok: {row.because}"), soft_wrap=True)
     if any(statement.headline for row in rows for on_fabric in row.statements.values() for statement in on_fabric):
-        out.print("* decides the verdict of the headline")
+        out.print("* decides the result of the claim")
     judged = sum(row.verdict != "unjudged" and not row.lost for row in rows)
-    out.print(f"{judged} of {total} judged, {sum(row.ok for row in rows)} with the expected verdict")
+    out.print(f"{judged} of {total} tested, {sum(row.ok for row in rows)} with the expected result")
 
 
 def _verdict(row: JudgedRow) -> Text:

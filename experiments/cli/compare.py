@@ -37,7 +37,7 @@ FAIL_ON = ("worse", "change")
 @click.option(
     "--fail-on",
     type=click.Choice(FAIL_ON),
-    help="Exit with 1 if a verdict or a shown metric got worse, or changed; or a run is lost.",
+    help="Exit with 1 if a check or a shown metric got worse, or changed; or a run is lost.",
 )
 @click.option("--markdown", "as_markdown", is_flag=True, help="Print a short table in Markdown.")
 @click.option("--junit", "junit_file", type=click.Path(path_type=Path, dir_okay=False), help="Write a JUnit file too.")
@@ -61,8 +61,9 @@ def compare(
 
     \b
     splitbrain compare @last~1 @last
+    splitbrain tag @last-group~1 main
     splitbrain compare --baseline main @last-group --fail-on worse --junit compare.xml
-    splitbrain compare @last-group --group-by system.raft.pre_vote
+    splitbrain compare @last-group --group-by variant
     """
     sides = _sides(store, names, group_by=group_by, baseline=baseline)
     comparison = compare_sides(

@@ -5,6 +5,7 @@ from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
 WIDTH = 48
+BESIDE = 22  # columns for the two numbers beside a bar
 LEAST = 3  # the minimum number of points of a curve
 DRAWN = ("throughput_ops_s", "latency_p50_ms")
 _NUMBERED = re.compile(r"(.*(?==)|[^\d=]*?)[-=]?(\d+(?:\.\d+)?)")
@@ -37,10 +38,11 @@ def curves(figures: Mapping[str, Mapping[str, float]]) -> Iterator[Curve]:
                 yield Curve(metric, over, tuple(values))
 
 
-def lines(curve: Curve) -> Iterator[str]:
-    """A curve as text: a title, then one bar per point. The longest bar is WIDTH characters wide."""
+def lines(curve: Curve, width: int = 80) -> Iterator[str]:
+    """A curve as text: a title, then one bar per point. The longest bar has WIDTH characters, if they fit."""
     yield f"{curve.metric} over {curve.over}"
+    room = max(1, min(WIDTH, width - BESIDE))
     most = max(value for _, value in curve.points)
     for number, value in curve.points:
-        bar = "█" * max(1, round(WIDTH * value / most)) if value > 0 and most > 0 else ""
-        yield f"{number:>8g}  {bar:<{WIDTH}}  {value:,.4g}"
+        bar = "█" * max(1, round(room * value / most)) if value > 0 and most > 0 else ""
+        yield f"{number:>8g}  {bar:<{room}}  {value:,.4g}"

@@ -11,6 +11,7 @@ from rich.console import Console
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.claims.terms import explained
 from splitbrain.experiments.cli.output import Answer, answering, is_json_output, plain_table
+from splitbrain.experiments.folding import screen_width
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.reference import glossary
 
@@ -49,7 +50,7 @@ def explain(term: str) -> Answer:
         for entry in entries:
             out.print(f"{entry.name} ({entry.kind})", style="bold")
             out.print()
-            out.print(unwrapped(entry.paragraph), soft_wrap=not out.is_terminal)
+            out.print(unwrapped(entry.paragraph), soft_wrap=screen_width(out.file) is None)
             if rows := entry.rows():
                 out.print()
                 table = plain_table("setting", "default", "what it is")
@@ -58,7 +59,7 @@ def explain(term: str) -> Answer:
                 out.print(table)
             out.print()
         for path in shown_by:
-            out.print(f"see it: splitbrain run {Path(path).stem}", soft_wrap=True)
+            out.print(f"example: splitbrain run {Path(path).stem}", soft_wrap=True)
 
     return Answer({"terms": [document(entry) for entry in entries], "shown_by": shown_by}, view)
 

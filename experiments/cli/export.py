@@ -31,7 +31,7 @@ FORMS: dict[str, Literal["csv", "parquet"]] = {"csv": "csv", "parquet": "parquet
 @click.command
 @click.argument("names", metavar="RUN|GROUP...", nargs=-1)
 @click.option("--to", "to", metavar="|".join((*WRITERS, *FORMS)), required=True, help="The format.")
-@click.option("--table", metavar="|".join(VIEWS), help="For csv and parquet: the table to write; default: history.")
+@click.option("--table", metavar="NAME", help=f"For csv and parquet: one of {', '.join(VIEWS)}; default: history.")
 @click.option("--sql", metavar="SELECT", help="For csv and parquet: write this query's result, as in `splitbrain sql`.")
 @click.option(
     "--out",

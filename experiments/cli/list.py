@@ -1,6 +1,5 @@
 """`splitbrain list`: list the store's runs from its index, or the built-in names."""
 
-import os
 import time
 from collections.abc import Iterator, Sequence
 from pathlib import Path
@@ -13,7 +12,7 @@ from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.list_groups import groups_of, when
 from splitbrain.experiments.cli.output import Answer, answering, plain_table, store_option
-from splitbrain.experiments.folding import print_to_stderr
+from splitbrain.experiments.folding import print_to_stderr, screen_width
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plan import title_of
 from splitbrain.experiments.printable import one_line
@@ -30,6 +29,7 @@ STYLES = {
 }
 STATES = ("complete", "running", "cut off", "interrupted", "failed")
 NARROWEST = 12  # characters of an experiment's name, however narrow the terminal is
+DISPENSABLE = (3, 7, 1, 6, 8, 4)  # columns in the order in which a narrow terminal drops them: fabric, p99, when, ...
 WHAT = (
     "runs",
     "groups",
@@ -74,7 +74,7 @@ class RunFilter(NamedTuple):
 @click.option("--group", help="Only runs of this group; @last-group works too.")
 @click.option("--state", type=click.Choice(STATES), help="Only runs in this state.")
 @click.option("--tag", "tags", multiple=True, help="Only runs with this tag; may be repeated.")
-@click.option("--ok/--not-ok", default=None, help="Only runs that are ok, or that were judged and are not.")
+@click.option("--ok/--not-ok", default=None, help="Only runs that are ok, or only finished runs that are not.")
 @click.option("--since", metavar="TIME", help="Only runs since: 2h or 7d ago, or a date such as 2026-11-25.")
 @click.option("--where", metavar="SQL", help="Only runs that fit this condition; `splitbrain sql` lists the columns.")
 @click.option("--sort", metavar="COLUMN", help="Sort by a column or a metric, smallest first; -COLUMN: largest first.")
@@ -88,8 +88,8 @@ def list_runs(what: str, *, sort: str | None, limit: int | None, store: Path, **
     models, anomalies, metrics, profiles, mutants, terms, keys. A group is the runs of one command.
 
     \b
-    splitbrain list --experiment leader-election --not-ok
-    splitbrain list --tag main --sort -latency_p99_ms --limit 10
+    splitbrain list --not-ok
+    splitbrain list --sort -latency_p99_ms --limit 10
     splitbrain list --where "availability < 0.99 AND fabric = 'ray'"
     splitbrain list groups
     splitbrain list faults
@@ -243,18 +243,33 @@ def _value(entry: Entry, name: str) -> Any:
 def _print(out: Console, runs: Sequence[Entry]) -> None:
     """Print one line per run. Formatted here, because rich takes seconds to lay out 10,000 rows."""
     rows = [tuple(map(one_line, _cells(entry))) for entry in runs]
-    head = ("run", "when", "experiment", "on", "seed", "", "avail", "p99 ms", "tags")
-    shown = len(head) if any(cells[-1] for cells in rows) else len(head) - 1  # omit an empty tags column
-    rows = [cells[:shown] for cells in rows]
-    widths = [max(len(head[column]), *(len(cells[column]) for cells in rows)) for column in range(shown)]
-    if out.is_terminal or os.environ.get("COLUMNS"):
-        rest = sum(widths[:2]) + sum(widths[3:]) + 2 * (shown - 1)
-        widths[2] = max(NARROWEST, min(widths[2], out.width - rest))
-    lines = [_line(head[:shown], widths)]
+    head = ("run", "when", "experiment", "on", "seed", "result", "answered", "p99 ms", "tags")
+    widths = [max(len(title), *(len(cells[column]) for cells in rows)) for column, title in enumerate(head)]
+    if not any(cells[-1] for cells in rows):
+        widths[-1] = 0
+    if screen_width(out.file) is not None:
+        widths = _narrowed(widths, out.width)
+    lines = [_line(head, widths)]
     for cells in rows:
         line, style = _line(cells, widths), STYLES.get(cells[5])
         lines.append(click.style(line, fg=style) if style and out.color_system else line)
     out.file.write("\n".join(lines) + "\n")
+
+
+def _narrowed(natural: Sequence[int], room: int) -> list[int]:
+    """Column widths that fit `room`: the experiment and tags are shortened, then columns are left out (width 0)."""
+    widths = [min(width, NARROWEST) if column in (2, 8) else width for column, width in enumerate(natural)]
+
+    def spare() -> int:
+        return room + 2 - sum(width + 2 for width in widths if width)
+
+    for column in DISPENSABLE:
+        if spare() < 0:
+            widths[column] = 0
+    for column in (2, 8):
+        if widths[column]:
+            widths[column] = min(natural[column], widths[column] + max(0, spare()))
+    return widths
 
 
 def _cells(entry: Entry) -> tuple[str, ...]:
@@ -276,6 +291,8 @@ def _cells(entry: Entry) -> tuple[str, ...]:
 def _line(cells: Sequence[str], widths: Sequence[int]) -> str:
     parts = []
     for column, (cell, width) in enumerate(zip(cells, widths, strict=True)):
+        if not width:
+            continue
         text = cell if len(cell) <= width else _cut(cell, width)
         parts.append(text.rjust(width) if column in (4, 6, 7) else text.ljust(width))
     return "  ".join(parts).rstrip()

@@ -1,4 +1,9 @@
-"""`splitbrain new`: write a first experiment file, commented and ready to run."""
+"""`splitbrain new`: write a first experiment file, commented and ready to run.
+
+\b
+splitbrain new first
+splitbrain run first.yaml
+"""
 
 import re
 from contextlib import ExitStack
@@ -35,7 +40,7 @@ workload:
     keys: 8
     mix: {{read: 50%, write: 40%, cas: 10%}}
     timeout: 2s # how long a client waits for an answer
-    # retry: {{attempts: 3, after: 500ms}} # ask again when no answer has come; otherwise clients ask once
+    # retry: {{attempts: 3, after: 500ms}} # send again after no answer; otherwise clients send once
     # phases: [{{for: 5s, rate: 50/s}}, {{for: 15s, rate: 200/s}}] # rates that change, in place of rate
 
 duration: 20s
@@ -43,11 +48,11 @@ warm_up: 4s # the first election; left out of the metrics
 seed: 1 # the same seed gives the same run on the simulator, bit for bit
 repeat: 3 # with seeds 1, 2, 3
 
-chaos: # what is broken, and when
+chaos: # the faults, and when they happen
   - {{at: 6s, partition: {{isolate: leader}}, for: 5s}}
   - {{at: 14s, crash: {{nodes: random}}, for: 3s}}
 
-check: [linearizable, raft-safety] # checkers that must find the run valid
+check: [linearizable, raft-safety] # checkers that must pass
 
 expect: # what else must hold, in every run
   - availability >= 50%
@@ -74,7 +79,7 @@ services:
   db: {{nodes: 3, raft: {{}}}}
 
 workload:
-  register: # clients ask the first service
+  register: # clients call the first service
     clients: 10
     rate: 100/s
     mix: {{read: 90%, write: 10%}}
@@ -82,7 +87,7 @@ workload:
 duration: 10s
 warm_up: 2s # the first election; left out of the metrics
 
-chaos: # what is broken, and when
+chaos: # the faults, and when they happen
   - {{at: 5s, crash: {{nodes: leader of db}}, for: 2s}}
 
 check: [linearizable of db] # what the callers of the database saw
@@ -126,7 +131,12 @@ def _yaml_string(name: str) -> str:
 @click.option("--force", is_flag=True, help="Replace existing files.")
 @answering
 def new(name: str, services: bool, force: bool) -> Answer:
-    """Write a first experiment file NAME.yaml, commented and ready to run."""
+    """Write a first experiment file NAME.yaml, commented and ready to run.
+
+    \b
+    splitbrain new first
+    splitbrain run first.yaml
+    """
     path = Path(name if name.endswith((".yaml", ".yml")) else f"{name}.yaml")
     if not re.fullmatch(r"[A-Za-z0-9][A-Za-z0-9._-]{0,79}", path.stem):
         raise BadRequest(f"{path.stem!r} is not a name for an experiment; use letters, digits, dots and dashes")

@@ -30,7 +30,13 @@ CONFIRMED = 2  # the number of best placements that are also simulated
     "--clients", metavar="REGIONS", required=True, help="Where clients are, such as us-east-1,eu-west-1,ap-southeast-1."
 )
 @click.option("--voters", type=click.IntRange(1, 15), default=3, show_default=True, help="Number of voters.")
-@click.option("--by", type=click.Choice(tuple(BY)), default="worst", show_default=True, help="Which write time counts.")
+@click.option(
+    "--by",
+    type=click.Choice(tuple(BY)),
+    default="worst",
+    show_default=True,
+    help="Minimize the write latency of the slowest region, or the mean.",
+)
 @click.option("--latency", default="aws-2025", show_default=True, help="A profile of `splitbrain list profiles`.")
 @click.option("--among", metavar="REGIONS", help="Where voters may be; default: any region of the profile.")
 @click.option("--no-run", is_flag=True, help="Only calculate: don't run the best two on the simulator.")
@@ -154,11 +160,12 @@ def _conclusions(document: dict[str, Any]) -> Iterator[str]:
     """Sentences that give the best write latency for each class of placements."""
     word = "slowest client's" if document["by"] == "worst" else "mean"
     yield (
-        f"With at most one voter per region, among {len(document['among'])}, the {word} write with Raft takes at best "
-        f"{_ms_text(document['bound_ms'])} ms over these round trips."
+        f"With at most one voter per region, among {len(document['among'])} regions, the {word} write with Raft "
+        f"takes at best {_ms_text(document['bound_ms'])} ms over these round trips."
     )
     if document["fibre_floor_ms"] is not None:
-        yield f"Over straight fibres, the best such placement would take {_ms_text(document['fibre_floor_ms'])} ms."
+        floor = _ms_text(document["fibre_floor_ms"])
+        yield f"At the speed of light in straight fibres, the best such placement would take {floor} ms."
     if len(document["placements"][0]["voters"]) > 1:
         colocated = document["one_region"]
         yield (

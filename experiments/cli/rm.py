@@ -31,8 +31,8 @@ def rm(names: Sequence[str], *, yes: bool, dry_run: bool, store: Path) -> Answer
     A run in progress is never removed. Without --yes you are asked first.
 
     \b
-    splitbrain rm @last
-    splitbrain rm g1a2b3c4 --yes
+    splitbrain rm @last --dry-run
+    splitbrain rm @last-group --yes
     """
     by_path = {path: run for name in names for path, run in find_entries(store, name).items()}
     running = [run.folder for run in by_path.values() if run.state == "running"]

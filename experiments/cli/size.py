@@ -29,15 +29,15 @@ from splitbrain.experiments.store.origin import commit
 
 @click.command
 @experiment_argument
-@click.option("--set", "sets", multiple=True, metavar="NAME=FIGURE", help="Replace one of the file's figures.")
+@click.option("--set", "sets", multiple=True, metavar="NAME=VALUE", help="Replace one of the file's inputs.")
 @click.option("--prices", help="Use this price list instead of the file's; see docs/guides/sizing.md.")
 @store_option
 @answering
 def size(file: Path, sets: tuple[str, ...], prices: str | None, store: Path) -> Answer:
-    """Compute the sums under `size:` in a file, optionally with your own figures.
+    """Evaluate the formulas under `size:` in a file, optionally with your own inputs.
 
-    If the file has been run as it is now, the measurements are shown beside what the sums predict for that smaller
-    run. They check the formulas at that size; they say nothing about the given figures.
+    If the file has been run as it is now, the measurements are shown beside what the formulas predict for that
+    smaller run. They check the formulas at that size; they say nothing about the given inputs.
 
     \b
     splitbrain size cross-region-replication
@@ -51,7 +51,7 @@ def size(file: Path, sets: tuple[str, ...], prices: str | None, store: Path) -> 
 def _parse_assignment(text: str) -> tuple[str, str]:
     name, equals, value = text.partition("=")
     if not equals or not name:
-        raise BadRequest(f"--set {text}: write it as name=figure, such as writes=5000/s")
+        raise BadRequest(f"--set {text}: write it as name=value, such as writes=5000/s")
     return name.strip(), value
 
 
@@ -60,14 +60,14 @@ def _show(out: Console, sizing: Sizing, file: Path) -> None:
     prices = {} if sizing.prices is None else sizing.prices.prices
     given = {name: value for name, value in sizing.given.items() if name not in prices}
     if given:
-        out.print(f"given: {_listed(given)}", soft_wrap=True)
+        out.print(f"inputs: {_listed(given)}", soft_wrap=True)
     if sizing.prices is not None:
         out.print(f"prices: {_listed({name: sizing.given[name] for name in prices})}", soft_wrap=True)
         out.print(f"  {sizing.prices.about}, {sizing.prices.date}, from {sizing.prices.source}", soft_wrap=True)
     out.print()
     has_claims = any(item.written.says or item.written.because for item in sizing.sums)
-    heading = "a text says, for the file's figures" if sizing.replaced else "a text says"
-    table = plain_table("", "comes to", "which is", *((heading,) if has_claims else ()))
+    heading = "published, for the file's inputs" if sizing.replaced else "published"
+    table = plain_table("", "value", "formula", *((heading,) if has_claims else ()))
     for item in sizing.sums:
         table.add_row(
             item.name, text_of(item.figure), item.written.sum, *((_claimed_text(item),) if has_claims else ())
@@ -82,9 +82,9 @@ def _show_run(out: Console, sizing: Sizing, file: Path) -> None:
     """Print the sums' predictions for the scaled-down run, and its measurements."""
     if sizing.run:
         smaller = (f"{name} {text_of(value)}{_scale_text(sizing, name)}" for name, value in sizing.run.items())
-        out.print(f"scaled down from the file's figures for a run: {', '.join(smaller)}", soft_wrap=True)
+        out.print(f"scaled down from the file's inputs for a run: {', '.join(smaller)}", soft_wrap=True)
     if sizing.replaced:
-        out.print(f"the run does not check your figures: {', '.join(sizing.replaced)}", soft_wrap=True)
+        out.print(f"the run does not check your inputs: {', '.join(sizing.replaced)}", soft_wrap=True)
     for line in sizing.outdated:
         out.print(f"ignored, because it ran an earlier version of the file: {line}", soft_wrap=True)
     if not sizing.runs:

@@ -51,7 +51,7 @@ LOST_SHOWN = 5
 @click.command
 @experiment_argument
 @click.option(
-    "--over", "axes", multiple=True, metavar="PATH=A,B,C", help="An axis of the grid; give as many as needed."
+    "--over", "axes", multiple=True, metavar="PATH=A,B,C", help="A setting and the values to try; may be repeated."
 )
 @click.option("--seeds", type=click.IntRange(min=1), help="Runs at each point, with seeds that count up.")
 @click.option("--seed", type=click.IntRange(min=0), help="The first seed.")
@@ -62,10 +62,10 @@ LOST_SHOWN = 5
 @store_option
 @answering
 def sweep(file: Path, store: Path, **options: Any) -> Answer:
-    """Run an experiment over a grid, several seeds at each point.
+    """Run an experiment with every combination of the given settings, and several seeds of each.
 
     \b
-    splitbrain sweep leader-election --over system.raft.batch=1,16,128 --over cluster.fsync=0ms,5ms --seeds 20
+    splitbrain sweep leader-election --over cluster.fsync=0ms,5ms --seeds 2
 
     Repeating the command continues an interrupted sweep. The result is one Parquet file with a row per run.
     """
@@ -79,7 +79,8 @@ def sweep(file: Path, store: Path, **options: Any) -> Answer:
     stderr = console(sys.stderr)
 
     def report(done: int, total: int, row: Row) -> None:
-        where = " ".join(f"{path}={value}" for path, value in row.plan.matrix.items())
+        point = (f"{path}={value}" for path, value in row.plan.matrix.items())
+        where = " ".join(filter(None, (row.plan.variant, *point)))
         word = f"lost: {row.lost}" if row.lost else "ok" if row.summary and row.summary.ok else "NOT OK"
         word = "interrupted" if row.summary is not None and row.summary.interrupted else word
         stderr.print(f"[{done}/{total}] {where} seed {row.plan.seed}: {word}", soft_wrap=True)
@@ -135,19 +136,19 @@ def _show(out: Console, rows: list[Row], metrics: list[str], *, unmet: list[str]
         out.print(table)
         out.print()
     for line in broken_lines([row.summary for row in rows if row.summary is not None and not row.summary.ok]):
-        out.print(f"broke: {line}", soft_wrap=True)
+        out.print(line, soft_wrap=True)
     for line in unmet:
-        out.print(f"not met by the runs together: {line}", soft_wrap=True)
+        out.print(f"{line} did not pass for the runs together", soft_wrap=True)
     if len(axes) == 1:
         named = {f"{last_word(axes[0])}={point[axes[0]]}": medians for point, _, _, medians in points}
         for curve in curves(named):
-            out.print("\n".join(lines(curve)), soft_wrap=True, highlight=False)
+            out.print("\n".join(lines(curve, out.width)), soft_wrap=True, highlight=False)
             out.print()
     for row in lost[:LOST_SHOWN]:
         out.print(f"lost: seed {row.plan.seed} {grid_point(row.plan)}: {row.lost}", soft_wrap=True)
     if lost:
-        out.print(f"{len(lost)} of {len(rows)} runs were lost, and are in no median; the same call repeats them")
-    out.print(f"medians over seeds; one row a run: {near(path)}", soft_wrap=True)
+        out.print(f"{len(lost)} of {len(rows)} runs were lost, and are in no median; the same command repeats them")
+    out.print(f"values are medians over the seeds; one row per run: {near(path)}", soft_wrap=True)
 
 
 def _column_batches(names: list[str], room: int) -> Iterator[list[str]]:

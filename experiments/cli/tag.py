@@ -26,7 +26,7 @@ def tag(run: str | None, tags: Sequence[str], *, removed: Sequence[str], store: 
 
     \b
     splitbrain tag @last-group main
-    splitbrain compare main @last-group
+    splitbrain compare main @last-group~1
     splitbrain tag main --remove main
     """
     if run is None:

@@ -123,9 +123,9 @@ def tip(file: Path, store: Path, **options: Any) -> Answer:
         _view(out, outcome)
         for confirmation in confirmed:
             word = "as" if confirmation.on_ray == confirmation.simulated else "unlike"
-            verb = "is" if confirmation.on_ray else "is not"
+            verb = "recovers" if confirmation.on_ray else "does not recover"
             out.print(
-                f"on Ray it {verb} back in time from {confirmation.size}, {word} on the simulator: {confirmation.run}",
+                f"on Ray it {verb} in time from {confirmation.size}, {word} on the simulator: {confirmation.run}",
                 soft_wrap=True,
             )
         out.print()
@@ -222,7 +222,8 @@ def _document(outcome: Outcome) -> dict[str, Any]:
 
 
 def _view(out: Console, outcome: Outcome) -> None:
-    table = plain_table("", "not back from", "longest runs", map_head(outcome))
+    table = plain_table("", "no recovery from", "longest runs", map_head(outcome))
+    table.columns[-1].no_wrap = True  # a map means nothing once it is wrapped
     for case in outcome.cases:
         table.add_row(case.name, outcome.words(case), longest_text(case), map_line(outcome, case))
     out.print(table)
@@ -237,7 +238,7 @@ def _view(out: Console, outcome: Outcome) -> None:
     if moved := outcome.moved_most():
         names = " or ".join(mover.name for mover in moved)
         was, now = outcome.words(outcome.cases[0]), " or ".join(dict.fromkeys(map(outcome.words, moved)))
-        out.print(f"moves it most: {names}, from {was} to {now}", soft_wrap=True)
+        out.print(f"largest effect on the tipping point: {names}, from {was} to {now}", soft_wrap=True)
     first, last = outcome.seeds[0], outcome.seeds[-1]
     seeds = f"seed {first}" if first == last else f"seeds {first} to {last}"
     out.print(

@@ -50,13 +50,13 @@ def trace(
 ) -> Answer:
     """Write the spans of a run's operations across its nodes. The run needs record: messages.
 
-    RUN is a folder, an id, a unique prefix, @last or @last~1.
+    RUN is a folder, an id, a unique prefix, @last or @last~1. Open the default format in https://ui.perfetto.dev.
 
     \b
-    splitbrain run FILE --set record=messages
-    splitbrain trace @last --out run.json                    # open it in https://ui.perfetto.dev
-    splitbrain trace @last --to otlp --from 10s --until 20s --out run.jsonl
-    splitbrain trace @last --why p99                         # what made operations slow, where, and since when
+    splitbrain run leader-election --repeat 1 --set record=messages
+    splitbrain trace @last --out run.json
+    splitbrain trace @last --to otlp --from 2s --until 4s --out run.jsonl
+    splitbrain trace @last --why p99
     """
     if percentile is None:
         file_or_terminal(out)

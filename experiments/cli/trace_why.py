@@ -21,7 +21,7 @@ def _view(out: Console, diagnosis: Diagnosis) -> None:
     for sentence in diagnosis.evidence:
         out.print(sentence, soft_wrap=True)
     if diagnosis.spent:
-        table = plain_table("slow operations wait", "ms", right=1)
+        table = plain_table("where slow operations wait", "extra ms", right=1)
         for location, more_ms in diagnosis.spent.items():
             table.add_row(location, f"{more_ms:,.1f}")
         out.print()

@@ -70,7 +70,7 @@ def print_plan(out: Console, plan: Plan, file: Path) -> None:
     """Print what a plan will do: its title, and its schedule as a timeline."""
     out.print()
     out.print(f"{plan.title}: {_servers(plan)}, {duration_text(plan.duration_ns)}", style="bold", soft_wrap=True)
-    for line in timeline.lines(plan) if plan.chaos else ("nothing is broken",):
+    for line in timeline.lines(plan) if plan.chaos else ("no faults are scheduled",):
         out.print(line, soft_wrap=True)
     if plan.final is not None:
         wait, timeout = duration_text(plan.final.wait_ns), duration_text(plan.final.timeout_ns)

@@ -84,7 +84,7 @@ def _measured_alike(sides: Sequence[ComparableSide]) -> tuple[list[ComparableSid
         for entry in sides
     ]
     others = ", ".join(sorted({version or "another release" for version, _ in releases - {here}}))
-    return alike, [f"runs recorded by splitbrain {others} were measured again, so that the figures are comparable"]
+    return alike, [f"runs recorded by splitbrain {others} were measured again, so that the values are comparable"]
 
 
 def _release(run: StoredRun) -> tuple[str | None, int]:
@@ -151,7 +151,7 @@ def _notes_on_pair(a: ComparableSide, b: ComparableSide, matched: Matched) -> It
             named += sum(point_name(run.plan) in names for run in this.runs)
             yield f"left out of {this.side.title}, with no partner in {other.side.title}: {', '.join(names)}"
         if len(points := by_point(kept)) > 1:
-            yield f"values are means over {len(points)} variants or places of a matrix; each may change differently"
+            yield f"values are means over {len(points)} variants or points of a matrix; each may change differently"
     if matched.alone > named:
         why = "no partner of their seed and variant" if matched.paired else "a shared seed or no partner"
         yield f"left out of {both}: {counted(matched.alone - named, 'run')} with {why}"

@@ -7,13 +7,14 @@ from splitbrain.experiments.compare.comparison import ShiftRow
 from splitbrain.experiments.compare.words import format_value, relative
 
 COLUMNS = 36  # width of the scale in characters
+LEAST_WIDTH = 80  # of a screen that has room for the scale
 TITLE_WIDTH = 11  # of a side's column; longer titles get a line of their own
 LEAST_SPAN = log(1.05)  # the scale's least extent to either side, so that 1% of noise does not look large
 WIDEST_SPAN = log(100)
 
 
-def picture(rows: Sequence[ShiftRow], of: str, *, baseline: str = "a") -> Iterator[str]:
-    """The lines of the picture, under the titles of the two sides; none without rows."""
+def picture(rows: Sequence[ShiftRow], of: str, *, baseline: str = "a", width: int = 80) -> Iterator[str]:
+    """The lines of the picture, under the titles of the two sides; none without rows. The scale needs 80 columns."""
     if not rows:
         return
     span = _span(rows)
@@ -21,14 +22,17 @@ def picture(rows: Sequence[ShiftRow], of: str, *, baseline: str = "a") -> Iterat
     left, right = f"{low} ", f" {high}"
     half = COLUMNS // 2
     axis = left.ljust(half, ".") + "0" + right.rjust(COLUMNS - half - 1, ".")
+    has_scale = width >= LEAST_WIDTH
     if max(len(baseline), len(of)) > TITLE_WIDTH:
         yield f"from {baseline} to {of}:"
         baseline, of = "from", "to"
-    yield f"{'latency':<8} {baseline:>{TITLE_WIDTH}} {of:>{TITLE_WIDTH}} {'change':>8}  {axis}"
+    yield f"{'latency':<8} {baseline:>{TITLE_WIDTH}} {of:>{TITLE_WIDTH}} {'change':>8}" + has_scale * f"  {axis}"
     for row in rows:
         name = "median" if row.per_mille == 500 else f"p{row.per_mille / 10:g}"
         values = " ".join(format_value(value, "ms").rjust(TITLE_WIDTH) for value in (row.a, row.b))
-        yield f"{name:<8} {values} {relative(row.ratio):>8}  {_bar(row, span)}".rstrip()
+        yield f"{name:<8} {values} {relative(row.ratio):>8}" + has_scale * f"  {_bar(row, span)}".rstrip()
+    if has_scale:
+        yield "o marks the change, - its 95% interval, | no change; right is slower"
 
 
 def _span(rows: Sequence[ShiftRow]) -> float:

@@ -256,7 +256,7 @@ def _word(measured: Measured, p_holm: float, *, family: int) -> MetricRow:
     alone = estimated.p is not None and estimated.p <= ALPHA  # significant alone, but not after the correction
     changes = (effect,) if alone else (least, effect)
     needed = _needed(estimated, changes, runs=runs, alpha=ALPHA / family)
-    note = row.note or ("may be chance among so many tests" if alone else "")
+    note = row.note or ("may be chance among so many metrics" if alone else "")
     return msgspec.structs.replace(row, word="too few runs to say", needed=needed, note=note)
 
 

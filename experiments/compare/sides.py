@@ -52,7 +52,7 @@ def _ready(letter: str, given: Runs) -> ComparableSide:
     digests: set[tuple[str, str]] = set()
     for run in given.runs:
         if run.state != "complete" or run.summary is None:
-            left_out.append(f"{run.origin.run} is {run.state}: its figures are not those of a whole run")
+            left_out.append(f"{run.origin.run} is {run.state}: its values are not those of a whole run")
             continue
         digest = (run.summary.digest or run.origin.run, point_name(run.plan))
         if digest in digests:

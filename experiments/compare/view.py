@@ -31,7 +31,7 @@ def print_comparison(out: Console, comparison: Comparison) -> None:
     out.print()
     _print_differences(out, comparison)
     for note in comparison.notes:
-        out.print(f"note: {note}")
+        out.print(f"note: {note}", soft_wrap=True)
 
 
 def _print_pair(out: Console, comparison: Comparison, of: str) -> None:
@@ -48,11 +48,11 @@ def _print_pair(out: Console, comparison: Comparison, of: str) -> None:
         out.print(_metrics(rows, titles))
         for row in rows:
             if words.remark(row):
-                out.print(f"{row.name}: {words.remark(row)}")
+                out.print(f"{row.name}: {words.remark(row)}", soft_wrap=True)
     points = [row for row in comparison.shift if row.of == of]
     if points and not comparison.identical:
         out.print()
-        for text in picture(points, titles[1], baseline=titles[0]):
+        for text in picture(points, titles[1], baseline=titles[0], width=out.width):
             out.print(text, soft_wrap=True)
     out.print()
     same = [row for row in judged if row not in changed]
@@ -62,7 +62,7 @@ def _print_pair(out: Console, comparison: Comparison, of: str) -> None:
 
 
 def _judged(rows: Sequence[JudgedRow], titles: tuple[str, str]) -> Table:
-    table = TextTable("verdict", *titles, "")
+    table = TextTable("check", *titles, "")
     for row in rows:
         cells = (words.judgement(row, "a"), words.judgement(row, "b"))
         table.add_row(row.name, *cells, Text(words.verdict_word(row), style=STYLES.get(row.word, "")))

@@ -91,13 +91,12 @@ def verdict_word(row: JudgedRow) -> str:
 
 
 def judgement(row: JudgedRow, side: str) -> str:
-    """A side's verdict for a checker or an expectation, such as "valid in 8 of 8"."""
+    """A side's verdict for a checker or an expectation, such as "passed in 8 of 8"."""
     counts = row.counts_a if side == "a" else row.counts_b
     if not counts:
-        return "not asked"
-    yes, no = ("valid", "invalid") if row.kind == "check" else ("holds", "violated")
+        return "not checked"
     total = sum(counts.values())
-    for key, word in (("false", no), ("unknown", "unknown"), ("true", yes)):
+    for key, word in (("false", "failed"), ("unknown", "unknown"), ("true", "passed")):
         if key in counts:
             return word if total == 1 else f"{word} in {counts[key]} of {total}"
     return ""

@@ -14,7 +14,7 @@ SPENT = {
     "network": "on the network{between}",
     "disk write": "on writes to the disk of {service}",
     "disk read": "on reads from the disk of {service}",
-    "standstill": "waiting for a server of {service} that stands still",
+    "standstill": "waiting for a server of {service} that is paused",
     "down": "waiting because a server of {service} went down",
     "lost": "waiting because messages{between} are lost",
     "no leader": "waiting for {service} to have a leader",
@@ -105,7 +105,7 @@ def changed(growth: Growth) -> str:
     before = "never"
     if growth.calm_visits:
         before = f"{growth.calm_visits:.2f} times for {spread(growth.visit_ns[1])}"
-    return f"On average {growth.of} spends time {spent_on(growth.place)} {now}; in calm time {before}."
+    return f"On average {growth.of} spends time {spent_on(growth.place)} {now}; at other times {before}."
 
 
 def on_slowdown(inquiry: SpikeInquiry, device: Device, rise: Rise) -> str:

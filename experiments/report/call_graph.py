@@ -62,7 +62,7 @@ def picture(boxes: Sequence[Box], arrows: Sequence[Arrow], about: str = "Calls b
             viewBox=f"0 0 {width} {height:.0f}",
             style=f"max-width:{width}px;min-width:{min(width, 640)}px",
             role="img",
-            aria_label=f"{about}; the tables have the figures",
+            aria_label=f"{about}; the tables have the values",
             cls="calls",
         ),
         cls="scroll",

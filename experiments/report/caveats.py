@@ -29,7 +29,7 @@ def caveats(text: str, metrics: Mapping[str, float | None]) -> Iterator[str]:
             yield f"{unanswered:,.0f} operations that got no answer or an error are left out"
         unrecovered = metrics.get(f"unrecovered{metric.labels}")
         if metric.name.startswith("recovery_") and unrecovered:
-            yield f"after {unrecovered:,.0f} of the faults operations did not go well again before the end"
+            yield f"after {unrecovered:,.0f} of the faults operations did not recover before the end"
 
 
 def of_latencies(metrics: Mapping[str, float | None], effects: Effects | None = None) -> str:

@@ -111,7 +111,7 @@ def space_time(command: str | None, recorded: dict[str, Any] | None) -> Markup:
     Args:
         command: the command that repeats the run and records messages, if there is one.
     """
-    about = "A line per node, an arrow per message (Lamport, 1978), a cross where one was lost. "
+    about = "A line per node, an arrow per message, a cross where one was lost. "
     about += "A click hides a kind or a node; with alt it hides all others."
     title = h("h2", "Messages in space and time")
     if recorded is None:

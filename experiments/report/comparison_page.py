@@ -163,7 +163,7 @@ def _shift(comparison: Comparison) -> Markup:
             tables.append(_shift_table(comparison, side.letter))
     return h(
         "div",
-        h("h2", "Shift of the latencies"),
+        h("h2", "Change in latency by percentile"),
         h("p", introduction, cls="lead"),
         pictures,
         h("details", h("summary", "The same as a table"), tables),
@@ -198,10 +198,10 @@ def _shift_picture(rows: Sequence[ShiftRow]) -> Markup:
         parts,
         viewBox=f"0 0 {SHIFT_WIDTH} {SHIFT_HEIGHT}",
         role="img",
-        aria_label="Change of each percentile; the table below has the figures",
+        aria_label="Change of each percentile; the table below has the values",
         cls="shift",
     )
-    return h("div", svg, cls="scroll", tabindex="0", role="region", aria_label="Shift function")
+    return h("div", svg, cls="scroll", tabindex="0", role="region", aria_label="Change in latency by percentile")
 
 
 def _shift_axis(low: float, high: float, y: Callable[[float], float]) -> Markup:

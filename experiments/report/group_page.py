@@ -104,11 +104,11 @@ def _outcome(
     unfinished = sum(run.state != "complete" for run in runs)
     parts = [f"{ok_count} of {len(runs)} runs are ok"]
     if unfinished:
-        parts.append(f"{unfinished} did not finish, so the group is not judged as a whole")
+        parts.append(f"{unfinished} did not finish, so the group is not checked as a whole")
     parts += lost[:REASONS]
     if expected:
         parts.append(
-            f"{sum(line.holds is True for line in expected)} of {len(expected)} expectations of them together hold"
+            f"{sum(line.holds is True for line in expected)} of {len(expected)} expectations on the group passed"
         )
     if claims:
         parts.append(f"{sum(claim.as_declared for claim in claims)} of {len(claims)} claims are as the file says")
@@ -251,7 +251,7 @@ def strip_of(runs: Sequence[StoredRun], metric: str) -> Markup:
 
 def _check(name: str, valid: bool | str) -> Markup:
     """A check's name with a symbol for its verdict, which a tooltip and screen readers spell out."""
-    verdict = {"ok": "valid", "bad": "invalid", "unsure": "unknown"}[state_of(valid)]
+    verdict = {"ok": "passed", "bad": "failed", "unsure": "unknown"}[state_of(valid)]
     return h(
         "span",
         word(valid, yes=name, no=name, unknown=name),

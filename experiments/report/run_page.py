@@ -31,7 +31,7 @@ BY_REGION = {
     "ok": "ok",
     "failed": "failed",
     "unknown": "unknown_outcomes",
-    "available": "availability",
+    "answered": "availability",
     "uptime": "uptime",
     "longest outage": "longest_outage_ms",
     "p50": "latency_p50_ms",

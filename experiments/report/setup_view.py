@@ -79,7 +79,7 @@ def _faults(rows: list[FaultImpact]) -> Markup:
             ]
         )
     head = ["fault", "what it did", "at", "for", "recovery", "messages hit", "unanswered", "nodes down"]
-    caption = "Recovery: from the injection until operations went well again and stayed so. "
+    caption = "Recovery: from the injection until operations succeeded again and kept succeeding. "
     caption += "Messages hit: dropped, delayed, duplicated or corrupted. "
     caption += "Unanswered: operations under way meanwhile that got no answer, or an error such as busy."
     return table(head, cells, figures=2, caption=caption)

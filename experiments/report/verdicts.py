@@ -22,8 +22,8 @@ from splitbrain.experiments.report.words import (
 )
 from splitbrain.experiments.store import Expected, StoredRun, Summary
 
-CHECKS = ("check", "is valid", "are valid", "is not valid")
-EXPECTATIONS = ("expectation", "holds", "hold", "does not hold")
+CHECKS = ("check", "passed", "passed", "did not pass")
+EXPECTATIONS = ("expectation", "passed", "passed", "did not pass")
 NAMED = 3  # the most failed checks and expectations named in a page's header
 
 
@@ -34,7 +34,7 @@ def ending(stored: StoredRun) -> tuple[State, str, str]:
         return (
             "unsure",
             stored.state.capitalize(),
-            "This run has not been judged. The page shows what it has recorded so far.",
+            "This run has not been checked. The page shows what it has recorded so far.",
         )
     if summary.failed is not None:
         return "bad", "Failed", f"The fabric failed: {summary.failed}"
@@ -46,7 +46,7 @@ def ending(stored: StoredRun) -> tuple[State, str, str]:
     if not any(verdict.valid is False for verdict in summary.verdicts.values()) and all(
         line.holds is not False for line in summary.expect
     ):
-        return "unsure", "Unknown", f"{counted} Something could not be judged, and unknown does not count as passed."
+        return "unsure", "Unknown", f"{counted} Something could not be checked, and unknown does not count as passed."
     return "bad", "Not ok", counted
 
 
@@ -61,7 +61,7 @@ def _counted(stored: StoredRun, summary: Summary) -> str:
         parts.append(_share([line.holds is True for line in summary.expect], EXPECTATIONS))
     shown = sorted(name for name in named if summary.ok and summary.verdicts[name].valid is False)
     if shown:
-        parts.append(f"{', '.join(shown)} {'is' if len(shown) == 1 else 'are'} invalid, as this file expects.")
+        parts.append(f"{', '.join(shown)} failed, as this file expects.")
     return " ".join(parts) or "Nothing was checked or expected of this run."
 
 
@@ -107,7 +107,7 @@ def section(summary: Summary | None, commands: dict[str, str]) -> Markup:
         parts += [h("p", f"Note: {note}", cls="note") for note in summary.notes]
         parts += [h("p", f"Note: {line}.", cls="note") for line in of_missing_values(summary.no_value, labelled=True)]
     if summary is not None and summary.too_small:
-        small = "The machine was too small for this run. Its figures show the machine's limits, not the system's."
+        small = "The machine was too small for this run. Its metrics show the machine's limits, not the system's."
         parts.append(h("p", small, cls="note"))
     return h("div", parts, command_list(commands))
 
@@ -121,13 +121,12 @@ def _checks(summary: Summary) -> Markup:
         ]
         for name, verdict in summary.verdicts.items()
     ]
-    return table(["check", "verdict", "because"], rows, stack=True)
+    return table(["check", "result", "details"], rows, stack=True)
 
 
 def _checked_text(verdict: Verdict) -> str:
     """A sentence on how many items a checker examined."""
-    method = f" by {verdict.method}" if verdict.method else ""
-    return f"{verdict.checked:,} checked{method}."
+    return f"{verdict.checked:,} checked."
 
 
 def expectations(lines: Sequence[Expected], metrics: Mapping[str, float] = MappingProxyType({})) -> Markup:
@@ -139,13 +138,13 @@ def expectations(lines: Sequence[Expected], metrics: Mapping[str, float] = Mappi
     rows: list[list[Child]] = [
         [
             line.text,
-            word(line.holds, yes="holds", no="violated"),
+            word(line.holds),
             h("span", value_words(line), cls="still"),
             [_meaning(line.text), [h("span", f"{remark}.", cls="more") for remark in _remarks(line, metrics)]],
         ]
         for line in lines
     ]
-    return table(["expectation", "", "value", "what is measured"], rows, stack=True)
+    return table(["expectation", "result", "value", "what is measured"], rows, stack=True)
 
 
 def _remarks(line: Expected, metrics: Mapping[str, float]) -> list[str]:

@@ -27,7 +27,7 @@ State = Literal["ok", "bad", "unsure"]
 SIGNS: dict[State, str] = {"ok": "✓", "bad": "✕", "unsure": "?"}
 KB = 1_000
 SHORT = {
-    "availability": "available",
+    "availability": "answered",
     "throughput_ops_s": "throughput",
     "latency_p50_ms": "median latency",
     "latency_p99_ms": "p99 latency",
@@ -118,7 +118,7 @@ def state_of(value: bool | str | None) -> State:
     return "ok" if value is True else "bad" if value is False else "unsure"
 
 
-def word(value: bool | str | None, *, yes: str = "valid", no: str = "invalid", unknown: str = "unknown") -> Markup:
+def word(value: bool | str | None, *, yes: str = "passed", no: str = "failed", unknown: str = "unknown") -> Markup:
     """A verdict in one word, with a sign beside it: never by colour alone."""
     state = state_of(value)
     text = {"ok": yes, "bad": no, "unsure": unknown}[state]

@@ -9,10 +9,10 @@ import msgspec
 
 BACK, LATE, UNSETTLED, GONE = SIGNS = ("·", "▒", "░", "█")  # result of one size and seed, from best to worst
 MEANINGS = {
-    BACK: "back in time",
-    LATE: "back only in a longer run",
-    UNSETTLED: "not back in time; not run longer",
-    GONE: "not back in the longest runs",
+    BACK: "recovered in time",
+    LATE: "recovered only in a longer run",
+    UNSETTLED: "not recovered in time; not run longer",
+    GONE: "not recovered in the longest runs",
 }
 WIDTH = 48
 _ROUND = re.compile(r"10*[A-Za-z%/]*")
@@ -106,7 +106,7 @@ class Outcome(msgspec.Struct, frozen=True, kw_only=True):
         notes = [f"{self.size(min(indexes))} to {self.size(max(indexes))}"] if min(indexes) != max(indexes) else []
         notes += [f"{len(indexes)} of {len(case.places)} seeds"] if len(indexes) < len(case.places) else []
         size = self.size(case.place) + ("" if case.place else " or less") + (f" ({'; '.join(notes)})" if notes else "")
-        return f"back late from {size}" if case.is_late else size
+        return f"recovers late from {size}" if case.is_late else size
 
     def remarks(self, case: CaseResult) -> list[str]:
         """Further observations about a case, as phrases."""
@@ -115,11 +115,11 @@ class Outcome(msgspec.Struct, frozen=True, kw_only=True):
             seed, duration_ns = case.down_in
             phrases.append(f"clients are not served at the end of a run of {duration_ns / 1e9:g} s with seed {seed}")
         if not case.is_late and (late := case.late_from()) is not None:
-            phrases.append(f"back late from {self.size(late)}")
+            phrases.append(f"recovers late from {self.size(late)}")
         if case.is_rising:
             phrases.append("the point rises with more time, so it may only be slow to recover")
         if above := case.exceptions():
-            phrases.append(f"not monotonic, it comes back from {', '.join(map(self.size, above))}")
+            phrases.append(f"not monotonic, it recovers from {', '.join(map(self.size, above))}")
         return phrases
 
     def has_point(self, case: CaseResult) -> bool:

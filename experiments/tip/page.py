@@ -24,7 +24,7 @@ KEYS = (
     Key("point", "--ink", "back with a seed that is not back from a smaller size"),
 )
 ABOUT = (
-    "A service has come back if, in the last part of a run, its clients get at least 90% of the answers that they get "
+    "A service has recovered if, in the last part of a run, its clients get at least 90% of the answers that they get "
     "without the trigger, with the same seed. Each bar goes over all sizes of the trigger, a tenth apart. A size that "
     "was tried has the colour of its worst seed; the others are blank."
 )
@@ -43,7 +43,7 @@ def tip_page(outcome: Outcome, commands: dict[str, str]) -> Page:
             "Map",
             h(
                 "div",
-                h("h2", "The size from which the service does not come back"),
+                h("h2", "The size from which the service does not recover"),
                 h("p", ABOUT, cls="lead"),
                 h("p", [key_entry(key) for key in KEYS], cls="tip-keys"),
                 h("div", bars, _axis(outcome), cls="tips"),
@@ -73,11 +73,11 @@ def _banner(outcome: Outcome) -> Markup:
     if outcome.has_point(base):
         summary = f"From a size of {words}, not by the end of runs of {longest}."
         if base.is_rising:
-            return verdicts.banner("unsure", "Not back yet", f"{summary} The point rises with more time.", reasons)
-        return verdicts.banner("bad", "It does not come back", summary, reasons)
+            return verdicts.banner("unsure", "Not recovered yet", f"{summary} The point rises with more time.", reasons)
+        return verdicts.banner("bad", "It does not recover", summary, reasons)
     if base.is_late:
-        return verdicts.banner("unsure", "It comes back late", f"It is {words}, within runs of {longest}.", reasons)
-    summary = f"It comes back from the {len(base.worst())} sizes that were tried, of {len(outcome.sizes)} up to "
+        return verdicts.banner("unsure", "It recovers late", f"It {words}, within runs of {longest}.", reasons)
+    summary = f"It recovers from the {len(base.worst())} sizes that were tried, of {len(outcome.sizes)} up to "
     return verdicts.banner("ok", "No tipping point found", f"{summary}{outcome.sizes[-1]}.", reasons)
 
 
@@ -89,7 +89,7 @@ def _bar(outcome: Outcome, case: CaseResult) -> Markup:
         title, fill = h("title", f"{outcome.size(index)}: {MEANINGS[sign]}"), f"fill:var({_COLOURS[sign]})"
         parts.append(h("rect", title, x=f"{step * index:.2f}%", width=f"{step:.2f}%", height=BAR_PX, style=fill))
     for index in case.exceptions():
-        title = h("title", f"comes back from {outcome.size(index)}")
+        title = h("title", f"recovers from {outcome.size(index)}")
         parts.append(h("circle", title, cx=f"{step * (index + 0.5):.2f}%", cy=BAR_PX / 2, r=4))
     words = "; ".join((outcome.words(case), *outcome.remarks(case)))
     svg = h("svg", parts, height=BAR_PX, role="img", aria_label=f"{case.name}: {words}")

@@ -119,7 +119,7 @@ class TestFiles:
 
     def test_explain_says_what_a_term_is_and_which_file_shows_it(self) -> None:
         said = splitbrain("explain", "partition")
-        assert all(word in said.out for word in ("partition (fault)", "isolate", "see it: splitbrain run "))
+        assert all(word in said.out for word in ("partition (fault)", "isolate", "example: splitbrain run "))
         document = splitbrain("explain", "partition", "--json").document
         assert document["terms"][0]["kind"] == "fault"
         assert [row["key"] for row in document["terms"][0]["settings"]][:3] == ["isolate", "halves", "between"]

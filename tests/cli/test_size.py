@@ -113,8 +113,8 @@ def test_the_median_over_a_matrix_confirms_nothing(tmp_path):
 
 def test_a_figure_of_the_user_is_not_shown_as_checked(tmp_path):
     shown = splitbrain("size", write(tmp_path, SIZED), "--set", "record=1kB", store=tmp_path).out
-    assert "for the file's figures" in shown
-    assert "the run does not check your figures: record" in shown
+    assert "for the file's inputs" in shown
+    assert "the run does not check your inputs: record" in shown
 
 
 @pytest.mark.parametrize(
@@ -151,7 +151,7 @@ def test_a_price_list_is_named_with_its_mistakes(tmp_path):
 @pytest.mark.parametrize(
     ("option", "wrong"),
     [
-        ("writes", "name=figure"),
+        ("writes", "name=value"),
         ("writs=5/s", "did you mean writes?"),
         ("writes=5 B", "of another kind"),
         ("writes=x", "not a figure"),

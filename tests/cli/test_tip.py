@@ -39,7 +39,7 @@ def test_the_change_that_moves_the_tipping_point_most_is_named_and_no_run_is_mad
     assert runs == document["runs"] <= 2 * (2 * 73) / 4, "of a full grid, the longer runs included"
     assert "attempts=1" in Path(document["page"]).read_text()
     shown = splitbrain(*asked, store=tmp_path / "s")
-    assert "moves it most: attempts=1" in shown.out
+    assert "largest effect on the tipping point: attempts=1" in shown.out
     assert f"--set chaos.0.for={document['cases'][0]['tips_at']}" in shown.out
     assert kept_runs(tmp_path / "s") == runs
 

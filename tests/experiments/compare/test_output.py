@@ -74,7 +74,7 @@ class TestTerminal:
     def test_the_answer_comes_first_then_verdicts_then_metrics_then_what_differs(self) -> None:
         text = shown(example())
         order = [text.index(part) for part in (
-            "is worse in latency_p99_ms (+29.9%)", "invalid in 2 of 5", "95% interval", "what differs",
+            "is worse in latency_p99_ms (+29.9%)", "failed in 2 of 5", "95% interval", "what differs",
         )]  # fmt: skip
         assert order == sorted(order)
         assert re.search(r"needs [\d,]+ seeds each", " ".join(text.split()))

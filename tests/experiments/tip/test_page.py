@@ -36,7 +36,7 @@ def test_the_map_has_the_worst_sign_of_each_size_that_was_tried():
     assert [found.words(one) for one in found.cases] == [
         "50ms (20ms to 100ms)",
         "none found",
-        "back late from 200ms (100ms to 200ms)",
+        "recovers late from 200ms (100ms to 200ms)",
         "down without it",
     ]
 
@@ -44,7 +44,7 @@ def test_the_map_has_the_worst_sign_of_each_size_that_was_tried():
 def test_one_seed_that_tips_is_not_outvoted():
     found = outcome(case("rare", 5, 3, 5))
     assert found.words(found.cases[0]) == "100ms (1 of 3 seeds)"
-    assert "It does not come back" in tip_page(found, {}).html()
+    assert "It does not recover" in tip_page(found, {}).html()
 
 
 def test_no_lower_end_is_claimed_if_the_smallest_size_tips():

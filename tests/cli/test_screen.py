@@ -1,0 +1,70 @@
+"""What every command prints fits the terminal, and the examples of its help work in an empty folder."""
+
+import re
+import shlex
+import sys
+
+import pytest
+from support.command import TWO, splitbrain, write
+
+from splitbrain.experiments.cli import COMMANDS, main
+
+COPIED = re.compile(r"(splitbrain|promtool) [a-z-].*|\S*/\S*")
+LINES = (
+    *("--help", "valdate", "run --seed x", "run missing.yaml", "show nothing", "explain nothing-at-all"),
+    *(f"{command} --help" for command in COMMANDS),
+    *("run small.yaml", "show @last", "show @last-group", "check @last", "replay @last --until 2s", "why @last"),
+    *("compare @last-group", "compare @last~1 @last --all", "sweep small.yaml --over cluster.nodes=1,2,3 --seeds 1"),
+    *("list", "list groups", "list faults", "list metrics", "list experiments", "explain raft", "explain partition"),
+    *("validate small.yaml --plan", "size cross-region-replication", "place --clients us-east-1,eu-west-1 --no-run"),
+    *("sql", "sql 'SELECT * FROM verdicts'", "tag @last a-tag", "gc --keep 0", "rm @last --dry-run", "report @last"),
+    "hunt small.yaml --runs 2 --jobs 1",
+)
+LONG = ("run", "hunt", "mystery", "replay", "why", "sweep", "tip", "place", "claims", "trace", "bench", "calibrate")
+"""The commands whose examples take more than seconds."""
+
+
+@pytest.fixture(autouse=True)
+def _empty_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.delenv("SPLITBRAIN_STORE", raising=False)
+    monkeypatch.setattr("webbrowser.open", lambda _: True)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("width", [60, 80, 120])
+def test_no_line_ends_in_padding_or_runs_past_the_terminal(width, tmp_path, monkeypatch, capfd):
+    monkeypatch.setenv("COLUMNS", str(width))
+    for name in ("own_process", "gc.set_threshold", "atexit.register"):  # `main` would tune the test's process
+        monkeypatch.setattr(f"splitbrain.experiments.cli.{name}", lambda *_: None)
+    monkeypatch.setattr(sys, "unraisablehook", sys.unraisablehook)
+    monkeypatch.setenv("OPENBLAS_NUM_THREADS", "1")
+    write(tmp_path, TWO)
+    wrong = []
+    for command in LINES:
+        monkeypatch.setattr(sys, "argv", ["splitbrain", *shlex.split(command)])
+        try:
+            main()
+        except SystemExit as exit_:
+            assert exit_.code in (0, 1, 2), command  # noqa: PT017 - help returns without exiting
+        lines = "".join(capfd.readouterr()).splitlines()
+        assert lines, command
+        wrong += [(command, line) for line in lines if line.endswith(" ") or len(COPIED.sub("", line)) > width]
+    assert wrong == []
+
+
+@pytest.mark.parametrize(
+    "command",
+    [pytest.param(name, marks=pytest.mark.long if name in LONG else pytest.mark.slow) for name in COMMANDS],
+)
+def test_the_examples_of_help_work_in_an_empty_folder(command, tmp_path):
+    examples = re.findall(r"^ +splitbrain (.*?)(?: > \S+|  .*)?$", splitbrain(command, "--help").out, re.MULTILINE)
+    if not examples and command in ("grafana", "check", "replay", "why"):
+        pytest.skip("its help has no example")
+    assert examples
+    if any("@last" in example for example in examples):  # the reader has made runs before
+        for seed in (1, 3):
+            assert splitbrain("run", write(tmp_path, TWO), "--seed", seed).code == 0
+    for example in examples:
+        said = splitbrain(*shlex.split(example))
+        assert said.code in ((0, 1) if command in ("hunt", "mystery", "compare") else (0,)), (example, said.err)
