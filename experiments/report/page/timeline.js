@@ -190,7 +190,7 @@ function availabilityChart(host, run) {
     tip(ns) {
       const { level } = levelOf(run), bin = binAt(level, ns);
       if (bin < 0) return [];
-      return run.regions.map((region, index) => [region, level.available[index][bin] === null ? "nothing asked" : `${formatNumber(level.available[index][bin] * 100, 4)}%`]);
+      return run.regions.map((region, index) => [region, level.available[index][bin] === null ? "no requests" : `${formatNumber(level.available[index][bin] * 100, 4)}%`]);
     },
   });
 }
