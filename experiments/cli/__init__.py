@@ -173,6 +173,11 @@ def main() -> None:
     sys.unraisablehook = repeat_lost_interrupt
     if isinstance(sys.stdout, io.TextIOWrapper):  # escape characters that the locale can't encode
         sys.stdout.reconfigure(errors="backslashreplace")
+    _run_command()
+
+
+def _run_command() -> None:
+    """Run the command that `sys.argv` names, and turn usage errors and interrupts into exit codes."""
     try:
         cli(standalone_mode=False)
     except click.ClickException as error:

@@ -175,7 +175,7 @@ def _filtered(store: Path, candidates: Sequence[Entry], filters: RunFilter) -> I
             raise BadRequest(
                 f"--{name} {named[name]}: no run has this {name}; {did_you_mean(named[name], sorted(values))}"
             )
-    where = None if filters.where is None else _where(store, candidates, filters.where)
+    where = None if filters.where is None or not candidates else _where(store, candidates, filters.where)
     for entry in candidates:
         matches = all(value in (None, getattr(entry, name)) for name, value in named.items())
         matches = matches and group in (None, entry.group) and filters.ok in (None, entry.ok)

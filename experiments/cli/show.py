@@ -35,7 +35,7 @@ def show(run: str, *, labels: bool, store: Path) -> Answer:
 
     \b
     splitbrain show @last
-    splitbrain show leader-election
+    splitbrain show @last-group
     """
     group = find_runs(store, run)
     if len(group) == 1 and not lacks_others(group[0], run):

@@ -33,9 +33,11 @@ NUMERIC_TYPES = ("INT", "DOUBLE", "FLOAT", "DECIMAL")
 def sql(select: str | None, *, limit: int, store: Path) -> Answer:
     """Query all runs of the store in DuckDB's SQL, read-only. Without SELECT, list the tables.
 
+    A metric is a column of `runs` once some run has a value for it.
+
     \b
     splitbrain sql
-    splitbrain sql "SELECT run, latency_p99_ms FROM runs ORDER BY 2 DESC LIMIT 5"
+    splitbrain sql "SELECT run, latency_p50_ms FROM runs ORDER BY 2 DESC LIMIT 5"
     splitbrain sql "SELECT experiment, variant, median(availability) FROM runs GROUP BY ALL"
     """
     if select is None:

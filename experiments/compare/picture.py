@@ -8,6 +8,7 @@ from splitbrain.experiments.compare.words import format_value, relative
 
 COLUMNS = 36  # width of the scale in characters
 LEAST_WIDTH = 80  # of a screen that has room for the scale
+LEGEND = "o marks the change, - its 95% interval, | no change; right is slower"
 TITLE_WIDTH = 11  # of a side's column; longer titles get a line of their own
 LEAST_SPAN = log(1.05)  # the scale's least extent to either side, so that 1% of noise does not look large
 WIDEST_SPAN = log(100)
@@ -31,8 +32,6 @@ def picture(rows: Sequence[ShiftRow], of: str, *, baseline: str = "a", width: in
         name = "median" if row.per_mille == 500 else f"p{row.per_mille / 10:g}"
         values = " ".join(format_value(value, "ms").rjust(TITLE_WIDTH) for value in (row.a, row.b))
         yield f"{name:<8} {values} {relative(row.ratio):>8}" + has_scale * f"  {_bar(row, span)}".rstrip()
-    if has_scale:
-        yield "o marks the change, - its 95% interval, | no change; right is slower"
 
 
 def _span(rows: Sequence[ShiftRow]) -> float:

@@ -8,7 +8,7 @@ from rich.text import Text
 
 from splitbrain.experiments.compare import words
 from splitbrain.experiments.compare.comparison import Comparison, JudgedRow, MetricRow
-from splitbrain.experiments.compare.picture import picture
+from splitbrain.experiments.compare.picture import LEAST_WIDTH, LEGEND, picture
 from splitbrain.experiments.compare.sentence import headline, result
 from splitbrain.experiments.text_table import TextTable
 
@@ -54,6 +54,8 @@ def _print_pair(out: Console, comparison: Comparison, of: str) -> None:
         out.print()
         for text in picture(points, titles[1], baseline=titles[0], width=out.width):
             out.print(text, soft_wrap=True)
+        if out.width >= LEAST_WIDTH:
+            out.print(LEGEND)
     out.print()
     same = [row for row in judged if row not in changed]
     for remark in (*_same(same, titles), words.footnote(comparison, of), words.hidden(comparison, of)):

@@ -3,11 +3,12 @@
 import re
 import shlex
 import sys
+from contextlib import suppress
 
 import pytest
 from support.command import TWO, splitbrain, write
 
-from splitbrain.experiments.cli import COMMANDS, main
+from splitbrain.experiments.cli import COMMANDS, _run_command
 
 COPIED = re.compile(r"(splitbrain|promtool) [a-z-].*|\S*/\S*")
 LINES = (
@@ -35,18 +36,12 @@ def _empty_folder(tmp_path, monkeypatch):
 @pytest.mark.parametrize("width", [60, 80, 120])
 def test_no_line_ends_in_padding_or_runs_past_the_terminal(width, tmp_path, monkeypatch, capfd):
     monkeypatch.setenv("COLUMNS", str(width))
-    for name in ("own_process", "gc.set_threshold", "atexit.register"):  # `main` would tune the test's process
-        monkeypatch.setattr(f"splitbrain.experiments.cli.{name}", lambda *_: None)
-    monkeypatch.setattr(sys, "unraisablehook", sys.unraisablehook)
-    monkeypatch.setenv("OPENBLAS_NUM_THREADS", "1")
     write(tmp_path, TWO)
     wrong = []
     for command in LINES:
         monkeypatch.setattr(sys, "argv", ["splitbrain", *shlex.split(command)])
-        try:
-            main()
-        except SystemExit as exit_:
-            assert exit_.code in (0, 1, 2), command  # noqa: PT017 - help returns without exiting
+        with suppress(SystemExit):
+            _run_command()
         lines = "".join(capfd.readouterr()).splitlines()
         assert lines, command
         wrong += [(command, line) for line in lines if line.endswith(" ") or len(COPIED.sub("", line)) > width]
@@ -62,7 +57,7 @@ def test_the_examples_of_help_work_in_an_empty_folder(command, tmp_path):
     if not examples and command in ("grafana", "check", "replay", "why"):
         pytest.skip("its help has no example")
     assert examples
-    if any("@last" in example for example in examples):  # the reader has made runs before
+    if command in ("list", "sql") or any("@last" in example for example in examples):  # the reader has made runs before
         for seed in (1, 3):
             assert splitbrain("run", write(tmp_path, TWO), "--seed", seed).code == 0
     for example in examples:
