@@ -2,6 +2,9 @@
 
 Sides have titles for display, and letters in the data: `a` is the baseline, and each other side is compared with it. A
 metric has a row for each side but the baseline (`of`), and a difference has a value for each side.
+
+Runs are paired if they agree in experiment, variant, fabric, matrix point and seed, except in what is compared. Sides
+that share some seeds use only those, unless each has more than twice as many others; then these are used, unpaired.
 """
 
 from collections.abc import Iterable

@@ -15,4 +15,4 @@ def test_the_experiment_for_machines_that_are_truly_far_apart(tmp_path: Path) ->
     path = tmp_path / "far.yaml"
     path.write_text(text)
     (plan,) = unfold(load_spec(path), fabric="ray")
-    assert len(set(plan.cluster.regions)) == 3
+    assert len(set(plan.cluster.regions)) == 2

@@ -266,11 +266,13 @@ def test_a_refusal_names_the_cause_and_the_line(
     assert caught.value.line == line
 
 
-@pytest.mark.parametrize(("name", "count"), [("jsonl-ops", 4), ("jsonl-events", 1), ("csv", 2)])
+@pytest.mark.parametrize(
+    ("name", "count"), [("jsonl-ops", 2), ("jsonl-events", 1), ("csv", 2), ("edn", 1), ("jepsen-log", 1)]
+)
 def test_the_documents_samples_are_read(tmp_path: Path, name: str, count: int) -> None:
     document = (Path(__file__).parents[3] / "docs/guides/histories.md").read_text()
     section = document.split(f"## `{name}`")[1].split("\n## ")[0]
-    sample = "".join(f"{line[4:]}\n" for line in section.splitlines() if line.startswith("    "))
+    sample = section.split("```")[1].partition("\n")[2]
     found = read(tmp_path, sample)
     assert (found.format, len(found.history), found.notes) == (name, count, ())
 
