@@ -3,6 +3,7 @@
 Each file has the mutants of one system, or of one part of it; read `raft_elections.py` first. A system's setting
 `mutant` selects one, and hunts and checkers must catch it. To add one, write its class in the file of its protocol,
 and list it in that file's table of mutants and in its table of facts (the property that it breaks, and a source).
+A mutant that derives from another has both bugs, because the correct code would mask its own; a hunt may find either.
 A user-defined mutant stays outside the tree: `mutant` may also name `path/to/file.py:ClassName`.
 """
 

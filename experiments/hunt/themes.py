@@ -72,4 +72,7 @@ def problem_of(name: str, space: SearchSpace, clusters: Sequence[tuple[str, ...]
     )
     if any(step for context in contexts for step in ADVERSARIES[name](context)):
         return None
-    return f"{name} does nothing here: the file lacks its faults, or has too few servers or seconds; see docs/guides/hunt.md"
+    return (
+        f"{name} does nothing here: the file lacks its faults, or has too few servers or seconds; "
+        "see docs/reference/adversaries.md"
+    )

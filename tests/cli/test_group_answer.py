@@ -65,9 +65,7 @@ def test_checks_that_all_runs_pass_are_named_once(tmp_path: Path) -> None:
     assert "3 of 3 runs ok; passed in all: linearizable, raft-safety" in shown(tmp_path).splitlines()
 
 
-def test_a_check_that_should_fail_passes_unexpectedly(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_check_that_should_fail_passes_unexpectedly(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("COLUMNS", "200")
     file = write(tmp_path, TWO.replace("availability >= 1%", "linearizable is invalid"))
     said = splitbrain("run", file, "--variant", "a", store=tmp_path / "runs")

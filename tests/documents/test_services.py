@@ -10,7 +10,7 @@ import splitbrain
 from splitbrain.experiments.recording.services import calls
 
 ROOT = Path(__file__).parents[2]
-FILES = ["shop.py", "shop.yaml", "trips.py", "trips.yaml", "locks.py", "locks.yaml", "priced.py"]
+FILES = ["shop.py", "shop.yaml", "locks.py", "locks.yaml", "priced.py"]
 
 FORGETFUL = """
 from locks import Locks
@@ -51,7 +51,7 @@ def test_the_same_services_run_on_ray(ray_session, folder):
 
 @pytest.mark.parametrize("seed", range(4))
 def test_the_saga_books_both_or_neither(folder, seed):
-    (run,) = splitbrain.run(folder / "trips.yaml", seed=seed, store=folder / "runs").runs
+    (run,) = splitbrain.run(ROOT / "tests/support/programs/trips.yaml", seed=seed, store=folder / "runs").runs
     recording = run.recording()
     held = {"hotel": set(), "flight": set()}
     for service, trips in held.items():

@@ -138,7 +138,7 @@ def deletes_visible(
 ) -> Verdict:
     """A read that begins after a delete was confirmed does not show what was deleted.
 
-    This is the half of a regular register's guarantee that `acknowledged_visible` leaves out.
+    This is the half of a regular register's guarantee that `writes-visible` leaves out.
     """
     judged = judge_siblings(history, events)
     if not judged.deletes_read:

@@ -21,6 +21,10 @@ def all_sessions(history: Sequence[Operation], *, initial: Any = None) -> Verdic
 
     Invalid if one of them is violated, with the anomalies of each by its name. Unknown if all are unknown: a key
     can't be judged, or nobody read. A guarantee that no operation could have violated leaves the verdict to the others.
+
+    They apply to keys where no value is written twice, the initial one included, and to append-only lists. A read of a
+    value that nobody wrote violates `read-your-writes`, `causal` and `pram`, and makes the others unknown. `sequential`
+    implies `causal`, which implies the others. Real time plays no part: see `staleness`.
     """
     verdicts = {name: checker(history, initial=initial) for name, checker in ALL.items()}
     broken = [name for name, verdict in verdicts.items() if verdict.valid is False]

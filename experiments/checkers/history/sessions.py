@@ -43,8 +43,8 @@ class Edge(NamedTuple):
 def read_your_writes(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
     """A process that reads a key finds its own last write to it, or something newer.
 
-    Sound and complete in the sense of this module, for keys whose written values are unique; with others unknown. A
-    write of unknown outcome need not be found.
+    Sound and complete for keys whose written values are unique; with others unknown. Each process may see its own
+    order of the versions, if that keeps every session's order of writes. A write of unknown outcome need not be found.
     """
     return _judge(history, Guarantee("read-your-writes", own_writes, ()), initial)
 
@@ -52,7 +52,7 @@ def read_your_writes(history: Sequence[Operation], *, initial: Any = None) -> Ve
 def monotonic_reads(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
     """A process never reads something older than what it read before.
 
-    Sound and complete in the sense of `read_your_writes`.
+    Sound and complete in the sense of `read-your-writes`.
     """
     return _judge(history, Guarantee("monotonic-reads", successive_reads, ()), initial)
 
@@ -62,7 +62,7 @@ def monotonic_writes(history: Sequence[Operation], *, initial: Any = None) -> Ve
 
     Only reads show it: a violation is a reader that sees a write, and then misses an earlier write of the same process,
     to any key. (On one key it is also reported as one of monotonic reads: the history can't show whether the writes or
-    the reads went wrong.) Sound and complete in the sense of `read_your_writes`.
+    the reads went wrong.) Sound and complete in the sense of `read-your-writes`.
     """
     return _judge(history, Guarantee("monotonic-writes", successive_reads, (successive_writes,)), initial)
 
@@ -71,7 +71,7 @@ def writes_follow_reads(history: Sequence[Operation], *, initial: Any = None) ->
     """A process that sees a write also sees what the writer had read before it.
 
     That is the writer's last read of each key; `causal` follows longer chains. Sound and complete in the sense of
-    `monotonic_writes`.
+    `monotonic-writes`.
     """
     return _judge(history, Guarantee("writes-follow-reads", successive_reads, (reads_before_writes,)), initial)
 

@@ -41,6 +41,9 @@ def final_set(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
     Sound and complete for the last read that was answered (the one that began last). Elements whose add was never
     answered count as `recovered` if they are there. (Jepsen's set checker, which however accepts an element whose add
     failed.)
+
+    Each key is a separate set. `remove` is not supported; the model `linearizable-set` has it. Of a history file only
+    the last read counts, even if several are marked as final.
     """
     sets, unknown = _sets(history, initial, "set")
     anomalies: Found = {kind: [] for kind in ("lost", "unexpected", "duplicated", "recovered")}

@@ -21,7 +21,10 @@ def invariants(events: Sequence[Observed], topology: Topology, *, looked: bool =
     """After each message and timer, every server's state satisfies the invariants that its protocol asserts.
 
     Some bugs change no answer. For example, resending entries that a follower is known to hold only costs time.
-    A protocol states its invariants in `Actor.check` and `Actor.grows`.
+    A protocol states its invariants in `Actor.check`, `Actor.check_with_peers` and `Actor.grows`.
+
+    These methods can't be `async` or yield, and a run under `python -O` is refused. `check_with_peers` is not called in
+    a replay on Ray, nor for a Raft inside another actor; a replicated service that defines it gets unknown.
 
     Args:
         looked: whether invariants were checked during the run; only the simulator can.

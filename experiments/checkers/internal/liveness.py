@@ -68,6 +68,9 @@ def liveness(
     A fault that lasts to the end excuses a wait, so the verdict is valid or unknown; unless it hits only a minority of
     a system that declares its voters (`Actor.deciders`), as Raft and replicated services do.
 
+    The verdict is also unknown where Raft guarantees nothing: for a leader that gets enough messages through to stay
+    leader but too few to make progress, and for a learner that blocks all other servers.
+
     Args:
         in_groups: whether each key has a few servers of its own. Then it is judged only if no server is faulty: one
             server may be half of those that hold a key.
@@ -265,6 +268,8 @@ def stable_leader(
 
     This holds of a Raft with pre-votes and CheckQuorum; the plain algorithm lets a server that comes back unseat its
     leader once, and one that receives no messages again and again (Ongaro's thesis, 2014, §9.6).
+
+    It is unknown for many Raft groups, which move leadership by themselves.
 
     Returns: invalid with the terms and the nodes; unknown if the recovery phase is shorter, or has no leader.
     """

@@ -34,6 +34,11 @@ def linearizable_run(
     Of transactions that append to lists, or read and write registers, each step is judged by itself: every single key
     may be linearizable though the transactions are not serializable.
 
+    Keys are checked separately: in O(n log n) if a key has only reads and unique writes (Gibbons and Korach, 1997),
+    otherwise by a search (Wing and Gong, 1993; Lowe, 2017). Sound, and complete up to the error of the clocks. The
+    problem is NP-complete, so the verdict is unknown if a search reaches its limits. It is also unknown if no answer
+    depends on the state, as in a history of writes alone.
+
     Args:
         models: workload -> model; by default the model that its class declares.
 

@@ -55,6 +55,11 @@ def kafka(history: Sequence[Operation], *, initial: Any = None, policy: Policy |
     committed offset begin at the first record. Complete for the offsets that were acknowledged or polled. Operations
     are those of Jepsen's and Maelstrom's kafka tests.
 
+    Committing or listing offsets does not move a consumer, nor does an `assign` that keeps the partition. In an EDN
+    file, a rebalance moves it within a transaction only if `:rebalance-log` names the partition. Unlike in Jepsen's
+    checker, unseen records are no error, sends must keep their order across `assign` and `subscribe`, and write cycles
+    (`G0`) are not listed.
+
     Args:
         policy: what the log may remove; None if that is not known.
 

@@ -38,6 +38,9 @@ def sequential(history: Sequence[Operation], *, initial: Any = None, timeout_s: 
 
     Sound and complete, also if values are written more than once.
 
+    The problem is NP-complete. The search is fastest if each value is written once, and gives up after 60 s or
+    `--timeout`. Long histories with few distinct values, stale reads and many unanswered writes may stay unknown.
+
     Returns: unknown if nothing was read, or if the search reached its limit of time or memory.
     Raises: BadOperation.
     """

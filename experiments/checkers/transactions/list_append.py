@@ -35,12 +35,14 @@ def list_append(
     Sound: a level that is reported as broken is broken. Complete for what was read: appends that were never read have
         no known order.
 
+    An element that is appended twice makes the verdict unknown, unless a violation is found. The search for a short
+    cycle has a budget of steps; if that runs out, a cycle is reported without its transactions.
+
     Args:
         consistency: the level, in LEVELS; the others are judged as well, and listed in the evidence.
         clock_bound_ns: how far each clock may be off.
         initial: the initial value of all lists, or a map from key to list; None: empty. Without it, elements that
-        nobody
-            appended are initial ones if they begin every read of their list.
+            nobody appended are initial ones if they begin every read of their list.
     """
     lists = lists_of(micro_ops_of(history, ("append", "r"), "list-append"))
     internal: dict[str, list[Case]] = {"internal": [], "own-write-unseen": [], "future-read": []}

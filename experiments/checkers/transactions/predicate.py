@@ -62,6 +62,9 @@ def predicate(
 
     Sound: a level that is reported as broken is broken. Most is found if transactions read keys before they write them.
 
+    The keys that a range returns count as ordinary reads. A key that it lacks is a predicate read even if it existed
+    before, so `repeatable-read` allows it to appear.
+
     Args:
         consistency: the level, in LEVELS; the others are judged as well, and listed in the evidence.
         clock_bound_ns: how far each clock may be off.

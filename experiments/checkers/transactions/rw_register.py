@@ -27,6 +27,10 @@ def rw_register(
 
     Sound: a level that is reported as broken is broken.
 
+    If one order of two writes would create a cycle, the other is assumed; this is done in windows of 1,000
+    transactions. A read of a deleted key or of a repeated value has several possible writers. At most 200 choices are
+    tried, and 4 in a long history; if they don't decide, the verdict is unknown.
+
     Args:
         consistency: the level, in LEVELS; the others are judged as well, and listed in the evidence.
         clock_bound_ns: how far each clock may be off.

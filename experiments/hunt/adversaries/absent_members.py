@@ -23,7 +23,10 @@ REPLACED = 0.5  # probability
 
 
 def change_in_absence(scene: AdversaryContext) -> Iterator[Step]:
-    """While a member is unavailable, add the last server or remove a member. Often the change is reverted."""
+    """While a member is unavailable, add the last server or remove a member. Often the change is reverted.
+
+    Needs an outage (`crash`, `pause` or `partition`) and a step such as `remove_node`.
+    """
     if (absence := _absence(scene)) is None:
         return
     outage, name, at_ns, back_ns = absence
@@ -38,7 +41,10 @@ def change_in_absence(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def add_at_return(scene: AdversaryContext) -> Iterator[Step]:
-    """Add the last server just as a member returns, which has missed writes and may be the source of its data."""
+    """Add the last server just as a member returns, which has missed writes and may be the source of its data.
+
+    Needs an outage (`crash`, `pause` or `partition`) and a step such as `remove_node`.
+    """
     if (absence := _absence(scene)) is None:
         return
     outage, _, _, back_ns = absence
@@ -47,7 +53,10 @@ def add_at_return(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def recall_removed(scene: AdversaryContext) -> Iterator[Step]:
-    """Remove a member early in a long outage, and add it again just before it returns."""
+    """Remove a member early in a long outage, and add it again just before it returns.
+
+    Needs an outage (`crash`, `pause` or `partition`) and a step such as `remove_node`.
+    """
     if (absence := _absence(scene)) is None:
         return
     outage, name, at_ns, back_ns = absence
@@ -57,7 +66,10 @@ def recall_removed(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def add_to_stale(scene: AdversaryContext) -> Iterator[Step]:
-    """Add the last server as a member returns that has missed writes. All others are down until recovery."""
+    """Add the last server as a member returns that has missed writes. All others are down until recovery.
+
+    Needs `crash` and a step such as `remove_node`.
+    """
     if (absence := _absence(scene)) is None or not scene.kinds(Crash):
         return
     outage, name, _, back_ns = absence
@@ -70,12 +82,18 @@ def add_to_stale(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def replace_removed(scene: AdversaryContext) -> Iterator[Step]:
-    """Remove a member while the last server is cut off. Just before that one returns, have it replace the member."""
+    """Remove a member while the last server is cut off. Just before that one returns, have it replace the member.
+
+    Needs four servers, `partition` and a step such as `remove_node`.
+    """
     return _replace_removed(scene, companions=0)
 
 
 def replace_removed_apart(scene: AdversaryContext) -> Iterator[Step]:
-    """As `replace_removed`, but another member is cut off together with the last server, and misses the leave too."""
+    """As `replace_removed`, but another member is cut off together with the last server, and misses the leave too.
+
+    Needs four servers, `partition` and a step such as `remove_node`.
+    """
     return _replace_removed(scene, companions=1)
 
 
@@ -93,7 +111,10 @@ def _replace_removed(scene: AdversaryContext, companions: int) -> Iterator[Step]
 
 
 def change_behind_substitute(scene: AdversaryContext) -> Iterator[Step]:
-    """Take a member down for long just after it substituted for another. Add the last server, remove the other."""
+    """Take a member down for long just after it substituted for another. Add the last server, remove the other.
+
+    Needs four servers, an outage (`crash`, `pause` or `partition`) and a step such as `remove_node`.
+    """
     if not (outages := _outages(scene)):
         return
     name, substitute = scene.rng.sample(scene.servers[:-1], 2)
@@ -110,6 +131,8 @@ def undo_join(scene: AdversaryContext) -> Iterator[Step]:
     """Take a member down for long while the last server joins, or just after. Then remove the newcomer.
 
     The removal follows the member's return. Often the newcomer has died by then.
+
+    Needs four servers, an outage (`crash`, `pause` or `partition`) and a step such as `remove_node`.
     """
     if not (outages := _outages(scene)):
         return
@@ -127,7 +150,10 @@ def undo_join(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def fail_after_join(scene: AdversaryContext) -> Iterator[Step]:
-    """Add the last server. Take a member down until recovery, while it still gets writes for ranges it gave up."""
+    """Add the last server. Take a member down until recovery, while it still gets writes for ranges it gave up.
+
+    Needs four servers, an outage (`crash`, `pause` or `partition`) and a step such as `remove_node`.
+    """
     if not (outages := _outages(scene)):
         return
     *members, spare = scene.servers
@@ -141,6 +167,8 @@ def restart_at_return(scene: AdversaryContext) -> Iterator[Step]:
     """Take a member down for long while the last server joins. It returns while that server leaves, and restarts.
 
     Its messages are delayed then, so that it restarts before its first requests are answered.
+
+    Needs four servers, `crash`, `delay` and a step such as `remove_node`.
     """
     if not (outages := _outages(scene)) or not scene.kinds(Crash) or not (delays := scene.aimable(Delay)):
         return
@@ -157,7 +185,10 @@ def restart_at_return(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def change_plans(scene: AdversaryContext) -> Iterator[Step]:
-    """Take a member down until recovery during a removal, and cancel the removal. Start a change as it returns."""
+    """Take a member down until recovery during a removal, and cancel the removal. Start a change as it returns.
+
+    Needs four servers, an outage (`crash`, `pause` or `partition`) and a step such as `remove_node`.
+    """
     if not (outages := _outages(scene)):
         return
     *members, spare = scene.servers
@@ -173,7 +204,10 @@ def change_plans(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def remove_all_apart(scene: AdversaryContext) -> Iterator[Step]:
-    """Cut some members off until recovery, and remove all meanwhile: each side may remove the other as dead."""
+    """Cut some members off until recovery, and remove all meanwhile: each side may remove the other as dead.
+
+    Needs three servers, `partition` and a step such as `remove_node`.
+    """
     members = scene.servers[:-1]
     if not scene.kinds(ClusterFault) or not (cuts := scene.aimable(Partition)) or len(members) < 2:
         return
@@ -185,7 +219,10 @@ def remove_all_apart(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def remove_unreachable(scene: AdversaryContext) -> Iterator[Step]:
-    """Cut a server off until recovery. Once it considers the others dead, replace a member or remove one."""
+    """Cut a server off until recovery. Once it considers the others dead, replace a member or remove one.
+
+    Needs three servers, `partition` and a step such as `remove_node`.
+    """
     if not scene.kinds(ClusterFault) or not (cuts := scene.aimable(Partition)) or len(scene.servers) < FEWEST:
         return
     *members, spare = scene.servers

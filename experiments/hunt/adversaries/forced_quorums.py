@@ -65,6 +65,8 @@ def force_without_latest(scene: AdversaryContext) -> Iterator[Step]:
     """Force a quorum of three servers while the only one of them that is up to date is cut off from the others.
 
     It returns to a leader whose log is still shorter than what it had committed.
+
+    Needs four servers.
     """
     if len(scene.servers) <= SURVIVORS or not may_force(scene):
         return
@@ -110,6 +112,8 @@ def force_unheard(scene: AdversaryContext) -> Iterator[Step]:
 
     Then the membership changes, and the servers are split into halves. No server is lost, so no data may be lost.
     Sometimes one server is lost before the command, and nothing follows: the old and the new quorums still overlap.
+
+    Needs `members`.
     """
     at_ns = scene.time_ns(scene.safety_ns // 10, scene.safety_ns // 5)
     restarts = scene.rng.randint(*HELD_UP)

@@ -52,6 +52,8 @@ def restart_newcomer(scene: AdversaryContext) -> Iterator[Step]:
     """Add the last server, and restart it while a part of its data is in flight.
 
     The file's `answers` name the event by which another server reports such a part.
+
+    Needs `add_node`, `delay` and `restart`.
     """
     if not (late := scene.kinds(Delay)) or not scene.kinds(Restart, Crash) or not scene.kinds(AddNode):
         return

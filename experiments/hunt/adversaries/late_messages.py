@@ -27,6 +27,8 @@ def overtake(scene: AdversaryContext) -> Iterator[Step]:
     Leadership is transferred from a first server to a second, which then loses its link to a third. Messages between
     the first and the third are reordered, so a reply to an old message may announce a new term before the vote request
     does. From then on the second server is cut off, and still considers itself leader.
+
+    Needs three servers, `transfer`, `reorder` and `partition`.
     """
     if len(scene.servers) < 3 or not (scene.kinds(Transfer) and scene.kinds(Reorder) and scene.kinds(Partition)):
         return
@@ -45,7 +47,10 @@ def overtake(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def stall_commands(scene: AdversaryContext) -> Iterator[Step]:
-    """Request a membership change just when all messages to the leader are delayed, so that it loses leadership."""
+    """Request a membership change just when all messages to the leader are delayed, so that it loses leadership.
+
+    Needs `members`, `reorder` and `partition`.
+    """
     kinds = scene.kinds(Members)
     if not kinds or not scene.kinds(Reorder) or not scene.kinds(Partition):
         return

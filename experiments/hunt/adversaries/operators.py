@@ -85,7 +85,10 @@ def retire(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def remove_dead(scene: AdversaryContext) -> Iterator[Step]:
-    """A server dies permanently. The operator requests another change, which may wait for it, then removes it."""
+    """A server dies permanently. The operator requests another change, which may wait for it, then removes it.
+
+    Needs `remove_node`.
+    """
     if not scene.kinds(ClusterFault) or len(scene.servers) < FEWEST + 3 or scene.safety_ns < 3 * MS:
         return
     *members, spare = scene.servers
@@ -105,7 +108,10 @@ def remove_dead(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def recruit_dead(scene: AdversaryContext) -> Iterator[Step]:
-    """The last server is permanently dead. The operator, unaware of that, makes it a voter."""
+    """The last server is permanently dead. The operator, unaware of that, makes it a voter.
+
+    Needs `members`.
+    """
     if not scene.kinds(Members) or len(scene.servers) < 2:
         return
     *others, dead = scene.servers
@@ -145,6 +151,8 @@ def cross_changes(scene: AdversaryContext) -> Iterator[Step]:
     """Remove a server, then add it and the last one almost at once, so that neither knows of the other.
 
     This is repeated with another server each time: a later command for the same one would end its change.
+
+    Needs five servers and a step such as `remove_node`.
     """
     if not scene.kinds(ClusterFault) or len(scene.servers) < FEWEST + 2:
         return
@@ -161,7 +169,10 @@ def cross_changes(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def command_alone(scene: AdversaryContext) -> Iterator[Step]:
-    """An operator requests two membership changes in a row while all but the leader restart and miss them."""
+    """An operator requests two membership changes in a row while all but the leader restart and miss them.
+
+    Needs `members` and `crash`.
+    """
     kinds = scene.kinds(Members)
     if not kinds or not scene.kinds(Crash):
         return
@@ -173,7 +184,10 @@ def command_alone(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def command_anybody(scene: AdversaryContext) -> Iterator[Step]:
-    """An operator requests a membership change, and another while all servers restart but one, maybe a removed one."""
+    """An operator requests a membership change, and another while all servers restart but one, maybe a removed one.
+
+    Needs `members` and `crash`.
+    """
     kinds = scene.kinds(Members)
     if not kinds or not scene.kinds(Crash) or len(scene.servers) < 2:
         return
@@ -187,7 +201,10 @@ def command_anybody(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def repeat_command(scene: AdversaryContext) -> Iterator[Step]:
-    """An operator requests two different membership changes at once, and sends each command twice."""
+    """An operator requests two different membership changes at once, and sends each command twice.
+
+    Needs `members`.
+    """
     kinds = scene.kinds(Members)
     if not kinds:
         return
@@ -199,7 +216,10 @@ def repeat_command(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def command_hastily(scene: AdversaryContext) -> Iterator[Step]:
-    """An operator sends several of the file's commands at once, so that each finds another in progress."""
+    """An operator sends several of the file's commands at once, so that each finds another in progress.
+
+    Needs an operator's step.
+    """
     kinds = scene.kinds(OperatorStep, ClusterFault)
     if not kinds:
         return
@@ -213,6 +233,8 @@ def recall_leader(scene: AdversaryContext) -> Iterator[Step]:
     """An operator removes the leader and sends one more command, then adds the server back and makes it leader.
 
     The second command is sent repeatedly, so a duplicate may reach the server when it leads again.
+
+    Needs `members`, `transfer` and a step such as `remove_node`.
     """
     kinds = scene.kinds(ClusterFault)
     if not kinds or not scene.kinds(Members) or not scene.kinds(Transfer) or len(scene.servers) < 2:
@@ -241,7 +263,10 @@ def named_members(scene: AdversaryContext, kind: Kind) -> dict[str, Any]:
 
 
 def replace_unseen(scene: AdversaryContext) -> Iterator[Step]:
-    """A newcomer replaces one of three voters while another is unavailable, which returns with the old membership."""
+    """A newcomer replaces one of three voters while another is unavailable, which returns with the old membership.
+
+    Needs four servers and `members`.
+    """
     outages = scene.aimable(*OUTAGES)
     if not outages or not scene.kinds(Members) or len(scene.servers) <= FEWEST:
         return

@@ -2,7 +2,8 @@
 
 Faults at random times seldom hit the moment just after a vote, an election or a commit. Each adversary tests one kind
 of guarantee: of a leader, of a disk, or of overlapping quorums. Adversaries use only roles, the events that the file
-names under `answers`, and the file's faults. The target `teller` is the node that emitted the event.
+names under `answers`, and the file's faults, though many script one scenario of membership changes. The target `teller`
+is the node that emitted the event.
 """
 
 from collections.abc import Collection, Iterator

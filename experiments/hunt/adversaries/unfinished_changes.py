@@ -28,6 +28,8 @@ def take_back(scene: AdversaryContext) -> Iterator[Step]:
     """Remove or replace a member, soon add it back, and restart it or its successor at about that time.
 
     This is repeated with another member each time: a later command for the same one would hide the outcome.
+
+    Needs four servers, `crash` and a step such as `remove_node`.
     """
     if not _can_interrupt(scene):
         return
@@ -50,7 +52,10 @@ def take_back(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def take_back_unheard(scene: AdversaryContext) -> Iterator[Step]:
-    """Cancel a removal at once, and crash its server before others learn of either. It returns in another change."""
+    """Cancel a removal at once, and crash its server before others learn of either. It returns in another change.
+
+    Needs four servers, `crash` and a step such as `remove_node`.
+    """
     if not _can_interrupt(scene):
         return
     name, other = scene.rng.sample(scene.servers[:-1], 2)
@@ -65,7 +70,10 @@ def take_back_unheard(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def leave_together(scene: AdversaryContext) -> Iterator[Step]:
-    """Remove two members at once while one is cut off. The other crashes, unaware of that, and is added back."""
+    """Remove two members at once while one is cut off. The other crashes, unaware of that, and is added back.
+
+    Needs four servers, `crash`, a step such as `remove_node` and `partition`.
+    """
     if not _can_interrupt(scene) or not (cuts := scene.aimable(Partition)):
         return
     name, other = scene.rng.sample(scene.servers[:-1], 2)
@@ -80,7 +88,10 @@ def leave_together(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def miss_command(scene: AdversaryContext) -> Iterator[Step]:
-    """Add or remove a server, then request the opposite while it is down for longer than the command is resent."""
+    """Add or remove a server, then request the opposite while it is down for longer than the command is resent.
+
+    Needs four servers, `crash`, a step such as `remove_node` and 11 s before the recovery phase.
+    """
     if not _can_interrupt(scene):
         return
     name, at_ns = scene.rng.choice(scene.servers), scene.time_ns(*UNDER_WAY_NS)
@@ -97,6 +108,8 @@ def outdate_first(scene: AdversaryContext) -> Iterator[Step]:
     """Remove a member, and cancel that while the first server is down for long. Later that member is down too.
 
     The first server matters because it acts on behalf of dead members.
+
+    Needs four servers, `crash`, a step such as `remove_node` and 11 s before the recovery phase.
     """
     if not _can_interrupt(scene):
         return
@@ -114,7 +127,10 @@ def outdate_first(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def replace_leaver(scene: AdversaryContext) -> Iterator[Step]:
-    """Remove a member. Later remove another, and at once replace it by the first, whose messages are all dropped."""
+    """Remove a member. Later remove another, and at once replace it by the first, whose messages are all dropped.
+
+    Needs four servers, `partition` and a step such as `remove_node`.
+    """
     if not scene.kinds(ClusterFault) or not scene.kinds(Partition) or len(scene.servers) <= FEWEST:
         return
     successor, name = scene.rng.sample(scene.servers[:-1], 2)
@@ -127,7 +143,10 @@ def replace_leaver(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def remove_all(scene: AdversaryContext) -> Iterator[Step]:
-    """Remove all members, at once or in turn, and add the last server. Later one of the members is down for a while."""
+    """Remove all members, at once or in turn, and add the last server. Later one of the members is down for a while.
+
+    Needs `crash` and a step such as `remove_node`.
+    """
     if not scene.kinds(ClusterFault) or not scene.kinds(Crash):
         return
     *members, spare = scene.servers
@@ -144,7 +163,10 @@ def remove_all(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def leave_to_absent(scene: AdversaryContext) -> Iterator[Step]:
-    """While a member is down for long, remove all others in turn."""
+    """While a member is down for long, remove all others in turn.
+
+    Needs four servers, `crash` and a step such as `remove_node`.
+    """
     if not _can_interrupt(scene):
         return
     absent, *others = scene.rng.sample(scene.servers[:-1], len(scene.servers) - 1)
@@ -157,7 +179,10 @@ def leave_to_absent(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def die_replaced(scene: AdversaryContext) -> Iterator[Step]:
-    """A member is down for long just after another has begun to replace it. Then the operator removes both."""
+    """A member is down for long just after another has begun to replace it. Then the operator removes both.
+
+    Needs `crash` and a step such as `remove_node`.
+    """
     if not scene.kinds(ClusterFault) or not scene.kinds(Crash) or len(scene.servers) == 1:
         return
     *members, spare = scene.servers
@@ -171,7 +196,10 @@ def die_replaced(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def die_joining(scene: AdversaryContext) -> Iterator[Step]:
-    """The last server dies permanently when few know that it joins. The operator removes a member, and then it."""
+    """The last server dies permanently when few know that it joins. The operator removes a member, and then it.
+
+    Needs four servers, `crash` and a step such as `remove_node`.
+    """
     if not _can_interrupt(scene):
         return
     *members, spare = scene.servers
@@ -185,7 +213,10 @@ def die_joining(scene: AdversaryContext) -> Iterator[Step]:
 
 
 def die_leaving(scene: AdversaryContext) -> Iterator[Step]:
-    """A server dies permanently while it leaves, and the operator requests its removal again."""
+    """A server dies permanently while it leaves, and the operator requests its removal again.
+
+    Needs `crash` and a step such as `remove_node`.
+    """
     if not _can_interrupt(scene):
         return
     name, at_ns = scene.rng.choice(scene.servers[:-1]), scene.time_ns(*STEPS_NS) // 2
@@ -201,6 +232,8 @@ def follow_at_once(scene: AdversaryContext) -> Iterator[Step]:
 
     The file's `answers` name the event by which a server reports a step of a change. After each, the operator requests
     the replacement a few times. The replaced server is cut off meanwhile, so that it is the last to learn.
+
+    Needs four servers, `partition` and a step such as `remove_node`.
     """
     if not scene.kinds(ClusterFault) or not (cuts := scene.aimable(Partition)) or len(scene.servers) <= FEWEST:
         return

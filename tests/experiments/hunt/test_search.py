@@ -182,7 +182,7 @@ def test_a_wrong_protocol_of_the_users_own_is_found_as_the_documents_say(tmp_pat
 
     text = (CATALOG.resolve().parents[1] / "docs/guides/hunt.md").read_text()
     own = tmp_path / "mine.py"
-    own.write_text(text.partition("```python\n")[2].partition("```")[0])
+    own.write_text(text.partition("```python\n# mine.py\n")[2].partition("```")[0])
     target = read_target(CATALOG / "hunt-raft.yaml", mutant=f"{own}:AnswersTooSoon")
     outcome = hunt(
         target, Effort(runs=40, until_found=True, jobs=1), tmp_path, first=0, shrink_runs=20, told=lambda _: None

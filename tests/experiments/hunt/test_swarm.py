@@ -303,6 +303,5 @@ def test_an_adversary_that_cannot_act_is_refused(theme: str, said: str) -> None:
         swarm_of_mapping({**BASE, "hunt": {"themes": [theme]}})
 
 
-def test_the_documents_name_every_adversary() -> None:
-    page = (Path(__file__).parents[3] / "docs/guides/hunt.md").read_text()
-    assert [name for name in ADVERSARIES if f"| `{name}` |" not in page] == []
+def test_every_adversary_has_a_docstring_for_the_reference() -> None:
+    assert [name for name, adversary in ADVERSARIES.items() if not adversary.__doc__] == []

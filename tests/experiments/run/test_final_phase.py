@@ -1,4 +1,4 @@
-"""The final phase: heal, wait, read. The system and the workload are those of docs/guides/final-reads.md."""
+"""The final phase: heal, wait, read."""
 
 import re
 from itertools import pairwise
@@ -29,6 +29,7 @@ from splitbrain.experiments.run.trial import plan_of, run_in_memory
 from splitbrain.experiments.spec import InvalidFile, load_spec
 from splitbrain.experiments.workloads.siblings import Siblings
 
+PROGRAMS = Path(__file__).parents[2] / "support/programs"
 PAGE = Path(__file__).parents[3] / "docs/guides/final-reads.md"
 SECOND = 1_000_000_000
 
@@ -98,10 +99,10 @@ DYNAMO = {
 
 @pytest.fixture(scope="module")
 def file(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """The page's experiment, beside its Python file with some more classes."""
+    """The gossiping set's experiment, beside its Python file with some more classes."""
     folder = tmp_path_factory.mktemp("final")
-    for name, text in re.findall(r"```(?:python|yaml)\n# (\S+)\n(.*?)```", PAGE.read_text(), flags=re.S):
-        (folder / name).write_text(text + MORE if name.endswith(".py") else text)
+    (folder / "gossip_set.py").write_text((PROGRAMS / "gossip_set.py").read_text() + MORE)
+    (folder / "gossip_set.yaml").write_text((PROGRAMS / "gossip_set.yaml").read_text())
     return folder / "gossip_set.yaml"
 
 
@@ -394,3 +395,10 @@ def test_the_phase_runs_on_ray_and_waits_for_a_restarted_server(ray_session: Non
     started_ns = max(seen.time_ns for seen in of_kinds(recording.events, NodeStarted))
     assert recording.final.reads_from_ns >= started_ns + 2 * SECOND
     assert recording.end_ns < 300 * SECOND
+
+
+def test_the_workload_of_the_guide_shows_a_lost_element(file: Path, tmp_path: Path) -> None:
+    (code,) = re.findall(r"```python\n(.*?)```", PAGE.read_text(), flags=re.S)
+    (tmp_path / "adds.py").write_text(code)
+    runs = splitbrain.run(file, sets={"workload.use": f"{tmp_path}/adds.py:Adds"}, store=tmp_path / "runs")
+    assert [one.verdicts["set"].valid for one in runs.runs] == [True, False]

@@ -74,6 +74,8 @@ class Lease(Model):
     Another process may acquire it only after it was released, or after its time has passed since the last grant. The
     holder may acquire it at any time. The state is (holder, earliest expiry, current time). Each operation takes effect
     as early as the order allows, which leaves the most room for the next one.
+
+    The value of `acquire` and `renew` is the duration: a number, or `{"ttl_ns": n}`.
     """
 
     functions: ClassVar[tuple[str, ...]] = ("acquire", "renew", "release")
