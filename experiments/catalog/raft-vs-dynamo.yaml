@@ -1,0 +1,25 @@
+# Two replicated key-value stores under the same load and the same faults. Raft needs a majority of the servers for each
+# operation. This Dynamo-style store answers from one copy, and updates the others in the background.
+name: raft-vs-dynamo
+description: Raft and a Dynamo-style store over three regions, under one schedule of faults. Raft stays linearizable;
+  Dynamo answers sooner and in a region that is cut off, but returns stale values.
+cluster:
+  regions: {us-east-1: 1, eu-west-1: 1, ap-southeast-1: 1} # one server in each, with measured round trips between them
+workload:
+  register: {clients: 60, rate: 60/s} # clients in every region read and write a few keys
+duration: 30s
+warm_up: 5s # Raft elects its first leader; metrics leave this time out
+chaos:
+  - {at: 10s, partition: {isolate: eu-west-1, clients: true}, for: 5s} # the region's clients are cut off with it
+  - {at: 20s, crash: {nodes: us-east-1}, for: 5s}
+variants:
+  raft:
+    system: {raft: {election_timeout: 1s..2s}} # well above the longest round trip
+  dynamo:
+    system: {dynamo: {n: 3, r: 1, w: 1}} # three copies of each key; a read or a write waits for one
+check: [linearizable] # did clients see what a single copy of the data would have shown?
+expect:
+  - "raft: linearizable is valid"
+  - "dynamo: linearizable is invalid"
+  - dynamo.latency_p50_ms < raft.latency_p50_ms
+  - dynamo.availability > raft.availability
