@@ -12,8 +12,9 @@ import msgspec
 
 from splitbrain.actors.flow import shown
 from splitbrain.actors.message import NodeId
-from splitbrain.actors.node import Stored, hook_of
+from splitbrain.actors.node import Actor, Stored, hook_of
 from splitbrain.actors.service import Service
+from splitbrain.actors.settings import Settings
 from splitbrain.cluster.director import Director
 from splitbrain.cluster.engine.drive import DrivenNode
 from splitbrain.cluster.engine.due import DELIVER, Due
@@ -129,7 +130,27 @@ def plain_value(node: DrivenNode | None, attribute: str) -> Any:
             value = getattr(value, name)
     if node is not None and isinstance(node.actor, Service):
         return shown(value)
-    return msgspec.to_builtins(value, str_keys=False)
+    try:
+        return msgspec.to_builtins(value, str_keys=False)
+    except (TypeError, RecursionError):
+        return _plain_or_type(value)
+
+
+def _state_of(actor: Actor) -> dict[str, Any]:
+    """The state that an actor declares. If it declares none, its attributes, except for its node and settings."""
+    state: dict[str, Any] = hook_of(actor, "state")()
+    if state or isinstance(actor, Service):
+        return state
+    attributes = getattr(actor, "__dict__", {}).items()
+    return {name: _plain_or_type(value) for name, value in attributes if not isinstance(value, Settings)}
+
+
+def _plain_or_type(value: Any) -> Any:
+    """Any attribute as plain data; the name of its type if it has no such form, as with a cycle."""
+    try:
+        return shown(value)
+    except (TypeError, RecursionError):
+        return type(value).__name__
 
 
 class Rerun(Protocol):
@@ -216,7 +237,7 @@ def snapshot_of(loop: Rerun, node_id: NodeId) -> NodeSnapshot:
         up=True,
         paused=node.paused,
         incarnation=node.incarnation,
-        state=hook_of(node.actor, "state")(),
+        state=_state_of(node.actor),
         timers=node.deadlines(),
         waiting=[_message_text(what, name) for _, _, what in node.mailbox],
         coming=in_flight,

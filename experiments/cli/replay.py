@@ -31,6 +31,7 @@ from splitbrain.experiments.cli.durations import option_ns
 from splitbrain.experiments.cli.kept_code import current_code_option, use_kept_code
 from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, store_option, warn
 from splitbrain.experiments.cli.replay_counterexample import counterexample_again, marks_in
+from splitbrain.experiments.cli.replay_difference import difference
 from splitbrain.experiments.cli.replay_flight import (
     fabric_of,
     recorded_flight,
@@ -230,7 +231,7 @@ def _changes(loop: Rerun, watch: str, watched: Watched) -> Answer:
     def view(out: Console) -> None:
         for raw, change in zip(loop.watch.changes, changes, strict=True):
             old, new = (in_words(loop, watched.node, watched.attribute, value) for value in (raw.old, raw.new))
-            out.print(f"{change['time_ms']:12.6f} ms  {old} -> {new}  by {change['by']}", soft_wrap=True)
+            out.print(f"{change['time_ms']:12.6f} ms  {difference(old, new)}  by {change['by']}", soft_wrap=True)
         out.print(f"{counted(len(changes), 'change')} of {watch}")
 
     return Answer({"watch": watch, "changes": changes}, view)
@@ -248,8 +249,6 @@ def _node_states(loop: Rerun, at_ns: int, nodes: Iterable[NodeId], *, whole: boo
         for snapshot, state in zip(snapshots, states, strict=True):
             for line in _detail_lines(snapshot, state) if whole else [_summary_line(snapshot, state)]:
                 out.print(line, soft_wrap=True)
-        if any(snapshot.state == {} for snapshot in snapshots):
-            out.print("a server shows the attributes that its class lists in `volatile`; see docs/guides/own-code.md")
         if not whole:
             out.print(f"zero, false and empty values are hidden; for a node's full state: --node {snapshots[0].node}")
 
