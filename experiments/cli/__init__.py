@@ -54,8 +54,8 @@ COMMANDS = {
 }
 
 HELP = {  # kept here, so that --help need not import the commands
-    "run": "Run an experiment, record it and judge it.",
-    "check": "Judge a recorded run again, or the history in a file.",
+    "run": "Run an experiment, record it and check the result.",
+    "check": "Check a recorded run again, or the history in a file.",
     "export": "Write runs as CSV or Parquet, or a history as EDN or JSON Lines.",
     "compare": "Compare runs or groups: what changed, and is it more than noise?",
     "report": "Make one HTML page of a run, a group or a comparison.",
@@ -69,8 +69,8 @@ HELP = {  # kept here, so that --help need not import the commands
     "sql": "Query all runs with SQL.",
     "rm": "Remove runs.",
     "gc": "Remove runs that were cut off, or that are old.",
-    "hunt": "Search schedules and seeds for a run that violates a property.",
-    "mystery": "Show how a system with a mistake in it fails; find the mistake.",
+    "hunt": "Try random fault schedules until a check fails.",
+    "mystery": "Show how a system with a hidden bug fails, as an exercise.",
     "replay": "Replay a run up to a given time, and inspect its nodes.",
     "why": "Repeat a run without each fault, and show what each one caused.",
     "validate": "Check an experiment file, and list all its mistakes.",
@@ -79,22 +79,24 @@ HELP = {  # kept here, so that --help need not import the commands
     "place": "Find the regions where the voters of a replicated log should be.",
     "size": "Estimate the resources a system needs, and compare with a small run.",
     "claims": "Test common claims about distributed systems, and show the results.",
-    "new": "Write a first experiment file, commented and ready to run.",
-    "explain": "Explain a fault, a checker, a metric, a column, a key, ...",
+    "new": "Write an experiment file to edit, or copy a built-in one.",
+    "explain": "Explain a system, fault, checker, metric, column or key.",
     "schema": "Print the JSON Schema of experiment files.",
     "bench": "Measure splitbrain itself on this machine.",
     "calibrate": "Measure what messages and syncs cost on this machine, for the simulator.",
 }
 
 SECTIONS = {
-    "To begin with": ("new", "run", "list", "explain", "claims"),
-    "To look at runs": ("show", "report", "compare", "trace", "replay", "why", "check"),
-    "To search": ("hunt", "mystery", "sweep"),
-    "To decide": ("size", "place", "tip"),
-    "To keep runs, and pass them on": ("tag", "note", "sql", "export", "prometheus", "grafana", "rm", "gc"),
-    "For files and machines": ("validate", "schema", "calibrate", "bench"),
+    "Main commands": ("run", "report", "compare", "new", "hunt", "list", "explain"),
+    "Inspect a run": ("show", "replay", "why", "trace", "check"),
+    "Explore settings": ("sweep", "size", "place", "tip"),
+    "Learn and teach": ("claims", "mystery"),
+    "Manage runs": ("tag", "note", "sql", "rm", "gc"),
+    "Export runs": ("export", "prometheus", "grafana"),
+    "Experiment files": ("validate", "schema"),
+    "Measure this machine": ("calibrate", "bench"),
 }
-"""The commands as --help lists them."""
+"""The commands by topic. --help describes those of the first section, and only names the others."""
 
 INTERRUPTED = 130
 REPEAT_AFTER_S = 0.05
@@ -125,11 +127,17 @@ class Commands(click.Group):
             raise click.UsageError(f"no command {args[0]!r}; {advice}", ctx)
         return super().resolve_command(ctx, args)
 
+    def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        """List the commands before the options."""
+        self.format_commands(ctx, formatter)
+        click.Command.format_options(self, ctx, formatter)
+
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        widest = max(map(len, HELP))
-        for title, names in SECTIONS.items():
-            with formatter.section(title):
-                formatter.write_dl([(name.ljust(widest), HELP[name]) for name in names])
+        (title, main_names), *others = SECTIONS.items()
+        with formatter.section(title):
+            formatter.write_dl([(name, HELP[name]) for name in main_names])
+        with formatter.section("More commands (COMMAND --help describes each)"):
+            formatter.write_dl([(topic, ", ".join(names)) for topic, names in others])
 
 
 def show_version(context: click.Context, _: click.Parameter, wanted: bool) -> None:
@@ -151,7 +159,15 @@ def show_version(context: click.Context, _: click.Parameter, wanted: bool) -> No
     help="Show the version and exit.",
 )
 def cli() -> None:
-    """Run distributed systems, break them on a schedule, and measure what happens."""
+    """Run distributed systems, break them on a schedule, and measure what happens.
+
+    Start by comparing two systems under the same faults:
+
+    \b
+      splitbrain run raft-vs-dynamo
+      splitbrain report @last-group --open
+      splitbrain new mine --from raft-vs-dynamo
+    """
 
 
 def repeat_lost_interrupt(unraisable: "sys.UnraisableHookArgs") -> None:

@@ -60,6 +60,7 @@ SHOWN = 5  # findings or lost runs that are listed
 )
 @click.option("--budget", metavar="TIME", help="Stop searching after this time, such as 60s.")
 @click.option("--set", "sets", multiple=True, metavar="PATH=VALUE", help="Set one value of the file.")
+@click.option("--variant", help="Search this variant only; by default each seed draws one.")
 @click.option("--jobs", type=click.IntRange(min=1), help=f"Processes, up to {MAX_JOBS}; by default one per core.")
 @click.option("--address", help="Run as tasks of this Ray cluster; `local` starts Ray on this machine.")
 @click.option("--resume", is_flag=True, help="Continue an interrupted hunt with the same arguments.")
@@ -79,10 +80,10 @@ def hunt_command(file: Path, store: Path, **options: Any) -> Answer:
     """
     use_kept_code(file, store)
     sets = overrides(Changes(sets=options["sets"]))
-    target = read_target(file, sets=sets, mutant=options["mutant"])
+    target = read_target(file, sets=sets, mutant=options["mutant"], variant=options["variant"])
     if (reason := idle_in(target)) is not None:
         print_to_stderr(f"--mutant {target.mutant}: {reason} (warning)")
-    for problem in load_spec(file, sets).idle:
+    for problem in load_spec(file, sets, chosen=options["variant"]).idle:
         warn(text(problem))
     effort = Effort(
         runs=options["runs"],

@@ -1,9 +1,4 @@
-"""`splitbrain new`: write a first experiment file, commented and ready to run.
-
-\b
-splitbrain new first
-splitbrain run first.yaml
-"""
+"""`splitbrain new`: write a commented experiment file, or a copy of a built-in one."""
 
 import re
 from contextlib import ExitStack
@@ -16,6 +11,8 @@ from splitbrain.cluster.whole_files import draft_of_output
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.output import Answer, answering
 from splitbrain.experiments.exporters.files import writing
+from splitbrain.experiments.near_words import did_you_mean
+from splitbrain.experiments.spec.catalogue import CATALOG, names_of_experiments
 from splitbrain.experiments.spec.document import scalar
 
 TEMPLATE = """\
@@ -125,23 +122,42 @@ def _yaml_string(name: str) -> str:
     return name if scalar(name) == name else f'"{name}"'
 
 
+def _copy_of(experiment: str, name: str) -> str:
+    """The text of a built-in experiment under another name. Raises BadRequest if there is no such experiment."""
+    known = names_of_experiments()
+    if experiment not in known:
+        hint = did_you_mean(experiment, known, "splitbrain list experiments")
+        raise BadRequest(f"--from {experiment}: no built-in experiment has this name; {hint}")
+    text = (CATALOG / f"{experiment}.yaml").read_text("utf-8")
+    return re.sub(r"^name: .*$", f"name: {_yaml_string(name)}", text, count=1, flags=re.MULTILINE)
+
+
 @click.command
 @click.argument("name")
+@click.option("--from", "source", metavar="EXPERIMENT", help="Copy this built-in experiment, with its comments.")
 @click.option("--services", is_flag=True, help="Several services that call one another, with one in Python.")
 @click.option("--force", is_flag=True, help="Replace existing files.")
 @answering
-def new(name: str, services: bool, force: bool) -> Answer:
-    """Write a first experiment file NAME.yaml, commented and ready to run.
+def new(name: str, services: bool, force: bool, source: str | None = None) -> Answer:
+    """Write an experiment file NAME.yaml, commented and ready to run.
 
     \b
     splitbrain new first
     splitbrain run first.yaml
+    splitbrain new mine --from raft-vs-dynamo
     """
     path = Path(name if name.endswith((".yaml", ".yml")) else f"{name}.yaml")
     if not re.fullmatch(r"[A-Za-z0-9][A-Za-z0-9._-]{0,79}", path.stem):
         raise BadRequest(f"{path.stem!r} is not a name for an experiment; use letters, digits, dots and dashes")
     code = path.with_suffix(".py")
-    texts = {path: SERVICES, code: CODE} if services else {path: TEMPLATE}
+    if source is None:
+        templates = {path: SERVICES, code: CODE} if services else {path: TEMPLATE}
+        values = {"name": _yaml_string(path.stem), "file": path, "code": code.name}
+        texts = {file: template.format(**values) for file, template in templates.items()}
+    elif services:
+        raise BadRequest("--from and --services each choose what to write; leave one of them out")
+    else:
+        texts = {path: _copy_of(source, path.stem)}
     for file in texts:
         if file.exists() and not force:
             raise BadRequest(f"{file} is there already; choose another name, or replace it with --force")
@@ -149,7 +165,7 @@ def new(name: str, services: bool, force: bool) -> Answer:
         for file, text in texts.items():
             drafts.enter_context(writing(file))
             draft = drafts.enter_context(draft_of_output(file))
-            draft.write_text(text.format(name=_yaml_string(path.stem), file=path, code=code.name), "utf-8")
+            draft.write_text(text, "utf-8")
 
     def view(out: Console) -> None:
         written = f"{path} is written" if len(texts) == 1 else f"{path} and {code} are written"

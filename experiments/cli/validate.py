@@ -2,6 +2,7 @@
 
 import shlex
 from collections import Counter
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
@@ -13,8 +14,9 @@ from splitbrain.experiments.cli.output import Answer, answering, experiment_argu
 from splitbrain.experiments.plan import Plan, encode, timeline
 from splitbrain.experiments.plan.unfold import unfold
 from splitbrain.experiments.plurals import counted
+from splitbrain.experiments.run.request import Changes, of_variant, overrides
 from splitbrain.experiments.spec import load_spec
-from splitbrain.experiments.spec.load import read_extended
+from splitbrain.experiments.spec.load import read_extended, with_overrides
 from splitbrain.experiments.spec.setting_text import duration_text
 from splitbrain.experiments.spec.systems import short_name
 
@@ -26,8 +28,10 @@ PLANS_SHOWN = 4
 @click.option(
     "--plan", "show_plan", is_flag=True, help="Show the schedule as a timeline; with --json the resolved plan too."
 )
+@click.option("--set", "sets", multiple=True, metavar="PATH=VALUE", help="Set one value, as the file would.")
+@click.option("--variant", help="Count and show the runs of this variant only.")
 @answering
-def validate(file: Path, show_plan: bool) -> Answer:
+def validate(file: Path, show_plan: bool, sets: tuple[str, ...] = (), variant: str | None = None) -> Answer:
     """Check an experiment file, and list all its mistakes, each as `file:line: path: message`.
 
     A warning is something that is allowed but looks odd. --plan shows what would run.
@@ -35,24 +39,27 @@ def validate(file: Path, show_plan: bool) -> Answer:
     \b
     splitbrain validate split-brain --plan
     """
-    spec = load_spec(file)
+    changes = Changes(sets=sets, variant=variant)
+    values = overrides(changes)
+    spec = load_spec(file, values, chosen=variant)
     if any(point.file.hunt.vary for point in spec.points):
         from splitbrain.experiments.hunt.swarm import swarm_of  # lazy: few files are for hunts
 
-        swarm_of(file)  # validates each value that a hunt may draw
+        swarm_of(file, values)  # validates each value that a hunt may draw
     if any(point.file.size for point in spec.points):
         from splitbrain.experiments.size.section import section_of  # lazy: the units library is slow to import
 
-        section_of(read_extended(file))
-    plans = unfold(spec, fabric="sim")
+        section_of(with_overrides(read_extended(file), values))
+    plans = of_variant(unfold(spec, fabric="sim"), changes, str(file))
     warnings = list(spec.warnings)
+    options = [word for item in sets for word in ("--set", item)] + (["--variant", variant] if variant else [])
 
     def view(out: Console) -> None:
         for warning in warnings:
             out.print(f"{text(warning)} (warning)", soft_wrap=True)
         out.print(f"{file}: valid; {len(plans)} {'run' if len(plans) == 1 else 'runs'}", soft_wrap=True)
         for plan in _different(plans)[:PLANS_SHOWN] if show_plan else ():
-            print_plan(out, plan, file)
+            print_plan(out, plan, file, options)
 
     document: dict[str, Any] = {
         "valid": True,
@@ -66,7 +73,7 @@ def validate(file: Path, show_plan: bool) -> Answer:
     return Answer(document, view)
 
 
-def print_plan(out: Console, plan: Plan, file: Path) -> None:
+def print_plan(out: Console, plan: Plan, file: Path, options: Sequence[str] = ()) -> None:
     """Print what a plan will do: its title, and its schedule as a timeline."""
     out.print()
     out.print(f"{plan.title}: {_servers(plan)}, {duration_text(plan.duration_ns)}", style="bold", soft_wrap=True)
@@ -75,7 +82,9 @@ def print_plan(out: Console, plan: Plan, file: Path) -> None:
     if plan.final is not None:
         wait, timeout = duration_text(plan.final.wait_ns), duration_text(plan.final.timeout_ns)
         out.print(f"then the final phase: heal, wait {wait}, read for at most {timeout}", soft_wrap=True)
-    out.print(f"all its settings: splitbrain validate {shlex.quote(str(file))} --plan --json", soft_wrap=True)
+    out.print(
+        f"all its settings: splitbrain validate {shlex.join([str(file), *options])} --plan --json", soft_wrap=True
+    )
 
 
 def _servers(plan: Plan) -> str:

@@ -46,12 +46,14 @@ class HuntResult(msgspec.Struct, frozen=True, kw_only=True):
     notes: tuple[str, ...] = ()  # remarks on the faults that were drawn
 
 
-def read_target(file: Path, *, sets: Mapping[str, str] | None = None, mutant: str | None = None) -> HuntTarget:
+def read_target(
+    file: Path, *, sets: Mapping[str, str] | None = None, mutant: str | None = None, variant: str | None = None
+) -> HuntTarget:
     """Read a file and return the target of its hunt.
 
-    Raises: splitbrain.experiments.spec.InvalidFile; BadRequest for a mutant that the file's system does not have.
+    Raises: splitbrain.experiments.spec.InvalidFile; BadRequest for an unknown mutant or variant.
     """
-    return target_in(swarm_of(file, sets), mutant)
+    return target_in(swarm_of(file, sets, variant=variant), mutant)
 
 
 def target_in(swarm: Swarm, mutant: str | None) -> HuntTarget:

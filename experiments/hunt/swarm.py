@@ -19,6 +19,7 @@ from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.fabric_table import SIMULATOR
 from splitbrain.cluster.streams import stream
 from splitbrain.experiments import expect
+from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.checkers.checker import split_check_name
 from splitbrain.experiments.checkers.internal.recovery_phase import WITHIN_NS
 from splitbrain.experiments.counterexample.document_services import server_names, services_in
@@ -30,12 +31,13 @@ from splitbrain.experiments.hunt.adversaries.table import adversaries_of, is_of_
 from splitbrain.experiments.hunt.fault_limits import bounds_of, clamped
 from splitbrain.experiments.hunt.search_space import Kind, SearchSpace
 from splitbrain.experiments.hunt.themes import names_in, problem_of
+from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.spec import mixes
 from splitbrain.experiments.spec.document import Tree, tree_of
 from splitbrain.experiments.spec.fault_support import fault_support, restricts_faults
 from splitbrain.experiments.spec.fitted import fit, missing_target, schedule_of, valid_systems, why_left_out
 from splitbrain.experiments.spec.limits import check_limits
-from splitbrain.experiments.spec.load import read_extended, set_again, spec_of, validate
+from splitbrain.experiments.spec.load import read_extended, set_again, spec_of, validate, with_overrides
 from splitbrain.experiments.spec.models import checks_of, file_model
 from splitbrain.experiments.spec.overrides import assigned, merged, without
 from splitbrain.experiments.spec.parts import system_of, systems_of, topology_of
@@ -93,14 +95,19 @@ class Swarm(NamedTuple):
         return tuple(dict.fromkeys(line for space in self.spaces for line in space.sometimes))
 
 
-def swarm_of(path: Path, sets: Mapping[str, str] | None = None, *, mutant: str | None = None) -> Swarm:
-    """Read a file for hunting; `sets` override its variants and `vary`.
+def swarm_of(
+    path: Path, sets: Mapping[str, str] | None = None, *, mutant: str | None = None, variant: str | None = None
+) -> Swarm:
+    """Read a file for hunting; `sets` override its variants and `vary`, and `variant` leaves out the others.
 
-    Raises InvalidFile, also for a value under `vary` that its path does not take.
+    Raises InvalidFile, also for a value under `vary` that its path does not take; BadRequest for an unknown variant.
     """
     tree = read_extended(path)
     spec_of(tree, path, sets or {})  # reports all errors of the file as written
-    return _swarm(tree, sets or {}, mutant)
+    known = variant_names(with_overrides(tree, sets or {}))
+    if variant is not None and variant not in known:
+        raise BadRequest(f"--variant {variant}: {path} has no such variant; {did_you_mean(variant, known)}")
+    return _swarm(tree, sets or {}, mutant, variant)
 
 
 def swarm_of_mapping(document: Mapping[str, Any], *, mutant: str | None = None) -> Swarm:
@@ -136,11 +143,12 @@ def judged_by(swarm: Swarm, judges: Collection[str]) -> Swarm:
     return swarm._replace(spaces=spaces or swarm.spaces)
 
 
-def _swarm(tree: Tree, sets: Mapping[str, str], mutant: str | None) -> Swarm:
-    for where, text in sets.items():
-        tree = merged(tree, assigned(where, text))
+def _swarm(tree: Tree, sets: Mapping[str, str], mutant: str | None, variant: str | None = None) -> Swarm:
+    tree = with_overrides(tree, sets)
     spaces, notes = [], []
     for written in combinations(tree):
+        if variant not in (None, written.variant):
+            continue
         cell = set_again(written, sets)
         if "chaos" not in cell.tree.plain():
             cell = cell._replace(tree=merged(cell.tree, assigned("chaos", DEFAULT_MIX)))

@@ -80,7 +80,7 @@ def plans_of_mapping(experiment: Mapping[str, Any], changes: Changes) -> RunRequ
     spec = spec_of(
         tree, Path("<mapping>"), overrides(changes), chosen=changes.variant, fabric=changes.fabric or SIMULATOR
     )
-    return RunRequest(_of_variant(unfold(spec, fabric=changes.fabric or SIMULATOR), changes, "the mapping"), None)
+    return RunRequest(of_variant(unfold(spec, fabric=changes.fabric or SIMULATOR), changes, "the mapping"), None)
 
 
 def only_plan(found: list[Plan], changes: Changes) -> Plan:
@@ -155,10 +155,10 @@ def _from_experiment(path: Path, changes: Changes) -> RunRequest:
     warnings = spec.warnings + _edited(path)
     if any(point.file.hunt.calm for point in spec.points):
         warnings += (Problem(str(path), 0, "hunt.calm", WITHOUT_CALM),)
-    return RunRequest(_of_variant(unfolded, changes, str(path)), path.read_bytes(), warnings)
+    return RunRequest(of_variant(unfolded, changes, str(path)), path.read_bytes(), warnings)
 
 
-def _of_variant(plans: list[Plan], changes: Changes, source: str) -> list[Plan]:
+def of_variant(plans: list[Plan], changes: Changes, source: str) -> list[Plan]:
     """The plans of the chosen variant; all plans if none is chosen."""
     if changes.variant is None:
         return plans

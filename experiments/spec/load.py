@@ -61,12 +61,18 @@ def load_spec(
     return spec_of(read_extended(path), path, sets or {}, chosen=chosen, fabric=fabric)
 
 
+def with_overrides(tree: Tree, sets: Mapping[str, str]) -> Tree:
+    """A file's tree with the values of `--set`: dotted path -> value as the file would write it."""
+    for dotted, text in sets.items():
+        tree = overrides.merged(tree, overrides.assigned(dotted, text))
+    return tree
+
+
 def spec_of(
     tree: Tree, path: Path, sets: Mapping[str, str], *, chosen: str | None = None, fabric: str = SIMULATOR
 ) -> Spec:
     """Validate the tree of a file. Raises InvalidFile."""
-    for dotted, text in sets.items():
-        tree = overrides.merged(tree, overrides.assigned(dotted, text))
+    tree = with_overrides(tree, sets)
     variants = variant_names(tree)
     points: list[Point] = []
     trees: list[Tree] = []

@@ -252,7 +252,10 @@ def _leader_targets(path: Path, fault: Fault, systems: tuple[ChosenSystem, ...])
         if word.removeprefix("not ") in LEADER_WORDS:
             system = short_name(systems[0].name)
             nobody = f"{system} has no leader, so {word!r} means no server"
-            yield (*path, file_key(field)), f"{nobody}; choose other servers, or set allow_empty: true"
+            remedy = "choose other servers, or set allow_empty: true"
+            if any(chosen_system.name not in SYSTEMS for chosen_system in systems):
+                remedy = f"if it elects one, emit RoleChanged and list that class in its `events`; otherwise {remedy}"
+            yield (*path, file_key(field)), f"{nobody}; {remedy}"
 
 
 def _fault(path: Path, fault: Fault, topology: Topology | None) -> Iterator[Finding]:
