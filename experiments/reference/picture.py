@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from splitbrain.experiments.reference.documents import DOCS
-from splitbrain.experiments.reference.samples import BLOCK
+from splitbrain.experiments.reference.samples import blocks_of
 
 if TYPE_CHECKING:
     from playwright._impl._api_structures import Clip
@@ -32,9 +32,8 @@ def main() -> None:
 
 def report(browser: "Browser", folder: Path) -> None:
     """Take a picture of the time panels in the report of the README's first experiment."""
-    first = BLOCK.search((DOCS.parent / "README.md").read_text())
-    assert first is not None
-    (folder / "first.yaml").write_text(first[2])
+    first = next(block for block in blocks_of((DOCS.parent / "README.md").read_text()) if block.file_name)
+    (folder / "first.yaml").write_text(first.text)
     splitbrain(folder, "run", str(folder / "first.yaml"))
     splitbrain(folder, "report", "@last", "--out", str(folder / "page.html"))
     page = opened(browser, folder / "page.html", height=2600)  # the whole page, so that its sticky header hides nothing
