@@ -88,7 +88,7 @@ def test_a_file_asks_for_all_crash_points(tmp_path: Path) -> None:
     assert verdict.valid is True
     assert verdict.checked >= 2 * verdict.evidence["writes"] > 10
     again = CliRunner().invoke(check, [str(run.stored.path), "--store", str(tmp_path), "--json"])
-    assert json.loads(again.stdout)["verdicts"]["crash-points"] == msgspec.to_builtins(verdict)
+    assert json.loads(again.stdout)["verdicts"]["crash-points"] == json.loads(msgspec.json.encode(verdict))
 
 
 def test_a_verdict_names_the_first_point_that_failed_and_knows_when_there_was_none() -> None:
