@@ -156,7 +156,7 @@ TERMS: dict[str, str] = {
     "tags": "Names that you gave to the run.",
     "measured": "The median of the metric over the runs.",
     "says": "The claim or the statement, in short.",
-    "text-statements": "How many of the statements that a claim's text makes hold. Our own are not counted.",
+    "published-statements": "How many of the statements that a claim's text makes hold. Our own are not counted.",
     "holds-if": "What the measured value must be for the statement to hold: a figure with its tolerance, or a bound.",
     "value": "The value of the metric, with its unit.",
     "expectation": "A line under `expect`, such as availability >= 95%. It must hold in every run that it is about.",
@@ -218,19 +218,20 @@ TERMS: dict[str, str] = {
     "from-\\-to": "The links from the server of the line to the servers of the columns, and the faults on them.",
     # sums and searches
     "comes-to": "The result of a sum for the given figures, as `splitbrain size` computes it.",
-    "which-is": "The sum's formula, as written in the file.",
+    "formula": "The sum's formula, as written in the file.",
     "expected": "The sum's result for the scaled-down run. The measurement must be close to it.",
-    "slow-operations-wait": "Where the slowest operations spend more time than the same kind did before.",
+    "where-slow-operations-wait": "Where the slowest operations spend more time than the same kind did before.",
     "ms": "Milliseconds: a thousandth of a second.",
     "case": "The unchanged file, or one change to it.",
     "point-of-no-return": (
         "The smallest trigger from which a service does not recover. `splitbrain tip` searches for it."
     ),
-    "not-back-from": "The smallest trigger found after which the service was not back in the longest runs.",
+    "no-recovery-from": "The smallest trigger found after which the service was not back in the longest runs.",
     "longest-runs": "The duration of the longest runs of a search for a tipping point. A later recovery is not seen.",
     "chapter": "A page of the course that `splitbrain claims --report` writes: a claim of the texts, and its runs.",
     # other tables
-    "cost": "What a message or a sync costs on this machine.",
+    "cost-of": "What a message or a sync costs on this machine.",
+    "extra": "How much longer slow operations wait there than the others do.",
     "ns": "Nanoseconds: a thousand millionth of a second.",
     "default": "The value if the file does not set it.",
     "what": "What it is, or which values are allowed.",

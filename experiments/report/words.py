@@ -187,7 +187,8 @@ def all_broken(judged: Summary | Judged) -> list[Broken]:
     """The checks and expectations that did not pass. Unknown checks count only if they explain a run that is not ok."""
     results = check_results(judged.verdicts, judged.expect, ok=judged.ok)
     named = {checker_of(line.text) for line in judged.expect}
-    failed, unknown = [], []
+    failed: list[Broken] = []
+    unknown: list[Broken] = []
     for name, result, details in results:
         if result != PASSED:
             (unknown if result == UNKNOWN and name not in named else failed).append(Broken(name, result, details))
