@@ -1,4 +1,8 @@
-"""Queue consumers: servers that receive messages and have another service process each one."""
+"""Queue consumers: servers that receive messages and have another service process each one.
+
+A receive times out after 2 s, or after `timeout` if that is longer, and the queue ends a long poll up to 1 s earlier.
+So polls of 20 s need `timeout: 21s`.
+"""
 
 from contextlib import suppress
 

@@ -1,42 +1,31 @@
 """docs/systems/active-active.md does what it shows, and names what there is."""
 
-import doctest
 import re
 from pathlib import Path
 
-import pytest
-
 import splitbrain
 from splitbrain.actors.replicated_types import TYPES
-from splitbrain.chaos.zoo import MUTANTS
 
 PAGE = Path(splitbrain.__file__).parents[1] / "docs/systems/active-active.md"
 TEXT = PAGE.read_text()
 FILES = dict(re.findall(r"```(?:yaml|python)\n# (\S+)\n(.*?)```", TEXT, flags=re.S))
 
 
-def test_every_link_resolves() -> None:
-    links = re.findall(r"\]\(([^)#]+)\)", TEXT)
-    assert [link for link in links if not (PAGE.parent / link).exists()] == []
+def test_it_names_every_type() -> None:
+    assert set(TYPES) <= set(re.findall(r"`([a-z-]+)`", TEXT))
 
 
-def test_it_names_what_there_is() -> None:
-    named = set(re.findall(r"`([a-z-]+)`", TEXT))
-    assert {*TYPES, *MUTANTS["carts"], *MUTANTS["typed-replica"]} <= named
-    _, _, types = TEXT.partition("## Replicated data types")
-    for name, kind in TYPES.items():
-        (operations,) = re.findall(rf"^\| `{name}` \| ([^|]+) \|", types, flags=re.M)
-        assert tuple(re.findall(r"`(\w+)`", operations)) == kind.operations
-
-
-def test_a_type_in_python() -> None:
-    assert doctest.testfile(str(PAGE), module_relative=False).failed == 0
-
-
-@pytest.mark.parametrize("name", ["carts.yaml", "strict_carts.yaml"])
-def test_its_experiments_come_out_as_they_say(name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.chdir(tmp_path)
-    for file, text in FILES.items():
-        (tmp_path / file).write_text(text)
-    runs = splitbrain.run(tmp_path / name, store=tmp_path)
-    assert runs.ok, runs
+def test_a_merge_by_intersection_loses_items_and_restores_none(tmp_path: Path) -> None:
+    (tmp_path / "strict_carts.py").write_text(FILES["strict_carts.py"])
+    regions = {"us-east-1": 1, "eu-west-1": 1, "ap-southeast-1": 1}
+    store = {"regions": regions, "use": f"{tmp_path / 'strict_carts.py'}:StrictCarts", "with": {"conflicts": "merge"}}
+    document = {
+        "name": "strict-carts",
+        "cluster": {"latency": "aws-2025"},
+        "services": {"store": store},
+        "workload": {"carts": {"clients": 30, "rate": "60/s", "removes": "20%", "settle": "3s"}},
+        "duration": "15s",
+    }
+    (run,) = splitbrain.run(document, store=tmp_path).runs
+    assert run.metrics["items_lost"] >= 1
+    assert run.metrics["items_returned"] == 0

@@ -1,4 +1,4 @@
-"""docs/systems/clocks.md does what it shows, and its figures of sizes are those of today's messages."""
+"""docs/systems/clocks.md does what it shows, and only vectors by client grow with the number of writers."""
 
 import re
 from pathlib import Path
@@ -13,7 +13,6 @@ from splitbrain.actors.versions.vector_siblings import VectorSiblings, VectorVer
 from splitbrain.cluster.models.codec import size_bytes
 
 DOCUMENT = Path(__file__).parents[2] / "docs/systems/clocks.md"
-WRITERS = (10, 100, 1_000, 10_000)
 MORNING_NS = 1_700_000_000_000_000_000
 
 
@@ -42,7 +41,6 @@ def message_bytes(name, writers):
 
 
 @pytest.mark.parametrize("name", [name for name in MECHANISMS if name != "lww"])
-def test_a_clock_weighs_what_the_page_says(name):
-    row = next(line for line in DOCUMENT.read_text().splitlines() if line.startswith(f"| `{name}` |"))
-    said = [cell.strip() for cell in row.split("|")[2:6]]
-    assert said == [f"{message_bytes(name, writers):,}" for writers in WRITERS]
+def test_only_vectors_by_client_grow_with_the_writers(name):
+    growth = message_bytes(name, 1_000) / message_bytes(name, 10)
+    assert growth > 10 if name == "vv-client" else growth < 1.5

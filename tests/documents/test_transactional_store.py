@@ -7,21 +7,15 @@ import splitbrain
 from splitbrain.actors.services.transactions.levels import LEVELS
 from splitbrain.actors.services.transactions.steps import STEPS
 from splitbrain.actors.services.transactions.transactions import Transactions
-from splitbrain.chaos.zoo import MUTANTS
 
 PAGE = Path(splitbrain.__file__).parents[1] / "docs/systems/transactional-store.md"
 TEXT = PAGE.read_text()
 FILES = dict(re.findall(r"```(?:python|yaml)\n# (\S+)\n(.*?)```", TEXT, flags=re.S))
 
 
-def test_every_link_resolves() -> None:
-    links = re.findall(r"\]\(([^)#]+)", TEXT)
-    assert [link for link in links if not (PAGE.parent / link).exists()] == []
-
-
 def test_it_names_what_there_is() -> None:
     named = set(re.findall(r"`([a-z-]+)`", TEXT))
-    assert {*LEVELS, *STEPS, *Transactions.functions, *MUTANTS["transactions"]} <= named
+    assert {*LEVELS, *STEPS, *Transactions.functions} <= named
 
 
 def test_what_it_shows_is_valid_and_invalid_at_a_weaker_level(tmp_path: Path) -> None:

@@ -1,5 +1,9 @@
 """Hinted handoff: another node stores the writes for an owner that is down, and hands them over when it is back.
 
+A hint's age is that of its oldest sibling, and its newer siblings expire with it. A hint that is made after a timeout
+counts its age from the start of the write. A message may wait in a paused server for any time, so a server that was
+paused or down accepts no hints until it has the current ring.
+
 Source: Dynamo §4.6. Hints are stored apart from the replica's own keys, survive a crash of their holder, and expire
 after their lifetime; anti-entropy then delivers the writes. An owner gets one batch at a time, the next after it has
 acknowledged the last, so that a node that comes back isn't flooded.

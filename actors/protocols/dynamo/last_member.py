@@ -3,6 +3,10 @@
 No server can prevent these removals, since it can't distinguish a dead member from one that is cut off. So they are
 undone when the sides meet again. The last commands then apply anew: the members leave one by one and hand over their
 keys, and the last one refuses.
+
+Only a server that was the last member of its side stays with its keys. Other members that were removed as dead drop
+theirs. If the ring is empty all the same, requests fail as `unavailable` until the former members that still have keys,
+and the one that left last, have returned. They do so at their next exchange of records.
 """
 
 from typing import ClassVar

@@ -8,6 +8,9 @@ removed first, several at once, because other changes may wait for them to fetch
 A server may report a command as done before it learns that an earlier command has changed a node's state. It then
 reopens the command. A server that was away acts only once it has the current ring, and with it the later commands
 (`command_gossip`).
+
+A command that a later one cancels may have been carried out already: a member that is kept just as its replacement
+takes over joins again, beside the replacement. A command for a node also cancels its `join_after` and `leave_after`.
 """
 
 from typing import ClassVar

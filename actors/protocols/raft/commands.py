@@ -3,6 +3,9 @@
 All servers get a command; followers forward it to the leader, which reports its outcome. If a later term begins first,
 each server that got the command decides from the committed log: once an entry of the new leader is committed, so is
 everything that earlier leaders had committed.
+
+A server emits `CommandSaved` once a command is on its disk; from then on the command ends even if all servers crash. A
+server that restarts reports the outcomes again, because the crash may have suppressed their events.
 """
 
 import msgspec

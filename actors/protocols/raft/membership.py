@@ -3,6 +3,11 @@
 A server uses the latest configuration in its log, committed or not. An operator names the new members, and the leader
 plans the steps: new voters catch up as learners first (§4.2.1); then one voter changes at a time, or a joint
 configuration is entered and, once it is committed, left.
+
+A forced quorum is done only when the named servers are the committed voters. A named server that misses the command
+counts as lost. If it is elected all the same, it leads the old members and the command is refused. The servers that
+obeyed keep the forced quorum until a membership change replaces it; if one of them is elected first, the command is
+done after all. `raft-safety` checks only the survivors and the servers that join them, until a lost server leads again.
 """
 
 import msgspec

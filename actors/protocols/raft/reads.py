@@ -7,6 +7,9 @@
   of its own. If clocks drift beyond their bound, reads can be stale.
 - *follower*: any server requests the read index from the leader, and replies from its own state.
 - *stale*: any server replies at once; with a staleness bound, only if a leader confirmed its state within that time.
+
+Two rules protect a lease: a restarted server does not vote for one election timeout, because it may have promised that
+before the restart, and a leader gives up its lease when it transfers leadership.
 """
 
 import msgspec

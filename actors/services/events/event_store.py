@@ -10,6 +10,8 @@ time, would stay wrong; so these answers wait until it has confirmed that it lea
 
 A read up to a time always gets the same answer: before it is answered, the store records that all further events are
 later than that time, whatever its clock or the next leader's shows.
+
+A read up to a time that is more than 500 ms ahead of the store's clock is refused with `time-not-reached`.
 """
 
 from collections.abc import Iterable

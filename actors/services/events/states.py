@@ -9,6 +9,9 @@
 
 Every `snapshot_every` events the state is kept as a snapshot, in the same record as the event that makes it due. So a
 load replays fewer events than that, however long the stream is and despite any crash.
+
+An append without an expected version may be based on a stale state, so it stores no snapshot. States must be values
+that services can send: numbers, strings, and tuples of these.
 """
 
 from collections.abc import Callable, Iterable, Sequence

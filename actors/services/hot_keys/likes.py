@@ -1,4 +1,9 @@
-"""Servers that count likes on shards. Each detects hot keys, and applies the mitigation that `cure` selects."""
+"""Servers that count likes on shards. Each detects hot keys, and applies the mitigation that `cure` selects.
+
+`salt` spreads a key's count over all shards, so each read queries them all. `split` moves the key to a spare server,
+which helps only if one server is enough for it. `cache` keeps the count for `lifetime`, and `coalesce` lets concurrent
+reads share one request; both may return a slightly stale count, and neither reduces writes.
+"""
 
 from typing import Any, ClassVar, Literal
 

@@ -7,6 +7,10 @@ all in-sync replicas have, of which there must be at least `min_in_sync`. A prod
 
 A new leader begins a new epoch. A follower whose log diverges from the leader's is truncated to where they agree.
 
+If no in-sync replica is left, a follower that left the set last takes over; without one, the partition is unavailable
+unless the keeper's `unclean` is set. A broker with a wiped disk does not lead until it has caught up, except that a
+partition with one replica starts again empty.
+
 Sources: Kafka's design, and its improvement proposals 101 and 320 (truncation by epochs in place of high watermarks),
 497 (the coordinator approves the in-sync set), 890 (a transaction's late records are fenced) and 966 (lost disks).
 """

@@ -9,6 +9,9 @@ broker recognises the duplicate by its serial number and does not write it twice
 
 A transaction that was open for too long is refused with `expired`; the producer aborts it and goes on. A producer whose
 name another one has taken is refused with `fenced` from then on.
+
+A commit is refused with `reassigned` if the consumer has lost a partition whose offset was to be committed (abort, and
+poll again), and with `aborted` if an earlier call of the transaction has failed (abort, and try again).
 """
 
 from collections import defaultdict, deque

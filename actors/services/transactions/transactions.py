@@ -14,6 +14,14 @@ is acknowledged.
 | `serializable` | the same, and dangerous structures abort (SSI) | nothing |
 | `two-phase-locking` | the latest commit | their keys and ranges, including absent keys |
 
+Other services call it with a key and a value. `begin` takes a level (or "") as its key, and returns the transaction's
+number. `step`, `commit` and `abort` take that number, as a string; the value of `step` is (n, f, key, value), with n
+counting from 1. `txn` takes a level and a whole transaction, ((f, key, value), ...). `read`, `write` and `append` take
+a key of the store.
+
+On several servers, the writes of a commit are one Raft entry, and no answer leaves before a majority has all earlier
+entries. If the leader fails during a commit, the outcome is unknown; a client that retries gets it from the next one.
+
 Sources: Berenson et al., "A critique of ANSI SQL isolation levels", SIGMOD 1995; for SSI see `antidependencies.py`.
 """
 

@@ -1,4 +1,9 @@
-"""The time spans in which work may be delayed. A last read in or soon after one need not show the final state."""
+"""The time spans in which work may be delayed. A last read in or soon after one need not show the final state.
+
+Such a read comes *too soon*: a finding that delayed work may explain gives unknown instead of invalid. The spans are
+the faults, except duplication and wrong wall clocks, and the retries of calls between services. "Soon" is 1 s, or
+longer if a service's `settle_times` say so. Calls that never succeed again are not excused (`stuck_calls`).
+"""
 
 from collections.abc import Iterable, Iterator
 
