@@ -7,7 +7,7 @@ BIN = .venv/bin
 INSTALLED = .venv/.installed
 TOOLS = .venv/.tools
 PIP = $(BIN)/pip install --quiet --disable-pip-version-check --no-compile --constraint constraints.txt
-PRINT_DEV_PACKAGES = import configparser as c; f = c.ConfigParser(); f.read("setup.cfg"); print(f["options.extras_require"]["dev"])
+PRINT_DEV_PACKAGES = import configparser as c; f = c.ConfigParser(); f.read("setup.cfg"); print(*map(f["options.extras_require"].get, ("dev", "docs")))
 NICE = nice -n 19
 CATALOG = experiments/catalog
 PACKAGES = actors cluster chaos experiments benchmarks
@@ -16,7 +16,7 @@ COMPILED = $(shell find actors cluster experiments -name '*.py[xd]' -o -name '*.
 # Where this is set, as in many containers, each process that a test starts would compile all modules anew.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: help install setup demo quick test test-sim test-ray test-long test-versions lint docs claims release layouts clean
+.PHONY: help install setup demo quick test test-sim test-ray test-long test-versions lint docs site claims release layouts clean
 help: ## this list
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:[^#]*## /\t/' | expand -t 15
 
@@ -75,6 +75,10 @@ test-versions: setup ## the main commands with the lowest and the newest version
 
 docs: setup ## write the documents that are made from the code
 	$(BIN)/python -m splitbrain.experiments.reference.documents
+
+site: setup ## the manual as a site with search, in build/site; it works offline
+	$(BIN)/mkdocs build --config-file docs/site/mkdocs.yml
+	@echo "open build/site/index.html"
 
 claims: install ## every claim of the texts, run and measured; then a course to read, in course/
 	$(BIN)/splitbrain claims --report course

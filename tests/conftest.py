@@ -9,6 +9,7 @@ from unittest.mock import patch
 
 import hypothesis
 import pytest
+from support.chromium import started_chromium
 from support.fabrics.runs import Ended, RunOn, entries_of
 
 from splitbrain.cluster import user_class, user_modules
@@ -79,3 +80,10 @@ def run_on(fabric: str, tmp_path_factory: pytest.TempPathFactory) -> RunOn:
         return Ended(result, entries_of(setup, folder), folder)
 
     return run
+
+
+@pytest.fixture(scope="session")
+def chromium() -> Iterator[object]:
+    """One browser for all tests: Playwright can't be started twice in a process."""
+    with started_chromium() as started:
+        yield started

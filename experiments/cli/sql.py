@@ -126,7 +126,7 @@ def _tables() -> Answer:
         for name, table in VIEWS.items():
             out.print(f"{name}: {table.what}", style="bold")
             out.print(f"  {', '.join(table.columns)}", soft_wrap=False)
-        out.print("  runs also has a column for each metric; docs/guides/store.md lists them all")
+        out.print("  runs also has a column for each metric; `splitbrain list metrics` shows them")
         out.print()
         for example in EXAMPLES:
             out.print(f'splitbrain sql "{example}"', soft_wrap=True)

@@ -101,7 +101,9 @@ def _written(export: "Export", out: Path | None, omissions: Omissions) -> Answer
         if export.form == "chrome":
             console.print("open it in https://ui.perfetto.dev or chrome://tracing", soft_wrap=True)
         else:
-            console.print("post each line to an OpenTelemetry collector; see docs/guides/traces.md", soft_wrap=True)
+            console.print(
+                "post each line to an OpenTelemetry collector; see guides/traces.md in the manual", soft_wrap=True
+            )
 
     return Answer(document, view)
 

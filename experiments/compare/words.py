@@ -168,5 +168,5 @@ def footnote(comparison: Comparison, of: str) -> str:
     once = "; the runs of one seed count once" if most.runs_a + most.runs_b > most.seeds_a + most.seeds_b else ""
     return (
         f"The intervals rest on {seeds}{once}. Equal systems are called different in at most {ALPHA:.0%} of "
-        "comparisons (docs/guides/compare.md)."
+        "comparisons (guides/compare.md in the manual)."
     )

@@ -1,4 +1,4 @@
 """The reference: what every name means, read from the tables in the code, and the documents generated from it.
 
-Start with `glossary.py`, which serves `explain` and `list`. `documents.py` generates the pages for `make docs`.
+Start with `glossary.py`, which serves `explain` and `list`. `documents.py` names the writer of each reference page.
 """

@@ -118,23 +118,25 @@ def mutants(only: Names = None) -> Iterator[Term]:
 
     for system, kinds in MUTANTS.items():
         for name in _among(kinds, only):
-            kind = kinds[name]
-            text = re.sub(r"^Zoo \d+[^.]*\. ", "", kind.__doc__ or "")
-            term, fact = _term("mutant", name, text), FACTS[system][name]
+            term, fact = _mutant_term(name, kinds[name]), FACTS[system][name]
             number = f"zoo {fact.number}" if fact.number is not None else "beside the zoo's list"
             details = f"Breaks: {fact.breaks}. Source: {fact.source} ({number})."
             if name in NEEDS[system]:
                 details += f" Does nothing without {NEEDS[system][name].text}."
-            summary = f"{system}: {_without_property(term.line)}"
+            summary = f"{system}: {mutant_summary(kinds[name])}"
             yield term._replace(
                 line=f"{summary} Breaks: {fact.breaks}. Source: {fact.source}.",
                 paragraph=f"A wrong {system}. {term.paragraph}\n\n{details}",
             )
 
 
-def _without_property(line: str) -> str:
-    """A mutant's sentence without the property in brackets at its end."""
-    return re.sub(r"\s*\([^()]*\)(?=\.$)", "", line)
+def _mutant_term(name: str, kind: type) -> Term:
+    return _term("mutant", name, re.sub(r"^Zoo \d+[^.]*\. ", "", kind.__doc__ or ""))
+
+
+def mutant_summary(kind: type) -> str:
+    """A mutant's first sentence, without the property in brackets at its end."""
+    return re.sub(r"\s*\([^()]*\)(?=\.$)", "", _mutant_term("", kind).line)
 
 
 def experiments(only: Names = None) -> Iterator[Term]:
@@ -233,6 +235,7 @@ LATE = ("keys", "mutants")
 KEYS_TOO = {
     *("accounts", "because", "clients", "commit", "group", "keeper", "lag", "lease", "log", "longest", "measured"),
     *("messages", "metric", "monitor", "partitions", "queue", "quorum", "raft", "random", "region", "run", "says"),
+    *("calm", "check", "claim", "fault", "hunt", "mix", "mutant", "store", "system", "workload"),
     *("kind", "seed", "setting", "size", "staleness", "verdict", "when"),
 }
 """Keys whose names also occur in another list. A test keeps this set in line with the lists."""

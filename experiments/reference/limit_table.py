@@ -1,4 +1,4 @@
-"""The section "Limits" of docs/reference/file.md, from the constants and the fields that declare them."""
+"""docs/reference/limits.md, from the constants and the fields that declare them."""
 
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
@@ -8,6 +8,7 @@ from splitbrain.actors.systems import SYSTEMS
 from splitbrain.actors.workload import Retry, Workload
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.experiments.expect.arithmetic import MAX_LENGTH, MAX_NESTING
+from splitbrain.experiments.reference.markup import page, table
 from splitbrain.experiments.spec import document, limits, load, models, points, quantities
 from splitbrain.experiments.spec.fields import MAX_SEED, settings_model
 from splitbrain.experiments.spec.file_model import FileModel, fields_of
@@ -26,11 +27,14 @@ simulator). A plain number that your own class declares has only the limits that
 read without limits. A closed loop is not limited where a fault may slow it down."""
 
 
-def limits_md() -> Iterator[str]:
-    """The lines of the section."""
-    yield from ("## Limits", "", _INTRODUCTION, "", "| what | limit |", "|---|---|")
-    for subject, limit in (*_general(), *_key_limits(), *_products(), *_file_limits()):
-        yield f"| {subject} | {limit if isinstance(limit, str) else format(limit, ',')} |"
+def limits_md() -> str:
+    """The whole page."""
+    parts = [_INTRODUCTION]
+    sections = {"Values": _general, "Keys": _key_limits, "The size of a run": _products, "The file": _file_limits}
+    for title, limits_of in sections.items():
+        rows = ((subject, limit if isinstance(limit, str) else f"{limit:,}") for subject, limit in limits_of())
+        parts += [f"## {title}", table(("what", "limit"), rows)]
+    return page("Limits", *parts)
 
 
 def _general() -> Iterator[tuple[str, int | str]]:

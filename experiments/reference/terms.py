@@ -1,67 +1,10 @@
 """Technical terms and column headers, in at most two plain sentences each, for `splitbrain explain NAME`."""
 
+from splitbrain.experiments.reference.concepts import CONCEPTS
+
 TERMS: dict[str, str] = {
-    # what systems do
-    "quorum": (
-        "The number of servers that must agree before something counts. Any two quorums share a server, so that "
-        "no decision is forgotten; for example any three of five servers."
-    ),
-    "leader": (
-        "The server that currently decides for all. In Raft every write goes through it; when it falls silent, "
-        "the others elect a new one."
-    ),
-    "election": (
-        "The servers choose a leader by majority. It begins when a server has heard no leader for its election "
-        "time-out."
-    ),
-    "term": (
-        "A number that counts elections in Raft, at most one leader in each. A server that hears of a higher term "
-        "follows it, so that an old leader learns that it was replaced."
-    ),
-    "log": "The list of commands that a server has taken, in order. Servers with the same log hold the same data.",
-    "commit": (
-        "A command is committed once a majority has it on disk. From then on it is never lost, and the client may get "
-        "its acknowledgement."
-    ),
-    "lease": (
-        "For a short time a leader may assume that no other one leads, and answer reads alone. That is right only "
-        "while clocks run at about the same speed."
-    ),
-    "snapshot": (
-        "The data as of one position in the log, which replaces all commands before it. A server that is "
-        "far behind is sent a snapshot."
-    ),
-    "learner": "A server that receives the log but has no vote. New members begin as one, until they have caught up.",
-    "witness": "A server that votes but stores no data. It makes a majority possible where two sites hold the copies.",
-    "replica": (
-        "One of the servers that hold a copy of the same data. A store of the Dynamo kind keeps N of them for each key."
-    ),
-    "preference-list": (
-        "The servers that should hold a key, nearest on the ring first. If some are down, others replace them."
-    ),
-    "hinted-handoff": (
-        "A server takes a write on behalf of one that is down, and hands it over when that one is back."
-    ),
-    "read-repair": "A read that finds old copies sends them the newest value. It keeps keys fresh that are read often.",
-    "anti-entropy": (
-        "Servers compare trees of hashes in the background, and exchange only what differs. It finds what no read "
-        "has repaired."
-    ),
-    "tombstone": "The mark of a delete. It must stay until every copy has seen it, or the old value comes back.",
-    "siblings": (
-        "Values of one key that were written at the same time, neither knowing of the other. The store keeps "
-        "both, and the next writer merges them."
-    ),
-    "gossip": "Each server repeatedly sends what it knows to a few others. News reaches all within a few rounds.",
+    **{name: meaning for concepts in CONCEPTS.values() for name, meaning in concepts.items()},
     # clients and checkers
-    "operation": (
-        "What a client asks for, from its call to its answer: a read, a write, ... It ends as ok, failed or unknown."
-    ),
-    "history": "All operations of a run, with the times of their calls and answers. Checkers judge it.",
-    "verdict": (
-        "A checker's result: valid, invalid, or unknown if the run can't decide it. An unknown verdict says "
-        "what would help."
-    ),
     "valid": "A checker's verdict: this run keeps the guarantee. Another seed or fault may still break it.",
     "invalid": "A checker's verdict: this run breaks the guarantee. The reason names the evidence.",
     "passed": "The check found no violation in this run, or the expectation is true. Files and JSON say `valid`.",
@@ -70,33 +13,13 @@ TERMS: dict[str, str] = {
     "holds": "The expectation is true of this run, or the measurement agrees with the claim.",
     "violated": "The expectation is false for this run, or a checker found the run invalid.",
     "disagrees": "The measurement contradicts a text's claim. The experiment's file gives the reason.",
-    "metric": "A value measured in a run, such as latency_p99_ms. `splitbrain list metrics` shows them all.",
     "cas": "Compare and set: a write that takes effect only if the key still has the expected value.",
     "stale": "Out of date: a stale read misses a write that was acknowledged before the read began.",
     "zones": (
         "A fast test of linearizability for registers whose written values are all unique. A value's zone is the "
         "time span set by its write and its reads, and the test looks for zones that conflict."
     ),
-    "incarnation": "The number of times that a server has restarted: 0 until its first crash.",
     "suspects": "The possible bugs of a mystery. Check your choice with `splitbrain mystery --answer NAME`.",
-    "sim": "The simulator: all nodes run in one process, in virtual time. The same file and seed give the same run.",
-    "ray": "The fabric of real processes, with real sockets, disks and time. Choose it with `--fabric ray`.",
-    "process": "One client with one operation at a time. After an unknown outcome a new process takes its place.",
-    "closed-loop": (
-        "Clients without a rate: each waits for its answer before it asks again. In an outage they ask less, "
-        "which hides it."
-    ),
-    "open-loop": "Clients with a rate: operations arrive whatever the system does, as from many users.",
-    "seed": (
-        "The number from which everything random in a run is drawn. On the simulator the same file and seed give "
-        "the same run, bit for bit."
-    ),
-    "digest": "A hash of everything that happened in a simulated run. Two runs with the same digest were the same.",
-    "fabric": "Where a run takes place: `sim`, the simulator with virtual time, or `ray`, real processes and sockets.",
-    "run": "One execution of an experiment, with one seed. Its folder holds the plan, the record and the verdicts.",
-    "group": "All runs that one command started together. `@last-group` names the latest.",
-    "region": "A place where servers and clients are. The latency profile says how long messages take between two.",
-    "host": "The process that nodes live in, on Ray. With a density above 1 several nodes share one.",
     # column headers
     "avail": "Availability: the share of operations that were answered as they should be.",
     "unknown": (
@@ -142,24 +65,20 @@ TERMS: dict[str, str] = {
     "clients": "The region that the clients of this line are in; `all` is every client together.",
     "clients-in": "The region that the clients of this line are in; `all` is every client together.",
     "median-over-the-runs": "The metric in the middle of all runs of the variant, which one odd run does not change.",
-    "variant": "One of the ways in which a file runs its experiment, by name. See `variants` for how to write them.",
     "runs": "How many runs there are.",
     "runs-ok": "How many of the runs are ok: all that the file expects holds, and all other checks are valid.",
     "what-broke": "Checks that are not valid and expectations that do not hold, each with one run and its reason.",
     "not-valid": "The checks that are invalid or unknown in this run.",
     "judged": "A checker or an expectation of the file.",
     "because": "The reason for the outcome: the operations that contradict each other, or how many were checked.",
-    "experiment": "A file that says what runs, what breaks and what must hold; also the name in that file.",
     "on": "The fabric that the run took place on: sim or ray.",
     "when": "The local time at which the run began.",
-    "tag": "A name that you give to runs, to find them again: `splitbrain tag RUN NAME`.",
     "tags": "Names that you gave to the run.",
     "measured": "The median of the metric over the runs.",
     "says": "The claim or the statement, in short.",
     "published-statements": "How many of the statements that a claim's text makes hold. Our own are not counted.",
     "holds-if": "What the measured value must be for the statement to hold: a figure with its tolerance, or a bound.",
     "value": "The value of the metric, with its unit.",
-    "expectation": "A line under `expect`, such as availability >= 95%. It must hold in every run that it is about.",
     "what-is-measured": "What the metric of this expectation counts.",
     "check-or-expectation": "A checker or an expectation that judged runs of both sides.",
     "other-voters": "The regions of the voters beside the leader.",
@@ -173,7 +92,6 @@ TERMS: dict[str, str] = {
     "nodes-down": "The servers that the fault took down.",
     "what-it-did": "The servers that the fault hit, and what it did to them.",
     # services
-    "service": "One of several systems of a file that call one another, by its name under `services`.",
     "caller-and-service": "The service that called, or the clients, and the service that was called.",
     "requests": "Operations that the service was asked for. Each ends as ok, failed or unknown.",
     "queue-p99": "99 of 100 requests waited less time than this for a free worker.",
@@ -187,7 +105,6 @@ TERMS: dict[str, str] = {
         "Where the true change lies, as far as these runs can show. If the experiment were repeated many times, 95 of "
         "100 such intervals would hold it."
     ),
-    "baseline": "The side that all others are compared with: the first, unless `--baseline` names another.",
     "pt": "Percentage points: the difference between two shares. From 99% to 98% is -1 pt.",
     "worse": "The metric changed in its bad direction, by enough to matter and by more than chance explains.",
     "better": "The metric changed in its good direction, by enough to matter and by more than chance explains.",
@@ -210,7 +127,6 @@ TERMS: dict[str, str] = {
         "model predicts from the message delays of the run."
     ),
     # the live view
-    "node": "One server of the cluster.",
     "state": "Whether the server runs, is paused or is down.",
     "role": "What the server is in its protocol at present, such as leader or follower.",
     "faults": "The faults that hit the server now.",

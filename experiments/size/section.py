@@ -50,7 +50,7 @@ def section_of(tree: Tree) -> Section:
     """Read the section of a file. Raises InvalidFile with all its errors."""
     assert isinstance(tree.value, dict)
     if SECTION not in tree.value:
-        message = "there is no section size:, whose sums this command works out; see docs/guides/sizing.md"
+        message = "there is no section size:, whose sums this command works out; see guides/sizing.md in the manual"
         raise InvalidFile([tree.problem((), message)])
     try:
         written = SizeFile.model_validate(tree.value[SECTION].plain())

@@ -1,4 +1,4 @@
-"""The tables of `splitbrain sql`, column by column. docs/guides/store.md is generated from this file."""
+"""The tables of `splitbrain sql`, column by column. docs/reference/tables.md is generated from this file."""
 
 from typing import NamedTuple
 
@@ -44,7 +44,7 @@ METRICS = {
     "metric": Column("VARCHAR", "its name with its labels"),
     "name": Column("VARCHAR", "without them"),
     "labels": Column("VARCHAR", "region=eu-west-1,op=write; '' without"),
-    "value": Column("DOUBLE", "in the unit that docs/reference/metrics.md gives"),
+    "value": Column("DOUBLE", "in the unit that `splitbrain list metrics` gives"),
 }
 VERDICTS = {
     "run": RUN,

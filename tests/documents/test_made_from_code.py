@@ -1,10 +1,49 @@
-"""Documents that are made from the code are as new as the code."""
+"""The reference is as new as the code, and lists all that the code has."""
 
+import re
+
+import click
 import pytest
+from markdown import markdown
 
+from splitbrain.chaos.faults import FAULTS
+from splitbrain.experiments.checkers import CHECKERS
+from splitbrain.experiments.cli import COMMANDS, cli
+from splitbrain.experiments.reference import glossary, markup
+from splitbrain.experiments.reference.concepts import CONCEPTS
 from splitbrain.experiments.reference.documents import DOCS, documents
 
 
-@pytest.mark.parametrize("name", documents())
-def test_a_document_is_as_new_as_the_code(name: str) -> None:
-    assert (DOCS / name).read_text() == documents()[name], "run `make docs`"
+@pytest.fixture(scope="module")
+def pages():
+    return documents()
+
+
+def test_the_reference_is_as_new_as_the_code(pages):
+    assert {f"reference/{page.name}" for page in DOCS.glob("reference/*")} == set(pages)
+    assert [name for name, text in pages.items() if (DOCS / name).read_text() != text] == [], "run `make docs`"
+
+
+@pytest.mark.parametrize(("page", "names"), [("commands", COMMANDS), ("checkers", CHECKERS), ("faults", FAULTS)])
+def test_every_name_has_a_section(page, names, pages):
+    assert set(names) <= set(re.findall(r"^## (.*)", pages[f"reference/{page}.md"], re.M))
+
+
+def test_every_option_is_in_the_section_of_its_command(pages):
+    sections = dict(section.split("\n", 1) for section in pages["reference/commands.md"].split("\n## "))
+    for name in COMMANDS:
+        options = [one for one in cli.get_command(click.Context(cli), name).params if isinstance(one, click.Option)]
+        flags = [flag for option in options if not option.hidden for flag in option.opts]
+        assert [flag for flag in flags if flag not in sections[name]] == [], name
+
+
+def test_explain_prints_the_definitions_of_the_glossary():
+    terms = {term.name: term.paragraph for term in glossary.terms()}
+    for concepts in CONCEPTS.values():
+        assert concepts.items() <= terms.items()
+
+
+def test_text_from_the_code_is_not_taken_for_markup():
+    html = markdown(markup.table(("one", "two"), [("`--to a|b`", "a | <name> of R* or S*")]), extensions=["tables"])
+    assert re.findall(r"<td>(.*)</td>", html) == ["<code>--to a&#124;b</code>", "a &#124; &lt;name&gt; of R* or S*"]
+    assert "<li>one</li>" in markdown(markup.prose("These:\n- one\n- two"))

@@ -139,7 +139,7 @@ def test_runs_are_read_compared_and_queried(user):
     user.run("splitbrain", "trace", "@last", "--to", "otlp", "--out", "run.jsonl")
     user.run("splitbrain", "trace", "@last", "--why", "p99")
     user.run("splitbrain", "list", "--where", "availability < 0.99")
-    queries = re.findall(r"^SELECT .*", (ROOT / "docs/guides/store.md").read_text(), flags=re.M)
+    queries = re.findall(r"^SELECT [^;]*", (ROOT / "docs/reference/tables.md").read_text(), flags=re.M)
     assert sum(bool(rows(user, query)) for query in queries) >= 4
 
 

@@ -26,6 +26,8 @@ def change_in_absence(scene: AdversaryContext) -> Iterator[Step]:
     """While a member is unavailable, add the last server or remove a member. Often the change is reverted.
 
     Needs an outage (`crash`, `pause` or `partition`) and a step such as `remove_node`.
+
+    Needs an outage and a membership step.
     """
     if (absence := _absence(scene)) is None:
         return
@@ -44,6 +46,8 @@ def add_at_return(scene: AdversaryContext) -> Iterator[Step]:
     """Add the last server just as a member returns, which has missed writes and may be the source of its data.
 
     Needs an outage (`crash`, `pause` or `partition`) and a step such as `remove_node`.
+
+    Needs an outage and a membership step.
     """
     if (absence := _absence(scene)) is None:
         return
@@ -56,6 +60,8 @@ def recall_removed(scene: AdversaryContext) -> Iterator[Step]:
     """Remove a member early in a long outage, and add it again just before it returns.
 
     Needs an outage (`crash`, `pause` or `partition`) and a step such as `remove_node`.
+
+    Needs an outage and a membership step.
     """
     if (absence := _absence(scene)) is None:
         return
@@ -69,6 +75,8 @@ def add_to_stale(scene: AdversaryContext) -> Iterator[Step]:
     """Add the last server as a member returns that has missed writes. All others are down until recovery.
 
     Needs `crash` and a step such as `remove_node`.
+
+    Needs `crash` and a membership step.
     """
     if (absence := _absence(scene)) is None or not scene.kinds(Crash):
         return
@@ -85,6 +93,8 @@ def replace_removed(scene: AdversaryContext) -> Iterator[Step]:
     """Remove a member while the last server is cut off. Just before that one returns, have it replace the member.
 
     Needs four servers, `partition` and a step such as `remove_node`.
+
+    Needs four servers, `partition` and a membership step.
     """
     return _replace_removed(scene, companions=0)
 
@@ -93,6 +103,8 @@ def replace_removed_apart(scene: AdversaryContext) -> Iterator[Step]:
     """As `replace_removed`, but another member is cut off together with the last server, and misses the leave too.
 
     Needs four servers, `partition` and a step such as `remove_node`.
+
+    Needs four servers, `partition` and a membership step.
     """
     return _replace_removed(scene, companions=1)
 
@@ -114,6 +126,8 @@ def change_behind_substitute(scene: AdversaryContext) -> Iterator[Step]:
     """Take a member down for long just after it substituted for another. Add the last server, remove the other.
 
     Needs four servers, an outage (`crash`, `pause` or `partition`) and a step such as `remove_node`.
+
+    Needs four servers, an outage and a membership step.
     """
     if not (outages := _outages(scene)):
         return
@@ -133,6 +147,8 @@ def undo_join(scene: AdversaryContext) -> Iterator[Step]:
     The removal follows the member's return. Often the newcomer has died by then.
 
     Needs four servers, an outage (`crash`, `pause` or `partition`) and a step such as `remove_node`.
+
+    Needs four servers, an outage and a membership step.
     """
     if not (outages := _outages(scene)):
         return
@@ -153,6 +169,8 @@ def fail_after_join(scene: AdversaryContext) -> Iterator[Step]:
     """Add the last server. Take a member down until recovery, while it still gets writes for ranges it gave up.
 
     Needs four servers, an outage (`crash`, `pause` or `partition`) and a step such as `remove_node`.
+
+    Needs four servers, an outage and a membership step.
     """
     if not (outages := _outages(scene)):
         return
@@ -169,6 +187,8 @@ def restart_at_return(scene: AdversaryContext) -> Iterator[Step]:
     Its messages are delayed then, so that it restarts before its first requests are answered.
 
     Needs four servers, `crash`, `delay` and a step such as `remove_node`.
+
+    Needs four servers, an outage and a membership step; also `crash` and `delay`.
     """
     if not (outages := _outages(scene)) or not scene.kinds(Crash) or not (delays := scene.aimable(Delay)):
         return
@@ -188,6 +208,8 @@ def change_plans(scene: AdversaryContext) -> Iterator[Step]:
     """Take a member down until recovery during a removal, and cancel the removal. Start a change as it returns.
 
     Needs four servers, an outage (`crash`, `pause` or `partition`) and a step such as `remove_node`.
+
+    Needs four servers, an outage and a membership step.
     """
     if not (outages := _outages(scene)):
         return
@@ -207,6 +229,8 @@ def remove_all_apart(scene: AdversaryContext) -> Iterator[Step]:
     """Cut some members off until recovery, and remove all meanwhile: each side may remove the other as dead.
 
     Needs three servers, `partition` and a step such as `remove_node`.
+
+    Needs three servers, `partition` and a membership step.
     """
     members = scene.servers[:-1]
     if not scene.kinds(ClusterFault) or not (cuts := scene.aimable(Partition)) or len(members) < 2:
@@ -222,6 +246,8 @@ def remove_unreachable(scene: AdversaryContext) -> Iterator[Step]:
     """Cut a server off until recovery. Once it considers the others dead, replace a member or remove one.
 
     Needs three servers, `partition` and a step such as `remove_node`.
+
+    Needs three servers, `partition` and a membership step.
     """
     if not scene.kinds(ClusterFault) or not (cuts := scene.aimable(Partition)) or len(scene.servers) < FEWEST:
         return

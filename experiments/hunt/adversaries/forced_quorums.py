@@ -67,6 +67,8 @@ def force_without_latest(scene: AdversaryContext) -> Iterator[Step]:
     It returns to a leader whose log is still shorter than what it had committed.
 
     Needs four servers.
+
+    Needs four servers.
     """
     if len(scene.servers) <= SURVIVORS or not may_force(scene):
         return
@@ -112,6 +114,8 @@ def force_unheard(scene: AdversaryContext) -> Iterator[Step]:
 
     Then the membership changes, and the servers are split into halves. No server is lost, so no data may be lost.
     Sometimes one server is lost before the command, and nothing follows: the old and the new quorums still overlap.
+
+    Needs `members`.
 
     Needs `members`.
     """

@@ -54,6 +54,8 @@ def restart_newcomer(scene: AdversaryContext) -> Iterator[Step]:
     The file's `answers` name the event by which another server reports such a part.
 
     Needs `add_node`, `delay` and `restart`.
+
+    Needs `add_node`, `delay` and `restart`.
     """
     if not (late := scene.kinds(Delay)) or not scene.kinds(Restart, Crash) or not scene.kinds(AddNode):
         return

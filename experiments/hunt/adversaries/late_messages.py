@@ -29,6 +29,8 @@ def overtake(scene: AdversaryContext) -> Iterator[Step]:
     does. From then on the second server is cut off, and still considers itself leader.
 
     Needs three servers, `transfer`, `reorder` and `partition`.
+
+    Needs three servers, `transfer`, `reorder` and `partition`.
     """
     if len(scene.servers) < 3 or not (scene.kinds(Transfer) and scene.kinds(Reorder) and scene.kinds(Partition)):
         return
@@ -48,6 +50,8 @@ def overtake(scene: AdversaryContext) -> Iterator[Step]:
 
 def stall_commands(scene: AdversaryContext) -> Iterator[Step]:
     """Request a membership change just when all messages to the leader are delayed, so that it loses leadership.
+
+    Needs `members`, `reorder` and `partition`.
 
     Needs `members`, `reorder` and `partition`.
     """

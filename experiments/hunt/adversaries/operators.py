@@ -88,6 +88,8 @@ def remove_dead(scene: AdversaryContext) -> Iterator[Step]:
     """A server dies permanently. The operator requests another change, which may wait for it, then removes it.
 
     Needs `remove_node`.
+
+    Needs `remove_node`.
     """
     if not scene.kinds(ClusterFault) or len(scene.servers) < FEWEST + 3 or scene.safety_ns < 3 * MS:
         return
@@ -109,6 +111,8 @@ def remove_dead(scene: AdversaryContext) -> Iterator[Step]:
 
 def recruit_dead(scene: AdversaryContext) -> Iterator[Step]:
     """The last server is permanently dead. The operator, unaware of that, makes it a voter.
+
+    Needs `members`.
 
     Needs `members`.
     """
@@ -153,6 +157,8 @@ def cross_changes(scene: AdversaryContext) -> Iterator[Step]:
     This is repeated with another server each time: a later command for the same one would end its change.
 
     Needs five servers and a step such as `remove_node`.
+
+    Needs five servers and a membership step.
     """
     if not scene.kinds(ClusterFault) or len(scene.servers) < FEWEST + 2:
         return
@@ -172,6 +178,8 @@ def command_alone(scene: AdversaryContext) -> Iterator[Step]:
     """An operator requests two membership changes in a row while all but the leader restart and miss them.
 
     Needs `members` and `crash`.
+
+    Needs `members` and `crash`.
     """
     kinds = scene.kinds(Members)
     if not kinds or not scene.kinds(Crash):
@@ -185,6 +193,8 @@ def command_alone(scene: AdversaryContext) -> Iterator[Step]:
 
 def command_anybody(scene: AdversaryContext) -> Iterator[Step]:
     """An operator requests a membership change, and another while all servers restart but one, maybe a removed one.
+
+    Needs `members` and `crash`.
 
     Needs `members` and `crash`.
     """
@@ -204,6 +214,8 @@ def repeat_command(scene: AdversaryContext) -> Iterator[Step]:
     """An operator requests two different membership changes at once, and sends each command twice.
 
     Needs `members`.
+
+    Needs `members`.
     """
     kinds = scene.kinds(Members)
     if not kinds:
@@ -219,6 +231,8 @@ def command_hastily(scene: AdversaryContext) -> Iterator[Step]:
     """An operator sends several of the file's commands at once, so that each finds another in progress.
 
     Needs an operator's step.
+
+    Needs a step of an operator.
     """
     kinds = scene.kinds(OperatorStep, ClusterFault)
     if not kinds:
@@ -235,6 +249,8 @@ def recall_leader(scene: AdversaryContext) -> Iterator[Step]:
     The second command is sent repeatedly, so a duplicate may reach the server when it leads again.
 
     Needs `members`, `transfer` and a step such as `remove_node`.
+
+    Needs `members`, `transfer` and a membership step.
     """
     kinds = scene.kinds(ClusterFault)
     if not kinds or not scene.kinds(Members) or not scene.kinds(Transfer) or len(scene.servers) < 2:
@@ -264,6 +280,8 @@ def named_members(scene: AdversaryContext, kind: Kind) -> dict[str, Any]:
 
 def replace_unseen(scene: AdversaryContext) -> Iterator[Step]:
     """A newcomer replaces one of three voters while another is unavailable, which returns with the old membership.
+
+    Needs four servers and `members`.
 
     Needs four servers and `members`.
     """

@@ -30,6 +30,8 @@ def take_back(scene: AdversaryContext) -> Iterator[Step]:
     This is repeated with another member each time: a later command for the same one would hide the outcome.
 
     Needs four servers, `crash` and a step such as `remove_node`.
+
+    Needs four servers, `crash` and a membership step.
     """
     if not _can_interrupt(scene):
         return
@@ -55,6 +57,8 @@ def take_back_unheard(scene: AdversaryContext) -> Iterator[Step]:
     """Cancel a removal at once, and crash its server before others learn of either. It returns in another change.
 
     Needs four servers, `crash` and a step such as `remove_node`.
+
+    Needs four servers, `crash` and a membership step.
     """
     if not _can_interrupt(scene):
         return
@@ -73,6 +77,8 @@ def leave_together(scene: AdversaryContext) -> Iterator[Step]:
     """Remove two members at once while one is cut off. The other crashes, unaware of that, and is added back.
 
     Needs four servers, `crash`, a step such as `remove_node` and `partition`.
+
+    Needs four servers, `crash` and a membership step; also `partition`.
     """
     if not _can_interrupt(scene) or not (cuts := scene.aimable(Partition)):
         return
@@ -91,6 +97,8 @@ def miss_command(scene: AdversaryContext) -> Iterator[Step]:
     """Add or remove a server, then request the opposite while it is down for longer than the command is resent.
 
     Needs four servers, `crash`, a step such as `remove_node` and 11 s before the recovery phase.
+
+    Needs four servers, `crash` and a membership step; also 11 s before the calm.
     """
     if not _can_interrupt(scene):
         return
@@ -110,6 +118,8 @@ def outdate_first(scene: AdversaryContext) -> Iterator[Step]:
     The first server matters because it acts on behalf of dead members.
 
     Needs four servers, `crash`, a step such as `remove_node` and 11 s before the recovery phase.
+
+    Needs four servers, `crash` and a membership step; also 11 s before the calm.
     """
     if not _can_interrupt(scene):
         return
@@ -130,6 +140,8 @@ def replace_leaver(scene: AdversaryContext) -> Iterator[Step]:
     """Remove a member. Later remove another, and at once replace it by the first, whose messages are all dropped.
 
     Needs four servers, `partition` and a step such as `remove_node`.
+
+    Needs four servers, `partition` and a membership step.
     """
     if not scene.kinds(ClusterFault) or not scene.kinds(Partition) or len(scene.servers) <= FEWEST:
         return
@@ -146,6 +158,8 @@ def remove_all(scene: AdversaryContext) -> Iterator[Step]:
     """Remove all members, at once or in turn, and add the last server. Later one of the members is down for a while.
 
     Needs `crash` and a step such as `remove_node`.
+
+    Needs `crash` and a membership step.
     """
     if not scene.kinds(ClusterFault) or not scene.kinds(Crash):
         return
@@ -166,6 +180,8 @@ def leave_to_absent(scene: AdversaryContext) -> Iterator[Step]:
     """While a member is down for long, remove all others in turn.
 
     Needs four servers, `crash` and a step such as `remove_node`.
+
+    Needs four servers, `crash` and a membership step.
     """
     if not _can_interrupt(scene):
         return
@@ -182,6 +198,8 @@ def die_replaced(scene: AdversaryContext) -> Iterator[Step]:
     """A member is down for long just after another has begun to replace it. Then the operator removes both.
 
     Needs `crash` and a step such as `remove_node`.
+
+    Needs `crash` and a membership step.
     """
     if not scene.kinds(ClusterFault) or not scene.kinds(Crash) or len(scene.servers) == 1:
         return
@@ -199,6 +217,8 @@ def die_joining(scene: AdversaryContext) -> Iterator[Step]:
     """The last server dies permanently when few know that it joins. The operator removes a member, and then it.
 
     Needs four servers, `crash` and a step such as `remove_node`.
+
+    Needs four servers, `crash` and a membership step.
     """
     if not _can_interrupt(scene):
         return
@@ -216,6 +236,8 @@ def die_leaving(scene: AdversaryContext) -> Iterator[Step]:
     """A server dies permanently while it leaves, and the operator requests its removal again.
 
     Needs `crash` and a step such as `remove_node`.
+
+    Needs `crash` and a membership step.
     """
     if not _can_interrupt(scene):
         return
@@ -234,6 +256,8 @@ def follow_at_once(scene: AdversaryContext) -> Iterator[Step]:
     the replacement a few times. The replaced server is cut off meanwhile, so that it is the last to learn.
 
     Needs four servers, `partition` and a step such as `remove_node`.
+
+    Needs four servers, `partition` and a membership step.
     """
     if not scene.kinds(ClusterFault) or not (cuts := scene.aimable(Partition)) or len(scene.servers) <= FEWEST:
         return

@@ -1,25 +1,11 @@
 """Pages as a browser shows them: headless Chromium, which nothing but the page itself may reach."""
 
-import os
-import shutil
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, NamedTuple
 
 import pytest
 from support.waiting import PATIENCE_S
-
-ARGUMENTS = [
-    "--no-sandbox",  # root may not have one
-    "--disable-gpu",
-    "--disable-quic",
-    "--no-first-run",
-    "--disable-background-networking",
-    "--disable-component-update",
-    "--disable-sync",
-]
-REQUIRED = "SPLITBRAIN_REQUIRE"
-"""Names in this variable may not be missing: CI sets it, so that nothing is skipped there."""
 
 
 class Seen(NamedTuple):
@@ -74,23 +60,6 @@ class Browser:
     def close_pages(self) -> None:
         while self.contexts:
             self.contexts.pop().close()
-
-
-@pytest.fixture(scope="session")
-def chromium() -> Iterator[Any]:
-    """Debian's Chromium, started once."""
-    place = shutil.which("chromium") or shutil.which("chromium-browser") or shutil.which("google-chrome")
-    if place is None:
-        text = "no chromium here, so no report was looked at in a browser; apt install chromium"
-        if "chromium" in os.environ.get(REQUIRED, "").split():
-            pytest.fail(text)
-        pytest.skip(text)
-    from playwright.sync_api import sync_playwright
-
-    with sync_playwright() as playwright:
-        started = playwright.chromium.launch(executable_path=place, args=ARGUMENTS, timeout=PATIENCE_S * 1000)
-        yield started
-        started.close()
 
 
 @pytest.fixture

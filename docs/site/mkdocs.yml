@@ -1,0 +1,109 @@
+# `make site` builds the manual into build/site. It opens from disk, and requests nothing from any host.
+# Zensical, the successor of this theme, refuses a site_dir outside the folder of this file.
+site_name: splitbrain
+docs_dir: ..
+site_dir: ../../build/site
+exclude_docs: /site/
+strict: true
+validation:
+  omitted_files: warn
+  absolute_links: warn
+  unrecognized_links: warn
+  anchors: warn
+
+theme:
+  name: material
+  custom_dir: theme
+  font: false # else it loads web fonts
+  features: [navigation.footer, navigation.top, content.code.copy, search.highlight]
+  palette:
+    - {media: "(prefers-color-scheme: light)", scheme: default, primary: blue grey}
+    - {media: "(prefers-color-scheme: dark)", scheme: slate, primary: blue grey}
+extra_css: [assets/manual.css]
+extra:
+  polyfills: [assets/iframe-worker.js] # else the offline plugin loads it from a CDN
+
+plugins:
+  - search:
+      separator: '[\s\-_,:!=\[\]()"`/]+|\.(?!\d)'
+  - offline
+
+markdown_extensions:
+  - tables
+  - pymdownx.highlight
+  - pymdownx.superfences
+  - toc: {permalink: true}
+
+nav:
+  - Overview: index.md
+  - Start:
+      - start/tutorial.md
+      - start/results.md
+      - start/protocol.md
+  - Guides:
+      - Measure and compare:
+          - guides/compare.md
+          - guides/sweep.md
+          - guides/report.md
+          - guides/traces.md
+          - guides/store.md
+      - Check and find bugs:
+          - guides/checking.md
+          - guides/isolation.md
+          - guides/final-reads.md
+          - guides/histories.md
+          - guides/hunt.md
+          - guides/counterexamples.md
+      - Write code:
+          - guides/own-code.md
+          - guides/services.md
+          - guides/python.md
+          - guides/simulation.md
+      - Plan and teach:
+          - guides/sizing.md
+          - guides/placement.md
+          - guides/claims.md
+          - guides/teaching.md
+      - Operate:
+          - guides/ray-cluster.md
+          - guides/prometheus.md
+          - guides/scripting.md
+          - guides/trust.md
+  - Systems:
+      - systems/raft.md
+      - systems/multi-raft.md
+      - systems/dynamo.md
+      - systems/transactional-store.md
+      - systems/distributed-transactions.md
+      - systems/log.md
+      - systems/event-sourcing.md
+      - systems/log-shipping.md
+      - systems/active-active.md
+      - systems/clocks.md
+      - systems/overload.md
+  - Reference:
+      - reference/glossary.md
+      - reference/commands.md
+      - reference/file.md
+      - reference/faults.md
+      - reference/checkers.md
+      - reference/metrics.md
+      - reference/experiments.md
+      - reference/api.md
+      - reference/tables.md
+      - reference/mutants.md
+      - reference/adversaries.md
+      - reference/limits.md
+  - Internals:
+      - internals/architecture.md
+      - internals/protocols.md
+      - internals/speed.md
+      - Decisions:
+          - internals/decisions/compiled-hot-paths.md
+          - internals/decisions/copies-of-requests.md
+          - internals/decisions/forked-workers.md
+          - internals/decisions/hunts-have-adversaries.md
+          - internals/decisions/long-runs.md
+          - internals/decisions/own-models-of-files.md
+          - internals/decisions/parquet-without-duckdb.md
+          - internals/decisions/record-levels-and-the-digest.md

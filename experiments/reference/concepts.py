@@ -1,0 +1,162 @@
+"""The concepts that a newcomer meets, by topic: docs/reference/glossary.md, and a part of `splitbrain explain`."""
+
+CONCEPTS: dict[str, dict[str, str]] = {
+    "Experiments and runs": {
+        "experiment": (
+            "A YAML file that names a cluster, a system, a workload, the faults to inject and what must hold. "
+            "`splitbrain list experiments` shows the built-in ones."
+        ),
+        "run": (
+            "One execution of an experiment, with one variant and one seed. Its folder holds the plan, the record and "
+            "the verdicts."
+        ),
+        "group": "All runs that one command started together. `@last-group` names the latest.",
+        "variant": (
+            "A named version of an experiment that changes some of its settings, under `variants`. All variants run "
+            "with the same seeds."
+        ),
+        "seed": (
+            "The number from which everything random in a run is drawn. On the simulator the same file and seed give "
+            "the same run, bit for bit."
+        ),
+        "plan": (
+            "The settings of one run with every default filled in. It is stored as plan.json, and can be run again."
+        ),
+        "digest": "A hash of everything that happened in a simulated run. Two runs with the same digest were the same.",
+        "store": "The folder that holds the runs: `runs`, unless `--store` or SPLITBRAIN_STORE names another.",
+        "tag": "A name that you give to runs, to find them again: `splitbrain tag RUN NAME`.",
+        "sweep": "Runs of one experiment over a grid of settings and seeds, started by `splitbrain sweep`.",
+        "baseline": (
+            "In a comparison, the side that all others are compared with: the first, unless `--baseline` is given."
+        ),
+    },
+    "The cluster": {
+        "fabric": "Where a run executes: `sim`, the simulator with virtual time, or `ray`, real processes and sockets.",
+        "sim": (
+            "The simulator: all nodes run in one process, in virtual time. The same file and seed give the same run."
+        ),
+        "ray": "The fabric of real processes, with real sockets, disks and time. Choose it with `--fabric ray`.",
+        "node": "A server (n1, n2, ...) or a pool of clients (c1, ...), with its own clock, disk and network links.",
+        "region": "A location of servers and clients. The latency profile says how long messages take between two.",
+        "host": "The process that nodes live in, on Ray. With a density above 1 several nodes share one.",
+        "system": "The code that the servers run: a built-in one such as raft or dynamo, or a class of your own.",
+        "service": "One of several systems of a file that call one another, by its name under `services`.",
+        "actor": "The state machine on one node. It reacts to messages and timers, one at a time, in its handlers.",
+        "event": "A record that a node emits for checkers and metrics, such as a change of role. No node receives it.",
+        "incarnation": "The number of times that a server has restarted: 0 until its first crash.",
+    },
+    "Clients": {
+        "workload": "What the clients do: which operations they send, on which keys, and at what rate.",
+        "operation": (
+            "One request of a client, such as a read or a write, from its call to its answer. It ends as ok, failed or "
+            "unknown."
+        ),
+        "history": "All operations of a run, with the times of their calls and answers. Most checkers read only this.",
+        "process": "One client with one operation at a time. After an unknown outcome a new process replaces it.",
+        "open-loop": "Clients with a rate: operations arrive whatever the system does, as from many users.",
+        "closed-loop": (
+            "Clients without a rate: each waits for its answer before it sends the next request. In an outage they "
+            "send less, which hides it."
+        ),
+    },
+    "Faults and schedules": {
+        "fault": "A failure that is injected on purpose, such as a crash, a partition or a slow disk.",
+        "schedule": "The steps under `chaos`: which faults are injected, when, and for how long.",
+        "step": (
+            "One entry of a schedule: a fault with its start and its end. In a replay: one call of a node's handler."
+        ),
+        "target": "The nodes that a fault hits: a name such as n1, a region, or a word such as leader or minority.",
+        "heal": "To end a fault: a partition is removed, a crashed server starts again.",
+        "mix": "A built-in schedule of random faults, such as `chaos: standard`.",
+        "fault-model": "The faults that a system claims to survive. A mix stays within it unless the file allows more.",
+        "final-reads": "Reads of the final state, made after all faults are healed if the file has the key `final`.",
+    },
+    "Results": {
+        "check": (
+            "A test of one guarantee, such as linearizability, on the record of a run. The code that makes it is a "
+            "checker, named under `check`."
+        ),
+        "verdict": (
+            "The result of a check: passed, failed, or unknown if the run can't decide it. Files and JSON say `valid` "
+            "and `invalid` for the first two."
+        ),
+        "anomaly": "A named kind of violation, such as a stale read or a lost update.",
+        "invariant": "A condition on the state of nodes that their own code asserts after every handler.",
+        "metric": "A value measured in a run, such as latency_p99_ms. `splitbrain list metrics` shows them all.",
+        "expectation": (
+            "A line under `expect`, such as availability >= 95%. It must hold in every run that it is about."
+        ),
+        "claim": "A statement about distributed systems, with an experiment that measures whether it is true.",
+    },
+    "Searching for bugs": {
+        "hunt": "A search through seeds, fault schedules and settings for a run in which a check fails.",
+        "adversary": "A part of a hunt that times its faults by what the system does, such as just after an election.",
+        "theme": "A set of adversaries that a hunt uses together in one run.",
+        "calm": "The last phase of a hunt's run, in which no new fault starts, so that the system can recover.",
+        "counterexample": "An experiment file that reproduces a failure which a hunt has found.",
+        "shrinking": "Removing faults, operations and time from a counterexample for as long as it still fails.",
+        "mutant": "A system with a deliberate bug. Mutants show whether the checkers and the hunt find real mistakes.",
+        "mystery": "An exercise that shows how a mutant fails, and asks you to name its bug.",
+    },
+    "Replication": {
+        "quorum": (
+            "The number of servers that must agree before something counts. Any two quorums share a server, so that no "
+            "decision is forgotten; for example any three of five servers."
+        ),
+        "leader": (
+            "The server that currently decides for all. In Raft every write goes through it; when it falls silent, the "
+            "others elect a new one."
+        ),
+        "election": (
+            "The servers choose a leader by majority. It begins when a server has heard no leader for its election "
+            "time-out."
+        ),
+        "term": (
+            "A number that counts elections in Raft, at most one leader in each. A server that hears of a higher term "
+            "follows it, so that an old leader learns that it was replaced."
+        ),
+        "log": "The list of commands that a server has taken, in order. Servers with the same log hold the same data.",
+        "commit": (
+            "A command is committed once a majority has it on disk. From then on it is never lost, and the client may "
+            "get its acknowledgement."
+        ),
+        "lease": (
+            "For a short time a leader may assume that no other one leads, and answer reads alone. That is right only "
+            "while clocks run at about the same speed."
+        ),
+        "snapshot": (
+            "The data as of one position in the log, which replaces all commands before it. A server that is far "
+            "behind is sent a snapshot."
+        ),
+        "learner": (
+            "A server that receives the log but has no vote. New members begin as one, until they have caught up."
+        ),
+        "witness": (
+            "A server that votes but stores no data. It makes a majority possible where two sites hold the copies."
+        ),
+        "replica": (
+            "One of the servers that hold a copy of the same data. A store of the Dynamo kind keeps N of them for each "
+            "key."
+        ),
+        "preference-list": (
+            "The servers that should hold a key, nearest on the ring first. If some are down, others replace them."
+        ),
+        "hinted-handoff": (
+            "A server takes a write on behalf of one that is down, and hands it over when that one is back."
+        ),
+        "read-repair": (
+            "A read that finds old copies sends them the newest value. It keeps keys fresh that are read often."
+        ),
+        "anti-entropy": (
+            "Servers compare trees of hashes in the background, and exchange only what differs. It finds what no read "
+            "has repaired."
+        ),
+        "tombstone": "The mark of a delete. It must stay until every copy has seen it, or the old value comes back.",
+        "siblings": (
+            "Values of one key that were written at the same time, neither knowing of the other. The store keeps both, "
+            "and the next writer merges them."
+        ),
+        "gossip": "Each server repeatedly sends what it knows to a few others. News reaches all within a few rounds.",
+    },
+}
+"""Topic -> name -> at most two sentences. Names are written with dashes."""

@@ -1,0 +1,108 @@
+"""The reference pages of built-in names: checkers, faults, mutants, experiments, and the glossary."""
+
+from splitbrain.chaos.faults import FAULTS
+from splitbrain.chaos.zoo import FACTS, MUTANTS
+from splitbrain.chaos.zoo.needs import NEEDS
+from splitbrain.cluster.fabric_table import FABRIC_TABLE
+from splitbrain.experiments.checkers import CHECKERS
+from splitbrain.experiments.checkers.checker import Checker
+from splitbrain.experiments.reference import glossary
+from splitbrain.experiments.reference.anomalies import ANOMALIES
+from splitbrain.experiments.reference.concepts import CONCEPTS
+from splitbrain.experiments.reference.markup import code_list, link, page, prose, settings_table, table
+from splitbrain.experiments.spec.setting_text import duration_text
+from splitbrain.experiments.workloads import WORKLOADS
+
+_CHECKERS = """\
+A file names its checkers under `check:`. Each one passes (`valid`), fails (`invalid`), or is `unknown` if the run can't
+decide it. A *sound* checker reports only real violations, and a *complete* one reports every violation that the history
+contains. [Checking](../guides/checking.md) is the guide, and `splitbrain explain NAME` prints a checker's text."""
+
+_FAULTS = """\
+Each step under `chaos:` names one fault, such as `{at: 10s, partition: {isolate: leader}, for: 5s}`.
+[The experiment file](file.md#chaos) has the keys that say when a step starts and ends, and the targets that select
+nodes. A system may refuse a fault that it has no means for, such as `members` without membership changes;
+`splitbrain validate` reports that."""
+
+_MUTANTS = """\
+A mutant is a built-in system with a deliberate bug. Select one with the system's setting `mutant`, or with
+`splitbrain hunt FILE --mutant NAME`; see [the hunt](../guides/hunt.md). Without the setting or fault under *needs*, a
+mutant behaves like the correct code. Each mutant has a test of its own, and *hunted* says whether a general hunt is
+known to find it too."""
+
+_EXPERIMENTS = """\
+Run a built-in experiment from any folder with `splitbrain run NAME`. Those whose names begin with `hunt-` are search
+spaces for `splitbrain hunt NAME`. The files are in `experiments/catalog/`."""
+
+
+def checkers_md() -> str:
+    """Every checker with what it needs and finds, then the anomalies and the models."""
+    terms = sorted(glossary.checkers(), key=lambda term: term.name)
+    parts = [_CHECKERS, table(("checker", "guarantee"), ((link(term.name), term.line) for term in terms))]
+    for term in terms:
+        parts += [f"## {term.name}", prose(term.paragraph), _checker_facts(CHECKERS[term.name])]
+    anomalies = ((f"`{name}`", one.meaning, ", ".join(map(link, one.checkers))) for name, one in ANOMALIES.items())
+    parts += ["## Anomalies", table(("anomaly", "meaning", "found by"), anomalies)]
+    parts += ["## Models", "A model defines the valid answers of one object, for `linearizable` and `check --model`."]
+    parts.append(table(("model", "object"), ((f"`{term.name}`", term.line) for term in glossary.models())))
+    return page("Checkers", *parts)
+
+
+def _checker_facts(checker: Checker) -> str:
+    workloads = code_list(name for name, kind in WORKLOADS.items() if checker.understands(kind))
+    bound = duration_text(checker.within_ns) if checker.within_ns else ""
+    facts = {
+        "Workloads": (workloads or "none that is built in") if checker.models else "any",
+        "Models": code_list(checker.models),
+        "Needs one of the events": code_list(event.__name__ for event in checker.events),
+        "Default of `within`": bound and f"`{bound}`{', or more if the run needs it' if checker.fits_bound else ''}",
+        "Final reads": "it judges the [last reads](../guides/final-reads.md)" if checker.reads_the_end else "",
+        "Anomalies": code_list(checker.finds),
+        "Detects violations of": "; ".join(checker.properties),
+    }
+    return "\n".join(f"- **{label}:** {value}" for label, value in facts.items() if value)
+
+
+def faults_md() -> str:
+    """Every fault with its settings and the fabrics that support it."""
+    terms = sorted(glossary.faults(), key=lambda term: term.name)
+    rows = ((link(term.name), term.line, code_list(_fabrics_of(term.name))) for term in terms)
+    parts = [_FAULTS, table(("fault", "effect", "fabrics"), rows)]
+    for term in terms:
+        needs = code_list(message.__name__ for message in FAULTS[term.name].asks)
+        parts += [f"## {term.name}", prose(term.paragraph), needs and f"The system must handle the messages {needs}."]
+        parts.append(settings_table(term.rows()))
+    return page("Faults", *parts)
+
+
+def _fabrics_of(fault: str) -> list[str]:
+    return [name for name, fabric in FABRIC_TABLE.items() if fabric.why_unsupported(fault) is None]
+
+
+def mutants_md() -> str:
+    """The mutants of each system."""
+    parts = [_MUTANTS]
+    for system in sorted(MUTANTS):
+        rows = []
+        for name, kind in MUTANTS[system].items():
+            fact, needs = FACTS[system][name], NEEDS[system][name].text if name in NEEDS[system] else ""
+            bug = glossary.mutant_summary(kind)
+            rows.append((f"`{name}`", bug, fact.breaks, needs, fact.source, "yes" if fact.hunted else "no"))
+        parts += [f"## {system}", table(("mutant", "bug", "breaks", "needs", "source", "hunted"), rows)]
+    return page("Mutants", *parts)
+
+
+def experiments_md() -> str:
+    """The catalogue."""
+    rows = ((f"`{term.name}`", term.line) for term in glossary.experiments())
+    return page("Built-in experiments", _EXPERIMENTS, table(("experiment", "what it shows"), rows))
+
+
+def glossary_md() -> str:
+    """The concepts by topic, each under a heading so that pages can link to it."""
+    parts = ["`splitbrain explain WORD` prints these definitions, and also explains every key, metric and column."]
+    for topic, concepts in CONCEPTS.items():
+        parts.append(f"## {topic}")
+        for name, meaning in concepts.items():
+            parts += [f"### {name.replace('-', ' ')}", prose(meaning)]
+    return page("Glossary", *parts)
