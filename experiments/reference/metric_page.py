@@ -32,8 +32,8 @@ def metrics_md() -> str:
         least = f"{metric.least:.3g}" if metric.least_is == "absolute" else f"{metric.least:.1%}"
         labels = ", ".join(metric.labels)
         rows.append((f"`{name}`", metric.unit, metric.formula, labels, metric.better, least if metric.least else ""))
-    head = ("metric", "unit", "what it is", "labels", "better", "smallest change that matters")
-    parts = [_INTRODUCTION, table(head, rows)]
+    columns = ("metric", "unit", "what it is", "labels", "better", "smallest change that matters")
+    parts = [_INTRODUCTION, table(columns, rows)]
     for more in dict.fromkeys(metric.more for metric in METRICS.values() if metric.more):
         names = code_list(metric.name for metric in METRICS.values() if metric.more == more)
         parts += [f"## {names}", escaped(textwrap.fill(more, WIDTH, break_on_hyphens=False))]
