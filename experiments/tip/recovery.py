@@ -15,11 +15,11 @@ _DEVIATIONS = 3  # standard deviations by which a single workload may fall short
 
 
 class WorkloadCounts(msgspec.Struct, frozen=True, array_like=True):
-    """Counts of counts workload's operations in the measured window of a run."""
+    """Counts of one workload's operations in the measured window of a run."""
 
     asked: int  # intended operations, including those that no client was free to send
     answered: int  # those answered in time
-    by_rate: bool  # open loop: operations arrive at a rate, not when the previous counts ends
+    by_rate: bool  # open loop: operations arrive at a rate, not when the previous one ends
 
 
 def served(plan: Plan, recording: Recording, stretch: Window) -> dict[str, WorkloadCounts]:
@@ -41,7 +41,7 @@ def has_recovered(now: Mapping[str, WorkloadCounts], calm: Mapping[str, Workload
     """Whether clients get at least the fraction ENOUGH of the responses that they get without the trigger.
 
     In an open loop the number of operations varies by chance, so the share of answered ones is compared instead.
-    Each workload must also recover by itself, or a large counts would hide a small counts that gets no responses.
+    Each workload must also recover by itself, or a large one would hide a small one that gets no responses.
 
     Args:
         now: the counts of the run with the trigger.
