@@ -7,6 +7,8 @@ from textwrap import dedent
 from splitbrain.experiments.reference.glossary import SettingRow
 
 _CODE = re.compile(r"(`[^`]*`)")
+_SPECIAL = re.compile(r"(?<!\S)\*+\w[^*]*\*+|(?<=[^\s*])\*(?!\*)|<(?=[\w/])")  # emphasis first, so that it is skipped
+_ESCAPES = {"*": "\\*", "<": "&lt;"}
 _BLOCK_ROW = re.compile(r"[-*|] |\|-|\d+\. ")
 
 
@@ -17,9 +19,9 @@ def page(title: str, *parts: str) -> str:
 
 
 def escaped(text: str) -> str:
-    """Escape what Markdown would take for a tag or for emphasis, outside of code spans. `**bold**` stays."""
+    """Escape what Markdown would take for a tag or for emphasis, outside of code spans. Emphasised words stay."""
     parts = _CODE.split(text)
-    parts[::2] = [re.sub(r"(?<=\S)(?<!\*)\*(?!\*)", r"\\*", re.sub(r"<(?=[\w/])", "&lt;", part)) for part in parts[::2]]
+    parts[::2] = [_SPECIAL.sub(lambda found: _ESCAPES.get(found[0], found[0]), part) for part in parts[::2]]
     return "".join(parts)
 
 

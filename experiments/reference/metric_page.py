@@ -30,10 +30,12 @@ def metrics_md() -> str:
     rows = []
     for name, metric in METRICS.items():
         least = f"{metric.least:.3g}" if metric.least_is == "absolute" else f"{metric.least:.1%}"
-        labels = ", ".join(metric.labels)
-        rows.append((f"`{name}`", metric.unit, metric.formula, labels, metric.better, least if metric.least else ""))
-    columns = ("metric", "unit", "what it is", "labels", "better", "smallest change that matters")
-    parts = [_INTRODUCTION, table(columns, rows)]
+        text = f"{metric.formula.removesuffix('.')}."
+        text += f" **Labels:** {', '.join(metric.labels)}." if metric.labels else ""
+        text += f" {metric.better.capitalize()} is better." if metric.better else ""
+        text += f" The smallest change that matters is {least}." if metric.least else ""
+        rows.append((f"`{name}` ({metric.unit})", text))
+    parts = [_INTRODUCTION, table(("metric and unit", "meaning"), rows)]
     for more in dict.fromkeys(metric.more for metric in METRICS.values() if metric.more):
         names = code_list(metric.name for metric in METRICS.values() if metric.more == more)
         parts += [f"## {names}", escaped(textwrap.fill(more, WIDTH, break_on_hyphens=False))]

@@ -26,9 +26,9 @@ nodes. A system may refuse a fault that it has no means for, such as `members` w
 
 _MUTANTS = """\
 A mutant is a built-in system with a deliberate bug. Select one with the system's setting `mutant`, or with
-`splitbrain hunt FILE --mutant NAME`; see [the hunt](../guides/hunt.md). Without the setting or fault under *needs*, a
-mutant behaves like the correct code. Each mutant has a test of its own, and *hunted* says whether a general hunt is
-known to find it too."""
+`splitbrain hunt FILE --mutant NAME`; see [the hunt](../guides/hunt.md). Without the setting or fault under *Needs*, a
+mutant behaves like the correct code. Each mutant has a test of its own. *Not hunted* means that no general hunt is
+known to find it."""
 
 _EXPERIMENTS = """\
 Run a built-in experiment from any folder with `splitbrain run NAME`. Those whose names begin with `hunt-` are search
@@ -83,13 +83,17 @@ def mutants_md() -> str:
     """The mutants of each system."""
     parts = [_MUTANTS]
     for system in sorted(MUTANTS):
-        rows = []
-        for name, kind in MUTANTS[system].items():
-            fact, needs = FACTS[system][name], NEEDS[system][name].text if name in NEEDS[system] else ""
-            bug = glossary.mutant_summary(kind)
-            rows.append((f"`{name}`", bug, fact.breaks, needs, fact.source, "yes" if fact.hunted else "no"))
-        parts += [f"## {system}", table(("mutant", "bug", "breaks", "needs", "source", "hunted"), rows)]
+        rows = ((f"`{name}`", _mutant_text(system, name)) for name in MUTANTS[system])
+        parts += [f"## {system}", table(("mutant", "bug"), rows)]
     return page("Mutants", *parts)
+
+
+def _mutant_text(system: str, name: str) -> str:
+    fact = FACTS[system][name]
+    needs = f" **Needs:** {NEEDS[system][name].text}." if name in NEEDS[system] else ""
+    summary = glossary.mutant_summary(MUTANTS[system][name])
+    hunted = "" if fact.hunted else " *Not hunted.*"
+    return f"{summary} **Breaks:** {fact.breaks}.{needs} **Source:** {fact.source}.{hunted}"
 
 
 def experiments_md() -> str:

@@ -46,4 +46,5 @@ def test_explain_prints_the_definitions_of_the_glossary():
 def test_text_from_the_code_is_not_taken_for_markup():
     html = markdown(markup.table(("one", "two"), [("`--to a|b`", "a | <name> of R* or S*")]), extensions=["tables"])
     assert re.findall(r"<td>(.*)</td>", html) == ["<code>--to a&#124;b</code>", "a &#124; &lt;name&gt; of R* or S*"]
+    assert markdown(markup.escaped("*its* own **bug**")) == "<p><em>its</em> own <strong>bug</strong></p>"
     assert "<li>one</li>" in markdown(markup.prose("These:\n- one\n- two"))
