@@ -232,10 +232,13 @@ LISTS: Mapping[str, Callable[..., Iterator[Term]]] = {
 LATE = ("keys", "mutants")
 """Lists that import all systems for one lookup, and so are searched last. Mutant names are unique across lists."""
 
+_KEYS_FIRST = {"calm", "check", "claim", "fault", "hunt", "mix", "mutant", "store", "system", "workload"}
+"""Concepts that releases explained only as keys. The key stays the first entry, for scripts that read `--json`."""
+
 KEYS_TOO = {
     *("accounts", "because", "clients", "commit", "group", "keeper", "lag", "lease", "log", "longest", "measured"),
     *("messages", "metric", "monitor", "partitions", "queue", "quorum", "raft", "random", "region", "run", "says"),
-    *("calm", "check", "claim", "fault", "hunt", "mix", "mutant", "store", "system", "workload"),
+    *_KEYS_FIRST,
     *("kind", "seed", "setting", "size", "staleness", "verdict", "when"),
 }
 """Keys whose names also occur in another list. A test keeps this set in line with the lists."""
@@ -246,7 +249,7 @@ def find(name: str) -> list[Term]:
     spellings = {name, named(name)}
     entries = [term for what, terms in LISTS.items() if what not in LATE for term in terms(spellings)]
     if not entries or not spellings.isdisjoint(KEYS_TOO):
-        entries += keys(spellings)
+        entries = [*keys(spellings), *entries] if name in _KEYS_FIRST else [*entries, *keys(spellings)]
     return entries or list(mutants(spellings))
 
 

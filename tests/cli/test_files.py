@@ -128,7 +128,8 @@ class TestFiles:
     def test_explain_lists_the_settings_of_a_key(self) -> None:
         out = splitbrain("explain", "retry").out
         assert all(word in out for word in ("attempts", "after", "500ms", "backoff", "jitter", "budget"))
-        (term,) = splitbrain("explain", "hunt", "--json").document["terms"]
+        term, concept = splitbrain("explain", "hunt", "--json").document["terms"]
+        assert concept["kind"] == "term"
         assert {row["key"]: row["default"] for row in term["settings"]}["calm"] == "0s"
 
     def test_an_unknown_term_is_told_which_comes_near(self) -> None:
