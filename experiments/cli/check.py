@@ -229,8 +229,9 @@ def _judge_run(run: str, store: Path, within_ns: int | None, *, trust: bool) -> 
         for note in judged.notes:
             out.print(f"note: {note}", soft_wrap=True)
         out.print()
-        if not print_broken(out, stored.path, judged, fabric=stored.plan.fabric, repeats=is_repeatable(stored.plan)):
-            out.print("ok" if judged.ok else "NOT OK" if stored.state == "complete" else stored.state)
+        plan, not_ok = stored.plan, "NOT OK" if stored.state == "complete" else stored.state
+        if not print_broken(out, stored.path, judged, fabric=plan.fabric, repeats=is_repeatable(plan), not_ok=not_ok):
+            out.print("ok" if judged.ok else not_ok)
 
     document = {"verdicts": msgspec.to_builtins(judged.verdicts), "ok": judged.ok}
     if judged.stored:

@@ -87,7 +87,8 @@ def run_view(out: Console, path: Path, plan: Plan, summary: Summary, *, brief: b
         out.print()
         out.print(verdicts_table(summary.verdicts, summary.expect, summary.metrics, ok=summary.ok))
     out.print()
-    if not print_broken(out, path, summary, fabric=plan.fabric, repeats=is_repeatable(plan)):
+    not_ok = "interrupted" if summary.interrupted else "NOT OK"
+    if not print_broken(out, path, summary, fabric=plan.fabric, repeats=is_repeatable(plan), not_ok=not_ok):
         out.print(look_at(path), soft_wrap=True)
 
 
@@ -124,15 +125,24 @@ def print_claims(out: Console, claims: Sequence[JudgedClaim]) -> None:
 
 
 def print_broken(
-    out: Console, path: Path, judged: Summary | Judged, *, fabric: str = SIMULATOR, repeats: bool = True
+    out: Console,
+    path: Path,
+    judged: Summary | Judged,
+    *,
+    fabric: str = SIMULATOR,
+    repeats: bool = True,
+    not_ok: str = "NOT OK",
 ) -> bool:
     """Print which checks did not pass, the command that repeats the run, and the one that opens its page.
+
+    Args:
+        not_ok: the label of a run that is not ok; for one that ended early, its state.
 
     Returns: False if all passed, and nothing was printed.
     """
     broken = all_broken(judged)
     if broken:
-        label, style = ("ok:    ", GREEN) if judged.ok else ("NOT OK:", RED)
+        label, style = ("ok:    ", GREEN) if judged.ok else (f"{not_ok}:", RED)
         results = "; ".join(failure.headline for failure in broken)
         out.print(Text(f"{label} {results}", style=style), soft_wrap=True)
         out.print(replay_of(path, fabric=fabric, repeats=repeats), soft_wrap=True)
