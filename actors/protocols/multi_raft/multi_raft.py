@@ -7,7 +7,7 @@ Ranges are split and merged, and replicas move, as the settings specify.
 
 Clients contact any server. It forwards a command to the leader of the key's group, which replies to the client.
 
-Sources: CockroachDB's and TiKV's designs; those of Raft itself are in `splitbrain.actors.protocols.raft.raft`.
+Sources: CockroachDB's and TiKV's designs. The system `raft` lists those of Raft itself.
 """
 
 from collections import defaultdict
