@@ -7,7 +7,7 @@ BIN = .venv/bin
 INSTALLED = .venv/.installed
 TOOLS = .venv/.tools
 PIP = $(BIN)/pip install --quiet --disable-pip-version-check --no-compile --constraint constraints.txt
-PRINT_DEV_PACKAGES = import configparser as c; f = c.ConfigParser(); f.read("setup.cfg"); print(*map(f["options.extras_require"].get, ("dev", "docs")))
+PRINT_DEV_PACKAGES = import configparser as c; f = c.ConfigParser(); f.read("setup.cfg"); print(*map(f["options.extras_require"].get, ("dev", "docs", "servers")))
 NICE = nice -n 19
 CATALOG = experiments/catalog
 PACKAGES = actors cluster chaos experiments benchmarks

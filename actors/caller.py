@@ -122,7 +122,7 @@ class Caller(Actor):
         """Send the command that a slot has just opened, and schedule its time-out and first retry."""
         slot.attempts, slot.target, slot.redirected_by = 1, target, ()
         slot.incarnation, slot.in_doubt = self.incarnations.get(target, 0), False
-        self.node.send(target, addressed(self.request_for(slot, now_ns), slot.incarnation))
+        self._send_request(target, addressed(self.request_for(slot, now_ns), slot.incarnation))
         self.limit(slot, now_ns)
         if self.patience.retry.attempts > 1:
             self.plan_retry(slot)
@@ -142,7 +142,10 @@ class Caller(Actor):
         incarnation = self.incarnations.get(target, 0)
         slot.in_doubt |= incarnation != slot.incarnation
         slot.target, slot.incarnation = target, incarnation
-        self.node.send(target, addressed(self.request_for(slot, self.node.monotonic_ns()), incarnation))
+        self._send_request(target, addressed(self.request_for(slot, self.node.monotonic_ns()), incarnation))
+
+    def _send_request(self, target: NodeId, request: Message) -> None:
+        self.node.send(target, request)
 
     # choosing a server
 

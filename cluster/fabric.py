@@ -9,6 +9,7 @@ from typing import Any, Protocol
 import msgspec
 
 from splitbrain.actors.node import Actor
+from splitbrain.actors.real.container import ContainerActor
 from splitbrain.actors.settings import Settings
 from splitbrain.cluster.director import Director
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
@@ -60,6 +61,11 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     record: str = "events"  # a level of `splitbrain.cluster.journal.KEPT`
     script: tuple[Turn, ...] | None = None  # on Ray: the order of steps that hosts follow; None: any order
     checked: bool = False  # check the actor's invariants after each handler; not on unsteered hosts
+
+    @property
+    def has_containers(self) -> bool:
+        """Whether the nodes are real servers and their clients. A run never mixes these with emulated nodes."""
+        return issubclass(self.actors[0].kind, ContainerActor)
 
 
 class Progress(msgspec.Struct, frozen=True):

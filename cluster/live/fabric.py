@@ -102,6 +102,8 @@ def _start_coordinator(setup: Setup, director: Director, folder: Path, *, apart:
         hosts = ray.get(coordinator.host_count.remote(), timeout=patience_s)
         patience_s += hosts * (time.monotonic() - began_s)  # each host may take as long as the coordinator did
         ray.get(coordinator.prepare.remote(patience_s), timeout=patience_s)
+        if setup.has_containers and (failure := ray.get(coordinator.boot.remote())) is not None:
+            raise FabricError(failure)
     except ray.exceptions.GetTimeoutError as error:
         ray.kill(coordinator)
         raise FabricError(
@@ -111,7 +113,7 @@ def _start_coordinator(setup: Setup, director: Director, folder: Path, *, apart:
     except ray.exceptions.RayError as error:
         ray.kill(coordinator)
         raise FabricError(f"the hosts could not be started: {last_line(error)}") from error
-    except KeyboardInterrupt:
+    except (KeyboardInterrupt, FabricError):
         ray.kill(coordinator)
         raise
     return coordinator

@@ -8,7 +8,7 @@ import os
 import secrets
 import select
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from contextlib import suppress
 from functools import partial
 from typing import Any, NamedTuple
@@ -123,14 +123,15 @@ class Waker:
         with suppress(BlockingIOError):  # the pipe is full of wake-ups already
             os.write(self._write_end, b"!")
 
-    def wait(self, inbox: Inbox, timeout_s: float | None) -> bool:
-        """Sleep until a frame arrives, `wake` is called, or the timeout. Returns whether `wake` may have been called.
+    def wait(self, inbox: Inbox, timeout_s: float | None, descriptors: Iterable[int] = ()) -> bool:
+        """Sleep until a frame arrives, a descriptor can be read, `wake` is called, or the timeout.
 
+        Returns whether `wake` may have been called.
         `select` counts microseconds; poll and epoll would round up to milliseconds.
         """
         if not inbox.drained and inbox.ready():
             return True
-        readable, _, _ = select.select([inbox.descriptor, self.descriptor], [], [], timeout_s)
+        readable, _, _ = select.select([inbox.descriptor, self.descriptor, *descriptors], [], [], timeout_s)
         if self.descriptor not in readable:
             return False
         os.read(self.descriptor, PIPE_BYTES)

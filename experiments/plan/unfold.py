@@ -5,8 +5,10 @@ from collections.abc import Iterator
 
 import msgspec
 
+from splitbrain.actors.real.container import ContainerActor
 from splitbrain.actors.settings import planned_values
 from splitbrain.chaos.final_phase import FinalSettings
+from splitbrain.cluster.fabric_table import RAY
 from splitbrain.experiments import expect
 from splitbrain.experiments.plan import ClaimPlan, ClusterSettings, PartPlan, Plan, ServicePlan, WorkloadPlan, schedule
 from splitbrain.experiments.spec import Point, Spec
@@ -34,6 +36,8 @@ def unfold(spec: Spec, *, fabric: str) -> list[Plan]:
 
 def _plans(point: Point, fabric: str) -> Iterator[Plan]:
     file: ExperimentFile = point.file
+    if issubclass(system_of(file).kind, ContainerActor):
+        fabric = RAY
     plan = Plan(
         experiment=file.name,
         description=file.description,

@@ -11,7 +11,7 @@ from typing import NamedTuple
 from splitbrain.experiments.reference.markup import page, prose
 from splitbrain.experiments.reference.protocol_notes import errors_section, protocol_notes
 
-MODULES = ("splitbrain", "splitbrain.nodes", "splitbrain.faults", "splitbrain.checks")
+MODULES = ("splitbrain", "splitbrain.nodes", "splitbrain.faults", "splitbrain.checks", "splitbrain.servers")
 
 FIELDS = "*"
 MEMBERS: dict[str, str] = {

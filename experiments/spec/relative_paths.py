@@ -8,7 +8,7 @@ from typing import Literal
 from splitbrain.experiments.spec.document import Tree
 from splitbrain.experiments.spec.latency import FILE, names_a_file
 
-NAMING = ("capacity", "fault", "latency", "model", "mutant", "prices", "system", "use")
+NAMING = ("capacity", "client", "fault", "latency", "model", "mutant", "prices", "system", "use")
 """Keys whose values may name a file, or a class in a file: path/to/file.py:ClassName."""
 WHOLE = ("capacity", "latency", "model", "prices")
 """Keys that name a whole file. Under the other keys a plain word such as raft is never taken for a file."""

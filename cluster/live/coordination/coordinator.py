@@ -98,6 +98,10 @@ class RunCoordinator:
         self._fleet.patience_s = patience_s
         self._fleet.start()
 
+    def boot(self) -> str | None:
+        """Start the programs of real servers, and wait until they are ready. Returns the reason if they are not."""
+        return self._fleet.boot()
+
     def begin(self) -> None:
         """Start the run, on all hosts at the same moment."""
         self.origin_ns = self._fleet.begin(HEAD_START_NS)

@@ -88,13 +88,22 @@ class Fleet:
         self._send_addresses()
         for spare in spares:  # wait for it now: its start-up would disturb the run
             ray.get(spare.__ray_ready__.remote(), timeout=self.patience_s)
+        self.send_to_all("get_ready")
+
+    def boot(self) -> str | None:
+        """Wait until all real servers are ready. Returns the reason as soon as one has failed. Raises RayError."""
+        pending = [slot.actor.boot.remote() for slot in self.slots.values()]
+        while pending:
+            (answer,), pending = ray.wait(pending)
+            if (failure := ray.get(answer)) is not None:
+                return str(failure)
+        return None
 
     def begin(self, after_ns: int) -> int:
         """Start all nodes `after_ns` after the clock offsets are measured. Returns that time on the monotonic clock.
 
         On a busy machine the delay is extended to the time that the hosts take to answer a call.
         """
-        self.send_to_all("get_ready")
         sent_ns = time.monotonic_ns()
         self.send_to_all("be_up")  # a no-op here; it measures how long a call takes
         after_ns = max(after_ns, time.monotonic_ns() - sent_ns)

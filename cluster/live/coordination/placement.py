@@ -14,6 +14,7 @@ from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.live.socket import LOOPBACK
 from splitbrain.cluster.models.hosts import pack_hosts
 
+SHARED_HOST = "all"
 RESOURCE_SHARE = 0.001  # amount requested of a region's resource, which only selects the Ray node
 
 
@@ -48,6 +49,8 @@ def lay_out(setup: Setup, offered: set[str], *, ray_nodes: int, alone: bool) -> 
         alone: whether all Ray nodes are on one machine; then sockets listen on the loopback only.
     """
     regions = setup.topology.regions
+    if setup.has_containers and ray_nodes == 1:  # the servers are processes anyway, and one relay is much faster
+        return Layout({SHARED_HOST: HostPlacement(tuple(range(len(regions))), {})}, LOOPBACK)
     places = {}
     for name, nodes in pack_hosts(setup.topology, setup.density, by_region=bool(offered)).items():
         resource = f"region_{regions[nodes[0]]}"

@@ -72,8 +72,7 @@ class Host:
         self._ray_node = ray.get_runtime_context().get_node_id()
         home = plan.home
         self._far = (plan.ip is None and ip != home.ip) or (home.apart and self._ray_node != home.ray_node)
-        kind = RecordedLoop if setup.record == "inputs" else HostLoop if setup.script is None else SteeredLoop
-        self._loop = kind(setup, plan, context, self._watched, ip=ip, far=self._far)
+        self._loop = _loop_type(setup)(setup, plan, context, self._watched, ip=ip, far=self._far)
         exit_process = partial(os._exit, 1)  # if pings stop: this host or the driver was killed during a partition
         self._clock = (
             ClockServer(context, plan.keys, ip, time.monotonic_ns, exit_process, self._missed) if self._far else None
@@ -130,6 +129,10 @@ class Host:
         self._compute_delays()
         freeze_heap()
         self._loop.await_connections(CATCH_UP_S)
+
+    def boot(self) -> str | None:
+        """Start the programs of real servers, and wait until they are ready. Returns the reason if they are not."""
+        return self._loop.boot()
 
     def _compute_delays(self) -> None:
         """Precompute the delays to all regions, or the first messages would wait milliseconds for them."""
@@ -199,6 +202,14 @@ class Host:
         if self._far:
             leave(self._loop.folder)  # the coordinator has copies of all files
         return HostReport(self._loop.last_traffic, memory_bytes, self._loop.forwarder.copied)
+
+
+def _loop_type(setup: Setup) -> type[HostLoop]:
+    if setup.has_containers:
+        from splitbrain.cluster.live.hosts.container_loop import ContainerLoop  # imported late: it needs Linux
+
+        return ContainerLoop
+    return RecordedLoop if setup.record == "inputs" else HostLoop if setup.script is None else SteeredLoop
 
 
 def _memory_bytes() -> int:

@@ -132,6 +132,10 @@ class HostLoop(DurableLoop):
             else:
                 missing -= 1
 
+    def boot(self) -> str | None:
+        """Prepare the nodes before the run's clock starts. Returns the reason if that fails."""
+        return None
+
     def stop(self) -> None:
         self._running = False
 
@@ -179,7 +183,7 @@ class HostLoop(DurableLoop):
         for kind, head in heads:
             self.forwarder.copy(kind, head)
         tune_for_latency()
-        time.sleep(max(0, (origin_ns - time.monotonic_ns()) / 1e9))
+        self._await_origin()
         self.now_ns = max(0, time.monotonic_ns() - origin_ns)
         self._reported = Traffic(
             0, 0, 0, 0, cpu_ns=time.process_time_ns()
@@ -190,6 +194,9 @@ class HostLoop(DurableLoop):
             self.start(node, incarnation=before)
         self._flush()
         self._started_ns = time.monotonic_ns() - origin_ns
+
+    def _await_origin(self) -> None:
+        time.sleep(max(0, (self.origin_ns - time.monotonic_ns()) / 1e9))
 
     def _turn(self) -> None:
         if self._woken:
@@ -314,7 +321,10 @@ class HostLoop(DurableLoop):
             wait_s = (due_ns + self.origin_ns - time.monotonic_ns()) / 1e9
             if wait_s <= 0:
                 return True
-        return self._waker.wait(self.inbox, wait_s)
+        return self._wait(wait_s)
+
+    def _wait(self, timeout_s: float | None) -> bool:
+        return self._waker.wait(self.inbox, timeout_s)
 
     def _end(self) -> None:
         self._record_traffic()

@@ -1,0 +1,57 @@
+"""The client of a real server, as a user writes it: a blocking connection."""
+
+from typing import Any, ClassVar
+
+from splitbrain.actors.election import Role
+
+
+class CompareFailed(Exception):
+    """A compare-and-set found another value, and changed nothing.
+
+    Checkers treat the operation as a read of `found`. If the value is not known, raise `Refused` instead.
+    """
+
+    def __init__(self, found: Any) -> None:
+        super().__init__(found)
+        self.found = found
+
+
+class NotHere(Exception):
+    """The server did nothing, and the operation must go to another: the one with this address or name, if given."""
+
+    def __init__(self, address: str | None = None) -> None:
+        super().__init__(address)
+        self.address = address
+
+
+class Connection:
+    """A connection to one server, used by one thread at a time. Its library must not retry operations.
+
+    An exception in `__init__` means that nothing was sent, so another server is tried. In `invoke`, `Refused` and
+    `CompareFailed` mean that the operation had no effect, and `NotHere` sends it to another server. After any other
+    exception the outcome is unknown, and the connection is closed.
+    """
+
+    functions: ClassVar[tuple[str, ...]] = ("read", "write")  # the functions of workloads that `invoke` implements
+
+    def __init__(self, address: str, settings: Any, timeout_s: float) -> None:
+        """Connect to the server at an IP address. `settings` are the system's; `timeout_s` is the workload's."""
+
+    def invoke(self, function: str, key: str, value: Any) -> Any:
+        """Execute one operation, and return what it read: None, a number, a string, or a list of these."""
+        raise NotImplementedError
+
+    def role(self) -> tuple[Role, int] | None:
+        """The server's role and term, as the server itself sees them; None if the system has no leader.
+
+        It is polled from inside the server's container, where no partition hides it. The server counts as started
+        once this returns.
+        """
+        return None
+
+    def is_ready(self) -> bool:
+        """Whether the server has joined its cluster. The run's clock starts once this is true of all servers."""
+        return True
+
+    def close(self) -> None:
+        """Close the socket."""

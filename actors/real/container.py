@@ -1,0 +1,114 @@
+"""The interface between an actor and its container, and the base class of such actors."""
+
+from collections.abc import Callable, Mapping
+from typing import Any, ClassVar, NamedTuple, Protocol, TypeAlias
+
+from splitbrain.actors.election import Role
+from splitbrain.actors.message import Message, NodeId, Value
+from splitbrain.actors.node import Actor
+from splitbrain.actors.request import Command
+
+
+class Packet(Message, frozen=True):
+    """An IPv4 packet in its Ethernet frame."""
+
+    data: bytes
+
+
+class Commands(NamedTuple):
+    """The shell commands of a server."""
+
+    setup: str  # fills an empty folder
+    run: tuple[str, ...]  # run side by side, and stay in the foreground
+
+
+class Invocation(NamedTuple):
+    """An operation for a client's container to execute."""
+
+    slot: int  # each slot has its own connections
+    server: NodeId
+    command: Command
+    timeout_s: float
+
+
+class Answered(NamedTuple):
+    """The outcome of an invocation, with an error of `actors/errors.py`."""
+
+    server: NodeId
+    process: int
+    serial: int
+    error: str | None
+    value: Value
+
+
+class Redirected(NamedTuple):
+    """An invocation had no effect, and must go to another server."""
+
+    server: NodeId
+    process: int
+    serial: int
+    leader: NodeId | None
+
+
+class Probed(NamedTuple):
+    """The container's server has answered for the first time, or with another role than before."""
+
+    role: tuple[Role, int] | None
+
+
+class Ready(NamedTuple):
+    """The container's server has joined its cluster, or its client is loaded."""
+
+
+class Exited(NamedTuple):
+    """One of the container's commands has exited, though no fault killed it."""
+
+    command: str
+    status: int  # negative for a signal
+
+
+Report: TypeAlias = Answered | Redirected | Probed | Ready | Exited
+
+
+class Container(Protocol):
+    """The processes of one incarnation of a node, with their own network device. No method blocks."""
+
+    def take_packets(self) -> list[tuple[NodeId, bytes]]:
+        """The packets that its processes have sent, each with its receiver."""
+
+    def put_packet(self, data: bytes) -> None:
+        """Deliver a packet to its processes."""
+
+    def take_reports(self) -> list[Report]:
+        """The reports since the last call."""
+
+    def invoke(self, invocation: Invocation) -> None:
+        """Start an operation. Its outcome comes as a report, unless it times out."""
+
+
+class ContainerActor(Actor):
+    """An actor that relays its container's packets, and handles its reports.
+
+    The fabric sets `container` after `start`, and fires the timers "packets" and "reports" when there are any.
+    """
+
+    is_repeatable = False
+    reports: ClassVar[Mapping[type, Callable[[Any, Any], None]]] = {}  # the handler of each kind; others are ignored
+
+    container: Container
+
+    def on_packets(self) -> None:
+        """Send the container's packets."""
+        for target, data in self.container.take_packets():
+            self.node.send(target, Packet(data))
+
+    def on_packet(self, _: NodeId, packet: Packet) -> None:
+        self.container.put_packet(packet.data)
+
+    def on_reports(self) -> None:
+        for report in self.container.take_reports():
+            if handler := self.reports.get(type(report)):
+                handler(self, report)
+
+    handlers: ClassVar = {Packet: on_packet}
+    timers: ClassVar = {"packets": on_packets, "reports": on_reports}

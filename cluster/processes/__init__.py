@@ -1,0 +1,10 @@
+"""Other programs as the processes of nodes, in containers made of unprivileged Linux namespaces.
+
+Read `container.py` first: it is the host's side of a container. These run inside one:
+
+    init.py          process 1, which starts, signals and reaps the others
+    namespaces.py    creates the namespaces
+    device.py        creates the network device
+    agent.py         the process that runs a `Connection`: it probes a server, or makes a client's calls
+    clients/         the connections of the built-in systems
+"""

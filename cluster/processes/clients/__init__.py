@@ -1,0 +1,1 @@
+"""The `Connection` of each built-in real system. `etcd.py` is a typical one."""

@@ -1,0 +1,115 @@
+"""A container as its host sees it. Closing it, or the host's death, ends all of its processes."""
+
+import os
+import socket
+import subprocess
+import sys
+import threading
+from contextlib import suppress
+from importlib import import_module
+from pathlib import Path
+
+from splitbrain.actors.message import NodeId
+from splitbrain.actors.real.addresses import node_at
+from splitbrain.actors.real.connection import Connection
+from splitbrain.actors.real.container import Exited, Invocation, Report
+from splitbrain.cluster.failures import FabricError
+from splitbrain.cluster.processes import init
+from splitbrain.cluster.processes.channel import Channel
+from splitbrain.cluster.processes.init import ContainerSpec, Signal
+from splitbrain.cluster.user_class import load_class
+from splitbrain.cluster.user_payload import Payload
+
+DESTINATION = slice(30, 34)  # the receiver's IP address in an Ethernet frame
+PACKETS_PER_STEP = 64
+LARGEST_FRAME_BYTES = (1 << 16) + 14
+
+
+def load_connection(path: str) -> type[Connection]:
+    """The class at `path/to/file.py:ClassName` or `package.module:ClassName`. Raises NoSuchClass, ImportError."""
+    module, _, name = path.rpartition(":")
+    kind: type[Connection] = load_class(path) if module.endswith(".py") else getattr(import_module(module), name)
+    return kind
+
+
+class LinuxContainer:
+    """Implements `splitbrain.actors.real.container.Container`."""
+
+    def __init__(self, spec: ContainerSpec, agent: Payload, *, log: Path, nodes: int) -> None:
+        """Start the container, without waiting for it.
+
+        Args:
+            agent: its `AgentSpec`.
+            log: the file to which the output of all its processes is appended.
+            nodes: the number of nodes in the run. Packets to other addresses are dropped.
+        """
+        self.name, self.log = spec.name, log
+        self.device: int | None = None  # the descriptor of its packet socket, once that exists
+        self._nodes = nodes
+        for folder in (log.parent, spec.folder.parent):
+            folder.mkdir(parents=True, exist_ok=True)
+        (control, their_control), (calls, their_calls) = socket.socketpair(), socket.socketpair()
+        with their_control, their_calls, log.open("ab") as output:
+            descriptors = their_control.fileno(), their_calls.fileno()
+            self._process = subprocess.Popen(
+                [sys.executable, "-Pm", init.__name__, *map(str, descriptors)],
+                stdin=subprocess.DEVNULL,
+                stdout=output,
+                stderr=output,
+                env=os.environ | {"PYTHONPATH": str(Path(__file__).parents[3])},
+                pass_fds=descriptors,
+                start_new_session=True,
+            )
+        self.channels = self._init, self._agent = Channel(control), Channel(calls)
+        self._init.send(spec)
+        self._agent.send(agent)
+
+    def take_packets(self) -> list[tuple[NodeId, bytes]]:
+        packets = []
+        with suppress(BlockingIOError):
+            for _ in range(0 if self.device is None else PACKETS_PER_STEP):
+                assert self.device is not None
+                data = os.read(self.device, LARGEST_FRAME_BYTES)
+                if 0 <= (target := node_at(data[DESTINATION])) < self._nodes:
+                    packets.append((target, data))
+        return packets
+
+    def put_packet(self, data: bytes) -> None:
+        if self.device is not None:
+            with suppress(OSError):  # a full queue, or a frame that a fault has truncated: the packet is lost
+                os.write(self.device, data)
+
+    def take_reports(self) -> list[Report]:
+        """The reports since the last call. Raises FabricError if the container or its agent has ended."""
+        try:
+            reports = [*self._agent.receive(wait=False), *(Exited(*end) for end in self._init.receive(wait=False))]
+        except EOFError:
+            raise FabricError(f"the container of {self.name} has ended: {self.last_output()}") from None
+        if self._init.descriptors:
+            self.device = self._init.descriptors.pop()
+        return reports
+
+    def invoke(self, invocation: Invocation) -> None:
+        self._agent.send(invocation)
+
+    def signal(self, number: int) -> None:
+        """Signal all of its processes."""
+        self._init.send(Signal(number))
+
+    def last_output(self) -> str:
+        """The last line of its log, and the log's path."""
+        last_line = self.log.read_text(errors="replace").strip().rpartition("\n")[2]
+        return f"{last_line} (see {self.log})"
+
+    def close(self) -> None:
+        """Kill all of its processes, without waiting. The device goes first, so that no closing socket is heard."""
+        if self.device is not None:
+            os.close(self.device)
+            self.device = None
+        for channel in self.channels:
+            channel.close()
+        threading.Thread(target=self._process.wait, daemon=True).start()
+
+    def wait(self) -> None:
+        """Wait until a closed container has no process left."""
+        self._process.wait()

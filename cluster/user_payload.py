@@ -1,0 +1,26 @@
+"""A pickled value for another process, with the import path and the user's files that its classes need."""
+
+import pickle
+import sys
+from typing import Any, NamedTuple
+
+from splitbrain.cluster.user_class import Source, load_sent_source
+from splitbrain.cluster.user_modules import add_sent_modules
+
+
+class Payload(NamedTuple):
+    """The result of `pack` in `live/payload.py`, for `unpack` in another process."""
+
+    search_path: tuple[str, ...]
+    own: tuple[Source, ...]
+    content: bytes
+    beside: dict[str, Source] = {}  # modules that those files have imported from their folders
+
+
+def unpack(parcel: Payload) -> Any:
+    """Unpickle the value; the sender's import path is appended to this process's."""
+    sys.path.extend(folder for folder in parcel.search_path if folder not in sys.path)
+    add_sent_modules(parcel.beside)
+    for source in parcel.own:
+        load_sent_source(source)
+    return pickle.loads(parcel.content)

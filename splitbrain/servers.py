@@ -1,0 +1,21 @@
+"""For the client of a real server, which an experiment names as `system: {server: {client: file.py:ClassName}}`.
+
+from splitbrain.servers import CompareFailed, Connection, NotHere, Refused
+"""
+
+from typing import TYPE_CHECKING
+
+from splitbrain.lazy_exports import lazy_exports
+
+if TYPE_CHECKING:
+    from splitbrain.actors.flow import Refused
+    from splitbrain.actors.real.connection import CompareFailed, Connection, NotHere
+else:
+    __getattr__, __dir__ = lazy_exports(__name__)
+
+# fmt: off
+__all__ = [  # noqa: RUF022 - by topic; the comments are the headings of the reference
+    # Connections
+    "Connection", "Refused", "CompareFailed", "NotHere",
+]
+# fmt: on

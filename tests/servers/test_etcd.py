@@ -1,0 +1,24 @@
+"""Real etcd, as a user runs it."""
+
+import pytest
+from support.command import splitbrain
+from support.real_servers import needs
+
+pytestmark = [pytest.mark.ray, needs("etcd")]
+
+PARTITIONED = """\
+name: partitioned
+cluster: {nodes: 3}
+system: {etcd: {election_timeout: 500ms, heartbeat: 50ms}}
+workload: {register: {clients: 6, rate: 40/s, keys: 4, timeout: 1s, mix: {read: 50%, write: 30%, cas: 20%}}}
+duration: 8s
+chaos: [{at: 1s, partition: {isolate: leader}, for: 5s}]
+check: [linearizable]
+expect: [elections >= 1, availability >= 10%]
+"""
+
+
+def test_etcd_elects_another_leader_and_stays_linearizable(tmp_path):
+    (tmp_path / "partitioned.yaml").write_text(PARTITIONED)
+    said = splitbrain("run", tmp_path / "partitioned.yaml", store=tmp_path / "runs")
+    assert said.code == 0, said.out + said.err
