@@ -285,7 +285,7 @@ def _default(field: msgspec.structs.FieldInfo) -> Any:
         default = field.default_factory()
     if isinstance(default, Settings):
         return settings_model(type(default))()
-    return list(default) if field.type is not Any and get_origin(field.type) is tuple else default
+    return list(default) if isinstance(default, tuple) and get_origin(field.type) is tuple else default
 
 
 def _type(annotation: Any, limited: bool) -> Any:
