@@ -38,3 +38,7 @@ class Etcd(RealServer):
     @classmethod
     def connection(cls, settings: EtcdSettings) -> str:
         return "splitbrain.cluster.processes.clients.etcd:EtcdConnection"
+
+    @classmethod
+    def version_command(cls, settings: EtcdSettings) -> str:
+        return "etcd --version"

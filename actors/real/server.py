@@ -54,6 +54,11 @@ class RealServer(ContainerActor):
         """Its `Connection` class, as `path/to/file.py:ClassName` or `package.module:ClassName`."""
         raise NotImplementedError
 
+    @classmethod
+    def version_command(cls, settings: Any) -> str:
+        """A command that prints the program's version; "" if there is none. Each server runs it before the run."""
+        return ""
+
     def on_probed(self, probed: Probed) -> None:
         if probed.role is not None:
             role, self.term = probed.role
@@ -71,6 +76,7 @@ class ServerSettings(RealSettings, frozen=True, kw_only=True):
     run: tuple[str, ...]  # the node's commands, which run side by side and stay in the foreground
     client: str  # its `Connection`, as path/to/file.py:ClassName
     setup: str = ""  # a command that fills an empty folder: at the first start, and after a wipe
+    version: str = ""  # a command that prints the program's version, which is kept with the run
 
 
 class Server(RealServer):
@@ -85,3 +91,7 @@ class Server(RealServer):
     @classmethod
     def connection(cls, settings: ServerSettings) -> str:
         return settings.client
+
+    @classmethod
+    def version_command(cls, settings: ServerSettings) -> str:
+        return settings.version

@@ -1,8 +1,7 @@
 """Real etcd, as a user runs it."""
 
 import pytest
-from support.command import splitbrain
-from support.real_servers import needs
+from support.real_servers import needs, run_unprivileged
 
 pytestmark = [pytest.mark.ray, needs("etcd")]
 
@@ -20,5 +19,5 @@ expect: [elections >= 1, availability >= 10%]
 
 def test_etcd_elects_another_leader_and_stays_linearizable(tmp_path):
     (tmp_path / "partitioned.yaml").write_text(PARTITIONED)
-    said = splitbrain("run", tmp_path / "partitioned.yaml", store=tmp_path / "runs")
+    said = run_unprivileged("run", "partitioned.yaml", folder=tmp_path)
     assert said.code == 0, said.out + said.err

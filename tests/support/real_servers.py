@@ -10,6 +10,8 @@ import sys
 from functools import cache
 
 import pytest
+from support import as_nobody
+from support.command import ROOT, ended
 
 
 @cache
@@ -24,3 +26,22 @@ def needs(*programs):
     missing += [] if has_namespaces() else ["user namespaces"]
     is_required = "servers" in os.environ.get("SPLITBRAIN_REQUIRE", "")
     return pytest.mark.skipif(bool(missing) and not is_required, reason=f"no {' and no '.join(missing)}")
+
+
+def run_unprivileged(*args, folder):
+    """Call the command in `folder` as a user that is not root. Returns its `Said`. The store is `folder / "runs"`."""
+    return ended(start_unprivileged(*args, folder=folder))
+
+
+def start_unprivileged(*args, folder, **variables):
+    """The same without waiting. Where the tests run as root, the folder is given to the user nobody, who runs it."""
+    command = [sys.executable, "-m", "splitbrain", *map(str, args)]
+    env = os.environ | {"PYTHONPATH": str(ROOT), "SPLITBRAIN_STORE": str(folder / "runs"), **variables}
+    if os.geteuid() == 0:
+        for path in (folder, *folder.rglob("*")):
+            os.lchown(path, as_nobody.NOBODY, as_nobody.NOBODY)
+        env = {key: value for key, value in env.items() if key != "TMPDIR"} | {"HOME": str(folder), "USER": "nobody"}
+        needed = [folder, ROOT, sys.prefix, sys.base_prefix, *sys.path, env["PATH"], env.get("LD_LIBRARY_PATH", "")]
+        command = ["unshare", "--mount", sys.executable, "-I", as_nobody.__file__, ":".join(map(str, needed)), *command]
+    pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
+    return subprocess.Popen(command, cwd=folder, env=env, text=True, start_new_session=True, **pipes)
