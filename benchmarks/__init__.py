@@ -17,6 +17,7 @@ BENCHES = {
     "raft": "splitbrain.benchmarks.raft:figures",
     "ray": "splitbrain.benchmarks.ray:figures",
     "run": "splitbrain.benchmarks.run:figures",
+    "servers": "splitbrain.benchmarks.servers:figures",
     "services": "splitbrain.benchmarks.services:figures",
     "shrink": "splitbrain.benchmarks.shrink:figures",
     "sim": "splitbrain.benchmarks.sim:figures",
