@@ -28,6 +28,7 @@ class Unit(Enum):
     MIX = "shares by function such as {read: 50%, write: 50%}, 100% in all"
     HALVES = "random or regions"
     MUTANT = "the name of a mutant of this system, or path/to/file.py:ClassName"
+    COMMANDS = "a shell command, or a list of them"
 
 
 class Most(NamedTuple):
@@ -60,6 +61,7 @@ TargetPair: TypeAlias = Annotated[tuple[tuple[str, ...], tuple[str, ...]], Unit.
 """A setting of two targets, such as the two ends of a link."""
 Halves: TypeAlias = Annotated[str, Unit.HALVES]
 MutantName: TypeAlias = Annotated[str, Unit.MUTANT]
+ShellCommands: TypeAlias = Annotated[tuple[str, ...], Unit.COMMANDS]
 
 MS = 1_000_000
 """A millisecond, in nanoseconds."""

@@ -30,6 +30,7 @@ ALLOWED = {
         "experiments/run/twice.py",
         "experiments/store/archive.py:pack",
     ],
+    "files of containers, which no later command reads as a record": ["cluster/processes/"],
     "for `make docs`": [f"experiments/reference/{name}.py" for name in ("documents", "picture", "samples")],
 }
 
@@ -69,6 +70,7 @@ def test_a_plain_write_is_recognised(code: str, count: int) -> None:
 
 def test_no_other_function_writes_a_file_in_place() -> None:
     allowed = {place for places in ALLOWED.values() for place in places}
+    folders = tuple(place for place in allowed if place.endswith("/"))
     found = [
         f"{file}:{function}"
         for package in ("cluster", "chaos", "experiments", "splitbrain")
@@ -76,4 +78,4 @@ def test_no_other_function_writes_a_file_in_place() -> None:
         if (file := str(path.relative_to(ROOT))) not in allowed and MENTIONED.search(text := path.read_text())
         for function in plain_writes(ast.parse(text))
     ]
-    assert [place for place in found if place not in allowed] == []
+    assert [place for place in found if place not in allowed and not place.startswith(folders)] == []

@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from typing import Literal
 
 from splitbrain.actors.real.container import Commands
+from splitbrain.actors.real.requirements import Program
 from splitbrain.actors.real.server import RealServer, RealSettings
 from splitbrain.actors.settings import MS, SECOND, DurationNs
 
@@ -12,7 +13,7 @@ class EtcdSettings(RealSettings, frozen=True, kw_only=True):
     """The timers of etcd, and how its clients read."""
 
     election_timeout_ns: DurationNs = SECOND  # etcd draws from this up to twice this, in whole heartbeats
-    heartbeat_ns: DurationNs = 100 * MS
+    heartbeat_ns: DurationNs = 100 * MS  # how often the leader sends heartbeats
     reads: Literal["linearizable", "serializable"] = "linearizable"  # serializable: from any member's own state
     pre_vote: bool = True  # the default since etcd 3.5
 
@@ -34,6 +35,10 @@ class Etcd(RealServer):
             f"--heartbeat-interval {settings.heartbeat_ns // MS} --pre-vote={settings.pre_vote}"
         )
         return Commands("", (start,))
+
+    @classmethod
+    def programs(cls, settings: EtcdSettings) -> tuple[Program, ...]:
+        return (Program(("etcd",), "install it, on Debian and Ubuntu with `apt install etcd-server`"),)
 
     @classmethod
     def connection(cls, settings: EtcdSettings) -> str:

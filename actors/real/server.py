@@ -5,6 +5,7 @@ server) and $SERVERS (the names of all of them). Each node has its own address, 
 security boundary: it sees the user's files.
 """
 
+import re
 from collections.abc import Mapping
 from typing import Any, ClassVar
 
@@ -13,7 +14,11 @@ from splitbrain.actors.message import Event
 from splitbrain.actors.node import Node
 from splitbrain.actors.real.client import RealClient
 from splitbrain.actors.real.container import Commands, ContainerActor, Exited, Probed
-from splitbrain.actors.settings import MS, SECOND, DurationNs, Settings
+from splitbrain.actors.real.requirements import Program, program_of
+from splitbrain.actors.settings import MS, SECOND, DurationNs, Settings, ShellCommands
+
+MIN_MTU, MAX_MTU = 576, 65_535  # every IPv4 host must accept the first, and no packet is larger than the second
+_VARIABLE = re.compile(r"[A-Za-z_][A-Za-z0-9_]*=[^\0]*")
 
 
 class ProcessExited(Event, frozen=True):
@@ -31,6 +36,21 @@ class RealSettings(Settings, frozen=True, kw_only=True):
     ready_within_ns: DurationNs = 60 * SECOND  # how long the servers may take to become ready before the run
     mtu: int = 1500  # the largest IP packet, in bytes
 
+    def problems(self) -> list[tuple[str, str]]:
+        problems = [
+            ("variables", f"{pair!r} is not a variable; write NAME=value, such as LOG_LEVEL=debug")
+            for pair in self.variables
+            if not _VARIABLE.fullmatch(pair)
+        ]
+        if not MIN_MTU <= self.mtu <= MAX_MTU:
+            problems.append(("mtu", f"it must be from {MIN_MTU} to {MAX_MTU:,} bytes; Ethernet has 1500"))
+        times = {"probe_every_ns": self.probe_every_ns, "ready_within_ns": self.ready_within_ns}
+        return problems + [(field, "it must be above 0") for field, time_ns in times.items() if time_ns <= 0]
+
+    def environment(self) -> dict[str, str]:
+        """The values of `variables`, by name."""
+        return {name: value for name, _, value in (pair.partition("=") for pair in self.variables)}
+
 
 class RealServer(ContainerActor):
     """The base class of real systems. A subclass derives its commands and its client from its settings."""
@@ -38,6 +58,7 @@ class RealServer(ContainerActor):
     settings_type: ClassVar[type[Settings]] = RealSettings
     client_type = RealClient
     events: ClassVar[tuple[type[Event], ...]] = (RoleChanged, ProcessExited)
+    libraries: ClassVar[tuple[str, ...]] = ()  # the modules of the extra `servers` that its connection imports
 
     def __init__(self, node: Node, settings: Any) -> None:
         super().__init__(node, settings)
@@ -48,6 +69,11 @@ class RealServer(ContainerActor):
     def commands(cls, settings: Any, servers: Mapping[str, str]) -> Commands:
         """The commands of each server. `servers` has the address of each server of the service, by name."""
         raise NotImplementedError
+
+    @classmethod
+    def programs(cls, settings: Any) -> tuple[Program, ...]:
+        """The programs that its commands need. A run is refused before anything starts if one is missing."""
+        return ()
 
     @classmethod
     def connection(cls, settings: Any) -> str:
@@ -73,9 +99,9 @@ class RealServer(ContainerActor):
 class ServerSettings(RealSettings, frozen=True, kw_only=True):
     """The commands and the client of a server that is not built in."""
 
-    run: tuple[str, ...]  # the node's commands, which run side by side and stay in the foreground
+    run: ShellCommands  # the node's command, or several that run side by side; each stays in the foreground
     client: str  # its `Connection`, as path/to/file.py:ClassName
-    setup: str = ""  # a command that fills an empty folder: at the first start, and after a wipe
+    setup: str | None = None  # a command that fills an empty folder: at the first start, and after a wipe
     version: str = ""  # a command that prints the program's version, which is kept with the run
 
 
@@ -86,7 +112,15 @@ class Server(RealServer):
 
     @classmethod
     def commands(cls, settings: ServerSettings, servers: Mapping[str, str]) -> Commands:
-        return Commands(settings.setup, settings.run)
+        return Commands(settings.setup or "", settings.run)
+
+    @classmethod
+    def programs(cls, settings: ServerSettings) -> tuple[Program, ...]:
+        """The first word of each command. Programs that `setup` may install are not looked for."""
+        may_be_installed = settings.setup and "PATH" in settings.environment()
+        names = map(program_of, (settings.setup or "", *(() if may_be_installed else settings.run)))
+        remedy = "install it, or write its full path in the command"
+        return tuple(Program((name,), remedy) for name in names if name and not (settings.setup and "/" in name))
 
     @classmethod
     def connection(cls, settings: ServerSettings) -> str:

@@ -1,6 +1,7 @@
 """Other programs as the processes of nodes, in containers made of unprivileged Linux namespaces.
 
-Read `container.py` first: it is the host's side of a container. These run inside one:
+Read `container.py` first: it is the host's side of a container. `preflight.py` checks that the machine can run a
+system. These run inside a container:
 
     init.py          process 1, which starts, signals and reaps the others
     namespaces.py    creates the namespaces

@@ -16,6 +16,7 @@ from splitbrain.cluster.available_cores import cores
 from splitbrain.cluster.fabric import Progress, fabric_session, map_function, unwatched
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan.real_servers import check_machine
 from splitbrain.experiments.run.execute import Finished, execute
 from splitbrain.experiments.store.archive import pack, unpack
 
@@ -52,7 +53,10 @@ def run_batch(batch: Batch, watch: Callable[[int, Progress], None]) -> Iterator[
         watch: called with a plan's index and its progress, if plans run in this process.
 
     Yields: in the order in which the runs end.
+
+    Raises: FabricError, before anything starts, if this machine can't run the plans' real servers.
     """
+    check_machine(batch.plans, batch.address)
     for index, ended in _all(batch, watch):
         yield index, ended
         if ends_batch(ended, keep_going=batch.keep_going):

@@ -89,6 +89,17 @@ def name(value: Any) -> str:
     return value
 
 
+def commands(value: Any) -> tuple[str, ...]:
+    """Parse one shell command, or a list of them."""
+    listed = value if isinstance(value, list) else [value]
+    if not listed:
+        raise ValueError("the list is empty; write the command that starts the server")
+    for command in listed:
+        if not isinstance(command, str) or not command.strip() or "\0" in command:
+            raise ValueError(f"{shown(command)} is not a command; write it as a string, in quotes if it has a colon")
+    return tuple(listed)
+
+
 def seeds(value: Any) -> tuple[int, ...]:
     """Parse one seed, or a list of distinct seeds."""
     listed = value if isinstance(value, list) else [value]
@@ -220,6 +231,9 @@ UNIT_TYPES: dict[Unit, Any] = {
     ),
     Unit.HALVES: read_as(halves, {"enum": ["random", "regions"]}),
     Unit.MUTANT: read_as(name, {"type": "string", "description": Unit.MUTANT.value}),
+    Unit.COMMANDS: read_as(
+        commands, {"anyOf": _TARGET["anyOf"], "examples": ["redis-server"], "description": Unit.COMMANDS.value}
+    ),
 }
 
 _WHOLE = Annotated[int, msgspec.Meta(ge=-MAX_INT64, le=quantities.MAX_WHOLE)]

@@ -5,6 +5,7 @@ from typing import Any
 import pytest
 from support.fabrics.scenario import RAFT, Script, simulate
 from support.fabrics.shop import Part, services_setup
+from support.systems import PROTOCOLS
 
 from splitbrain.actors.history import CallEnded
 from splitbrain.actors.service import Service, ServiceSettings
@@ -25,7 +26,7 @@ class Front(Service):
         return await self.call("store", "write", key, value)
 
 
-@pytest.mark.parametrize("name", [name for name, kind in SYSTEMS.items() if not issubclass(kind, Service)])
+@pytest.mark.parametrize("name", PROTOCOLS)
 def test_a_service_reads_what_it_has_written(name):
     """One client, so that a read finds the last write of its key, or of any key with gossip."""
     kind = SYSTEMS[name]

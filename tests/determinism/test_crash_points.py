@@ -8,13 +8,12 @@ import msgspec
 import pytest
 from click.testing import CliRunner
 from support.fabrics.scenario import Script, small_setup
+from support.systems import PROTOCOLS
 
 import splitbrain
 from splitbrain.actors.message import Event, Message, NodeId
 from splitbrain.actors.node import Actor
-from splitbrain.actors.service import Service
 from splitbrain.actors.settings import MS, Settings
-from splitbrain.actors.systems import SYSTEMS
 from splitbrain.cluster.fabric import ActorSpec
 from splitbrain.cluster.journal import Journal
 from splitbrain.cluster.sim.crash_points import CrashPoint, WritesLoop
@@ -55,7 +54,7 @@ PLANS = {
 
 
 def test_every_system_that_runs_alone_has_a_plan_here() -> None:
-    assert set(PLANS) == {name for name, kind in SYSTEMS.items() if not issubclass(kind, Service)}
+    assert set(PLANS) == set(PROTOCOLS)
 
 
 @pytest.mark.parametrize("system", sorted(PLANS))

@@ -22,6 +22,7 @@ from splitbrain.cluster.live.payload import pack
 from splitbrain.cluster.processes.agent import AgentSpec
 from splitbrain.cluster.processes.container import LinuxContainer, load_connection
 from splitbrain.cluster.processes.init import ContainerSpec
+from splitbrain.cluster.processes.preflight import search_path
 
 BOOT_POLL_S = 0.002  # how soon the relay of the boot notices that the run begins
 
@@ -107,7 +108,7 @@ class ContainerLoop(HostLoop):
         peers = {topology.name(peer): address_of(peer) for peer in topology.peers(node)}
         commands = kind.commands(settings, peers) if is_server else Commands("", ())
         variables = {"NAME": name, "ADDRESS": address_of(node), "FIRST": next(iter(peers.values()))}
-        variables |= {"SERVERS": " ".join(peers)} | dict(pair.split("=", 1) for pair in settings.variables)
+        variables |= {"SERVERS": " ".join(peers)} | settings.environment() | {"PATH": search_path(kind, settings)}
         spec = ContainerSpec(
             name=name,
             address=address_of(node),

@@ -20,8 +20,8 @@ from typing import Annotated, Any, Literal, Union, get_args, get_origin
 
 import msgspec
 import yaml
+from support.systems import PROTOCOLS
 
-from splitbrain.actors.service import Service
 from splitbrain.actors.settings import MS, Settings, Unit, file_key
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.chaos.faults import FAULTS
@@ -89,9 +89,10 @@ def _is_valid(document: Document) -> bool:
 
 def _base(draw: Random, number: int, due: list[str]) -> Document:
     """A system that these faults can hit, where it runs and who uses it."""
-    alone = {name: kind for name, kind in SYSTEMS.items() if not issubclass(kind, Service)}
-    able = [name for name, kind in alone.items() if all(set(FAULTS[fault].asks) <= set(kind.handlers) for fault in due)]
-    system = draw.choice(sorted(able or alone))
+    able = [
+        name for name, kind in PROTOCOLS.items() if all(set(FAULTS[fault].asks) <= set(kind.handlers) for fault in due)
+    ]
+    system = draw.choice(sorted(able or PROTOCOLS))
     for attempt in range(TRIES):
         said = OFTEN if attempt < TRIES // 2 else 0.0
         document: Document = {

@@ -1,0 +1,113 @@
+"""Whether this machine can run a real system. Each problem is one line with its remedy.
+
+As a program, it creates an empty container, and fails if the kernel refuses a step.
+"""
+
+import glob
+import os
+import re
+import shutil
+import socket
+import subprocess
+import sys
+import tempfile
+from collections.abc import Iterator
+from functools import cache
+from importlib.util import find_spec
+from pathlib import Path
+
+from splitbrain.actors.real.addresses import NETMASK, address_of
+from splitbrain.actors.real.requirements import Program
+from splitbrain.actors.real.server import RealServer, RealSettings
+
+SYSCTL = Path("/proc/sys")
+FORBIDDING = {
+    "kernel.apparmor_restrict_unprivileged_userns": ("1", "AppArmor restricts them, as on Ubuntu 24.04", "0"),
+    "kernel.unprivileged_userns_clone": ("0", "they are disabled", "1"),
+    "user.max_user_namespaces": ("0", "they are disabled", "10000"),
+}
+"""A kernel setting -> the value that forbids containers, the reason, and a value that allows them."""
+OTHER_REMEDY = "in Docker, add `--security-opt seccomp=unconfined --security-opt apparmor=unconfined`"
+
+
+def problems(kind: type[RealServer], settings: RealSettings) -> Iterator[str]:
+    """Everything that a real system lacks on this machine."""
+    if sys.platform != "linux":
+        yield f"real servers need Linux namespaces, and this is {sys.platform}; run splitbrain in a Linux VM"
+        return
+    path = search_path(kind, settings)
+    for program in kind.programs(settings):
+        if not any(_is_command(name, path) for name in program.names):
+            yield f"there is no program {' or '.join(program.names)} on the PATH; {program.remedy}"
+    for library in kind.libraries:
+        if find_spec(library) is None:
+            yield f"the client needs the Python package {library}; install the extra: pip install 'splitbrain[servers]'"
+    if (refusal := _refusal()) is not None:
+        yield f"real servers need unprivileged user namespaces ({refusal}); {_remedy()}"
+
+
+def search_path(kind: type[RealServer], settings: RealSettings) -> str:
+    """The PATH of a system's commands: the user's, and then the folders of the programs that are not on it."""
+    path = settings.environment().get("PATH") or os.environ.get("PATH", os.defpath)
+    for program in kind.programs(settings):
+        if program.folders and not _is_on(path, program):
+            folders = [folder for folder in glob.glob(program.folders) if _is_on(folder, program)]
+            path = os.pathsep.join([path, *sorted(folders, key=_version)[-1:]])
+    return path
+
+
+def _is_on(path: str, program: Program) -> bool:
+    return any(shutil.which(name, path=path) for name in program.names)
+
+
+def _version(folder: str) -> list[int]:
+    return [int(number) for number in re.findall(r"\d+", folder)]
+
+
+def _is_command(name: str, path: str) -> bool:
+    """Whether the shell knows a word: as a program, a builtin or a keyword."""
+    lookup = ["/bin/sh", "-c", 'command -v "$0"', name]
+    return subprocess.run(lookup, env={"PATH": path}, capture_output=True, check=False).returncode == 0
+
+
+@cache
+def _refusal() -> str | None:
+    """The error with which the creation of a container fails; None if it succeeds."""
+    with tempfile.NamedTemporaryFile() as hosts_file:
+        ended = subprocess.run(
+            [sys.executable, "-Pm", __name__, hosts_file.name],
+            env=os.environ | {"PYTHONPATH": str(Path(__file__).parents[3])},
+            capture_output=True,
+            text=True,
+            check=False,
+        )
+    if ended.stdout == "created\n":
+        return None
+    return ended.stderr.strip().rpartition("\n")[2] or f"the test of them exited with status {ended.returncode}"
+
+
+def _remedy() -> str:
+    for setting, (forbidding, reason, allowing) in FORBIDDING.items():
+        file = SYSCTL / setting.replace(".", "/")
+        if os.access(file, os.R_OK) and file.read_text().strip() == forbidding:
+            return f"{reason}: run `sudo sysctl {setting}={allowing}`"
+    return OTHER_REMEDY
+
+
+def main() -> None:
+    """Take the steps that a container's process 1 takes."""
+    from splitbrain.cluster.processes import namespaces  # imported here: only this program needs them
+    from splitbrain.cluster.processes.device import create_device
+
+    control, _other_end = socket.socketpair()
+    try:
+        namespaces.become_init(control.fileno())
+        namespaces.set_up_host("preflight", Path(sys.argv[1]))
+        create_device(address_of(0), NETMASK, RealSettings().mtu).close()
+    except OSError as error:
+        sys.exit(f"{error.filename}: {error.strerror}" if error.filename else error.strerror)
+    sys.stdout.write("created\n")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,41 @@
+"""What applies to a plan of real servers: it never runs on the simulator, and it needs more of the machine."""
+
+from collections.abc import Iterable
+
+from splitbrain.actors.real.container import ContainerActor
+from splitbrain.actors.settings import settings_from
+from splitbrain.cluster.failures import FabricError
+from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.plan.actors import class_of, system_in_plan
+from splitbrain.experiments.plan.plan import Plan
+
+
+def has_real_servers(plan: Plan) -> bool:
+    """Whether a plan's nodes are real servers. A run never mixes these with emulated ones."""
+    return issubclass(system_in_plan(plan, plan.system), ContainerActor)
+
+
+def require_emulated(plan: Plan, what: str, remedy: str = "use `splitbrain run`") -> None:
+    """Raise BadRequest for a plan of real servers. `what` names the command or function that would simulate it."""
+    if has_real_servers(plan):
+        raise BadRequest(f"{what} needs the simulator, and {plan.title} runs real servers; {remedy}")
+
+
+def check_machine(plans: Iterable[Plan], address: str | None = None) -> None:
+    """Raise FabricError if this machine can't run the real servers of these plans.
+
+    With the address of a Ray cluster they may run on other machines, so each host checks its own.
+    """
+    systems = [part.system for plan in plans if has_real_servers(plan) for part in plan.parts]
+    if not systems or address not in (None, "local"):
+        return
+    from splitbrain.actors.real.server import RealServer, RealSettings  # imported late: few plans have real servers
+    from splitbrain.cluster.processes.preflight import problems
+
+    for system in {repr(system): system for system in systems}.values():
+        kind = class_of(system)
+        settings = settings_from(system.settings, kind.settings_type)
+        assert issubclass(kind, RealServer)
+        assert isinstance(settings, RealSettings)
+        for problem in problems(kind, settings):
+            raise FabricError(problem)
