@@ -12,6 +12,7 @@ from typing import Any, ClassVar
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.message import Event
 from splitbrain.actors.node import Node
+from splitbrain.actors.real import faults
 from splitbrain.actors.real.client import RealClient
 from splitbrain.actors.real.container import Commands, ContainerActor, Exited, Probed
 from splitbrain.actors.real.requirements import Program, program_of
@@ -57,6 +58,7 @@ class RealServer(ContainerActor):
 
     settings_type: ClassVar[type[Settings]] = RealSettings
     client_type = RealClient
+    supported_faults: ClassVar[tuple[str, ...]] = faults.SUPPORTED
     events: ClassVar[tuple[type[Event], ...]] = (RoleChanged, ProcessExited)
     libraries: ClassVar[tuple[str, ...]] = ()  # the modules of the extra `servers` that its connection imports
 
@@ -84,6 +86,10 @@ class RealServer(ContainerActor):
     def version_command(cls, settings: Any) -> str:
         """A command that prints the program's version; "" if there is none. Each server runs it before the run."""
         return ""
+
+    @classmethod
+    def why_unsupported(cls, fault: str, settings: Any) -> str | None:
+        return None if fault in cls.supported_faults else faults.REASONS.get(fault, faults.OTHER_REASON)
 
     def on_probed(self, probed: Probed) -> None:
         if probed.role is not None:

@@ -1,5 +1,8 @@
 """The reference pages of built-in names: checkers, faults, mutants, experiments, and the glossary."""
 
+from splitbrain.actors.real.faults import DIFFERENCES
+from splitbrain.actors.real.server import RealServer
+from splitbrain.actors.systems import SYSTEMS
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.zoo import FACTS, MUTANTS
 from splitbrain.chaos.zoo.needs import NEEDS
@@ -64,15 +67,23 @@ def _checker_facts(checker: Checker) -> str:
 
 
 def faults_md() -> str:
-    """Every fault with its settings and the fabrics that support it."""
+    """Every fault with its settings and the fabrics and real servers that support it."""
     terms = sorted(glossary.faults(), key=lambda term: term.name)
-    rows = ((link(term.name), term.line, code_list(_fabrics_of(term.name))) for term in terms)
-    parts = [_FAULTS, table(("fault", "effect", "fabrics"), rows)]
+    rows = ((link(term.name), term.line, code_list(_fabrics_of(term.name)), _real_systems(term.name)) for term in terms)
+    parts = [_FAULTS, table(("fault", "effect", "fabrics", "real servers"), rows)]
     for term in terms:
         needs = code_list(message.__name__ for message in FAULTS[term.name].asks)
         parts += [f"## {term.name}", prose(term.paragraph), needs and f"The system must handle the messages {needs}."]
-        parts.append(settings_table(term.rows()))
+        difference = DIFFERENCES.get(term.name, "")
+        parts += [difference and f"**On a real server:** {difference}", settings_table(term.rows())]
     return page("Faults", *parts)
+
+
+def _real_systems(fault: str) -> str:
+    """The real systems that support a fault: all, none, or their names."""
+    real = {name: kind for name, kind in SYSTEMS.items() if issubclass(kind, RealServer)}
+    supporting = [name for name, kind in real.items() if fault in kind.supported_faults]
+    return "all" if len(supporting) == len(real) else code_list(supporting) or "none"
 
 
 def _fabrics_of(fault: str) -> list[str]:

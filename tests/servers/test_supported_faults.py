@@ -1,0 +1,43 @@
+"""Real servers refuse the faults that don't reach them, and mixes leave those out."""
+
+import pytest
+from support.command import splitbrain
+
+from splitbrain.actors.real import faults
+from splitbrain.chaos.faults import FAULTS
+from splitbrain.chaos.schedule import every_step
+from splitbrain.experiments.plan.unfold import unfold
+from splitbrain.experiments.spec.load import load_spec
+
+FILE = "name: real\ncluster: {{nodes: 3}}\nsystem: {system}\nworkload: register\nduration: 9s\nchaos: {chaos}\n"
+
+
+def written(folder, chaos, system="etcd"):
+    (folder / "real.yaml").write_text(FILE.format(system=system, chaos=chaos))
+    return folder / "real.yaml"
+
+
+def test_each_fault_is_supported_or_has_a_reason():
+    assert sorted((*faults.SUPPORTED, *faults.REASONS)) == sorted(FAULTS)
+    assert faults.DIFFERENCES.keys() <= set(faults.SUPPORTED)
+
+
+@pytest.mark.parametrize(
+    ("system", "fault", "reason"),
+    [
+        ("etcd", "torn_write: {nodes: n1}", "etcd does not support torn_write: a real server's reads and writes"),
+        ("etcd", "retry_storm: {time: 1s}", "would apply twice"),
+        ("etcd", "together: [{slow_cpu: {nodes: n1, time: 1ms}}]", "only emulated nodes have"),
+    ],
+)
+def test_validate_gives_the_reason(tmp_path, system, fault, reason):
+    said = splitbrain("validate", written(tmp_path, f"[{{at: 1s, {fault}}}]", system))
+    assert said.code == 2
+    assert reason in " ".join((said.out + said.err).split())
+
+
+def test_a_mix_keeps_only_faults_that_reach_the_server(tmp_path):
+    (plan,) = unfold(load_spec(written(tmp_path, "{mixes: [everything], beyond_fault_model: true}")), fabric="sim")
+    kept = {step.fault for step in every_step(plan.chaos)}
+    assert {"partition", "crash", "wipe", "surge"} <= kept
+    assert kept.isdisjoint({"torn_write", "slow_cpu", "retry_storm", "upgrade", "clock_jump"})
