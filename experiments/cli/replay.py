@@ -43,6 +43,7 @@ from splitbrain.experiments.cli.replay_steered import SteerOptions, steer_option
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan import actors as plan_actors
+from splitbrain.experiments.plan.real_servers import require_emulated
 from splitbrain.experiments.plan.repeatable import why_not_repeatable
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.run import runner
@@ -93,6 +94,7 @@ def replay_command(
     use_kept_code(target, store)
     flight = recorded_flight(target, store)
     plan = flight.plan if flight else plans_of(target, store, Changes(fabric=SIMULATOR)).plans[0]
+    require_emulated(plan, "replay", "`splitbrain run` makes a new run, and a run's folder has their logs")
     marks, inspects = marks_in(target), (until, node, around, watch) != (None,) * 4
     if (steering := SteerOptions(fabric, steer, address)).is_asked:
         return steered_again(plan, steering, looks=inspects)

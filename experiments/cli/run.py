@@ -27,9 +27,11 @@ from splitbrain.experiments.cli.output import (
     is_json_output,
     store_option,
     text,
+    warn,
 )
 from splitbrain.experiments.folding import print_to_stderr
 from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan.real_servers import require_emulated
 from splitbrain.experiments.plan.repeatable import why_not_repeatable
 from splitbrain.experiments.run.batch import Batch, ends_batch, run_batch
 from splitbrain.experiments.run.execute import Finished, new_group
@@ -74,6 +76,8 @@ def run(
     """
     use_kept_code(file, store)
     request = plans_of(file, store, Changes(**changes))
+    for plan in request.plans if twice else ():
+        require_emulated(plan, "--twice", "leave it out")
     if twice and any(not FABRIC_TABLE[plan.fabric].is_repeatable for plan in request.plans):
         raise BadRequest("--twice compares runs bit for bit, which only the simulator repeats; take --fabric sim")
     if twice and (reason := next(filter(None, map(why_not_repeatable, request.plans)), None)):
@@ -87,6 +91,8 @@ def run(
         signal.signal(number, signal.default_int_handler)
     for warning in () if quiet else request.warnings:
         print_to_stderr(f"{text(warning)} (warning)")
+    if changes["fabric"] and not quiet and any(plan.fabric != changes["fabric"] for plan in request.plans):
+        warn(f"--fabric {changes['fabric']} applies only to emulated systems; real servers run on Ray")
     group = new_group()
     finished = run_all(request, store, group=group, address=address, quiet=quiet, metrics_port=metrics_port)
     result = answer(finished, group, total=len(request.plans))

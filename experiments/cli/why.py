@@ -13,6 +13,7 @@ from splitbrain.experiments.cli.kept_code import current_code_option, use_kept_c
 from splitbrain.experiments.cli.output import Answer, answering, console, store_option, warn
 from splitbrain.experiments.cli.replay_flight import fabric_of
 from splitbrain.experiments.counterexample.why import why as find_why
+from splitbrain.experiments.plan.real_servers import require_emulated
 from splitbrain.experiments.plan.repeatable import why_not_repeatable
 from splitbrain.experiments.run.request import Changes, plans_of
 
@@ -29,6 +30,7 @@ def why(target: str, store: Path) -> Answer:
     """
     use_kept_code(target, store)
     plan = plans_of(target, store, Changes(fabric=SIMULATOR)).plans[0]
+    require_emulated(plan, "why", "run it with and without a fault as variants, and use `splitbrain compare`")
     if not plan.chaos:
         raise BadRequest(f"{target} has no fault in its schedule; there is nothing to leave out")
     if (reason := why_not_repeatable(plan)) is not None:

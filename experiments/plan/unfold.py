@@ -5,10 +5,8 @@ from collections.abc import Iterator
 
 import msgspec
 
-from splitbrain.actors.real.container import ContainerActor
 from splitbrain.actors.settings import planned_values
 from splitbrain.chaos.final_phase import FinalSettings
-from splitbrain.cluster.fabric_table import RAY
 from splitbrain.experiments import expect
 from splitbrain.experiments.plan import ClaimPlan, ClusterSettings, PartPlan, Plan, ServicePlan, WorkloadPlan, schedule
 from splitbrain.experiments.spec import Point, Spec
@@ -24,6 +22,7 @@ from splitbrain.experiments.spec.parts import (
     systems_of,
     workloads_of,
 )
+from splitbrain.experiments.spec.real_checks import checks_left_out, fabric_for
 
 ALONE_UP_TO = 16  # on Ray, up to this many nodes get an actor each
 
@@ -36,8 +35,8 @@ def unfold(spec: Spec, *, fabric: str) -> list[Plan]:
 
 def _plans(point: Point, fabric: str) -> Iterator[Plan]:
     file: ExperimentFile = point.file
-    if issubclass(system_of(file).kind, ContainerActor):
-        fabric = RAY
+    fabric, left_out = fabric_for(file, fabric), checks_left_out(file)
+    checks = {name: options for name, options in checks_of(file).items() if name not in left_out}
     plan = Plan(
         experiment=file.name,
         description=file.description,
@@ -53,8 +52,8 @@ def _plans(point: Point, fabric: str) -> Iterator[Plan]:
         system=system_plan(system_of(file)),
         services=service_plans(file),
         workloads=tuple(map(workload_plan, workloads_of(file))),
-        check=tuple(checks_of(file)),
-        check_options={name: options for name, options in checks_of(file).items() if options},
+        check=tuple(checks),
+        check_options={name: options for name, options in checks.items() if options},
         record=file.record,
         crash_points=file.crash_points,
         claims=tuple(ClaimPlan(**claim.model_dump(exclude_none=True)) for claim in file.claim),

@@ -8,7 +8,9 @@ from typing import Any, NamedTuple
 
 import msgspec
 
-from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
+from splitbrain.actors.real.container import ContainerActor
+from splitbrain.actors.systems import SYSTEMS
+from splitbrain.cluster.fabric_table import FABRIC_TABLE, RAY, SIMULATOR
 from splitbrain.experiments import plan as plans
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.decoding import decode_json, decoded
@@ -203,12 +205,17 @@ def _from_plan(path: Path, changes: Changes) -> RunRequest:
         raise BadRequest(f"--repeat {repeat:,}: {MAX_REPEATS:,} are allowed")
     if seed + repeat - 1 > plan_checks.MAX_SEED:
         raise BadRequest(f"--seed {seed}: seeds end at {plan_checks.MAX_SEED}")
-    fabric = changes.fabric or plan.fabric
+    fabric = RAY if _is_real(plan) else changes.fabric or plan.fabric
     repeated = [msgspec.structs.replace(plan, seed=seed + number, fabric=fabric) for number in range(repeat)]
     _check_runnable(repeated[0], path)
     experiment = path.with_name(EXPERIMENT)
     is_own_file = experiment.is_file() and not experiment.is_symlink()  # a link may lead to any file of the reader
     return RunRequest(repeated, experiment.read_bytes() if is_own_file else None, _edited(path))
+
+
+def _is_real(plan: Plan) -> bool:
+    """Whether a plan that is not validated yet has real servers."""
+    return plan.system.name in SYSTEMS and issubclass(SYSTEMS[plan.system.name], ContainerActor)
 
 
 def _edited(path: Path) -> tuple[Problem, ...]:

@@ -37,6 +37,7 @@ from splitbrain.cluster.sim.pending import Counts, Emitted, Pending, StepResult,
 from splitbrain.cluster.sim.simulation import Phase, Simulator
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.plan import Plan, timeline
+from splitbrain.experiments.plan.real_servers import require_emulated
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.execute import failure_of
 from splitbrain.experiments.run.manual_steps import hottest_words, with_hottest_named
@@ -49,6 +50,7 @@ class SteppedRun:
     """The run of a plan. All methods that advance it must be called inside `advancing`."""
 
     def __init__(self, plan: Plan, code: PinnedCode) -> None:
+        require_emulated(plan, "simulate", "use `splitbrain.run`")
         self.plan = plan
         self.code = code
         controller = runner.controller_of(plan, ManualController)

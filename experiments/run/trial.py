@@ -26,6 +26,7 @@ from splitbrain.experiments.judge.verdicts import verdicts_of
 from splitbrain.experiments.metrics import METRICS, Sample, after_warm_up, measure
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan import actors as plan_actors
+from splitbrain.experiments.plan.real_servers import require_emulated
 from splitbrain.experiments.plan.unfold import unfold
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.recording.recorder import Recorder
@@ -167,6 +168,7 @@ def run_in_memory(plan: Plan, controller: Controller, *, with_digest: bool = Tru
 
     Raises: KeyboardInterrupt, after the simulator has stopped.
     """
+    require_emulated(plan, "this command")
     journal = Journal(None, host="sim", origin_ns=0, record=plan.record)
     recorder = Recorder()
     journal.follow, journal.holds_entries = recorder.take, False

@@ -20,6 +20,7 @@ from splitbrain.experiments.spec.limits import check_limits
 from splitbrain.experiments.spec.models import ExperimentFile, file_model
 from splitbrain.experiments.spec.points import MAX_UNFOLDED, Combination, combinations, variant_names
 from splitbrain.experiments.spec.problem import InvalidFile, Problem, path_text
+from splitbrain.experiments.spec.real_checks import fabric_for
 from splitbrain.experiments.spec.relative_paths import file_in, resolve_paths
 from splitbrain.experiments.spec.warning_checks import warnings_for
 
@@ -138,6 +139,7 @@ def validate(
         combined = [tree.problem(_as_written(tree, path), message) for path, message in (*findings, *rest)]
         return None, sorted(combined, key=lambda problem: problem.line)
     errors = list(islice(check_file(file, variants), MAX_PROBLEMS))
+    fabric = fabric if errors else fabric_for(file, fabric)
     errors = errors or list(islice(check_support(file, fabric), MAX_PROBLEMS))
     errors = errors or list(islice(check_limits(file, fabric), MAX_PROBLEMS))
     problems = [tree.problem(_as_written(tree, path), message) for path, message in errors]

@@ -9,6 +9,7 @@ from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.spec.models import ExperimentFile
 from splitbrain.experiments.spec.parts import ChosenSystem, placed, settings_within, systems_of
 from splitbrain.experiments.spec.problem import Finding
+from splitbrain.experiments.spec.real_checks import connection_of, is_real
 from splitbrain.experiments.spec.systems import short_name
 
 
@@ -27,6 +28,9 @@ def functions_of(system: ChosenSystem) -> Collection[str] | None:
     """The functions that a system offers; None if they are not known before a run."""
     if issubclass(system.kind, Service):
         return system.kind.functions
+    if is_real(system):
+        functions = getattr(connection_of(system), "functions", None)
+        return tuple(map(str, functions)) if isinstance(functions, tuple | list) else None
     return client_of(system.kind).functions or None
 
 

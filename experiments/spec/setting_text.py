@@ -45,7 +45,7 @@ def value_text(value: Any, annotation: Any) -> str:
         types = {field.name: field.type for field in msgspec.structs.fields(type(value))}
         inside = (f"{file_key(name)}: {value_text(getattr(value, name), types[name])}" for name in types)
         return "{" + ", ".join(inside) + "}"
-    if value is None or value == ():
+    if value is None or value in ((), ""):
         return "none"
     match unit:
         case Unit.DURATION:

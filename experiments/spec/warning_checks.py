@@ -28,6 +28,7 @@ from splitbrain.experiments.spec.parts import (
     workloads_of,
 )
 from splitbrain.experiments.spec.problem import Path
+from splitbrain.experiments.spec.real_checks import checks_left_out, notes_on_real
 from splitbrain.experiments.spec.setting_text import duration_text
 from splitbrain.experiments.spec.systems import short_name
 from splitbrain.experiments.spec.units import unfitting_units
@@ -65,7 +66,8 @@ def warnings_for(file: ExperimentFile) -> Iterator[Oddity]:
     yield from _closed_loops(file)
     yield from _never_quiet(file) if file.final is None else odd_final(file)
     yield from _inapplicable_checkers(file)
-    if not file.check and not file.expect:
+    yield from notes_on_real(file)
+    if len(checks_left_out(file)) == len(checks_of(file)) and not file.expect:
         yield (), "neither check nor expect: the run is ok whatever happens"
     if len(file.seed) == 1 and file.repeat < ENOUGH_RUNS:
         yield from _few_runs(file)
@@ -170,6 +172,7 @@ def _inapplicable_checkers(file: ExperimentFile) -> Iterator[Oddity]:
     """Find checkers that can't judge these systems. Their verdict would be unknown, which is not ok."""
     systems, lines = systems_of(file), enumerate(map(expect.parse, file.expect))
     named: list[tuple[Path, str]] = [(("check", number), name) for number, name in enumerate(checks_of(file))]
+    named = [(path, name) for path, name in named if name not in checks_left_out(file)]
     named += [(("expect", number), line.checker) for number, line in lines if line.checker and not line.variants]
     for path, (name, service) in ((path, split_check_name(name)) for path, name in named):
         judged = [systems[service]] if service in systems else list(systems.values())

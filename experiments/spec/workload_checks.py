@@ -14,6 +14,7 @@ from splitbrain.experiments.spec.models import ExperimentFile
 from splitbrain.experiments.spec.name_checks import functions_of
 from splitbrain.experiments.spec.parts import ChosenSystem, NamedWorkload, systems_of, workloads_of
 from splitbrain.experiments.spec.problem import Finding
+from splitbrain.experiments.spec.real_checks import is_real
 from splitbrain.experiments.spec.systems import short_name
 from splitbrain.experiments.workloads import WORKLOADS
 
@@ -65,7 +66,7 @@ def _understood(service: str, system: ChosenSystem, workload: NamedWorkload) -> 
     is_service = issubclass(system.kind, Service)
     offered = functions_of(system) or ()
     called = [function for function, share in mix_of(workload).items() if share] or workload.kind.functions
-    if not offered and "txn" in called:
+    if not offered and "txn" in called and not is_real(system):
         compatible = (None, workload.kind.model)  # under other models a transaction means something else
         running = {name: kind for name, kind in SYSTEMS.items() if "txn" in getattr(kind, "functions", ())}
         able = ", ".join(name for name, kind in running.items() if kind.calls_model in compatible)
@@ -73,4 +74,7 @@ def _understood(service: str, system: ChosenSystem, workload: NamedWorkload) -> 
     for function in called if offered else ():
         if function not in offered:
             owner = service if is_service else short_name(system.name)
-            yield workload.path, f"{owner} has no function {function!r}; it has {', '.join(offered)}"
+            message = f"{owner} has no function {function!r}; it has {', '.join(offered)}"
+            if client_path := is_real(system) and getattr(system.settings, "client", None):
+                message += f"; change the workload, or add it to {short_name(client_path)}.functions"
+            yield workload.path, message

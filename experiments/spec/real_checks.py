@@ -1,0 +1,132 @@
+"""Checks of a file with real servers: their clients, and the settings that only emulated nodes follow."""
+
+import inspect
+from collections.abc import Iterator
+from graphlib import CycleError, TopologicalSorter
+
+from splitbrain.actors.real.connection import Connection
+from splitbrain.actors.real.server import RealServer, Server
+from splitbrain.cluster.fabric_table import RAY
+from splitbrain.cluster.user_class import NoSuchClass, load_subclass, short_name
+from splitbrain.experiments.checkers import CHECKERS
+from splitbrain.experiments.checkers.checker import split_check_name
+from splitbrain.experiments.spec.models import ExperimentFile, checks_of
+from splitbrain.experiments.spec.parts import ChosenSystem, systems_of, workloads_of
+from splitbrain.experiments.spec.problem import Finding
+
+MODELLED = ("fsync", "disk_throughput", "cpu", "capacity")  # keys of `cluster` that only emulated nodes follow
+SIGNATURES = {
+    "__init__": ("self", "address", "settings", "timeout_s"),
+    "invoke": ("self", "function", "key", "value"),
+    "role": ("self",),
+    "is_ready": ("self",),
+    "close": ("self",),
+}
+
+
+def is_real(system: ChosenSystem) -> bool:
+    """Whether a system's nodes are real servers."""
+    return issubclass(system.kind, RealServer)
+
+
+def fabric_for(file: ExperimentFile, wanted: str) -> str:
+    """The fabric on which a valid file runs. Real servers run on Ray, whichever fabric is wanted."""
+    return RAY if any(map(is_real, systems_of(file).values())) else wanted
+
+
+def connection_of(system: ChosenSystem) -> type[Connection] | None:
+    """A real system's connection; None if it can't be loaded, which `check_real` or the start of a run reports."""
+    try:
+        return _load_connection(system)
+    except (NoSuchClass, ImportError):
+        return None
+
+
+def _load_connection(system: ChosenSystem) -> type[Connection]:
+    from splitbrain.cluster.processes.container import load_connection  # lazy: few files have real servers
+
+    assert issubclass(system.kind, RealServer)
+    path = system.kind.connection(system.settings)
+    return load_subclass(path, Connection) if system.kind is Server else load_connection(path)
+
+
+def check_real(file: ExperimentFile) -> Iterator[Finding]:
+    """All errors that only a file with real servers can have."""
+    systems = systems_of(file)
+    real = {name: system for name, system in systems.items() if is_real(system)}
+    if not real:
+        return
+    for name, system in systems.items():
+        if name not in real:
+            mixed = f"{short_name(system.name)} is emulated and {next(iter(real))} is real, so they can't communicate"
+            yield system.path[:2], f"{mixed}; use one kind in a run, and variants to compare the two"
+    called = {workload.service or next(iter(systems)) for workload in workloads_of(file)}
+    for name, system in real.items():
+        if system.kind is Server:
+            yield from (((*system.path, "client"), error) for error in _client_errors(system, is_called=name in called))
+    yield from _start_order(real)
+    for workload in workloads_of(file):
+        if workload.settings.retry.attempts > 1:
+            yield (*workload.path, "retry"), "a real server would apply a repeated write twice; leave retry out"
+    if file.record == "inputs":
+        yield ("record",), "real servers can't be replayed from their inputs; use record: events"
+    if file.crash_points:
+        yield ("crash_points",), "only the simulator can crash at each disk write, and these servers are real"
+
+
+def _client_errors(system: ChosenSystem, *, is_called: bool) -> Iterator[str]:
+    """The errors in a user's connection that show without a server."""
+    try:
+        kind = _load_connection(system)
+    except NoSuchClass as error:
+        yield str(error)
+        return
+    functions: object = kind.functions
+    if not (isinstance(functions, tuple | list) and functions and all(isinstance(name, str) for name in functions)):
+        yield f'{kind.__name__}.functions is {functions!r}; make it a tuple of names, such as ("read", "write")'
+    if is_called and kind.invoke is Connection.invoke:
+        yield f"{kind.__name__} has no method invoke(self, function, key, value), which executes an operation"
+    for name, parameters in SIGNATURES.items():
+        if not _accepts(getattr(kind, name), parameters):
+            yield f"{kind.__name__}.{name} must be a blocking method: def {name}({', '.join(parameters)})"
+
+
+def _accepts(method: object, parameters: tuple[str, ...]) -> bool:
+    if not callable(method) or inspect.iscoroutinefunction(method):
+        return False
+    try:
+        inspect.signature(method).bind(*parameters)
+    except TypeError:
+        return False
+    return True
+
+
+def _start_order(real: dict[str, ChosenSystem]) -> Iterator[Finding]:
+    order = TopologicalSorter({name: system.kind.needs_services(system.settings) for name, system in real.items()})
+    try:
+        order.prepare()
+    except CycleError as error:
+        cycle = error.args[1]
+        yield (*real[cycle[0]].path, "after"), f"{' after '.join(reversed(cycle))} can never start; remove one `after`"
+
+
+def checks_left_out(file: ExperimentFile) -> list[str]:
+    """The entries of `check` that read the internal events of emulated nodes, in a valid file of real servers."""
+    systems = systems_of(file).values()
+    if not any(map(is_real, systems)):
+        return []
+    events = tuple(event for system in systems for event in system.kind.events)
+    return [name for name in checks_of(file) if not CHECKERS[split_check_name(name)[0]].is_told(events)]
+
+
+def notes_on_real(file: ExperimentFile) -> Iterator[Finding]:
+    """Warnings for the parts of a valid file that its real servers ignore."""
+    systems = systems_of(file)
+    if not any(map(is_real, systems.values())):
+        return
+    ignored = "real servers ignore this, and use this machine's disk and CPU"
+    yield from ((("cluster", key), ignored) for key in MODELLED if key in file.cluster.model_fields_set)
+    yield from ((("services", name, "cpu"), ignored) for name, service in (file.services or {}).items() if service.cpu)
+    for name in checks_left_out(file):
+        path = "check", list(checks_of(file)).index(name)
+        yield path, f"{name} reads the internal events of emulated nodes, so runs of real servers leave it out"
