@@ -47,6 +47,7 @@ SERVICE_ERROR_KINDS: dict[str, ErrorMeaning] = {
 }
 """The prefixes of errors that a service defines, as in `refused: sold out`. They prevent clashes with `ERRORS`."""
 
+LOST = "leadership-lost"
 OVERLOADED = "busy: overloaded"
 RATE_LIMITED = "busy: too-many-requests"
 SHED = (OVERLOADED, RATE_LIMITED, "busy: too-late", "busy: no-connection", "busy: breaker-open")

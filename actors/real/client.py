@@ -6,10 +6,13 @@ from splitbrain.actors.client import Client
 from splitbrain.actors.message import Message, NodeId
 from splitbrain.actors.real.container import Answered, ContainerActor, Invocation, Redirected
 from splitbrain.actors.request import Redirect, Reply, Request
+from splitbrain.actors.services.transactions.client import TransactionClient, TransactionWorkload
 from splitbrain.actors.settings import SECOND
 
+TRANSACTIONAL = ("begin", "step", "commit", "abort", "txn")
 
-class RealClient(ContainerActor, Client):
+
+class RealClient(ContainerActor, TransactionClient):
     """The usual pool of client processes, whose requests are executed by a `Connection` in its container."""
 
     def start(self) -> None:
@@ -21,8 +24,10 @@ class RealClient(ContainerActor, Client):
 
     def _send_request(self, target: NodeId, request: Message) -> None:
         assert isinstance(request, Request)
-        slot, timeout_s = self.places[request.command.process], self.settings.workload.timeout_ns / SECOND
-        self.container.invoke(Invocation(slot, target, request.command, timeout_s))
+        command, workload = request.command, self.settings.workload
+        slot, timeout_s = self.places[command.process], workload.timeout_ns / SECOND
+        is_transactional = isinstance(workload, TransactionWorkload) and command.function in TRANSACTIONAL
+        self.container.invoke(Invocation(slot, target, command, timeout_s, is_transactional))
 
     def on_answered(self, answer: Answered) -> None:
         self.on_reply(answer.server, Reply(answer.process, answer.serial, answer.error, answer.value))

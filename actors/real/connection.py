@@ -41,6 +41,25 @@ class Connection:
         """Execute one operation, and return what it read: None, a number, a string, or a list of these."""
         raise NotImplementedError
 
+    def begin(self, level: str | None) -> None:
+        """Begin a transaction, at the workload's `level` if it has one. List "txn" in `functions` to offer them."""
+        raise NotImplementedError
+
+    def step(self, function: str, key: Any, value: Any) -> Any:
+        """Execute a step of the open transaction, such as `r`, `w` or `append`, and return what it read.
+
+        After any exception the transaction has failed. After `Refused`, `abort` is called, and the workload retries.
+        """
+        raise NotImplementedError
+
+    def commit(self) -> None:
+        """Commit the open transaction. After an exception other than `Refused`, its outcome is unknown."""
+        raise NotImplementedError
+
+    def abort(self) -> None:
+        """Roll back the open transaction, if there is one."""
+        raise NotImplementedError
+
     def role(self) -> tuple[Role, int] | None:
         """The server's role and term, as the server itself sees them; None if the system has no leader.
 

@@ -29,6 +29,7 @@ class Invocation(NamedTuple):
     server: NodeId
     command: Command
     timeout_s: float
+    is_transactional: bool = False  # whether the command is a request of `TransactionClient`
 
 
 class Answered(NamedTuple):

@@ -17,6 +17,7 @@ from typing import Any, ClassVar
 
 import msgspec
 
+from splitbrain.actors.errors import LOST as LOST
 from splitbrain.actors.fault_model import Bound
 from splitbrain.actors.history import CallEnded
 from splitbrain.actors.inner_node import InnerNode
@@ -32,8 +33,6 @@ from splitbrain.actors.service_caller import Asked
 from splitbrain.actors.settings import Int64
 from splitbrain.actors.state.log import Entry
 from splitbrain.actors.state.machine import Answer, StateMachine
-
-LOST = "leadership-lost"
 
 
 class GroupSettings(RaftSettings, frozen=True):

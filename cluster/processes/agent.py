@@ -21,6 +21,7 @@ from splitbrain.actors.real.connection import CompareFailed, Connection, NotHere
 from splitbrain.actors.real.container import Answered, Invocation, Probed, Ready, Redirected
 from splitbrain.actors.workload import MAX_CLIENTS
 from splitbrain.cluster.processes.channel import Channel
+from splitbrain.cluster.processes.transactions import CONTINUATIONS, LOST, OpenTransactions, execute
 from splitbrain.cluster.user_payload import unpack
 
 PROBE_TIMEOUT_S = 1.0
@@ -41,6 +42,7 @@ class Agent:
         self._spec = spec
         self._channel = channel
         self._idle: dict[tuple[int, NodeId], Connection] = {}  # by slot and server
+        self._transactions = OpenTransactions()
         self._logged: set[type] = set()
 
     def probe(self, server: NodeId) -> None:
@@ -60,22 +62,56 @@ class Agent:
 
     def invoke(self, invocation: Invocation) -> None:
         """Execute an operation, and report its outcome."""
-        slot, server, command, timeout_s = invocation
+        slot, server, command, timeout_s, is_transactional = invocation
+        if is_transactional and command.function in CONTINUATIONS:
+            self._continue_transaction(invocation)
+            return
         identity = server, command.process, command.serial
+        number = self._transactions.begin(slot) if is_transactional and command.function == "begin" else None
         connection = self._idle.pop((slot, server), None)
         try:
             connection = connection or self._connect(server, timeout_s)
-            error, value = _outcome(connection, command.function, command.key, command.value)
+            error, value = _outcome(connection, invocation)
         except Exception as failure:
             self._discard(connection, failure)
             if connection is None or isinstance(failure, NotHere):
                 self._channel.send(Redirected(*identity, _named_server(failure)))
-            elif not isinstance(failure, TimeoutError):  # the client's own deadline ends it
-                self._channel.send(Answered(*identity, f"failed: {type(failure).__name__}", None))
+            else:
+                self._report_unknown(invocation, failure)
             return
-        if self._idle.setdefault((slot, server), connection) is not connection:
-            self._discard(connection, None)
+        self._keep(connection, invocation, None if number is None or error else str(number))
+        self._channel.send(Answered(*identity, error, value if number is None else number))
+
+    def _continue_transaction(self, invocation: Invocation) -> None:
+        """Execute a step, commit or abort. It is never redirected, since only one connection has the transaction."""
+        command, is_last = invocation.command, invocation.command.function != "step"
+        identity = invocation.server, command.process, command.serial
+        connection = self._transactions.take(invocation.slot, command.key, is_last=is_last)
+        if connection is None:
+            self._channel.send(Answered(*identity, LOST, None))
+            return
+        try:
+            error, value = _outcome(connection, invocation)
+        except Exception as failure:
+            self._discard(connection, failure)
+            self._report_unknown(invocation, failure)
+            return
+        self._keep(connection, invocation, None if is_last or error else command.key)
         self._channel.send(Answered(*identity, error, value))
+
+    def _keep(self, connection: Connection, invocation: Invocation, transaction: str | None) -> None:
+        """Keep a connection for its open transaction, or else for any operation. Close it if it is not needed."""
+        if transaction is not None:
+            is_kept = self._transactions.put_back(invocation.slot, transaction, connection)
+        else:
+            is_kept = self._idle.setdefault((invocation.slot, invocation.server), connection) is connection
+        if not is_kept:
+            self._discard(connection, None)
+
+    def _report_unknown(self, invocation: Invocation, failure: Exception) -> None:
+        if not isinstance(failure, TimeoutError):  # the client's own deadline ends it
+            command, error = invocation.command, f"failed: {type(failure).__name__}"
+            self._channel.send(Answered(invocation.server, command.process, command.serial, error, None))
 
     def _connect(self, server: NodeId, timeout_s: float) -> Connection:
         return self._spec.kind(address_of(server), self._spec.settings, timeout_s)
@@ -90,10 +126,10 @@ class Agent:
                 connection.close()
 
 
-def _outcome(connection: Connection, function: str, key: str, value: Value) -> tuple[str | None, Value]:
+def _outcome(connection: Connection, invocation: Invocation) -> tuple[str | None, Value]:
     """The error and the value of an operation whose outcome is known. Raises any other exception of the connection."""
     try:
-        return None, _as_value(connection.invoke(function, key, value))
+        return None, _as_value(execute(connection, invocation.command, is_transactional=invocation.is_transactional))
     except CompareFailed as error:
         return "compare-failed", _as_value(error.found)
     except Refused as error:

@@ -9,6 +9,7 @@ WORKLOADS: LazyTable[type[Workload]] = LazyTable(
     __name__,
     {
         "append": "append:Append",
+        "bank": "bank:Bank",
         "calls": "calls:Calls",
         "carts": "carts:Carts",
         "changes": "changes:Changes",

@@ -13,12 +13,12 @@ import msgspec
 
 from splitbrain.actors.caller import NOBODY, Slot
 from splitbrain.actors.client import Client
+from splitbrain.actors.errors import LOST as LOST
 from splitbrain.actors.errors import outcome_of
 from splitbrain.actors.events.transactions import TriedAgain
 from splitbrain.actors.history import Invoke
 from splitbrain.actors.message import NodeId, Value
 from splitbrain.actors.request import Command, Redirect, Reply, Request
-from splitbrain.actors.services.replicated import LOST
 from splitbrain.actors.services.transactions.levels import Level
 from splitbrain.actors.services.transactions.micro_operations import Step as Step
 from splitbrain.actors.services.transactions.micro_operations import recorded as recorded
@@ -213,7 +213,8 @@ class TransactionClient(Client):
         server = slot.target if slot.to == NOBODY else slot.to
         if attempt.transaction and server != NOBODY:
             slot.serial += 1
-            self.node.send(server, Request(Command(slot.process, slot.serial, "abort", str(attempt.transaction), None)))
+            abort = Command(slot.process, slot.serial, "abort", str(attempt.transaction), None)
+            self._send_request(server, Request(abort))
 
     def go_on(self, number: int) -> None:
         """Start a slot's next operation. The retry of an aborted transaction comes first, after a pause."""

@@ -1,0 +1,60 @@
+"""Real PostgreSQL: one server, or a primary with streaming standbys.
+
+The first server is the primary, and the next one, its successor, takes over if it falls silent. All others then clone
+the new primary. `cluster/processes/postgres_supervisor.py` has the rule. Nothing fences a primary that is cut off: it
+answers reads, and asynchronous writes, until it hears of its successor.
+"""
+
+import shlex
+import sys
+from collections.abc import Mapping
+from pathlib import Path
+from typing import Literal
+
+from splitbrain.actors.real.container import Commands
+from splitbrain.actors.real.server import RealServer, RealSettings
+from splitbrain.actors.settings import MS, SECOND, DurationNs
+
+SUPERVISOR = Path(__file__).parents[2] / "cluster" / "processes" / "postgres_supervisor.py"
+MIN_FAILOVER_AFTER_NS = 300 * MS  # three heartbeats of the supervisor
+
+
+class PostgresSettings(RealSettings, frozen=True, kw_only=True):
+    """How PostgreSQL replicates and fails over, and how its clients use it."""
+
+    replication: Literal["asynchronous", "synchronous"] = "asynchronous"  # synchronous: commits wait for the successor
+    failover: bool = True  # whether the primary's successor takes over
+    failover_after_ns: DurationNs = 2 * SECOND  # how long the primary must have been silent
+    level: Literal["read-committed", "repeatable-read", "serializable"] = "serializable"  # unless the workload has one
+    reads: Literal["primary", "any"] = "primary"  # the servers that answer reads; standbys lag behind
+    config: tuple[str, ...] = ()  # more lines for postgresql.conf, such as deadlock_timeout = 50ms
+
+    def problems(self) -> list[tuple[str, str]]:
+        problems = super().problems()
+        if self.failover_after_ns < MIN_FAILOVER_AFTER_NS:
+            problems.append(("failover_after_ns", "it must be 300ms at least, which is three heartbeats"))
+        return problems
+
+
+class Postgres(RealServer):
+    """A PostgreSQL server: the primary or a standby."""
+
+    settings_type = PostgresSettings
+    leader_names = ("primary",)
+
+    @classmethod
+    def commands(cls, settings: PostgresSettings, servers: Mapping[str, str]) -> Commands:
+        arguments = [sys.executable, "-I", str(SUPERVISOR), *(f"--config={line}" for line in settings.config)]
+        if settings.replication == "synchronous":
+            arguments.append("--synchronous")
+        if settings.failover:
+            arguments.append(f"--failover-after-ms={settings.failover_after_ns // MS}")
+        return Commands("", (f"exec {shlex.join(arguments)} $NAME $SERVERS",))
+
+    @classmethod
+    def connection(cls, settings: PostgresSettings) -> str:
+        return "splitbrain.cluster.processes.clients.postgres:PostgresConnection"
+
+    @classmethod
+    def version_command(cls, settings: PostgresSettings) -> str:
+        return "postgres --version"

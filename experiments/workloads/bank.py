@@ -1,0 +1,54 @@
+"""Transactions that move money between accounts, and transactions that read all accounts. The total never changes.
+
+A transfer reads two balances and writes both, so it needs snapshot isolation. A store begins empty, so the first
+transaction that finds an account missing opens it.
+"""
+
+import random
+from collections.abc import Callable
+from typing import Annotated, Any, ClassVar
+
+from splitbrain.actors.message import Value
+from splitbrain.actors.services.transactions.client import Step, TransactionWorkload
+from splitbrain.actors.settings import Most, Share
+
+_MAX_ACCOUNTS = 1_000
+
+
+class Bank(TransactionWorkload, frozen=True):
+    """Transfers between accounts, and reads of all of them, each in one transaction."""
+
+    model: ClassVar = "bank"
+
+    accounts: Annotated[int, Most(_MAX_ACCOUNTS)] = 4
+    balance: int = 100  # of each account at first
+    largest: int = 20  # the largest amount of a transfer; none overdraws its account
+    reads: Share = 0.5  # the share of the transactions that read all accounts
+
+    def plan(self, draws: random.Random) -> Value:
+        """Draw (accounts, amount): all accounts and 0 for a read, or the source and the target of a transfer."""
+        names = tuple(f"a{number + 1}" for number in range(self.accounts))
+        if draws.random() < self.reads:
+            return names, 0
+        return tuple(draws.sample(names, 2)), draws.randint(1, self.largest)
+
+    def steps(self, plan: Any, done: tuple[Step, ...], unique: Callable[[], int]) -> tuple[Step, ...]:
+        names, amount = plan
+        if not done:
+            return tuple(("r", name, None) for name in names)
+        if len(done) > len(names):
+            return ()
+        found = {name: balance for _, name, balance in done}
+        balances = {name: self.balance if balance is None else balance for name, balance in found.items()}
+        if amount <= balances[names[0]]:
+            balances[names[0]] -= amount
+            balances[names[1]] += amount
+        # All transactions write in the same order, so they never deadlock.
+        return tuple(("w", name, balances[name]) for name in sorted(names) if balances[name] != found[name])
+
+    def problems(self) -> list[tuple[str, str]]:
+        problems = super().problems()
+        if not 2 <= self.accounts <= _MAX_ACCOUNTS:
+            problems.append(("accounts", f"there are from 2 to {_MAX_ACCOUNTS:,} accounts"))
+        amounts = {"balance": self.balance, "largest": self.largest}
+        return problems + [(field, "it must be 1 at least") for field, amount in amounts.items() if amount < 1]
