@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Literal
 
 from splitbrain.actors.real.container import Commands
+from splitbrain.actors.real.requirements import Program
 from splitbrain.actors.real.server import RealServer, RealSettings
 from splitbrain.actors.settings import MS, SECOND, DurationNs
 
@@ -41,6 +42,7 @@ class Postgres(RealServer):
 
     settings_type = PostgresSettings
     leader_names = ("primary",)
+    libraries = ("psycopg",)
 
     @classmethod
     def commands(cls, settings: PostgresSettings, servers: Mapping[str, str]) -> Commands:
@@ -50,6 +52,12 @@ class Postgres(RealServer):
         if settings.failover:
             arguments.append(f"--failover-after-ms={settings.failover_after_ns // MS}")
         return Commands("", (f"exec {shlex.join(arguments)} $NAME $SERVERS",))
+
+    @classmethod
+    def programs(cls, settings: PostgresSettings) -> tuple[Program, ...]:
+        """`initdb` stands for all its programs, which are in one folder."""
+        remedy = "install PostgreSQL, on Debian and Ubuntu with `apt install postgresql`"
+        return (Program(("initdb",), remedy, "/usr/lib/postgresql/*/bin", ("pg_config", "--bindir")),)
 
     @classmethod
     def connection(cls, settings: PostgresSettings) -> str:

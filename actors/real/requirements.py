@@ -12,6 +12,7 @@ class Program(NamedTuple):
     names: tuple[str, ...]  # any one of them is enough, such as ("redis-server", "valkey-server")
     remedy: str  # how to install it
     folders: str = ""  # a glob of folders outside the PATH; the highest version that has it is added to the PATH
+    folder_command: tuple[str, ...] = ()  # a command that prints one more such folder
 
 
 def program_of(command: str) -> str | None:

@@ -51,9 +51,17 @@ def search_path(kind: type[RealServer], settings: RealSettings) -> str:
     path = settings.environment().get("PATH") or os.environ.get("PATH", os.defpath)
     for program in kind.programs(settings):
         if program.folders and not _is_on(path, program):
-            folders = [folder for folder in glob.glob(program.folders) if _is_on(folder, program)]
+            candidates = [*glob.glob(program.folders), *_printed_by(program.folder_command, path)]
+            folders = [folder for folder in candidates if _is_on(folder, program)]
             path = os.pathsep.join([path, *sorted(folders, key=_version)[-1:]])
     return path
+
+
+def _printed_by(command: tuple[str, ...], path: str) -> list[str]:
+    """The lines that a command prints; none if it is not installed."""
+    if not command or not shutil.which(command[0], path=path):
+        return []
+    return subprocess.run(command, env={"PATH": path}, capture_output=True, text=True, check=False).stdout.splitlines()
 
 
 def _is_on(path: str, program: Program) -> bool:

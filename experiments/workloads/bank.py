@@ -20,7 +20,7 @@ class Bank(TransactionWorkload, frozen=True):
 
     model: ClassVar = "bank"
 
-    accounts: Annotated[int, Most(_MAX_ACCOUNTS)] = 4
+    accounts: Annotated[int, Most(_MAX_ACCOUNTS)] = 4  # how many accounts there are; fewer give more conflicts
     balance: int = 100  # of each account at first
     largest: int = 20  # the largest amount of a transfer; none overdraws its account
     reads: Share = 0.5  # the share of the transactions that read all accounts

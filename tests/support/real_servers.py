@@ -3,6 +3,7 @@
 Where it is missing they are skipped, and say so; with SPLITBRAIN_REQUIRE=servers, as in CI, they fail.
 """
 
+import glob
 import os
 import shutil
 import subprocess
@@ -22,7 +23,8 @@ def has_namespaces():
 
 def needs(*programs):
     """A mark for a test that starts containers, and in them these programs."""
-    missing = [program for program in programs if not shutil.which(program)]
+    path = os.pathsep.join([os.environ["PATH"], *glob.glob("/usr/lib/postgresql/*/bin")])
+    missing = [program for program in programs if not shutil.which(program, path=path)]
     missing += [] if has_namespaces() else ["user namespaces"]
     is_required = "servers" in os.environ.get("SPLITBRAIN_REQUIRE", "")
     return pytest.mark.skipif(bool(missing) and not is_required, reason=f"no {' and no '.join(missing)}")

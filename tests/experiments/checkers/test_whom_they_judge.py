@@ -14,6 +14,7 @@ SYSTEMS = {
     "register": "raft",
     "siblings": "dynamo",
     "words": "dynamo",
+    "bank": "transactions",
     "list-append": "transactions",
     "rw-register": "transactions",
     "predicate": "transactions",
