@@ -33,6 +33,7 @@ class Connection:
     """
 
     functions: ClassVar[tuple[str, ...]] = ("read", "write")  # the functions of workloads that `invoke` implements
+    levels: ClassVar[tuple[str, ...]] = ()  # the isolation levels that `begin` accepts; (): any
 
     def __init__(self, address: str, settings: Any, timeout_s: float) -> None:
         """Connect to the server at an IP address. `settings` are the system's; `timeout_s` is the workload's."""

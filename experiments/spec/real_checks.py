@@ -6,18 +6,24 @@ from graphlib import CycleError, TopologicalSorter
 
 from splitbrain.actors.real.connection import Connection
 from splitbrain.actors.real.server import RealServer, Server
+from splitbrain.actors.services.transactions.client import TransactionWorkload
 from splitbrain.cluster.fabric_table import RAY
 from splitbrain.cluster.user_class import NoSuchClass, load_subclass, short_name
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.checkers.checker import split_check_name
 from splitbrain.experiments.spec.models import ExperimentFile, checks_of
-from splitbrain.experiments.spec.parts import ChosenSystem, systems_of, workloads_of
+from splitbrain.experiments.spec.parts import ChosenSystem, NamedWorkload, systems_of, workloads_of
 from splitbrain.experiments.spec.problem import Finding
 
 MODELLED = ("fsync", "disk_throughput", "cpu", "capacity")  # keys of `cluster` that only emulated nodes follow
+TRANSACTION_METHODS = ("begin", "step", "commit", "abort")
 SIGNATURES = {
     "__init__": ("self", "address", "settings", "timeout_s"),
     "invoke": ("self", "function", "key", "value"),
+    "begin": ("self", "level"),
+    "step": ("self", "function", "key", "value"),
+    "commit": ("self",),
+    "abort": ("self",),
     "role": ("self",),
     "is_ready": ("self",),
     "close": ("self",),
@@ -68,6 +74,8 @@ def check_real(file: ExperimentFile) -> Iterator[Finding]:
     for workload in workloads_of(file):
         if workload.settings.retry.attempts > 1:
             yield (*workload.path, "retry"), "a real server would apply a repeated write twice; leave retry out"
+        if (system := real.get(workload.service or next(iter(systems)))) is not None:
+            yield from _transaction_errors(system, workload)
     if file.record == "inputs":
         yield ("record",), "real servers can't be replayed from their inputs; use record: events"
     if file.crash_points:
@@ -84,11 +92,30 @@ def _client_errors(system: ChosenSystem, *, is_called: bool) -> Iterator[str]:
     functions: object = kind.functions
     if not (isinstance(functions, tuple | list) and functions and all(isinstance(name, str) for name in functions)):
         yield f'{kind.__name__}.functions is {functions!r}; make it a tuple of names, such as ("read", "write")'
-    if is_called and kind.invoke is Connection.invoke:
+    if is_called and kind.invoke is Connection.invoke and functions not in (("txn",), ["txn"]):
         yield f"{kind.__name__} has no method invoke(self, function, key, value), which executes an operation"
     for name, parameters in SIGNATURES.items():
         if not _accepts(getattr(kind, name), parameters):
             yield f"{kind.__name__}.{name} must be a blocking method: def {name}({', '.join(parameters)})"
+
+
+def _transaction_errors(system: ChosenSystem, workload: NamedWorkload) -> Iterator[Finding]:
+    """The errors of a workload of transactions, with a connection that lists `txn`."""
+    kind, settings = connection_of(system), workload.settings
+    if kind is None or "txn" not in settings.functions or not _lists_transactions(kind):
+        return
+    if not isinstance(settings, TransactionWorkload):
+        if system.kind is not Server:
+            yield workload.path, f"{system.name} runs transactions on keys, such as those of list-append and bank"
+        return
+    if missing := [name for name in TRANSACTION_METHODS if getattr(kind, name) is getattr(Connection, name)]:
+        yield workload.path, f"{kind.__name__} lists txn among its functions, so it needs {', '.join(missing)} too"
+    if kind.levels and settings.level not in (None, *kind.levels):
+        yield (*workload.path, "level"), f"{system.name} has no such level; it has {', '.join(kind.levels)}"
+
+
+def _lists_transactions(kind: type[Connection]) -> bool:
+    return isinstance(kind.functions, tuple | list) and "txn" in kind.functions
 
 
 def _accepts(method: object, parameters: tuple[str, ...]) -> bool:

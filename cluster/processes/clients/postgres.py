@@ -46,6 +46,7 @@ class PostgresConnection(Connection):
     """Single operations run at PostgreSQL's default level, each as one statement."""
 
     functions = ("read", "write", "cas", "append", "add", "txn")
+    levels = tuple(LEVELS)
 
     def __init__(self, address: str, settings: PostgresSettings, timeout_s: float) -> None:
         self._settings = settings
