@@ -68,7 +68,19 @@ class Exited(NamedTuple):
     status: int  # negative for a signal
 
 
-Report: TypeAlias = Answered | Redirected | Probed | Ready | Exited
+class ProbeFailed(NamedTuple):
+    """The probe of a server that is not ready yet has raised another error than before."""
+
+    error: str
+
+
+class Mistake(NamedTuple):
+    """The container's connection has a bug, which ends the run."""
+
+    error: str  # with its file and line
+
+
+Report: TypeAlias = ProbeFailed | Answered | Redirected | Probed | Ready | Exited
 
 
 class Container(Protocol):

@@ -1,8 +1,9 @@
 """Any real server program, started by shell commands in a container of its own on each node.
 
 Commands run under `sh -e` in the node's folder, with $NAME, $ADDRESS, $FIRST (the address of the service's first
-server) and $SERVERS (the names of all of them). Each node has its own address, so default ports work. A container is no
-security boundary: it sees the user's files.
+server), $SERVERS (the names of all of them), $SERVERS_DB (those of a service `db`), $CLIENT_DIR (the folder of the
+client's file) and $PYTHON. Each node has its own address, so default ports work. A container is no security boundary:
+it sees the user's files.
 """
 
 import re
@@ -29,10 +30,15 @@ class ProcessExited(Event, frozen=True):
     status: int  # negative for a signal
 
 
+class Answering(Event, frozen=True):
+    """The emitting server has answered a probe, for the first time since its start."""
+
+
 class RealSettings(Settings, frozen=True, kw_only=True):
     """The settings of every real system."""
 
     variables: tuple[str, ...] = ()  # more environment variables for its commands, as NAME=value
+    after: tuple[str, ...] = ()  # the services that must be ready before its servers start for the first time
     probe_every_ns: DurationNs = 20 * MS  # how often each server's role is polled
     ready_within_ns: DurationNs = 60 * SECOND  # how long the servers may take to become ready before the run
     mtu: int = 1500  # the largest IP packet, in bytes
@@ -59,13 +65,14 @@ class RealServer(ContainerActor):
     settings_type: ClassVar[type[Settings]] = RealSettings
     client_type = RealClient
     supported_faults: ClassVar[tuple[str, ...]] = faults.SUPPORTED
-    events: ClassVar[tuple[type[Event], ...]] = (RoleChanged, ProcessExited)
+    events: ClassVar[tuple[type[Event], ...]] = (RoleChanged, Answering, ProcessExited)
     libraries: ClassVar[tuple[str, ...]] = ()  # the modules of the extra `servers` that its connection imports
 
     def __init__(self, node: Node, settings: Any) -> None:
         super().__init__(node, settings)
         self.settings = settings
         self.term = 0
+        self._has_answered = False
 
     @classmethod
     def commands(cls, settings: Any, servers: Mapping[str, str]) -> Commands:
@@ -92,6 +99,9 @@ class RealServer(ContainerActor):
         return None if fault in cls.supported_faults else faults.REASONS.get(fault, faults.OTHER_REASON)
 
     def on_probed(self, probed: Probed) -> None:
+        if not self._has_answered:
+            self._has_answered = True
+            self.node.emit(Answering())
         if probed.role is not None:
             role, self.term = probed.role
             self.node.emit(RoleChanged(role, self.term))

@@ -12,15 +12,14 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from typing import Any, NamedTuple
 
-import msgspec
-
 from splitbrain.actors.flow import Refused
 from splitbrain.actors.message import NodeId, Value
 from splitbrain.actors.real.addresses import address_of, node_at
 from splitbrain.actors.real.connection import CompareFailed, Connection, NotHere
-from splitbrain.actors.real.container import Answered, Invocation, Probed, Ready, Redirected
+from splitbrain.actors.real.container import Answered, Invocation, Mistake, Probed, ProbeFailed, Ready, Redirected
 from splitbrain.actors.workload import MAX_CLIENTS
 from splitbrain.cluster.processes.channel import Channel
+from splitbrain.cluster.processes.mistakes import as_readiness, as_role, as_value, described, mistake_in
 from splitbrain.cluster.processes.transactions import CONTINUATIONS, LOST, OpenTransactions, execute
 from splitbrain.cluster.user_payload import unpack
 
@@ -47,16 +46,19 @@ class Agent:
 
     def probe(self, server: NodeId) -> None:
         """Report the server's role whenever it changes, and report once that it is ready. Never returns."""
-        connection, last, is_ready = None, None, False
+        connection, last, last_error, is_ready = None, None, None, False
         while True:
             try:
                 connection = connection or self._connect(server, PROBE_TIMEOUT_S)
-                if (probed := Probed(connection.role())) != last:
+                if (probed := Probed(as_role(connection.role()))) != last:
                     self._channel.send(last := probed)
-                if not is_ready and (is_ready := connection.is_ready()):
+                if not is_ready and (is_ready := as_readiness(connection.is_ready())):
                     self._channel.send(Ready())
             except Exception as error:
-                self._discard(connection, error)
+                if not is_ready and (text := described(self._spec.kind, error)) != last_error:
+                    self._channel.send(ProbeFailed(last_error := text))
+                is_starting = last is None and isinstance(error, OSError)  # not worth a traceback in the server's log
+                self._discard(connection, None if is_starting else error)
                 connection = None
             time.sleep(self._spec.settings.probe_every_ns / 1e9)
 
@@ -117,10 +119,12 @@ class Agent:
         return self._spec.kind(address_of(server), self._spec.settings, timeout_s)
 
     def _discard(self, connection: Connection | None, error: Exception | None) -> None:
-        """Close a connection. The first error of each type is logged, since it may be a mistake in the client."""
+        """Close a connection. An error that is clearly a mistake ends the run; the first of each type is logged."""
         if error is not None and not isinstance(error, NotHere) and type(error) not in self._logged:
             self._logged.add(type(error))
             traceback.print_exception(error, chain=False)
+        if error is not None and (mistake := mistake_in(self._spec.kind, error)) is not None:
+            self._channel.send(Mistake(mistake))
         if connection is not None:
             with suppress(Exception):
                 connection.close()
@@ -129,17 +133,11 @@ class Agent:
 def _outcome(connection: Connection, invocation: Invocation) -> tuple[str | None, Value]:
     """The error and the value of an operation whose outcome is known. Raises any other exception of the connection."""
     try:
-        return None, _as_value(execute(connection, invocation.command, is_transactional=invocation.is_transactional))
+        return None, as_value(execute(connection, invocation.command, is_transactional=invocation.is_transactional))
     except CompareFailed as error:
-        return "compare-failed", _as_value(error.found)
+        return "compare-failed", as_value(error.found)
     except Refused as error:
         return error.answer, None
-
-
-def _as_value(result: Any) -> Value:
-    """A result with tuples in place of lists. Raises ValidationError if a history can't hold it."""
-    value: Value = msgspec.convert(result, Value)  # type: ignore[arg-type]
-    return value
 
 
 def _named_server(error: Exception) -> NodeId | None:

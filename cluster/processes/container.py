@@ -12,7 +12,7 @@ from pathlib import Path
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.real.addresses import node_at
 from splitbrain.actors.real.connection import Connection
-from splitbrain.actors.real.container import Exited, Invocation, Report
+from splitbrain.actors.real.container import Exited, Invocation, Mistake, Report
 from splitbrain.cluster.failures import FabricError
 from splitbrain.cluster.processes import init
 from splitbrain.cluster.processes.channel import Channel
@@ -85,6 +85,9 @@ class LinuxContainer:
             reports = [*self._agent.receive(wait=False), *(Exited(*end) for end in self._init.receive(wait=False))]
         except EOFError:
             raise FabricError(f"the container of {self.name} has ended: {self.last_output()}") from None
+        for report in reports:
+            if isinstance(report, Mistake):
+                raise FabricError(f"the client has a mistake: {report.error}")
         if self._init.descriptors:
             self.device = self._init.descriptors.pop()
         return reports

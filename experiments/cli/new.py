@@ -9,6 +9,7 @@ from rich.console import Console
 
 from splitbrain.cluster.whole_files import draft_of_output
 from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.cli import new_server
 from splitbrain.experiments.cli.output import Answer, answering
 from splitbrain.experiments.exporters.files import writing
 from splitbrain.experiments.near_words import did_you_mean
@@ -132,13 +133,25 @@ def _copy_of(experiment: str, name: str) -> str:
     return re.sub(r"^name: .*$", f"name: {_yaml_string(name)}", text, count=1, flags=re.MULTILINE)
 
 
+def _filled(path: Path, *, services: bool, server: bool) -> dict[Path, str]:
+    """The text of each file to write: the experiment, then the code that it names, then a real server."""
+    code = path.with_name(f"{path.stem}_client.py") if server else path.with_suffix(".py")
+    program = path.with_name(f"{path.stem}_server.py")
+    templates = {path: SERVICES, code: CODE} if services else {path: TEMPLATE}
+    if server:
+        templates = {path: new_server.EXPERIMENT, code: new_server.CLIENT, program: new_server.SERVER}
+    values = {"name": _yaml_string(path.stem), "file": path, "code": code.name, "server": program.name}
+    return {file: template.format(**values) for file, template in templates.items()}
+
+
 @click.command
 @click.argument("name")
 @click.option("--from", "source", metavar="EXPERIMENT", help="Copy this built-in experiment, with its comments.")
 @click.option("--services", is_flag=True, help="Several services that call one another, with one in Python.")
+@click.option("--server", is_flag=True, help="A real server in Python, and its client. Replace it with any program.")
 @click.option("--force", is_flag=True, help="Replace existing files.")
 @answering
-def new(name: str, services: bool, force: bool, source: str | None = None) -> Answer:
+def new(name: str, services: bool, force: bool, source: str | None = None, server: bool = False) -> Answer:
     """Write an experiment file NAME.yaml, commented and ready to run.
 
     \b
@@ -149,26 +162,22 @@ def new(name: str, services: bool, force: bool, source: str | None = None) -> An
     path = Path(name if name.endswith((".yaml", ".yml")) else f"{name}.yaml")
     if not re.fullmatch(r"[A-Za-z0-9][A-Za-z0-9._-]{0,79}", path.stem):
         raise BadRequest(f"{path.stem!r} is not a name for an experiment; use letters, digits, dots and dashes")
-    code = path.with_suffix(".py")
-    if source is None:
-        templates = {path: SERVICES, code: CODE} if services else {path: TEMPLATE}
-        values = {"name": _yaml_string(path.stem), "file": path, "code": code.name}
-        texts = {file: template.format(**values) for file, template in templates.items()}
-    elif services:
-        raise BadRequest("--from and --services each choose what to write; leave one of them out")
-    else:
-        texts = {path: _copy_of(source, path.stem)}
+    given = {"--from": source is not None, "--services": services, "--server": server}
+    if len(chosen := [option for option, is_given in given.items() if is_given]) > 1:
+        raise BadRequest(f"{chosen[0]} and {chosen[1]} each choose what to write; leave one of them out")
+    texts = _filled(path, services=services, server=server) if source is None else {path: _copy_of(source, path.stem)}
     for file in texts:
         if file.exists() and not force:
             raise BadRequest(f"{file} is there already; choose another name, or replace it with --force")
-    with ExitStack() as drafts:  # no file is renamed until both are written
+    with ExitStack() as drafts:  # no file is renamed until all are written
         for file, text in texts.items():
             drafts.enter_context(writing(file))
             draft = drafts.enter_context(draft_of_output(file))
             draft.write_text(text, "utf-8")
 
     def view(out: Console) -> None:
-        written = f"{path} is written" if len(texts) == 1 else f"{path} and {code} are written"
+        *others, last = map(str, texts)
+        written = f"{', '.join(others)} and {last} are written" if others else f"{last} is written"
         out.print(f"{written}; run it: splitbrain run {path}", soft_wrap=True)
 
-    return Answer({"file": str(path)} | ({"code": str(code)} if services else {}), view)
+    return Answer(dict(zip(("file", "code", "server"), map(str, texts), strict=False)), view)

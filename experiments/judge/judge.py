@@ -9,9 +9,11 @@ import msgspec
 
 from splitbrain.experiments import expect
 from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.judge.real_clients import clients_verdict
 from splitbrain.experiments.judge.schedule import schedule_verdict
 from splitbrain.experiments.metrics import measure_with_reasons, trusted
 from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan.real_servers import has_real_servers
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.recording.final_phase import ordinary_operations
 from splitbrain.experiments.recording.services import by_service
@@ -19,6 +21,8 @@ from splitbrain.experiments.store.summary import Expected, GroupExpected, Summar
 
 SCHEDULE = "schedule"
 """The name of an extra verdict, added when the schedule could not be carried out."""
+CLIENTS = "clients"
+"""The name of an extra verdict, added when the clients of real servers learned no outcome."""
 
 
 class Judged(msgspec.Struct, frozen=True, kw_only=True):
@@ -63,6 +67,8 @@ def judge_run(
     verdicts = {name: known[name] if name in known else computed[name] for name in names}
     if (unmet := schedule_verdict(recording)) is not None:
         verdicts[SCHEDULE] = unmet
+    if has_real_servers(plan) and (unanswered := clients_verdict(recording)) is not None:
+        verdicts[CLIENTS] = unanswered
     with_metrics = with_metrics or any(expect.parse(line).references for line in plan.expect)
     measured, no_value = measure_with_reasons(recording, views) if with_metrics else ({}, {})
     trusted_metrics = trusted(measured, too_small=too_small)
@@ -141,9 +147,14 @@ def judge_group(runs: Sequence[tuple[Plan, Summary]]) -> tuple[GroupExpected, ..
 
 def group_runs(runs: Sequence[tuple[Plan, Summary]]) -> list[expect.GroupRun]:
     """What expectations see of the runs of a group."""
+    # Where each variant has one fabric, such as an emulated and a real one, their runs are paired across fabrics.
+    by_fabric = len({(plan.variant, plan.fabric) for plan, _ in runs}) > len({plan.variant for plan, _ in runs})
     return [
         expect.GroupRun(
-            plan.variant, _pairing(plan), trusted(summary.metrics, too_small=summary.too_small), summary.verdicts
+            plan.variant,
+            _pairing(plan, by_fabric=by_fabric),
+            trusted(summary.metrics, too_small=summary.too_small),
+            summary.verdicts,
         )
         for plan, summary in runs
     ]
@@ -155,5 +166,6 @@ def variants_of(text: str) -> set[str | None]:
     return {*line.variants, *(reference.variant for reference in line.references if reference.variant)}
 
 
-def _pairing(plan: Plan) -> tuple[Any, ...]:
-    return plan.seed, plan.fabric, tuple(sorted((path, str(value)) for path, value in plan.matrix.items()))
+def _pairing(plan: Plan, *, by_fabric: bool) -> tuple[Any, ...]:
+    fabric = plan.fabric if by_fabric else None
+    return plan.seed, fabric, tuple(sorted((path, str(value)) for path, value in plan.matrix.items()))

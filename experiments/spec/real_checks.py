@@ -5,12 +5,13 @@ from collections.abc import Iterator
 from graphlib import CycleError, TopologicalSorter
 
 from splitbrain.actors.real.connection import Connection
-from splitbrain.actors.real.server import RealServer, Server
+from splitbrain.actors.real.server import RealServer, RealSettings, Server
 from splitbrain.actors.services.transactions.client import TransactionWorkload
 from splitbrain.cluster.fabric_table import RAY
 from splitbrain.cluster.user_class import NoSuchClass, load_subclass, short_name
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.checkers.checker import split_check_name
+from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.spec.models import ExperimentFile, checks_of
 from splitbrain.experiments.spec.parts import ChosenSystem, NamedWorkload, systems_of, workloads_of
 from splitbrain.experiments.spec.problem import Finding
@@ -129,21 +130,25 @@ def _accepts(method: object, parameters: tuple[str, ...]) -> bool:
 
 
 def _start_order(real: dict[str, ChosenSystem]) -> Iterator[Finding]:
-    order = TopologicalSorter({name: system.kind.needs_services(system.settings) for name, system in real.items()})
+    after = {name: one.settings.after for name, one in real.items() if isinstance(one.settings, RealSettings)}
+    for name, others in after.items():
+        for other in (other for other in others if other not in real):
+            yield (*real[name].path, "after"), f"there is no real service {other!r}; {did_you_mean(other, real)}"
     try:
-        order.prepare()
+        TopologicalSorter(after).prepare()
     except CycleError as error:
         cycle = error.args[1]
         yield (*real[cycle[0]].path, "after"), f"{' after '.join(reversed(cycle))} can never start; remove one `after`"
 
 
 def checks_left_out(file: ExperimentFile) -> list[str]:
-    """The entries of `check` that read the internal events of emulated nodes, in a valid file of real servers."""
+    """The entries of `check` that read the internal state of emulated nodes, in a valid file of real servers."""
     systems = systems_of(file).values()
     if not any(map(is_real, systems)):
         return []
-    events = tuple(event for system in systems for event in system.kind.events)
-    return [name for name in checks_of(file) if not CHECKERS[split_check_name(name)[0]].is_told(events)]
+    events = {event for system in systems for event in system.kind.events}
+    checkers = {name: CHECKERS[split_check_name(name)[0]] for name in checks_of(file)}
+    return [name for name, one in checkers.items() if one.name == "invariants" or not events.issuperset(one.events)]
 
 
 def notes_on_real(file: ExperimentFile) -> Iterator[Finding]:
@@ -156,4 +161,4 @@ def notes_on_real(file: ExperimentFile) -> Iterator[Finding]:
     yield from ((("services", name, "cpu"), ignored) for name, service in (file.services or {}).items() if service.cpu)
     for name in checks_left_out(file):
         path = "check", list(checks_of(file)).index(name)
-        yield path, f"{name} reads the internal events of emulated nodes, so runs of real servers leave it out"
+        yield path, f"{name} reads the internal state of emulated nodes, so runs of real servers leave it out"

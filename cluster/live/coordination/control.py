@@ -3,6 +3,7 @@
 from collections.abc import Callable
 
 from splitbrain.actors.message import Event, Message, NodeId
+from splitbrain.actors.real.server import Answering, ProcessExited, RealSettings
 from splitbrain.cluster.control import Control, LinkRule
 from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.journal import NodeStopped
@@ -10,6 +11,8 @@ from splitbrain.cluster.live.coordination.fleet import Fleet
 from splitbrain.cluster.live.coordination.host_slot import HostSlot
 from splitbrain.cluster.models.disk import Damage
 from splitbrain.cluster.models.node_impairments import NodeImpairments
+
+START_EVENTS = (Answering, ProcessExited)  # either ends the start of a real server
 
 
 class LiveControl(Control):
@@ -23,6 +26,12 @@ class LiveControl(Control):
         self._publish = publish
         self._clock = clock
         self._starting: set[NodeId] = set()  # starting, and not up yet
+        self._ready_within_ns = {
+            node: spec.settings.ready_within_ns
+            for node, spec in enumerate(setup.actors)
+            if isinstance(spec.settings, RealSettings)
+        }
+        self._answer_due_ns: dict[NodeId, int] = {}  # restarted real servers that have not answered a probe yet
 
     @property
     def now_ns(self) -> int:
@@ -32,10 +41,19 @@ class LiveControl(Control):
         self._fleet.send_to_all("apply_rules", rules)
 
     def stop_nodes(self, nodes: tuple[NodeId, ...]) -> None:
+        for node in nodes:
+            self._answer_due_ns.pop(node, None)
         self._fleet.in_lanes(nodes, self._stop, wait=True)
 
     def is_starting(self, node: NodeId) -> bool:
-        return node in self._starting and not self._fleet.is_out_of_reach(self._fleet.slot_of[node])
+        due_ns = self._answer_due_ns.get(node)
+        is_awaited = node in self._starting or (due_ns is not None and self.now_ns < due_ns)
+        return is_awaited and not self._fleet.is_out_of_reach(self._fleet.slot_of[node])
+
+    def observe(self, node: NodeId, event: Event) -> None:
+        """Note that a real server has started, if the event is one of `START_EVENTS`."""
+        if isinstance(event, START_EVENTS):
+            self._answer_due_ns.pop(node, None)
 
     def await_start(self) -> None:
         """Mark all nodes as starting until their hosts report them up: on a busy machine some hosts are late."""
@@ -45,6 +63,8 @@ class LiveControl(Control):
 
     def start_nodes(self, nodes: tuple[NodeId, ...]) -> None:
         self._starting.update(nodes)
+        for node in self._ready_within_ns.keys() & nodes:
+            self._answer_due_ns[node] = self.now_ns + self._ready_within_ns[node]
         self._fleet.in_lanes(nodes, self._start, wait=False)
 
     def pause_nodes(self, nodes: tuple[NodeId, ...]) -> None:

@@ -18,7 +18,7 @@ from splitbrain.cluster.engine.progress_counter import COUNTED, ProgressCounter
 from splitbrain.cluster.fabric import Progress, Setup, with_director_data
 from splitbrain.cluster.journal import NOBODY, Journal, Traffic
 from splitbrain.cluster.journal_reader import event_union
-from splitbrain.cluster.live.coordination.control import LiveControl
+from splitbrain.cluster.live.coordination.control import START_EVENTS, LiveControl
 from splitbrain.cluster.live.coordination.fleet import CALL_TIMEOUT_S, Fleet
 from splitbrain.cluster.live.coordination.losses import Losses
 from splitbrain.cluster.live.coordination.placement import survey
@@ -71,7 +71,7 @@ class RunCoordinator:
             keys=keys,
             home=home,
             observer=self._inbox.address,
-            watched=None if watches is None else frozenset((*COUNTED, *watches)),
+            watched=None if watches is None else frozenset((*COUNTED, *START_EVENTS, *watches)),
             stops_nodes=director.stops_nodes,
         )
         self._hosts = list(self._fleet.slots.values())
@@ -230,6 +230,7 @@ class RunCoordinator:
     def _observe_event(self, time_ns: int, node: NodeId, event: Event) -> None:
         with self._lock:
             self._tally.observe(time_ns, node, event)
+            self._control.observe(node, event)
             self._director.observe(node, event, time_ns)
 
     def _now_ns(self) -> int:

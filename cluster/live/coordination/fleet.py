@@ -37,6 +37,7 @@ from splitbrain.cluster.live.offset import Offset, offset_of
 from splitbrain.cluster.live.payload import Payload, pack
 from splitbrain.cluster.live.socket import Keys
 from splitbrain.cluster.live.startup.cluster_start import last_line
+from splitbrain.cluster.processes.start_order import stages_of
 
 START_TIMEOUT_S = 60.0
 CALL_TIMEOUT_S = 20.0
@@ -92,11 +93,12 @@ class Fleet:
 
     def boot(self) -> str | None:
         """Wait until all real servers are ready. Returns the reason as soon as one has failed. Raises RayError."""
-        pending = [slot.actor.boot.remote() for slot in self.slots.values()]
-        while pending:
-            (answer,), pending = ray.wait(pending)
-            if (failure := ray.get(answer)) is not None:
-                return str(failure)
+        for stage in stages_of(self._setup):
+            pending = [slot.actor.boot.remote(stage) for slot in self.slots.values()]
+            while pending:
+                (answer,), pending = ray.wait(pending)
+                if (failure := ray.get(answer)) is not None:
+                    return str(failure)
         return None
 
     def begin(self, after_ns: int) -> int:

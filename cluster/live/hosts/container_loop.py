@@ -14,15 +14,15 @@ from typing import Any
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.node import Stored
 from splitbrain.actors.real.addresses import NETMASK, address_of
-from splitbrain.actors.real.container import Commands, ContainerActor, Exited, Packet, Probed, Ready
+from splitbrain.actors.real.container import Commands, ContainerActor, Exited, Packet, Probed, ProbeFailed, Ready
 from splitbrain.actors.real.server import RealServer, RealSettings
 from splitbrain.cluster.failures import FabricError
 from splitbrain.cluster.live.hosts.host_loop import HostLoop
 from splitbrain.cluster.live.payload import pack
 from splitbrain.cluster.processes.agent import AgentSpec
 from splitbrain.cluster.processes.container import LinuxContainer, load_connection
+from splitbrain.cluster.processes.environment import variables_of
 from splitbrain.cluster.processes.init import ContainerSpec
-from splitbrain.cluster.processes.preflight import search_path
 
 BOOT_POLL_S = 0.002  # how soon the relay of the boot notices that the run begins
 
@@ -35,6 +35,7 @@ class ContainerLoop(HostLoop):
         self._containers: dict[NodeId, LinuxContainer] = {}
         self._unready: set[NodeId] = set()
         self._boot_roles: dict[NodeId, Probed] = {}  # the latest of each server before the run
+        self._probe_errors: dict[NodeId, str] = {}  # likewise
         self._boot_over = threading.Event()  # all containers are ready, or one has failed
         self._boot_failure: str | None = None
         self._relay: threading.Thread | None = None
@@ -42,17 +43,23 @@ class ContainerLoop(HostLoop):
 
     # before the run
 
-    def boot(self) -> str | None:
-        """Start all containers, and wait until they are ready. Returns the reason if one is not."""
-        self._containers = {node: self._new_container(node) for node in self.starts}
-        self._unready = set(self._containers)
-        self._relay = threading.Thread(target=self._relay_without_delay, name="boot", daemon=True)
-        self._relay.start()
-        timeout_s = max(self._system_of(node)[1].ready_within_ns for node in self.starts) / 1e9
+    def boot(self, stage: tuple[NodeId, ...]) -> str | None:
+        """Start this host's containers among these, and wait until they are ready. Returns the reason if one is not."""
+        nodes = [node for node in stage if node in self.starts]
+        self._boot_over.clear()
+        if not nodes or self._boot_failure is not None:
+            return self._boot_failure
+        self._unready = set(nodes)
+        self._containers = self._containers | {node: self._new_container(node) for node in nodes}  # the relay reads it
+        if self._relay is None:
+            self._relay = threading.Thread(target=self._relay_without_delay, name="boot", daemon=True)
+            self._relay.start()
+        timeout_s = max(self._system_of(node)[1].ready_within_ns for node in nodes) / 1e9
         if self._boot_over.wait(timeout_s):
             return self._boot_failure
-        late = self._containers[min(self._unready)]
-        return f"{late.name} was not ready within {timeout_s:g} s: {late.last_output()}"
+        late, error = self._containers[min(self._unready)], self._probe_errors.get(min(self._unready))
+        probe = f"its probe raised {error}; " if error else ""
+        return f"{late.name} was not ready within {timeout_s:g} s: {probe}{late.last_output()}"
 
     def _relay_without_delay(self) -> None:
         try:
@@ -67,7 +74,7 @@ class ContainerLoop(HostLoop):
                 for envelope in packets:
                     if (receiver := self._containers.get(envelope[2])) is not None:
                         receiver.put_packet(envelope[3].data)
-                    else:
+                    elif envelope[2] not in self.starts:
                         self._send(self._host_of[envelope[2]], [envelope])
         except FabricError as error:
             self._boot_failure = str(error)
@@ -80,6 +87,8 @@ class ContainerLoop(HostLoop):
                 raise FabricError(f"{exited}: {container.last_output()}")
             if isinstance(report, Probed):
                 self._boot_roles[node] = report
+            elif isinstance(report, ProbeFailed):
+                self._probe_errors[node] = report.error
             elif isinstance(report, Ready):
                 self._unready.discard(node)
                 if not self._unready:
@@ -107,8 +116,7 @@ class ContainerLoop(HostLoop):
         name, is_server = topology.name(node), node in topology.servers
         peers = {topology.name(peer): address_of(peer) for peer in topology.peers(node)}
         commands = kind.commands(settings, peers) if is_server else Commands("", ())
-        variables = {"NAME": name, "ADDRESS": address_of(node), "FIRST": next(iter(peers.values()))}
-        variables |= {"SERVERS": " ".join(peers)} | settings.environment() | {"PATH": search_path(kind, settings)}
+        variables = variables_of(node, topology, kind, settings)
         spec = ContainerSpec(
             name=name,
             address=address_of(node),

@@ -130,9 +130,9 @@ class Host:
         freeze_heap()
         self._loop.await_connections(CATCH_UP_S)
 
-    def boot(self) -> str | None:
+    def boot(self, stage: tuple[NodeId, ...]) -> str | None:
         """Start the programs of real servers, and wait until they are ready. Returns the reason if they are not."""
-        return self._loop.boot()
+        return self._loop.boot(stage)
 
     def _compute_delays(self) -> None:
         """Precompute the delays to all regions, or the first messages would wait milliseconds for them."""
