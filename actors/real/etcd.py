@@ -1,40 +1,91 @@
-"""Real etcd, from the PATH."""
+"""Real etcd, from the PATH. `transfer`, `add_node`, `remove_node` and `replace_node` are calls of its own API.
 
+A server that is not a member runs no etcd. Once the cluster lists it, it starts one with an empty data folder.
+"""
+
+import shlex
 from collections.abc import Mapping
 from typing import Literal
 
 from splitbrain.actors.real.container import Commands
+from splitbrain.actors.real.etcd_operator import EtcdOperator
 from splitbrain.actors.real.requirements import Program
-from splitbrain.actors.real.server import RealServer, RealSettings
+from splitbrain.actors.real.server import RealSettings
 from splitbrain.actors.settings import MS, SECOND, DurationNs
+
+CLIENT_PORT, PEER_PORT = 2379, 2380
+MEMBER_FOLDER = "member"  # exists while the server is a member, with its data and the file of its cluster's flags
+FLAGS_FILE = "flags"
+LONGEST_ELECTION_TIMEOUT_NS = 50 * SECOND
+
+# A removed member exits with status 0. A new one fails if it can't fetch the member list, and then tries again.
+SCRIPT = """\
+while true; do
+  until [ -e {member} ]; do sleep 0.1; done
+  etcd --name $NAME --data-dir {member}/data $(cat {member}/{flags}) {arguments} || {{
+    status=$?
+    grep -q state=existing {member}/{flags} && [ ! -e {member}/data/member/wal ] || exit $status
+  }}
+  rm -rf removed; mv {member} removed; rm -rf removed
+done"""
 
 
 class EtcdSettings(RealSettings, frozen=True, kw_only=True):
-    """The timers of etcd, and how its clients read."""
+    """The timers and first members of etcd, and how its clients read."""
 
     election_timeout_ns: DurationNs = SECOND  # etcd draws from this up to twice this, in whole heartbeats
     heartbeat_ns: DurationNs = 100 * MS  # how often the leader sends heartbeats
     reads: Literal["linearizable", "serializable"] = "linearizable"  # serializable: from any member's own state
     pre_vote: bool = True  # the default since etcd 3.5
+    voters: int | None = None  # the number of members at the start: the first servers; None: all
+    flags: tuple[str, ...] = ()  # more arguments for etcd, one in each item, such as --snapshot-count=100
+
+    def problems(self) -> list[tuple[str, str]]:
+        problems = super().problems()
+        for field in ("election_timeout_ns", "heartbeat_ns"):
+            if getattr(self, field) < MS or getattr(self, field) % MS:
+                problems.append((field, "etcd counts it in whole milliseconds; write 1ms or more"))
+        if self.election_timeout_ns < 5 * self.heartbeat_ns:
+            remedy = f"write {5 * self.heartbeat_ns // MS}ms or more, or shorten the heartbeat"
+            problems.append(("election_timeout_ns", f"etcd needs at least 5 heartbeats in it; {remedy}"))
+        if self.election_timeout_ns > LONGEST_ELECTION_TIMEOUT_NS:
+            problems.append(("election_timeout_ns", "etcd allows 50s at most"))
+        if self.voters is not None and self.voters < 1:
+            problems.append(("voters", "it must be at least 1"))
+        for flag in self.flags:
+            if flag.startswith("-") and " " in flag.partition("=")[0]:
+                problems.append(("flags", f"{flag!r} would be one argument; write --name=value"))
+        return problems
+
+    def misfits(self, servers: int) -> list[tuple[str, str]]:
+        misfits = super().misfits(servers)
+        if self.voters is not None and self.voters > servers:
+            misfits.append(("voters", f"{self.voters} voters, and there are {servers} servers"))
+        return misfits
 
 
-class Etcd(RealServer):
-    """A member of an etcd cluster."""
+class Etcd(EtcdOperator):
+    """A member of an etcd cluster, or a server that may become one."""
 
     settings_type = EtcdSettings
     any_server = True  # otherwise clients stay with the first member that answered, however far away it is
 
     @classmethod
     def commands(cls, settings: EtcdSettings, servers: Mapping[str, str]) -> Commands:
-        members = ",".join(f"{name}=http://{address}:2380" for name, address in servers.items())
-        start = (
-            f"exec etcd --name $NAME --data-dir etcd --initial-cluster {members} "
-            "--listen-peer-urls http://$ADDRESS:2380 --initial-advertise-peer-urls http://$ADDRESS:2380 "
-            "--listen-client-urls http://$ADDRESS:2379 --advertise-client-urls http://$ADDRESS:2379 "
+        voters = dict(list(servers.items())[: settings.voters])
+        client_url, own_url = f"http://$ADDRESS:{CLIENT_PORT}", peer_url("$ADDRESS")
+        arguments = (
+            f"--listen-peer-urls {own_url} --initial-advertise-peer-urls {own_url} "
+            f"--listen-client-urls {client_url} --advertise-client-urls {client_url} "
             f"--election-timeout {settings.election_timeout_ns // MS} "
-            f"--heartbeat-interval {settings.heartbeat_ns // MS} --pre-vote={settings.pre_vote}"
+            f"--heartbeat-interval {settings.heartbeat_ns // MS} --pre-vote={str(settings.pre_vote).lower()} "
+            f"{shlex.join(settings.flags)}"
         )
-        return Commands("", (start,))
+        script = SCRIPT.format(member=MEMBER_FOLDER, flags=FLAGS_FILE, arguments=arguments)
+        flags = cluster_flags({name: peer_url(address) for name, address in voters.items()}, "new")
+        enroll = f"mkdir {MEMBER_FOLDER}; echo {flags} > {MEMBER_FOLDER}/{FLAGS_FILE}"
+        setup = f"printf '%s\\n' {shlex.quote(script)} > etcd.sh\ncase $NAME in {'|'.join(voters)}) {enroll};; esac"
+        return Commands(setup, ("exec sh -e etcd.sh",))
 
     @classmethod
     def programs(cls, settings: EtcdSettings) -> tuple[Program, ...]:
@@ -45,5 +96,20 @@ class Etcd(RealServer):
         return "splitbrain.cluster.processes.clients.etcd:EtcdConnection"
 
     @classmethod
+    def local_connection(cls, settings: EtcdSettings) -> str:
+        return "splitbrain.cluster.processes.clients.etcd_member:EtcdMember"
+
+    @classmethod
     def version_command(cls, settings: EtcdSettings) -> str:
         return "etcd --version"
+
+
+def peer_url(address: str) -> str:
+    """The URL by which the other members know a server."""
+    return f"http://{address}:{PEER_PORT}"
+
+
+def cluster_flags(members: Mapping[str, str], state: Literal["new", "existing"]) -> str:
+    """The flags with which a member first starts. `members` has the peer URL of each, by name."""
+    listed = ",".join(f"{name}={url}" for name, url in members.items())
+    return f"--initial-cluster={listed} --initial-cluster-state={state}"

@@ -90,6 +90,11 @@ class RealServer(ContainerActor):
         raise NotImplementedError
 
     @classmethod
+    def local_connection(cls, settings: Any) -> str:
+        """The `Connection` class inside a server's own container, which probes it. By default that of its clients."""
+        return cls.connection(settings)
+
+    @classmethod
     def version_command(cls, settings: Any) -> str:
         """A command that prints the program's version; "" if there is none. Each server runs it before the run."""
         return ""

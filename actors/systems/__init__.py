@@ -44,6 +44,7 @@ SYSTEMS: LazyTable[type[Actor]] = LazyTable(
         "postgres": "real.postgres:Postgres",
         "queue": "services.queue:Queue",
         "raft": "protocols.raft.raft:Raft",
+        "redis": "real.redis:Redis",
         "registers": "services.registers:Registers",
         "relational": "services.relational:Relational",
         "resolver": "services.regions.resolver:Resolver",

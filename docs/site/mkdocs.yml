@@ -81,6 +81,7 @@ nav:
       - systems/active-active.md
       - systems/clocks.md
       - systems/overload.md
+      - systems/real-servers.md
   - Reference:
       - reference/glossary.md
       - reference/commands.md

@@ -23,6 +23,7 @@ WORKLOADS: LazyTable[type[Workload]] = LazyTable(
         "register": "register:Register",
         "report": "flash_sale:Report",
         "rw-register": "transactions:ReadWriteRegister",
+        "set": "sets:Sets",
         "shop": "shop:Shop",
         "siblings": "siblings:Siblings",
         "transfers": "transfers:Transfers",

@@ -12,7 +12,7 @@ from splitbrain.experiments.spec.catalogue import CATALOG
 
 ROOT = Path(__file__).parents[2]
 PROGRAM = ROOT / "tests/support/plans/catalogue_digests.py"
-FILES = sorted(CATALOG.glob("*.yaml"))
+FILES = [path for path in sorted(CATALOG.glob("*.yaml")) if not path.stem.startswith("real-")]
 QUICK = [path for path in FILES if path.stem in ("leader-election", "raft-broken-quorum")]
 
 

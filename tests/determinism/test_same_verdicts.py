@@ -26,7 +26,7 @@ from splitbrain.experiments.store import load_recording
 CATALOG = sorted((ROOT / "experiments" / "catalog").glob("*.yaml"))
 swarm = cache(swarm_of)
 HUNTS = [path for path in CATALOG if path.stem.startswith("hunt-")]
-OTHERS = [path for path in CATALOG if path not in HUNTS]
+OTHERS = [path for path in CATALOG if path not in HUNTS and not path.stem.startswith("real-")]
 
 NEVER = '''
 from splitbrain.actors.service import Service

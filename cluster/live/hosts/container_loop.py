@@ -129,7 +129,8 @@ class ContainerLoop(HostLoop):
             run=commands.run,
             environment={key: value for key, value in os.environ.items() if not key.startswith("RAY_")} | variables,
         )
-        agent = AgentSpec(load_connection(kind.connection(settings)), settings, node if is_server else None)
+        connection = kind.local_connection(settings) if is_server else kind.connection(settings)
+        agent = AgentSpec(load_connection(connection), settings, node if is_server else None)
         return LinuxContainer(spec, pack(agent), log=self.folder / "logs" / f"{name}.log", nodes=len(topology.regions))
 
     def start(self, node_id: NodeId, image: Stored | None = None, incarnation: int | None = None) -> None:

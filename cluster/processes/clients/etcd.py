@@ -1,70 +1,94 @@
 """A client of etcd's JSON gateway."""
 
 import json
+import select
 from base64 import b64decode, b64encode
 from http.client import HTTPConnection
 from typing import Any
+from uuid import uuid4
 
-from splitbrain.actors.election import Role
-from splitbrain.actors.real.connection import CompareFailed, Connection
-from splitbrain.actors.real.etcd import EtcdSettings
+from splitbrain.actors.real.connection import CompareFailed, Connection, NotHere
+from splitbrain.actors.real.etcd import CLIENT_PORT, EtcdSettings
 
-ROLES: dict[str, Role] = {"StateLeader": "leader", "StateCandidate": "candidate"}
+
+class EtcdError(OSError):
+    """An error in etcd's answer. Even after "leader changed" or "request timed out" the request may take effect."""
+
+
+class Gateway(HTTPConnection):
+    """The JSON gateway of one member. It connects when it is first used."""
+
+    def __init__(self, address: str, timeout_s: float) -> None:
+        super().__init__(address, CLIENT_PORT, timeout=timeout_s)
+
+    def post(self, path: str, **body: Any) -> Any:
+        """Call a method of the API. Raises EtcdError, or another error of the connection."""
+        self.request("POST", f"/v3/{path}", json.dumps(body).encode())
+        response = self.getresponse()
+        answer = json.load(response)
+        if response.status != 200:
+            raise EtcdError(answer.get("message", answer))
+        return answer
+
+    def is_closed_by_server(self) -> bool:
+        """Whether the server has closed or reset this idle connection."""
+        if self.sock is None:
+            return False
+        poll = select.poll()
+        poll.register(self.sock, select.POLLIN)
+        return bool(poll.poll(0))
 
 
 class EtcdConnection(Connection):
-    """Stores each register under its key, as JSON."""
+    """Stores a register under `"key"`, and each element of a set or list under its own `"key"/ID`. Values are JSON."""
 
-    functions = ("read", "write", "cas")
+    functions = ("read", "write", "cas", "add", "append")
 
     def __init__(self, address: str, settings: EtcdSettings, timeout_s: float) -> None:
         self._is_serializable = settings.reads == "serializable"
-        self._http = HTTPConnection(address, 2379, timeout=timeout_s)
-        self._http.connect()
+        self._gateway = Gateway(address, timeout_s)
+        self._gateway.connect()
 
     def invoke(self, function: str, key: str, value: Any) -> Any:
-        key = _encoded(key)
+        if self._gateway.is_closed_by_server():
+            raise NotHere
+        key, text = json.dumps(key), json.dumps(value)
         if function == "read":
-            return _value_in(self._post("kv/range", key=key, serializable=self._is_serializable))
-        if function == "write":
-            self._post("kv/put", key=key, value=_encoded(value))
-            return None
-        old, new = value
-        test = {"target": "VERSION", "version": 0} if old is None else {"target": "VALUE", "value": _encoded(old)}
-        put, get = {"request_put": {"key": key, "value": _encoded(new)}}, {"request_range": {"key": key}}
-        answer = self._post("kv/txn", compare=[{"key": key, **test}], success=[put], failure=[get])
-        if not answer.get("succeeded"):
-            raise CompareFailed(_value_in(answer["responses"][0]["response_range"]))
-        return new
-
-    def role(self) -> tuple[Role, int]:
-        status = self._raft_status()
-        return ROLES.get(status["raftState"], "follower"), status["term"]
-
-    def is_ready(self) -> bool:
-        self._post("kv/range", key=_encoded("ready"))
-        return True
+            return self._read(key)
+        if function == "cas":
+            return self._compare_and_set(key, *value)
+        suffix = "" if function == "write" else f"/{text}" if function == "add" else f"/{uuid4().hex}"
+        self._gateway.post("kv/put", key=_encoded(key + suffix), value=_encoded(text))
+        return value
 
     def close(self) -> None:
-        self._http.close()
+        self._gateway.close()
 
-    def _raft_status(self) -> Any:
-        """`maintenance/status` won't do: it can show a new leader with the old term, as if a term had two."""
-        self._http.request("GET", "/debug/vars")
-        return json.load(self._http.getresponse())["raft.status"]
+    def _read(self, key: str) -> Any:
+        """A register's value, or the elements in the order of their creation."""
+        keys = {"key": _encoded(key), "range_end": _encoded(f"{key}0")}  # "0" follows "/"
+        found = self._gateway.post("kv/range", **keys, serializable=self._is_serializable).get("kvs")
+        if not found or found[0]["key"] == keys["key"]:
+            return _first_value(found)
+        return [_value(pair) for pair in sorted(found, key=lambda pair: int(pair["create_revision"]))]
 
-    def _post(self, path: str, **body: Any) -> Any:
-        self._http.request("POST", f"/v3/{path}", json.dumps(body).encode())
-        response = self._http.getresponse()
-        answer = json.load(response)
-        if response.status != 200:
-            raise OSError(answer)  # even "leader changed" and "request timed out" may take effect
-        return answer
+    def _compare_and_set(self, key: str, old: Any, new: Any) -> Any:
+        key, expected = _encoded(key), _encoded(json.dumps(old))
+        test = {"target": "VERSION", "version": 0} if old is None else {"target": "VALUE", "value": expected}
+        put, get = {"request_put": {"key": key, "value": _encoded(json.dumps(new))}}, {"request_range": {"key": key}}
+        answer = self._gateway.post("kv/txn", compare=[{"key": key, **test}], success=[put], failure=[get])
+        if not answer.get("succeeded"):
+            raise CompareFailed(_first_value(answer["responses"][0]["response_range"].get("kvs")))
+        return new
 
 
-def _encoded(value: Any) -> str:
-    return b64encode(json.dumps(value).encode()).decode()
+def _encoded(text: str) -> str:
+    return b64encode(text.encode()).decode()
 
 
-def _value_in(answer: Any) -> Any:
-    return json.loads(b64decode(answer["kvs"][0]["value"])) if "kvs" in answer else None
+def _value(pair: Any) -> Any:
+    return json.loads(b64decode(pair["value"]))
+
+
+def _first_value(pairs: Any) -> Any:
+    return _value(pairs[0]) if pairs else None

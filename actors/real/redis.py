@@ -1,0 +1,130 @@
+"""Real Redis or Valkey, from the PATH: a primary and its replicas, with a Sentinel beside each.
+
+The first server starts as the primary. A server counts as the leader while it is a primary and its own Sentinel says
+so, and its term is that Sentinel's configuration epoch. Replication is asynchronous, so a failover can lose
+acknowledged writes.
+"""
+
+import shlex
+from collections.abc import Iterable, Mapping
+from hashlib import sha1
+from typing import Literal
+
+from splitbrain.actors.real.container import Commands
+from splitbrain.actors.real.requirements import Program
+from splitbrain.actors.real.server import RealServer, RealSettings
+from splitbrain.actors.settings import MS, SECOND, DurationNs
+
+PORT, SENTINEL_PORT = 6379, 26379
+GROUP = "main"  # the name under which the Sentinels monitor the primary
+
+
+class RedisSettings(RealSettings, frozen=True, kw_only=True):
+    """The configuration of Redis and Sentinel, and how clients write and read."""
+
+    program: Literal["redis", "valkey"] = "redis"  # runs redis-server or valkey-server
+    down_after_ns: DurationNs = SECOND  # how long a Sentinel waits for a silent server; Sentinel's own default is 30s
+    failover_timeout_ns: DurationNs = 2 * SECOND  # a failed failover is retried after twice this; its default is 180s
+    quorum: int | None = None  # the Sentinels that must agree that the primary is down; None: a majority
+    appendonly: bool = True  # whether writes go to the append-only file
+    appendfsync: Literal["always", "everysec", "no"] = "everysec"  # when that file is synced
+    min_replicas_to_write: int = 0  # a primary with fewer good replicas refuses writes
+    min_replicas_max_lag_ns: DurationNs = 10 * SECOND  # a replica is good if it has answered within this time
+    wait: int = 0  # the replicas that must confirm each write, by WAIT; with fewer its outcome is unknown
+    reads: Literal["primary", "any"] = "primary"  # any: replicas answer too, if the workload has read_at: near
+    config: tuple[str, ...] = ()  # more lines for redis.conf
+    sentinel_config: tuple[str, ...] = ()  # more lines for sentinel.conf, where the primary is called main
+
+    def problems(self) -> list[tuple[str, str]]:
+        problems = super().problems()
+        for field in ("down_after_ns", "failover_timeout_ns"):
+            if getattr(self, field) < MS:
+                problems.append((field, "it must be at least 1ms"))
+        if self.min_replicas_max_lag_ns < SECOND or self.min_replicas_max_lag_ns % SECOND:
+            problems.append(("min_replicas_max_lag_ns", "Redis counts it in whole seconds; write 1s or more"))
+        if self.quorum is not None and self.quorum < 1:
+            problems.append(("quorum", "it must be at least 1"))
+        for field in ("min_replicas_to_write", "wait"):
+            if getattr(self, field) < 0:
+                problems.append((field, "it can't be below 0"))
+        return problems
+
+    def misfits(self, servers: int) -> list[tuple[str, str]]:
+        misfits = super().misfits(servers)
+        for field in ("min_replicas_to_write", "wait"):
+            if getattr(self, field) >= servers:
+                misfits.append((field, f"no write can succeed; with {servers} servers it can be {servers - 1} at most"))
+        if self.quorum is not None and self.quorum > servers:
+            misfits.append(("quorum", f"no failover can begin; with {servers} servers it can be {servers} at most"))
+        return misfits
+
+
+class Redis(RealServer):
+    """A Redis server and its Sentinel."""
+
+    settings_type = RedisSettings
+    leader_names = ("primary",)
+    libraries = ("redis",)
+
+    @classmethod
+    def commands(cls, settings: RedisSettings, servers: Mapping[str, str]) -> Commands:
+        """Both programs rewrite their files, so a restarted server has its last role."""
+        addresses = list(servers.values())
+        setup = (
+            'echo "bind $ADDRESS" | tee sentinel.conf > redis.conf',
+            f'[ $ADDRESS = $FIRST ] || echo "replicaof $FIRST {PORT}" >> redis.conf',
+            _appending(_server_config(settings), "redis.conf"),
+            "case $ADDRESS in",
+            *(
+                f"{own}) {_appending(_sentinel_config(settings, addresses, own), 'sentinel.conf')};;"
+                for own in addresses
+            ),
+            "esac",
+        )
+        start = f"exec {settings.program}-server"
+        return Commands("\n".join(setup), (f"{start} ./redis.conf", f"{start} ./sentinel.conf --sentinel"))
+
+    @classmethod
+    def programs(cls, settings: RedisSettings) -> tuple[Program, ...]:
+        name = f"{settings.program}-server"
+        return (Program((name,), f"install it, on Debian and Ubuntu with `apt install {name}`"),)
+
+    @classmethod
+    def connection(cls, settings: RedisSettings) -> str:
+        return "splitbrain.cluster.processes.clients.redis:RedisConnection"
+
+    @classmethod
+    def version_command(cls, settings: RedisSettings) -> str:
+        return f"{settings.program}-server --version"
+
+
+def _server_config(settings: RedisSettings) -> Iterable[str]:
+    return (
+        "protected-mode no",
+        "repl-diskless-sync-delay 0",  # by default each full synchronization waits 5 s for more replicas
+        f"appendonly {'yes' if settings.appendonly else 'no'}",
+        f"appendfsync {settings.appendfsync}",
+        f"min-replicas-to-write {settings.min_replicas_to_write}",
+        f"min-replicas-max-lag {settings.min_replicas_max_lag_ns // SECOND}",
+        *settings.config,
+    )
+
+
+def _sentinel_config(settings: RedisSettings, addresses: list[str], own: str) -> Iterable[str]:
+    """The file of the Sentinel at `own`. It lists all peers, because discovering them would take up to 10 s."""
+    ids = {address: sha1(address.encode(), usedforsecurity=False).hexdigest() for address in addresses}
+    return (
+        "protected-mode no",
+        f"sentinel myid {ids.pop(own)}",
+        f"sentinel monitor {GROUP} {addresses[0]} {PORT} {settings.quorum or len(addresses) // 2 + 1}",
+        f"sentinel down-after-milliseconds {GROUP} {settings.down_after_ns // MS}",
+        f"sentinel failover-timeout {GROUP} {settings.failover_timeout_ns // MS}",
+        *(f"sentinel known-replica {GROUP} {address} {PORT}" for address in addresses[1:]),
+        *(f"sentinel known-sentinel {GROUP} {address} {SENTINEL_PORT} {ids[address]}" for address in ids),
+        *settings.sentinel_config,
+    )
+
+
+def _appending(lines: Iterable[str], file: str) -> str:
+    """A command that appends these lines to a file, without expanding anything in them."""
+    return f"printf '%s\\n' {shlex.join(lines)} >> {file}"

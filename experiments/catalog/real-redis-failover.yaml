@@ -1,0 +1,20 @@
+# Needs redis-server on the PATH. The cut separates the servers only: clients still reach the old primary.
+name: real-redis-failover
+description: Real Redis with Sentinel. A primary that is cut off goes on acknowledging writes, which the failover loses.
+  With WAIT it acknowledges none of them.
+cluster: {nodes: 3}
+system: {redis: {down_after: 1s, failover_timeout: 1s}}
+workload:
+  set: {clients: 6, rate: 30/s, timeout: 1s}
+duration: 13s
+chaos:
+  - {at: 2s, partition: {isolate: leader}, for: 10s}
+final: {wait: 4s}
+check: [set, election-safety]
+variants:
+  asynchronous: {}
+  wait: {system: {redis: {down_after: 1s, failover_timeout: 1s, wait: 2}}}
+expect:
+  - "elections >= 2"
+  - "asynchronous: set is invalid"
+  - "wait: set is valid"

@@ -1,0 +1,35 @@
+"""Sets that only grow: add and read. Every added element is unique in the run, so a read shows each lost write."""
+
+import random
+from collections.abc import Iterable, Mapping
+from typing import Annotated, ClassVar
+
+import msgspec
+
+from splitbrain.actors.message import Value
+from splitbrain.actors.settings import Unit
+from splitbrain.actors.workload import Call, Workload
+from splitbrain.experiments.workloads.register import pick
+
+
+class Sets(Workload, frozen=True):
+    """Add elements to sets, and read whole sets."""
+
+    functions: ClassVar = ("add", "read")
+    model: ClassVar = "linearizable-set"
+
+    keys: int = 1
+    mix: Annotated[dict[str, float], Unit.MIX] = msgspec.field(default_factory=lambda: {"add": 0.9, "read": 0.1})
+
+    def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
+        function = pick(self.mix, rng)
+        return Call(function, f"k{rng.randrange(self.keys) + 1}", None if function == "read" else unique)
+
+    def final_calls(self) -> Iterable[Call]:
+        return (Call("read", f"k{number + 1}", None) for number in range(self.keys))
+
+    def problems(self) -> list[tuple[str, str]]:
+        problems = super().problems()
+        if self.keys < 1:
+            problems.append(("keys", "at least 1 key is needed"))
+        return problems
