@@ -24,6 +24,7 @@ from splitbrain.actors.final_reads import FinalReadSent, FinalReadsLeft
 from splitbrain.actors.history import Abandoned, Invoke, Retried, Return
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.operator import CommandDone, CommandRefused, CommandSaved
+from splitbrain.actors.real.events import ProcessExited, ServerNotReady
 
 FORMAT = 1
 NOBODY: NodeId = -1  # the "node" of events that the controller and the fabric record
@@ -292,8 +293,10 @@ OF_RINGS = (PlaceChanged, Configured, Owned, RemovalAccepted, RefusalWithdrawn)
 OF_COMMANDS = (CommandSaved, CommandDone, CommandRefused, MembersChanged, QuorumForced, *OF_RINGS)
 """The events that show whether an operator's commands were carried out. They are rare, so every level keeps them."""
 
+OF_SERVERS = (RoleChanged, RoleInGroup, ProcessExited, ServerNotReady)
+
 KEPT: dict[str, frozenset[type[Event]] | None] = {
-    "history": frozenset((Invoke, Return, Abandoned, Retried, RoleChanged, RoleInGroup, *OF_COMMANDS, *FABRIC_EVENTS)),
+    "history": frozenset((Invoke, Return, Abandoned, Retried, *OF_SERVERS, *OF_COMMANDS, *FABRIC_EVENTS)),
     "events": None,
     "messages": None,  # and a journal of messages beside it
     "inputs": None,  # messages too, and on Ray the flight recorder; the simulator replays from the plan

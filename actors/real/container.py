@@ -66,6 +66,7 @@ class Exited(NamedTuple):
 
     command: str
     status: int  # negative for a signal
+    log: str = ""  # the last lines of its commands' output
 
 
 class ProbeFailed(NamedTuple):

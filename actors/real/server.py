@@ -16,22 +16,12 @@ from splitbrain.actors.node import Node
 from splitbrain.actors.real import faults
 from splitbrain.actors.real.client import RealClient
 from splitbrain.actors.real.container import Commands, ContainerActor, Exited, Probed
+from splitbrain.actors.real.events import Answering, ProcessExited, ServerNotReady
 from splitbrain.actors.real.requirements import Program, program_of
 from splitbrain.actors.settings import MS, SECOND, DurationNs, Settings, ShellCommands
 
 MIN_MTU, MAX_MTU = 576, 65_535  # every IPv4 host must accept the first, and no packet is larger than the second
 _VARIABLE = re.compile(r"[A-Za-z_][A-Za-z0-9_]*=[^\0]*")
-
-
-class ProcessExited(Event, frozen=True):
-    """A command of the emitting server has exited, though no fault killed it."""
-
-    command: str
-    status: int  # negative for a signal
-
-
-class Answering(Event, frozen=True):
-    """The emitting server has answered a probe, for the first time since its start."""
 
 
 class RealSettings(Settings, frozen=True, kw_only=True):
@@ -41,6 +31,7 @@ class RealSettings(Settings, frozen=True, kw_only=True):
     after: tuple[str, ...] = ()  # the services that must be ready before its servers start for the first time
     probe_every_ns: DurationNs = 20 * MS  # how often each server's role is polled
     ready_within_ns: DurationNs = 60 * SECOND  # how long the servers may take to become ready before the run
+    restart_within_ns: DurationNs = 15 * SECOND  # the same after a restart, counting only time without faults
     mtu: int = 1500  # the largest IP packet, in bytes
 
     def problems(self) -> list[tuple[str, str]]:
@@ -51,7 +42,7 @@ class RealSettings(Settings, frozen=True, kw_only=True):
         ]
         if not MIN_MTU <= self.mtu <= MAX_MTU:
             problems.append(("mtu", f"it must be from {MIN_MTU} to {MAX_MTU:,} bytes; Ethernet has 1500"))
-        times = {"probe_every_ns": self.probe_every_ns, "ready_within_ns": self.ready_within_ns}
+        times = {field: getattr(self, field) for field in ("probe_every_ns", "ready_within_ns", "restart_within_ns")}
         return problems + [(field, "it must be above 0") for field, time_ns in times.items() if time_ns <= 0]
 
     def environment(self) -> dict[str, str]:
@@ -65,7 +56,7 @@ class RealServer(ContainerActor):
     settings_type: ClassVar[type[Settings]] = RealSettings
     client_type = RealClient
     supported_faults: ClassVar[tuple[str, ...]] = faults.SUPPORTED
-    events: ClassVar[tuple[type[Event], ...]] = (RoleChanged, Answering, ProcessExited)
+    events: ClassVar[tuple[type[Event], ...]] = (RoleChanged, Answering, ProcessExited, ServerNotReady)
     libraries: ClassVar[tuple[str, ...]] = ()  # the modules of the extra `servers` that its connection imports
 
     def __init__(self, node: Node, settings: Any) -> None:
@@ -112,7 +103,7 @@ class RealServer(ContainerActor):
             self.node.emit(RoleChanged(role, self.term))
 
     def on_exited(self, exited: Exited) -> None:
-        self.node.emit(ProcessExited(exited.command, exited.status))
+        self.node.emit(ProcessExited(exited.command, exited.status, exited.log))
 
     reports: ClassVar = {Probed: on_probed, Exited: on_exited}
 

@@ -2,6 +2,7 @@
 
 import time
 from collections.abc import Callable
+from contextlib import nullcontext
 from pathlib import Path
 from typing import Any
 
@@ -15,6 +16,7 @@ from splitbrain.cluster.live.load_factor import scaled_by_load
 from splitbrain.cluster.live.memory import refuse_too_large
 from splitbrain.cluster.live.payload import pack
 from splitbrain.cluster.live.startup.cluster_start import last_line, ray_cluster
+from splitbrain.cluster.processes.data_folder import data_folder
 
 START_TIMEOUT_S = 90.0
 CALL_TIMEOUT_S = 30.0
@@ -43,7 +45,7 @@ def run(
     (folder / "journal").mkdir(parents=True, exist_ok=True)
     if address is None:
         refuse_too_large(setup)
-    with ray_cluster(address):
+    with data_folder(folder) if setup.has_containers else nullcontext(), ray_cluster(address):
         began_s = time.monotonic()
         coordinator = _start_coordinator(setup, director, folder, apart=apart)
         interrupted = False
@@ -102,8 +104,8 @@ def _start_coordinator(setup: Setup, director: Director, folder: Path, *, apart:
         hosts = ray.get(coordinator.host_count.remote(), timeout=patience_s)
         patience_s += hosts * (time.monotonic() - began_s)  # each host may take as long as the coordinator did
         ray.get(coordinator.prepare.remote(patience_s), timeout=patience_s)
-        if setup.has_containers and (failure := ray.get(coordinator.boot.remote())) is not None:
-            raise FabricError(failure)
+        if setup.has_containers:
+            ray.get(coordinator.boot.remote())
     except ray.exceptions.GetTimeoutError as error:
         ray.kill(coordinator)
         raise FabricError(
@@ -112,8 +114,10 @@ def _start_coordinator(setup: Setup, director: Director, folder: Path, *, apart:
         ) from error
     except ray.exceptions.RayError as error:
         ray.kill(coordinator)
+        if isinstance(cause := getattr(error, "cause", None), FabricError):
+            raise FabricError(*cause.args) from error
         raise FabricError(f"the hosts could not be started: {last_line(error)}") from error
-    except (KeyboardInterrupt, FabricError):
+    except KeyboardInterrupt:
         ray.kill(coordinator)
         raise
     return coordinator

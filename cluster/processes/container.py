@@ -5,6 +5,8 @@ import socket
 import subprocess
 import sys
 import threading
+import time
+from collections.abc import Iterator
 from contextlib import suppress
 from importlib import import_module
 from pathlib import Path
@@ -12,9 +14,9 @@ from pathlib import Path
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.real.addresses import node_at
 from splitbrain.actors.real.connection import Connection
-from splitbrain.actors.real.container import Exited, Invocation, Mistake, Report
+from splitbrain.actors.real.container import Exited, Invocation, Mistake, ProbeFailed, Ready, Report
 from splitbrain.cluster.failures import FabricError
-from splitbrain.cluster.processes import init
+from splitbrain.cluster.processes import init, logs
 from splitbrain.cluster.processes.channel import Channel
 from splitbrain.cluster.processes.init import ContainerSpec, Signal
 from splitbrain.cluster.user_class import load_class
@@ -35,31 +37,42 @@ def load_connection(path: str) -> type[Connection]:
 class LinuxContainer:
     """Implements `splitbrain.actors.real.container.Container`."""
 
-    def __init__(self, spec: ContainerSpec, agent: Payload, *, log: Path, nodes: int) -> None:
+    def __init__(
+        self, spec: ContainerSpec, agent: Payload, *, log: Path, nodes: int, write: logs.Append = logs.append
+    ) -> None:
         """Start the container, without waiting for it.
 
         Args:
             agent: its `AgentSpec`.
-            log: the file to which the output of all its processes is appended.
+            log: the file for the output of its commands. A server's probe and version get files beside it.
+            write: appends to these files.
             nodes: the number of nodes in the run. Packets to other addresses are dropped.
         """
         self.name, self.log = spec.name, log
         self.device: int | None = None  # the descriptor of its packet socket, once that exists
         self._nodes = nodes
-        for folder in (log.parent, spec.folder.parent):
-            folder.mkdir(parents=True, exist_ok=True)
+        self._write = write
+        self.started_ns = time.monotonic_ns()
+        self.is_ready = self.has_exited = False
+        self.probe_error = ""  # the latest, until it is ready
+        self.output = logs.Output(log, write)
+        self.agent_output = logs.Output(log.with_suffix(".probe.log") if spec.run else log, write)
+        self.outputs = self.output, self.agent_output
+        spec.folder.parent.mkdir(parents=True, exist_ok=True)
         (control, their_control), (calls, their_calls) = socket.socketpair(), socket.socketpair()
-        with their_control, their_calls, log.open("ab") as output:
+        with their_control, their_calls:
             descriptors = their_control.fileno(), their_calls.fileno()
             self._process = subprocess.Popen(
                 [sys.executable, "-Pm", init.__name__, *map(str, descriptors)],
                 stdin=subprocess.DEVNULL,
-                stdout=output,
-                stderr=output,
+                stdout=self.output.writer,
+                stderr=self.agent_output.writer,
                 env=os.environ | {"PYTHONPATH": str(Path(__file__).parents[3])},
                 pass_fds=descriptors,
                 start_new_session=True,
             )
+        for output in self.outputs:
+            os.close(output.writer)
         self.channels = self._init, self._agent = Channel(control), Channel(calls)
         self._init.send(spec)
         self._agent.send(agent)
@@ -81,16 +94,30 @@ class LinuxContainer:
 
     def take_reports(self) -> list[Report]:
         """The reports since the last call. Raises FabricError if the container or its agent has ended."""
+        for output in self.outputs:
+            output.copy()
         try:
-            reports = [*self._agent.receive(wait=False), *(Exited(*end) for end in self._init.receive(wait=False))]
+            reports = [*self._agent.receive(wait=False), *self._take_init_reports()]
         except EOFError:
             raise FabricError(f"the container of {self.name} has ended: {self.last_output()}") from None
         for report in reports:
             if isinstance(report, Mistake):
                 raise FabricError(f"the client has a mistake: {report.error}")
+            if isinstance(report, ProbeFailed):
+                self.probe_error = report.error
+            elif isinstance(report, Ready):
+                self.is_ready = True
         if self._init.descriptors:
             self.device = self._init.descriptors.pop()
         return reports
+
+    def _take_init_reports(self) -> Iterator[Report]:
+        for value in self._init.receive(wait=False):
+            if isinstance(value, str):
+                self._write(self.log.with_suffix(".version"), value.encode())
+            else:
+                self.has_exited = True
+                yield Exited(value[0], value[1], self.output.last_lines())
 
     def invoke(self, invocation: Invocation) -> None:
         self._agent.send(invocation)
@@ -100,17 +127,16 @@ class LinuxContainer:
         self._init.send(Signal(number))
 
     def last_output(self) -> str:
-        """The last line of its log, and the log's path."""
-        last_line = self.log.read_text(errors="replace").strip().rpartition("\n")[2]
-        return f"{last_line} (see {self.log})"
+        """The last line that its agent or its process 1 has written, and the log's path."""
+        return f"{self.agent_output.last_lines(1)} (see {self.agent_output.path})"
 
     def close(self) -> None:
         """Kill all of its processes, without waiting. The device goes first, so that no closing socket is heard."""
         if self.device is not None:
             os.close(self.device)
             self.device = None
-        for channel in self.channels:
-            channel.close()
+        for end in (*self.channels, *self.outputs):
+            end.close()
         threading.Thread(target=self._process.wait, daemon=True).start()
 
     def wait(self) -> None:

@@ -1,7 +1,7 @@
 """Process 1 of a container: it creates the container, starts its commands and its agent, and reports their exits.
 
 It imports little, because a restarted server waits for it. Its arguments are the descriptors of two sockets: its own
-channel to the host, and the agent's.
+channel to the host, and the agent's. Its standard output is the commands' log, and its standard error the agent's.
 """
 
 import fcntl
@@ -9,6 +9,7 @@ import os
 import shutil
 import signal
 import socket
+import subprocess
 import sys
 import threading
 from contextlib import suppress
@@ -18,8 +19,10 @@ from typing import NamedTuple
 from splitbrain.cluster.processes import namespaces
 from splitbrain.cluster.processes.channel import Channel
 from splitbrain.cluster.processes.device import create_device
+from splitbrain.cluster.processes.private_folders import make_private
 
 AGENT = "splitbrain.cluster.processes.agent"
+VERSION_TIMEOUT_S, VERSION_CHARACTERS = 20.0, 2000
 RESET_SIGNALS = (signal.SIGPIPE, signal.SIGXFSZ)  # Python ignores them, and children would inherit that
 
 
@@ -36,6 +39,8 @@ class ContainerSpec(NamedTuple):
     setup: str
     run: tuple[str, ...]
     environment: dict[str, str]  # of the commands
+    version: str = ""  # a command whose output is sent to the host
+    needed: tuple[str, ...] = ()  # paths that must stay visible
 
 
 class Signal(NamedTuple):
@@ -55,12 +60,17 @@ class Init:
     def start_agent(self, descriptor: int) -> None:
         """Start the agent, and pass on its end of its channel."""
         arguments = [sys.executable, "-Pm", AGENT, str(descriptor)]
-        self._commands[os.posix_spawn(sys.executable, arguments, os.environ | self._spec.environment)] = AGENT
+        search_path = filter(None, (os.environ["PYTHONPATH"], self._spec.environment.get("PYTHONPATH")))
+        environment = self._spec.environment | {"PYTHONPATH": os.pathsep.join(search_path)}
+        output = [(os.POSIX_SPAWN_DUP2, 2, 1)]
+        self._commands[os.posix_spawn(sys.executable, arguments, environment, file_actions=output)] = AGENT
         os.close(descriptor)
 
     def supervise(self) -> None:
         """Set up the folder if need be, start the commands, and send (command, status) for each that exits."""
         spec = self._spec
+        if spec.version:
+            self._send_version()
         if not _marker(spec).exists():
             setup = self._spawn(spec.setup)
             while (exited := self._reap())[0] != setup:
@@ -73,8 +83,21 @@ class Init:
         while self._commands:
             self._reap()
 
+    def _send_version(self) -> None:
+        """Send the output of the version command as a string, or else the reason why there is none."""
+        command, environment = ["/bin/sh", "-ec", f"exec 2>&1; {self._spec.version}"], self._spec.environment
+        try:
+            ended = subprocess.run(command, env=environment, stdout=subprocess.PIPE, timeout=VERSION_TIMEOUT_S)
+            failure = f"unknown: the command exited with status {ended.returncode}\n" if ended.returncode else ""
+            self._channel.send(failure + ended.stdout.decode(errors="replace")[:VERSION_CHARACTERS])
+        except subprocess.TimeoutExpired:
+            self._channel.send(f"unknown: the command did not end within {VERSION_TIMEOUT_S:g} s\n")
+
     def _spawn(self, command: str) -> int:
-        return os.posix_spawn("/bin/sh", ["sh", "-ec", command], self._spec.environment, setsigdef=RESET_SIGNALS)
+        arguments, output = ["sh", "-ec", command], [(os.POSIX_SPAWN_DUP2, 1, 2)]
+        return os.posix_spawn(
+            "/bin/sh", arguments, self._spec.environment, file_actions=output, setsigdef=RESET_SIGNALS
+        )
 
     def _reap(self) -> tuple[int, int]:
         """Wait for any child, orphans included, and report it if it is a command. Returns its id and status."""
@@ -92,7 +115,7 @@ def _marker(spec: ContainerSpec) -> Path:
 
 def _create_container(spec: ContainerSpec, channel: Channel) -> None:
     """Continue as process 1 of the container, in its folder, and send the host the device's socket."""
-    hosts_file = spec.folder.with_suffix(".hosts")
+    hosts_file, temporary = spec.folder.with_suffix(".hosts"), spec.folder.with_suffix(".tmp")
     with hosts_file.open("a") as hosts:
         # The process that stays outside holds the lock until this incarnation has no process left.
         fcntl.flock(hosts, fcntl.LOCK_EX)
@@ -102,9 +125,12 @@ def _create_container(spec: ContainerSpec, channel: Channel) -> None:
     if spec.is_wiped or not _marker(spec).exists():
         _marker(spec).unlink(missing_ok=True)
         shutil.rmtree(spec.folder, ignore_errors=True)
+        shutil.rmtree(temporary, ignore_errors=True)
         spec.folder.mkdir()
-    os.chdir(spec.folder)
     namespaces.set_up_host(spec.name, hosts_file)
+    paths = os.pathsep.join(value for name, value in spec.environment.items() if name.endswith(("PATH", "HOME", "PWD")))
+    make_private(temporary, (sys.executable, *sys.path, *spec.needed, *paths.split(os.pathsep)))
+    os.chdir(spec.folder)
     with create_device(spec.address, spec.netmask, spec.mtu) as device:
         channel.send_descriptor(device.fileno())  # only the host keeps it, so a crashed node is silent at once
 

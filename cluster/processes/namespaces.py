@@ -5,6 +5,7 @@ import os
 import select
 import signal
 import socket
+from contextlib import suppress
 from pathlib import Path
 
 CLONE_NEWNS, CLONE_NEWUTS, CLONE_NEWIPC = 0x0002_0000, 0x0400_0000, 0x0800_0000
@@ -43,13 +44,17 @@ def become_init(control: int) -> None:
 
 
 def set_up_host(name: str, hosts_file: Path) -> None:
-    """Give the container its host name, its /etc/hosts, and a /proc and /dev/shm of its own. Raises OSError."""
+    """Give the container its host name, its /etc/hosts, and a /proc of its own. Raises OSError."""
     socket.sethostname(name)
-    _check(_libc.mount(None, b"/", None, MS_REC | MS_PRIVATE, None), "mount /")
-    _check(_libc.mount(os.fsencode(hosts_file), b"/etc/hosts", None, MS_BIND, None), "mount /etc/hosts")
-    if not hosts_file.is_relative_to("/dev/shm"):
-        _check(_libc.mount(b"tmpfs", b"/dev/shm", b"tmpfs", 0, None), "mount /dev/shm")
-    _libc.mount(b"proc", b"/proc", b"proc", 0, None)  # refused where an outer container masks a part of it
+    mount("none", "/", flags=MS_REC | MS_PRIVATE)
+    mount(hosts_file, "/etc/hosts", flags=MS_BIND)
+    with suppress(OSError):  # refused where an outer container masks a part of it
+        mount("proc", "/proc", "proc")
+
+
+def mount(source: str | Path, target: str | Path, kind: str = "", flags: int = 0) -> None:
+    """Call mount(2). Raises OSError."""
+    _check(_libc.mount(os.fsencode(source), os.fsencode(target), kind.encode(), flags, None), f"mount {target}")
 
 
 def signal_all(number: int) -> None:

@@ -30,13 +30,13 @@ FORBIDDING = {
 OTHER_REMEDY = "in Docker, add `--security-opt seccomp=unconfined --security-opt apparmor=unconfined`"
 
 
-def problems(kind: type[RealServer], settings: RealSettings) -> Iterator[str]:
-    """Everything that a real system lacks on this machine."""
+def problems(kind: type[RealServer], settings: RealSettings, *, with_programs: bool = True) -> Iterator[str]:
+    """Everything that a real system lacks on this machine. A machine with only its clients needs no programs."""
     if sys.platform != "linux":
         yield f"real servers need Linux namespaces, and this is {sys.platform}; run splitbrain in a Linux VM"
         return
     path = search_path(kind, settings)
-    for program in kind.programs(settings):
+    for program in kind.programs(settings) if with_programs else ():
         if not any(_is_command(name, path) for name in program.names):
             yield f"there is no program {' or '.join(program.names)} on the PATH; {program.remedy}"
     for library in kind.libraries:

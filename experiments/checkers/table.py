@@ -43,6 +43,7 @@ CHECKERS = Checkers(
         "replicas-agree": "internal.replicas:REPLICAS_AGREE",
         "rw-register": "transactions.rw_register:RW_REGISTER",
         "sequential": "sequential.checker:SEQUENTIAL",
+        "servers-up": "internal.servers_up:SERVERS_UP",
         "sessions": "history.all_sessions:SESSIONS",
         "set": "history.sets:SET",
         "set-full": "history.sets:SET_FULL",

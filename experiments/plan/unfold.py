@@ -5,6 +5,7 @@ from collections.abc import Iterator
 
 import msgspec
 
+from splitbrain.actors.real.container import ContainerActor
 from splitbrain.actors.settings import planned_values
 from splitbrain.chaos.final_phase import FinalSettings
 from splitbrain.experiments import expect
@@ -37,6 +38,8 @@ def _plans(point: Point, fabric: str) -> Iterator[Plan]:
     file: ExperimentFile = point.file
     fabric, left_out = fabric_for(file, fabric), checks_left_out(file)
     checks = {name: options for name, options in checks_of(file).items() if name not in left_out}
+    if issubclass(system_of(file).kind, ContainerActor):
+        checks = {"servers-up": {}} | checks
     plan = Plan(
         experiment=file.name,
         description=file.description,

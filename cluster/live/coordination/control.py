@@ -3,7 +3,8 @@
 from collections.abc import Callable
 
 from splitbrain.actors.message import Event, Message, NodeId
-from splitbrain.actors.real.server import Answering, ProcessExited, RealSettings
+from splitbrain.actors.real.events import Answering, ProcessExited
+from splitbrain.actors.real.server import RealSettings
 from splitbrain.cluster.control import Control, LinkRule
 from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.journal import NodeStopped
@@ -25,9 +26,10 @@ class LiveControl(Control):
         self._fleet = fleet
         self._publish = publish
         self._clock = clock
+        self._has_containers = setup.has_containers
         self._starting: set[NodeId] = set()  # starting, and not up yet
-        self._ready_within_ns = {
-            node: spec.settings.ready_within_ns
+        self._restart_within_ns = {
+            node: spec.settings.restart_within_ns
             for node, spec in enumerate(setup.actors)
             if isinstance(spec.settings, RealSettings)
         }
@@ -63,8 +65,8 @@ class LiveControl(Control):
 
     def start_nodes(self, nodes: tuple[NodeId, ...]) -> None:
         self._starting.update(nodes)
-        for node in self._ready_within_ns.keys() & nodes:
-            self._answer_due_ns[node] = self.now_ns + self._ready_within_ns[node]
+        for node in self._restart_within_ns.keys() & nodes:
+            self._answer_due_ns[node] = self.now_ns + self._restart_within_ns[node]
         self._fleet.in_lanes(nodes, self._start, wait=False)
 
     def pause_nodes(self, nodes: tuple[NodeId, ...]) -> None:
@@ -83,7 +85,7 @@ class LiveControl(Control):
         """Crash nodes inside their host's loop; if no others run there, kill the host's process instead."""
         if slot.actor is None:
             return  # the host is permanently lost
-        if slot.up - set(nodes):
+        if slot.up - set(nodes) or self._has_containers:  # a container's processes are not those of its host
             slot.up.difference_update(nodes)
             self._fleet.send_to(slot, "crash_nodes", nodes)
             return

@@ -5,6 +5,7 @@ It owns the handles of all host actors, so they end when it does.
 
 import threading
 import time
+from collections import Counter
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -22,12 +23,14 @@ from splitbrain.cluster.live.coordination.control import START_EVENTS, LiveContr
 from splitbrain.cluster.live.coordination.fleet import CALL_TIMEOUT_S, Fleet
 from splitbrain.cluster.live.coordination.losses import Losses
 from splitbrain.cluster.live.coordination.placement import survey
-from splitbrain.cluster.live.hosts.event_forwarder import COPIED, COPY_HEADER
+from splitbrain.cluster.live.hosts.event_forwarder import COPIED, COPY_HEADER, EVENTS, LOG
 from splitbrain.cluster.live.hosts.host import HostReport
 from splitbrain.cluster.live.hosts.host_plan import Home
 from splitbrain.cluster.live.load_factor import scaled_by_load
 from splitbrain.cluster.live.payload import Payload, unpack
 from splitbrain.cluster.live.socket import Inbox, Waker, new_keys
+from splitbrain.cluster.processes import logs
+from splitbrain.cluster.processes.start_order import stages_of
 from splitbrain.cluster.user_class import user_frame
 
 HEAD_START_NS = 150_000_000  # from "all hosts are ready" to the start of the run
@@ -72,7 +75,7 @@ class RunCoordinator:
             home=home,
             observer=self._inbox.address,
             watched=None if watches is None else frozenset((*COUNTED, *START_EVENTS, *watches)),
-            stops_nodes=director.stops_nodes,
+            stops_nodes=director.stops_nodes and not setup.has_containers,
         )
         self._hosts = list(self._fleet.slots.values())
         self._control = LiveControl(setup, self._fleet, publish=self._publish, clock=self._now_ns)
@@ -81,7 +84,7 @@ class RunCoordinator:
         self._over = threading.Event()
         self._stop_early = False
         self._delivered = 0  # messages, as far as hosts have reported
-        self._copies: dict[Path, int] = {}  # bytes received so far of each file that a remote host copies here
+        self._copies: Counter[tuple[str, int, int]] = Counter()  # bytes received, by host, incarnation and kind of file
         self._clock_ns = 0  # when to measure the clocks of other machines next
         union: Any = event_union([event for spec in setup.actors for event in spec.kind.events])
         self._decode = msgspec.msgpack.Decoder(list[tuple[int, int, union]]).decode
@@ -98,9 +101,19 @@ class RunCoordinator:
         self._fleet.patience_s = patience_s
         self._fleet.start()
 
-    def boot(self) -> str | None:
-        """Start the programs of real servers, and wait until they are ready. Returns the reason if they are not."""
-        return self._fleet.boot()
+    def boot(self) -> None:
+        """Start the programs of real servers, and wait until they are ready. If one fails, the run ends as it begins.
+
+        Raises: RayError, caused by FabricError if a container can't be created.
+        """
+        for stage in stages_of(self.setup):
+            while (state := self._fleet.boot(stage)) == "starting":
+                self._observe()
+            if state == "failed":
+                self._fleet.send_to_all("abandon_boot")
+                self._notes.append("a server failed to start, so the run had no operations and no faults")
+                self._stop_early = True
+                return
 
     def begin(self) -> None:
         """Start the run, on all hosts at the same moment."""
@@ -143,19 +156,14 @@ class RunCoordinator:
                 name
                 for name, ending in endings.items()
                 for kind, sent in ending.copied.items()
-                if sent > self._copies.get(self._file(name, self._fleet.slots[name].life, kind), 0)
+                if sent > self._copies[name, self._fleet.slots[name].life, kind]
             ]
             if not missing:
                 return
             if time.monotonic() > deadline_s:
-                self._notes.append(f"the journals of {', '.join(dict.fromkeys(missing))} did not arrive whole")
+                self._notes.append(f"the journals or logs of {', '.join(dict.fromkeys(missing))} did not arrive whole")
                 return
             self._waker.wait(self._inbox, 0.1)
-
-    def _file(self, host: str, incarnation: int, kind: int) -> Path:
-        """The path of the local copy of a file that one of a host's processes writes."""
-        folder, suffix = COPIED[kind]
-        return self._folder / folder / f"{host}-{incarnation}{suffix}"
 
     # the run
 
@@ -168,16 +176,21 @@ class RunCoordinator:
         try:
             self._director.finish(self._now_ns())
             self._fleet.settle()  # the drain counts from when all nodes are up again
+            while self._is_running() and any(map(self._control.is_starting, self.setup.topology.servers)):
+                self._run_until(self._now_ns() + POLL_EVERY_NS)
             end_ns = self._now_ns() + self.setup.drain_ns
             self._run_until(end_ns)
         except Exception as error:
             self._fleet.fail(_in_one_line(error))
         self._over.set()
 
+    def _is_running(self) -> bool:
+        return not self._stop_early and self._fleet.failure is None
+
     def _run_until(self, end_ns: int) -> None:
         """Run up to a time, or until the director ends the run."""
         next_check_ns = 0
-        while (now_ns := self._now_ns()) < end_ns and not self._stop_early and self._fleet.failure is None:
+        while (now_ns := self._now_ns()) < end_ns and self._is_running():
             self._observe()
             due_ns = self._director.due_ns()
             if due_ns is not None and due_ns <= now_ns:
@@ -197,8 +210,8 @@ class RunCoordinator:
         while (frame := self._inbox.receive()) is not None:
             number, incarnation, kind = COPY_HEADER.unpack_from(frame)
             slot, content = self._hosts[number], memoryview(frame)[COPY_HEADER.size :]
-            if kind in COPIED:
-                self._keep_copy(self._file(slot.name, incarnation, kind), content)
+            if kind != EVENTS:
+                self._keep_copy(slot.name, incarnation, kind, content)
                 continue
             is_current = slot.life == incarnation and slot.actor is not None
             for time_ns, node, event in self._decode(content):
@@ -207,12 +220,18 @@ class RunCoordinator:
                 if is_current:
                     self._observe_event(self._fleet.since_start_ns(slot, time_ns), node, event)
 
-    def _keep_copy(self, path: Path, content: memoryview) -> None:
+    def _keep_copy(self, host: str, incarnation: int, kind: int, content: memoryview) -> None:
         """Append a chunk to the local copy of a remote host's file."""
+        self._copies[host, incarnation, kind] += len(content)
+        if kind == LOG:
+            name, _, data = bytes(content).partition(b"/")
+            logs.append(self._folder / logs.FOLDER / name.decode(), data)
+            return
+        folder, suffix = COPIED[kind]
+        path = self._folder / folder / f"{host}-{incarnation}{suffix}"
         path.parent.mkdir(exist_ok=True)
         with path.open("ab") as file:
             file.write(content)
-        self._copies[path] = self._copies.get(path, 0) + len(content)
 
     def _measure_clocks(self) -> None:
         for clock in self._fleet.lookout.clocks():

@@ -31,13 +31,13 @@ from splitbrain.cluster.live.coordination.spares import Spares
 from splitbrain.cluster.live.host_monitor import HostMonitor
 from splitbrain.cluster.live.hosts.event_forwarder import Watched
 from splitbrain.cluster.live.hosts.host import HostActor, HostReport
+from splitbrain.cluster.live.hosts.host_loop import BootState
 from splitbrain.cluster.live.hosts.host_plan import Home, HostPlan
 from splitbrain.cluster.live.load_factor import scaled_by_load
 from splitbrain.cluster.live.offset import Offset, offset_of
 from splitbrain.cluster.live.payload import Payload, pack
 from splitbrain.cluster.live.socket import Keys
 from splitbrain.cluster.live.startup.cluster_start import last_line
-from splitbrain.cluster.processes.start_order import stages_of
 
 START_TIMEOUT_S = 60.0
 CALL_TIMEOUT_S = 20.0
@@ -91,15 +91,10 @@ class Fleet:
             ray.get(spare.__ray_ready__.remote(), timeout=self.patience_s)
         self.send_to_all("get_ready")
 
-    def boot(self) -> str | None:
-        """Wait until all real servers are ready. Returns the reason as soon as one has failed. Raises RayError."""
-        for stage in stages_of(self._setup):
-            pending = [slot.actor.boot.remote(stage) for slot in self.slots.values()]
-            while pending:
-                (answer,), pending = ray.wait(pending)
-                if (failure := ray.get(answer)) is not None:
-                    return str(failure)
-        return None
+    def boot(self, stage: tuple[NodeId, ...]) -> BootState:
+        """Start some containers, or wait a moment for them. Returns the worst state of any host. Raises RayError."""
+        states = ray.get([slot.actor.boot.remote(stage) for slot in self.slots.values()], timeout=self.patience_s)
+        return "failed" if "failed" in states else "starting" if "starting" in states else "ready"
 
     def begin(self, after_ns: int) -> int:
         """Start all nodes `after_ns` after the clock offsets are measured. Returns that time on the monotonic clock.

@@ -5,8 +5,11 @@ servers can form a cluster.
 """
 
 import os
+import re
 import select
 import signal
+import socket
+import sys
 import threading
 import time
 from typing import Any
@@ -14,17 +17,23 @@ from typing import Any
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.node import Stored
 from splitbrain.actors.real.addresses import NETMASK, address_of
-from splitbrain.actors.real.container import Commands, ContainerActor, Exited, Packet, Probed, ProbeFailed, Ready
+from splitbrain.actors.real.container import Commands, ContainerActor, Exited, Packet, Probed, Report
+from splitbrain.actors.real.events import ServerNotReady
 from splitbrain.actors.real.server import RealServer, RealSettings
 from splitbrain.cluster.failures import FabricError
-from splitbrain.cluster.live.hosts.host_loop import HostLoop
+from splitbrain.cluster.live.hosts.host_loop import BootState, HostLoop
 from splitbrain.cluster.live.payload import pack
+from splitbrain.cluster.processes import data_folder, logs
 from splitbrain.cluster.processes.agent import AgentSpec
 from splitbrain.cluster.processes.container import LinuxContainer, load_connection
 from splitbrain.cluster.processes.environment import variables_of
 from splitbrain.cluster.processes.init import ContainerSpec
+from splitbrain.cluster.processes.preflight import problems
 
 BOOT_POLL_S = 0.002  # how soon the relay of the boot notices that the run begins
+BOOT_WAIT_S = 0.1
+OF_THE_MACHINE = re.compile(r"RAY_.*|TMPDIR|XDG_RUNTIME_DIR|NOTIFY_SOCKET|(?i:(https?|all)_proxy)")
+"""Variables that containers don't inherit: they name the machine's folders and services."""
 
 
 class ContainerLoop(HostLoop):
@@ -33,33 +42,56 @@ class ContainerLoop(HostLoop):
     def __init__(self, *arguments: Any, **options: Any) -> None:
         super().__init__(*arguments, **options)
         self._containers: dict[NodeId, LinuxContainer] = {}
-        self._unready: set[NodeId] = set()
-        self._boot_roles: dict[NodeId, Probed] = {}  # the latest of each server before the run
-        self._probe_errors: dict[NodeId, str] = {}  # likewise
-        self._boot_over = threading.Event()  # all containers are ready, or one has failed
-        self._boot_failure: str | None = None
+        self._boot_reports: dict[NodeId, list[Report]] = {}  # the latest role and the exits of each server
+        self._boot_error: Exception | None = None
         self._relay: threading.Thread | None = None
         self._is_booting = True
+        self._data = self.folder.absolute() / data_folder.FOLDER
+        if self._far:
+            self._data.mkdir(exist_ok=True)
+        self._data_lock = data_folder.hold(self._data)
 
     # before the run
 
-    def boot(self, stage: tuple[NodeId, ...]) -> str | None:
-        """Start this host's containers among these, and wait until they are ready. Returns the reason if one is not."""
-        nodes = [node for node in stage if node in self.starts]
-        self._boot_over.clear()
-        if not nodes or self._boot_failure is not None:
-            return self._boot_failure
-        self._unready = set(nodes)
-        self._containers = self._containers | {node: self._new_container(node) for node in nodes}  # the relay reads it
+    def boot(self, stage: tuple[NodeId, ...]) -> BootState:
+        """Start this host's containers among these, or wait a moment for them.
+
+        Raises: FabricError for a failure that is not a server's own.
+        """
         if self._relay is None:
+            self._check_machine()
             self._relay = threading.Thread(target=self._relay_without_delay, name="boot", daemon=True)
             self._relay.start()
-        timeout_s = max(self._system_of(node)[1].ready_within_ns for node in nodes) / 1e9
-        if self._boot_over.wait(timeout_s):
-            return self._boot_failure
-        late, error = self._containers[min(self._unready)], self._probe_errors.get(min(self._unready))
-        probe = f"its probe raised {error}; " if error else ""
-        return f"{late.name} was not ready within {timeout_s:g} s: {probe}{late.last_output()}"
+        for node in stage:
+            if node in self.starts and node not in self._containers:  # a new dict, since the relay reads the old one
+                self._containers = self._containers | {node: self._new_container(node, is_first=True)}
+        time.sleep(BOOT_WAIT_S)
+        if self._boot_error is not None:
+            raise self._boot_error
+        late = [node for node in self._containers if self._is_late(node, self._system_of(node)[1].ready_within_ns)]
+        if late and min(late) not in self.setup.topology.servers:
+            client = self._containers[min(late)]
+            raise FabricError(f"{client.name} did not start within ready_within: {client.last_output()}")
+        if late or any(container.has_exited for container in self._containers.values()):
+            return "failed"
+        return "ready" if all(container.is_ready for container in self._containers.values()) else "starting"
+
+    def abandon_boot(self) -> None:
+        started = self._containers.keys() & self.setup.topology.servers
+        self.starts = {node: before for node, before in self.starts.items() if node in started}
+
+    def _check_machine(self) -> None:
+        """Raise FabricError if this machine of a cluster lacks what its nodes need."""
+        has_servers = {self._system_of(node): node in self.setup.topology.servers for node in sorted(self.starts)[::-1]}
+        for (kind, settings), with_programs in has_servers.items() if self.plan.ip is None else ():
+            for problem in problems(kind, settings, with_programs=with_programs):
+                raise FabricError(f"on the machine of {self.host} ({socket.gethostname()}): {problem}")
+
+    def _is_late(self, node: NodeId, limit_ns: int) -> bool:
+        container = self._containers[node]
+        return (
+            not (container.is_ready or container.has_exited) and time.monotonic_ns() > container.started_ns + limit_ns
+        )
 
     def _relay_without_delay(self) -> None:
         try:
@@ -74,33 +106,26 @@ class ContainerLoop(HostLoop):
                 for envelope in packets:
                     if (receiver := self._containers.get(envelope[2])) is not None:
                         receiver.put_packet(envelope[3].data)
-                    elif envelope[2] not in self.starts:
+                    elif self._host_of[envelope[2]] != self.host:
                         self._send(self._host_of[envelope[2]], [envelope])
-        except FabricError as error:
-            self._boot_failure = str(error)
-            self._boot_over.set()
+        except Exception as error:
+            self._boot_error = error
 
     def _take_boot_reports(self, node: NodeId, container: LinuxContainer) -> None:
         for report in container.take_reports():
-            if isinstance(report, Exited):
-                exited = f"a command of {container.name} exited with status {report.status} before the run"
-                raise FabricError(f"{exited}: {container.last_output()}")
-            if isinstance(report, Probed):
-                self._boot_roles[node] = report
-            elif isinstance(report, ProbeFailed):
-                self._probe_errors[node] = report.error
-            elif isinstance(report, Ready):
-                self._unready.discard(node)
-                if not self._unready:
-                    self._boot_over.set()
+            if isinstance(report, Probed | Exited):
+                exits = [earlier for earlier in self._boot_reports.get(node, ()) if isinstance(earlier, Exited)]
+                self._boot_reports[node] = [*exits, report]
 
     def _await_origin(self) -> None:
         super()._await_origin()
         self._is_booting = False
         if self._relay is not None:
             self._relay.join()
-        if self._boot_failure is not None:
-            raise FabricError(self._boot_failure)
+        if self._boot_error is not None:
+            raise self._boot_error
+        for node in self._containers.keys() - self.starts.keys():
+            self._containers.pop(node).close()
 
     # containers
 
@@ -111,7 +136,7 @@ class ContainerLoop(HostLoop):
         assert isinstance(spec.settings, RealSettings)
         return spec.kind, spec.settings
 
-    def _new_container(self, node: NodeId) -> LinuxContainer:
+    def _new_container(self, node: NodeId, *, is_first: bool = False) -> LinuxContainer:
         topology, (kind, settings) = self.setup.topology, self._system_of(node)
         name, is_server = topology.name(node), node in topology.servers
         peers = {topology.name(peer): address_of(peer) for peer in topology.peers(node)}
@@ -123,15 +148,22 @@ class ContainerLoop(HostLoop):
             netmask=NETMASK,
             mtu=settings.mtu,
             addresses={topology.name(server): address_of(server) for server in topology.servers},
-            folder=self.folder.absolute() / "data" / name,
+            folder=self._data / name,
             is_wiped=self.damages.get(node) == "wiped",
             setup=commands.setup,
             run=commands.run,
-            environment={key: value for key, value in os.environ.items() if not key.startswith("RAY_")} | variables,
+            environment={key: value for key, value in os.environ.items() if not OF_THE_MACHINE.fullmatch(key)}
+            | variables,
+            version=kind.version_command(settings) if is_server and is_first else "",
+            needed=tuple(sys.path),
         )
         connection = kind.local_connection(settings) if is_server else kind.connection(settings)
         agent = AgentSpec(load_connection(connection), settings, node if is_server else None)
-        return LinuxContainer(spec, pack(agent), log=self.folder / "logs" / f"{name}.log", nodes=len(topology.regions))
+        log = self.plan.folder / logs.FOLDER / f"{name}.log"
+        write = self.forwarder.copy_log if self._far else logs.append
+        if not is_first:
+            write(log, f"[splitbrain: restarted at {self.now_ns / 1e9:.1f} s]\n".encode())
+        return LinuxContainer(spec, pack(agent), log=log, nodes=len(topology.regions), write=write)
 
     def start(self, node_id: NodeId, image: Stored | None = None, incarnation: int | None = None) -> None:
         if node_id not in self._containers:
@@ -140,8 +172,8 @@ class ContainerLoop(HostLoop):
         node = self.nodes[node_id]
         assert isinstance(node.actor, ContainerActor)
         node.actor.container = self._containers[node_id]
-        if (probed := self._boot_roles.pop(node_id, None)) is not None:
-            node.actor.reports[Probed](node.actor, probed)
+        for report in self._boot_reports.pop(node_id, ()):
+            node.actor.reports[type(report)](node.actor, report)
             node.carry_out()
 
     def crash(self, node_id: NodeId) -> None:
@@ -160,11 +192,21 @@ class ContainerLoop(HostLoop):
         super().resume(node_id)
 
     def _end(self) -> None:
-        for container in self._containers.values():
+        for node_id, container in self._containers.items():
+            if node_id in self.setup.topology.servers:
+                self._record_if_not_ready(node_id, container)
             container.close()
         super()._end()
         for container in self._containers.values():
             container.wait()
+        os.close(self._data_lock)
+
+    def _record_if_not_ready(self, node_id: NodeId, container: LinuxContainer) -> None:
+        settings, is_restart = self._system_of(node_id)[1], self.nodes[node_id].incarnation > 0
+        limit_ns = settings.restart_within_ns if is_restart else settings.ready_within_ns
+        if self._is_late(node_id, limit_ns):
+            event = ServerNotReady(limit_ns, is_restart, container.output.last_lines(), container.probe_error)
+            self.publish(node_id, event)
 
     # polling
 
@@ -173,7 +215,9 @@ class ContainerLoop(HostLoop):
         timers = {}
         for node_id, container in self._containers.items():
             if node_id not in self.nodes or not self.nodes[node_id].paused:
-                timers |= {channel.fileno(): (node_id, "reports") for channel in container.channels}
+                timers |= {
+                    channel.fileno(): (node_id, "reports") for channel in (*container.channels, *container.outputs)
+                }
                 if container.device is not None:
                     timers[container.device] = node_id, "packets"
         return timers

@@ -1,5 +1,7 @@
 """Sends the coordinator a host's events and, if the host is on another machine, copies of its journal files."""
 
+import threading
+from pathlib import Path
 from struct import Struct
 from typing import TypeAlias
 
@@ -19,7 +21,7 @@ ONLY_COUNTED: frozenset[type[Event]] = frozenset((Invoke, Return, Traffic))
 """Events that are only counted during a run; they are sent ten times a second, unless all events are watched."""
 COPY_HEADER = Struct("<IIB")
 """Each frame's header: the host's number, its incarnation, and the kind of content (events, or a chunk of a file)."""
-EVENTS, JOURNAL, MESSAGES, FLIGHT = range(4)
+EVENTS, JOURNAL, MESSAGES, FLIGHT, LOG = range(5)
 COPIED = {
     JOURNAL: ("journal", ".msgpack"),
     MESSAGES: ("journal", "-messages.msgpack"),
@@ -44,7 +46,8 @@ class EventForwarder:
         self._later: list[tuple[int, NodeId, Event]] = []
         self._later_ns = 0
         self._encode = msgspec.msgpack.Encoder().encode
-        self._headers = [COPY_HEADER.pack(plan.number, plan.life, kind) for kind in (EVENTS, *COPIED)]
+        self._headers = [COPY_HEADER.pack(plan.number, plan.life, kind) for kind in (EVENTS, *COPIED, LOG)]
+        self._copying = threading.Lock()  # before the run, another thread copies the logs of containers
 
     def connect(self, outbox: Outbox) -> None:
         """Set the socket to the coordinator."""
@@ -87,9 +90,14 @@ class EventForwarder:
     def copy(self, kind: int, data: bytes) -> None:
         """On a remote host, send the coordinator the bytes that were just written to a file."""
         if self._far and data and self._outbox is not None:
-            for begin in range(0, len(data), PIECE_BYTES):
-                self._outbox.send(self._headers[kind] + data[begin : begin + PIECE_BYTES])
-            self.copied[kind] = self.copied.get(kind, 0) + len(data)
+            with self._copying:
+                for begin in range(0, len(data), PIECE_BYTES):
+                    self._outbox.send(self._headers[kind] + data[begin : begin + PIECE_BYTES])
+                self.copied[kind] = self.copied.get(kind, 0) + len(data)
+
+    def copy_log(self, path: Path, data: bytes) -> None:
+        """On a remote host, have the coordinator append less than `PIECE_BYTES` to the log of this name."""
+        self.copy(LOG, path.name.encode() + b"/" + data)
 
     def close(self) -> None:
         if self._outbox is not None:

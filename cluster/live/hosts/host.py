@@ -17,7 +17,7 @@ from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.journal import Traffic
 from splitbrain.cluster.live.host_monitor import AWAY_AFTER_NS, HostMonitor
 from splitbrain.cluster.live.hosts.event_forwarder import Watched
-from splitbrain.cluster.live.hosts.host_loop import HostLoop
+from splitbrain.cluster.live.hosts.host_loop import BootState, HostLoop
 from splitbrain.cluster.live.hosts.host_plan import HostPlan
 from splitbrain.cluster.live.hosts.in_order import InOrder
 from splitbrain.cluster.live.hosts.low_latency import freeze_heap
@@ -130,9 +130,12 @@ class Host:
         freeze_heap()
         self._loop.await_connections(CATCH_UP_S)
 
-    def boot(self, stage: tuple[NodeId, ...]) -> str | None:
-        """Start the programs of real servers, and wait until they are ready. Returns the reason if they are not."""
+    def boot(self, stage: tuple[NodeId, ...]) -> BootState:
+        """Start the programs of real servers, or wait a moment for them. Raises FabricError."""
         return self._loop.boot(stage)
+
+    def abandon_boot(self) -> None:
+        self._loop.abandon_boot()
 
     def _compute_delays(self) -> None:
         """Precompute the delays to all regions, or the first messages would wait milliseconds for them."""

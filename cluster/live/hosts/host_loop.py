@@ -12,7 +12,7 @@ from collections import defaultdict
 from collections.abc import Callable
 from functools import partial
 from queue import SimpleQueue
-from typing import Any
+from typing import Any, Literal, TypeAlias
 
 import zmq
 
@@ -40,6 +40,7 @@ TURN_ENTRIES = ADMITTED + 64  # most entries handled between two polls of the in
 RECORD_TRAFFIC_EVERY_NS = 1_000_000_000
 BEFORE_ALL_NS = -1  # before any time of a run, which starts at 0
 
+BootState: TypeAlias = Literal["starting", "ready", "failed"]
 
 HostTurn = None if os.environ.get("SPLITBRAIN_PURE") else compiled("splitbrain.cluster.live.quick_turn.HostTurn")
 
@@ -132,9 +133,12 @@ class HostLoop(DurableLoop):
             else:
                 missing -= 1
 
-    def boot(self) -> str | None:
-        """Prepare the nodes before the run's clock starts. Returns the reason if that fails."""
-        return None
+    def boot(self, stage: tuple[NodeId, ...]) -> BootState:
+        """Prepare the nodes before the run's clock starts. It is called again while any host is "starting"."""
+        return "ready"
+
+    def abandon_boot(self) -> None:
+        """A server has failed to start, so the run begins only to record that."""
 
     def stop(self) -> None:
         self._running = False

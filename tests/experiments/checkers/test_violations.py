@@ -14,6 +14,7 @@ from splitbrain.actors.events.regions import CaughtUp, ChangeHeld
 from splitbrain.actors.events.replicas import Held
 from splitbrain.actors.history import Operation
 from splitbrain.actors.operator import CommandDone, CommandRefused
+from splitbrain.actors.real.events import ProcessExited
 from splitbrain.actors.request_formats import FIRST_BALANCE
 from splitbrain.cluster.journal import CommandGiven, InvariantBroken
 from splitbrain.experiments.checkers import CHECKERS
@@ -183,6 +184,7 @@ PLANTED = {
         keys=("k",), nodes=("n1", "n3"),
     ),
     "sequential": in_history(OTHER_KEY, write(0, 1), read(1, 2), operations=(2,)),
+    "servers-up": in_events(elected(0, 1), (1, ProcessExited("etcd", 1)), nodes=("n2",), time_ns=APART_NS),
     "sessions": in_history(OTHER_KEY, write(0, 1), read(0, None), operations=(1, 2), property="read-your-writes"),
     "set": LOST_ELEMENT,
     "set-full": LOST_ELEMENT,

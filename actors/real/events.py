@@ -1,0 +1,24 @@
+"""The events of a real server's processes. The check `servers-up` reads them."""
+
+from splitbrain.actors.message import Event
+
+
+class Answering(Event, frozen=True):
+    """The emitting server has answered a probe, for the first time since its start."""
+
+
+class ProcessExited(Event, frozen=True):
+    """A command of the emitting server has exited, though no fault killed it."""
+
+    command: str
+    status: int  # negative for a signal
+    log: str = ""  # the last lines of the server's output
+
+
+class ServerNotReady(Event, frozen=True):
+    """The run ends, and the server has not become ready although it was started longer ago than its time limit."""
+
+    limit_ns: int
+    is_restart: bool
+    log: str  # the last lines of the server's output
+    probe_error: str  # the last error of its probe

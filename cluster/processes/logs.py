@@ -1,0 +1,64 @@
+"""The output of containers, in the folder `logs` of a run."""
+
+import fcntl
+import os
+from collections.abc import Callable
+from contextlib import suppress
+from pathlib import Path
+from typing import TypeAlias
+
+from splitbrain.cluster.whole_files import draft_of
+
+FOLDER = "logs"
+LARGEST_BYTES = 4 << 20  # of one file
+KEPT_BYTES = 1 << 20  # of the beginning and of the end of a file that exceeds that
+OMITTED = b"\n[splitbrain: the middle of this log was removed, because it exceeded 4 MiB]\n"
+PIPE_BYTES = 1 << 18  # a program blocks once this much of its output is unread
+END_BYTES, END_LINES = 1200, 5  # of the end of a log that a verdict quotes
+
+Append: TypeAlias = Callable[[Path, bytes], None]
+
+
+def append(path: Path, data: bytes) -> None:
+    """Append to a log, and remove its middle if it gets too large. Raises OSError."""
+    path.parent.mkdir(exist_ok=True)
+    with path.open("a+b") as file:
+        file.write(data)
+        if file.tell() <= LARGEST_BYTES:
+            return
+        file.seek(0)
+        beginning = file.read(KEPT_BYTES)
+        file.seek(-KEPT_BYTES, os.SEEK_END)
+        with draft_of(path, durable=False) as draft:
+            draft.write_bytes(beginning + OMITTED + file.read())
+
+
+class Output:
+    """A pipe from a container's processes to a log."""
+
+    def __init__(self, path: Path, write: Append) -> None:
+        self.path, self._write = path, write
+        self._end = b""
+        self._reader, self.writer = os.pipe()
+        os.set_blocking(self._reader, False)
+        with suppress(PermissionError):  # the user's pipes are at their limit
+            fcntl.fcntl(self._reader, fcntl.F_SETPIPE_SZ, PIPE_BYTES)
+
+    def fileno(self) -> int:
+        return self._reader
+
+    def copy(self) -> None:
+        """Move what is in the pipe to the log."""
+        with suppress(BlockingIOError):
+            if data := os.read(self._reader, PIPE_BYTES):
+                self._end = (self._end + data)[-END_BYTES:]
+                self._write(self.path, data)
+
+    def last_lines(self, count: int = END_LINES) -> str:
+        """The last lines that were written to this pipe, without empty ones."""
+        self.copy()
+        return "\n".join([line for line in self._end.decode(errors="replace").splitlines() if line.strip()][-count:])
+
+    def close(self) -> None:
+        self.copy()
+        os.close(self._reader)

@@ -1,0 +1,69 @@
+"""Checks that real servers start, and end only when a fault kills them."""
+
+import signal
+from collections.abc import Iterator
+from contextlib import suppress
+
+from splitbrain.actors.real.events import ProcessExited, ServerNotReady
+from splitbrain.cluster.journal import NodeStarted
+from splitbrain.experiments.checkers.checker import Checker
+from splitbrain.experiments.checkers.verdict import Verdict, first_in_reason
+from splitbrain.experiments.checkers.violation import Violation
+from splitbrain.experiments.printable import printable
+from splitbrain.experiments.recording import Recording, of_kinds
+
+COMMAND_CHARACTERS = 40
+FOREGROUND = " If it runs as a daemon or in the background, configure it to stay in the foreground."
+
+
+def servers_up(run: Recording) -> Verdict:
+    """Every real server becomes ready, and none of its commands exits unless a fault kills it.
+
+    This check is always on for real servers. A server must be ready within `ready_within` before the run. After a
+    restart it must be ready at the run's end, if no fault was active for the last `restart_within`.
+
+    Returns: invalid with the server and the end of its log; unknown for an emulated system.
+    """
+    if run.system_events is not None and ProcessExited not in run.system_events:
+        return Verdict(valid="unknown", checked=0, reason="the system has no real servers")
+    violations = first_in_reason(_violations(run))
+    starts = sum(start.node in run.topology.servers for start in of_kinds(run.events, NodeStarted))
+    reason = violations[0].text if violations else ""
+    return Verdict(valid=not violations, checked=starts, reason=reason, violations=violations)
+
+
+def _violations(run: Recording) -> Iterator[Violation]:
+    calm_ns = max(map(run.fault_end_ns, (fault for fault in run.faults if not fault.traits.is_momentary)), default=0)
+    for observed in of_kinds(run.events, ProcessExited, ServerNotReady):
+        name, event = run.topology.name(observed.node), observed.event
+        if isinstance(event, ProcessExited):
+            broken, text = "servers keep running", _exit_text(event, observed.time_ns)
+        elif isinstance(event, ServerNotReady) and (
+            not event.is_restart or observed.time_ns - calm_ns >= event.limit_ns
+        ):
+            broken, text = "servers become ready", _not_ready_text(event)
+        else:
+            continue
+        log = f"logs/{name}.log ends with:\n{event.log}" if event.log else "It has written no output."
+        yield Violation(
+            property=broken, text=printable(f"{name} {text} {log}"), nodes=(name,), time_ns=observed.time_ns
+        )
+
+
+def _exit_text(event: ProcessExited, time_ns: int) -> str:
+    command = " ".join(event.command.split())
+    command = command if len(command) <= COMMAND_CHARACTERS else f"{command[:COMMAND_CHARACTERS]}..."
+    how = f"exited with status {event.status}"
+    with suppress(ValueError):
+        how = f"was killed by {signal.Signals(-event.status).name}"
+    return f"ended at {time_ns / 1e9:.1f} s: `{command}` {how}.{'' if event.status else FOREGROUND}"
+
+
+def _not_ready_text(event: ServerNotReady) -> str:
+    limit = f"{event.limit_ns / 1e9:g} s"
+    when = f"after its restart and {limit} without faults (restart_within)" if event.is_restart else None
+    probe = f" Its probe raised {event.probe_error}." if event.probe_error else ""
+    return f"was not ready {when or f'within {limit} (ready_within)'}.{probe}"
+
+
+SERVERS_UP = Checker("servers-up", servers_up, servers_up, events=(ProcessExited,), bytes_an_operation=0)
