@@ -1,5 +1,7 @@
 """Servers that end or never become ready fail their run, which keeps their logs and versions."""
 
+from pathlib import Path
+
 import pytest
 from support.command import splitbrain
 from support.real_servers import needs, run_unprivileged
@@ -30,7 +32,7 @@ VARIANTS = {
 @pytest.fixture(scope="module")
 def runs(tmp_path_factory):
     folder = tmp_path_factory.mktemp("runs")
-    expect = ["servers-up is invalid in expected"]
+    expect = ["expected: servers-up is invalid"]
     write_experiment(folder, server={"version": "echo shell $((6 * 7))"}, variants=VARIANTS, expect=expect)
     said = run_unprivileged("run", "shell.yaml", "--json", folder=folder)
     assert said.code == 1, said.out + said.err
@@ -63,8 +65,8 @@ def test_no_operation_is_sent_unless_all_servers_are_ready(runs):
 
 def test_logs_are_bounded_and_data_is_removed(runs):
     for run in runs.values():
-        assert not (load_run(run["dir"]).path / "data").exists()
-    log = (load_run(runs["fine"]["dir"]).path / "logs" / "n2.log").read_text()
+        assert not (Path(run["dir"]) / "data").exists()
+    log = (Path(runs["fine"]["dir"]) / "logs" / "n2.log").read_text()
     assert (log[:8], log[-8:], len(log) <= LARGEST_BYTES) == ("<script>", "2000000\n", True)
 
 
