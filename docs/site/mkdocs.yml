@@ -57,6 +57,7 @@ nav:
       - Write code:
           - guides/own-code.md
           - guides/services.md
+          - guides/real-servers.md
           - guides/python.md
           - guides/simulation.md
       - Plan and teach:

@@ -45,6 +45,7 @@ import threading
 lock = threading.Lock()
 # The file is in the node's folder. With ":memory:" a crash loses writes, and the check fails.
 database = sqlite3.connect("registers.db", isolation_level=None, check_same_thread=False)
+database.execute("PRAGMA journal_mode = WAL")
 database.execute("CREATE TABLE IF NOT EXISTS registers (key PRIMARY KEY, value)")
 
 

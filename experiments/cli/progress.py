@@ -132,7 +132,7 @@ def line_of(progress: Progress, rate: float) -> str:
     if progress.p50_ns is not None and progress.p99_ns is not None:
         parts.append(f"p50 {format_number(progress.p50_ns / 1e6)} ms  p99 {format_number(progress.p99_ns / 1e6)} ms")
     if progress.failed:
-        parts.append(f"{progress.failed:,} failed")
+        parts.append(f"{progress.failed:,} unanswered")
     if progress.faults:
         parts.append("faults: " + "; ".join(progress.faults))
     return "  ".join(parts)

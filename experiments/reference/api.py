@@ -55,7 +55,7 @@ FOR_THE_ENGINE = ("quick", "quick_check", "engine_type")
 """Members that are public in no class."""
 
 HEAD = """\
-This page lists `__all__` of four modules. [The Python guide](../guides/python.md) is the introduction.
+This page lists `__all__` of five modules. [The Python guide](../guides/python.md) is the introduction.
 
 **Public means listed on this page**: these names, imported from these modules, with the parameters and members shown.
 A class also has the members shown for its base classes. The keys of experiment files, the command's options, the keys

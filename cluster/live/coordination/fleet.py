@@ -331,7 +331,11 @@ class Fleet:
         ended = ray.wait(list(watched), num_returns=len(watched), timeout=0)[0] if watched else []
         exited = []
         for watch in ended:
-            reason, slot = _reason(watch), watched[watch]
+            try:
+                reason, slot = _reason(watch), watched[watch]
+            except FabricError as error:  # no loss of a host: its loop has ended the run, and says why
+                self.fail(str(error))
+                continue
             if reason is None:
                 slot.watch_on(watch)
             elif watch is slot.watch:
@@ -348,7 +352,10 @@ def _answer(reference: Any) -> Any:
 
 
 def _reason(watch: Any) -> str | None:
-    """Why a process has ended; None if Ray has only lost the connection, which the host monitor handles."""
+    """Why a process has ended; None if Ray has only lost the connection, which the host monitor handles.
+
+    Raises: the FabricError with which its loop ended.
+    """
     try:
         ray.get(watch)
     except ray.exceptions.ActorUnavailableError:
@@ -357,5 +364,7 @@ def _reason(watch: Any) -> str | None:
         why = last_line(error).partition(". ")[0].removeprefix("The actor is dead because ")
         return f"{why}; the system's log there may say more"
     except Exception as error:
+        if isinstance(cause := getattr(error, "cause", None), FabricError):
+            raise cause from None
         return last_line(error)
     return "its loop ended"

@@ -1,0 +1,115 @@
+"""What becomes of a connection's exceptions and results. No server is started."""
+
+import socket
+
+import pytest
+
+from splitbrain.actors.errors import outcome_of
+from splitbrain.actors.history import Operation
+from splitbrain.actors.real.container import Answered, Invocation, Mistake, Redirected
+from splitbrain.actors.real.server import RealSettings
+from splitbrain.actors.request import Command
+from splitbrain.cluster.journal import Traffic
+from splitbrain.cluster.processes.agent import Agent, AgentSpec
+from splitbrain.cluster.processes.channel import Channel
+from splitbrain.cluster.processes.mistakes import WrongResult, as_readiness, as_role
+from splitbrain.cluster.topology import Topology
+from splitbrain.experiments.judge.real_clients import clients_verdict
+from splitbrain.experiments.recording import FaultRecord, Recording
+from splitbrain.servers import CompareFailed, Connection, NotHere, Refused
+
+
+class Scripted(Connection):
+    def invoke(self, function, key, value):
+        if isinstance(value, Exception):
+            raise value
+        return value()
+
+
+def reports_of(behaviour):
+    ours, theirs = socket.socketpair()
+    with ours, theirs:
+        agent = Agent(AgentSpec(Scripted, RealSettings(), None), Channel(theirs))
+        agent.invoke(Invocation(0, 0, Command(0, 1, "read", "k", behaviour), 1.0))
+        return Channel(ours).receive(wait=False)
+
+
+@pytest.mark.parametrize(
+    ("behaviour", "outcome"),
+    [
+        (lambda: [1, "a"], "ok"),
+        (Refused("full"), "fail"),
+        (CompareFailed(3), "fail"),
+        (ConnectionResetError(), "info"),
+        (KeyError("value"), "info"),
+        (lambda: Channel(None), "info"),  # an AttributeError inside a library
+    ],
+)
+def test_only_a_refusal_is_recorded_as_failed(behaviour, outcome):
+    (report,) = reports_of(behaviour)
+    assert isinstance(report, Answered)
+    assert outcome_of(report.error) == outcome
+
+
+def test_not_here_is_a_redirect():
+    assert reports_of(NotHere("10.77.0.3")) == [Redirected(0, 0, 1, 2)]
+
+
+@pytest.mark.parametrize(
+    ("behaviour", "says"),
+    [
+        (lambda: typo, "NameError: name 'typo' is not defined"),  # noqa: F821
+        (lambda: socket.typo, "AttributeError: module 'socket' has no attribute 'typo'"),
+        (lambda: "a" + 1, "TypeError"),
+        (lambda: b"5", "an operation returned b'5'; return None, a number"),
+        (CompareFailed({"value": 5}), "an operation returned {'value': 5}"),
+    ],
+)
+def test_a_mistake_is_reported_with_its_file(behaviour, says):
+    mistake = reports_of(behaviour)[0]
+    assert isinstance(mistake, Mistake)
+    assert mistake.error.startswith(f"{__file__}:")
+    assert says in mistake.error
+
+
+@pytest.mark.parametrize("role", ["leader", ("master", 1), ("leader", "1"), ("leader",)])
+def test_a_wrong_role_is_a_mistake(role):
+    with pytest.raises(WrongResult, match="role returned"):
+        as_role(role)
+
+
+def test_is_ready_must_return_something():
+    with pytest.raises(WrongResult, match="return True or False"):
+        as_readiness(None)
+
+
+@pytest.mark.parametrize(
+    ("outcomes", "fault_ns", "is_unknown"),
+    [
+        ({"read": "ok ok", "write": "info info info"}, None, True),
+        ({"read": "ok ok", "write": "info info info"}, 0, False),
+        ({"read": "ok ok", "write": "info info info fail"}, None, False),
+        ({"read": "ok ok", "write": "info"}, None, False),
+        ({"read": "info", "write": "info"}, 0, True),
+    ],
+)
+def test_a_run_without_known_outcomes_is_not_ok(outcomes, fault_ns, is_unknown):
+    times = {"intended_ns": 1, "invoke_ns": 1, "return_ns": None, "ended_ns": 2}
+    history = [
+        Operation(process=0, node=1, workload="w", function=function, key="k", value=None, outcome=outcome, **times)
+        for function, listed in outcomes.items()
+        for outcome in listed.split()
+    ]
+    fault = FaultRecord(number=0, fault="crash", planned_ns=0, injected_ns=0, healed_ns=None, nodes=(0,), detail="")
+    recording = Recording(
+        topology=Topology.of({"n": ["lan"]}, [("lan", "n")]),
+        duration_ns=9,
+        warm_up_ns=0,
+        end_ns=9,
+        history=history,
+        events=[],
+        faults=[] if fault_ns is None else [fault],
+        skipped=[],
+        traffic=Traffic(0, 0, 0, 0),
+    )
+    assert (clients_verdict(recording) is not None) == is_unknown

@@ -1,0 +1,118 @@
+"""What `validate` and the commands that simulate say about files with real servers. No server is started."""
+
+import pytest
+from support.command import refused, splitbrain
+
+import splitbrain as library
+from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.plan import encode
+from splitbrain.experiments.run.request import Changes, plans_of
+
+RUN = 'run: exec "$PYTHON" "$CLIENT_DIR/mine_server.py"'
+REST = "name: real\nworkload: {register: {rate: 20/s}}\nduration: 5s\nchaos: [{at: 1s, crash: {nodes: all}, for: 1s}]\n"
+ETCD = REST + "cluster: {nodes: 3}\nsystem: etcd\ncheck: [linearizable]\n"
+
+
+@pytest.fixture
+def mine(tmp_path):
+    assert splitbrain("new", tmp_path / "mine", "--server").code == 0
+    return tmp_path / "mine.yaml"
+
+
+def edit(path, old, new):
+    assert old in path.read_text()
+    path.write_text(path.read_text().replace(old, new))
+
+
+def written(folder, text):
+    (folder / "real.yaml").write_text(text)
+    return folder / "real.yaml"
+
+
+def test_the_new_file_is_valid_without_warnings_and_is_planned_on_ray(mine):
+    document = splitbrain("validate", mine, "--plan", "--json").document
+    assert document["warnings"] == []
+    assert [plan["fabric"] for plan in document["plans"]] == ["ray"]
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "says"),
+    [
+        ("mine_client.py", "other.py", "system.server.client: there is no file"),
+        (":Client", ":Cleint", "has no class Cleint; it has Client"),
+        ("mine_client.py:Client", "mine_client", "write path/to/file.py:ClassName"),
+        (RUN, "run: []", "system.server.run: the list is empty"),
+        (RUN, "run: [{a: b}]", "is not a command"),
+        (RUN, "run: x\n    variables: [LEVEL]", "system.server.variables: 'LEVEL' is not a variable; write NAME=value"),
+        (RUN, "run: x\n    mtu: 100", "system.server.mtu: it must be from 576 to 65,535"),
+        (RUN, "run: x\n    probe_every: 0s", "system.server.probe_every: it must be above 0"),
+        (RUN, "run: x\n    after: [db]", "system.server.after: there is no real service 'db'"),
+        ("keys: 4", "retry: {attempts: 2}", "register.retry: a real server would apply a repeated write twice"),
+        ("duration: 10s", "duration: 10s\nrecord: inputs", "record: real servers can't be replayed"),
+        ("duration: 10s", "duration: 10s\ncrash_points: all", "crash_points: only the simulator"),
+    ],
+)
+def test_a_mistake_in_the_file_is_named_with_its_place(mine, old, new, says):
+    edit(mine, old, new)
+    assert says in refused(splitbrain("validate", mine))
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "says"),
+    [
+        ("import json", "import jsn", "mine_client.py:3 can't be loaded: ModuleNotFoundError"),
+        ("Client(Connection)", "Client", "Client is no splitbrain.servers.Connection"),
+        ('("read", "write", "cas")', '("read", "write")', "no function 'cas'; it has read, write; change the workload"),
+        ('("read", "write", "cas")', '"read"', "make it a tuple of names"),
+        ('("read", "write", "cas")', "3", "make it a tuple of names"),
+        ("def invoke", "def invok", "Client has no method invoke"),
+        ("def invoke", "async def invoke", "Client.invoke must be a blocking method"),
+        ("address, settings, timeout_s", "address", "def __init__(self, address, settings, timeout_s)"),
+    ],
+)
+def test_a_mistake_in_the_client_is_found_without_a_server(mine, old, new, says):
+    edit(mine.with_name("mine_client.py"), old, new)
+    assert says in refused(splitbrain("validate", mine))
+
+
+@pytest.mark.parametrize(
+    ("services", "says"),
+    [
+        ("{a: {etcd: {}}, b: {raft: {}}}", "services.b: raft is emulated and a is real"),
+        ("{a: {raft: {}}, b: {etcd: {}}}", "services.a: raft is emulated and b is real"),
+        ("{a: {etcd: {after: [b]}}, b: {etcd: {after: [a]}}}", "a after b after a can never start"),
+    ],
+)
+def test_services_that_cannot_run_together_are_refused(tmp_path, services, says):
+    assert says in refused(splitbrain("validate", written(tmp_path, f"{REST}services: {services}")))
+
+
+def test_what_only_emulated_nodes_follow_is_a_warning_and_stays_in_their_variant(tmp_path):
+    text = REST + "cluster: {nodes: 3, fsync: 2ms}\nsystem: raft\ncheck: [linearizable, raft-safety, invariants]\n"
+    file = written(tmp_path, text + "variants: {emulated: {}, real: {system: etcd}}")
+    document = splitbrain("validate", file, "--plan", "--json").document
+    assert [warning["path"] for warning in document["warnings"]] == ["cluster.fsync", "check[1]", "check[2]"]
+    assert [(plan["fabric"], plan["check"]) for plan in document["plans"]] == [
+        ("sim", ["linearizable", "raft-safety", "invariants"]),
+        ("ray", ["linearizable"]),
+    ]
+
+
+def test_a_stored_plan_of_real_servers_stays_on_ray(tmp_path):
+    (plan,) = plans_of(str(written(tmp_path, ETCD)), tmp_path, Changes(fabric="sim")).plans
+    (tmp_path / "plan.json").write_bytes(encode(plan))
+    (again,) = plans_of(str(tmp_path / "plan.json"), tmp_path, Changes(fabric="sim")).plans
+    assert (plan.fabric, again.fabric) == ("ray", "ray")
+
+
+@pytest.mark.parametrize("command", ["replay", "replay --fabric ray --steer", "why", "run --twice", "tip", "mystery"])
+def test_a_command_that_simulates_refuses_in_one_line(tmp_path, command):
+    name, *options = command.split()
+    error = refused(splitbrain(name, written(tmp_path, ETCD), *options, store=tmp_path / "runs"))
+    assert "needs the simulator" in error
+    assert len(error.strip().splitlines()) == 1
+
+
+def test_simulate_refuses(tmp_path):
+    with pytest.raises(BadRequest, match="simulate needs the simulator"):
+        library.simulate(written(tmp_path, ETCD), store=tmp_path)
