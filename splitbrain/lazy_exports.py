@@ -29,7 +29,7 @@ def lazy_exports(module_name: str) -> tuple[Callable[[str], Any], Callable[[], l
 
 def public_name(kind: type) -> str:
     """The dotted name by which users import a base class, for messages."""
-    for module in map(import_module, ("splitbrain.nodes", "splitbrain.faults")):
+    for module in map(import_module, ("splitbrain.nodes", "splitbrain.faults", "splitbrain.servers")):
         if getattr(module, kind.__name__, None) is kind:
             return f"{module.__name__}.{kind.__name__}"
     return f"{kind.__module__}.{kind.__name__}"

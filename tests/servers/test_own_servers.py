@@ -104,10 +104,10 @@ def test_an_exception_after_a_write_is_an_unknown_outcome(mine):
     failing = 'if function == "write" and value % 2:\n            raise KeyError(key)\n        return found if'
     edit(mine.with_name("mine_client.py"), "return found if", failing)
     run = library.run(mine, store=mine.parent / "runs", duration="4s", sets={"chaos": "[]"}).runs[0]
-    odd = [one for one in run.recording.history if one.function == "write" and one.value % 2]
+    odd = [one for one in run.recording().history if one.function == "write" and one.value % 2]
     assert {one.outcome for one in odd} == {"info"}
     assert "failed: KeyError" in {one.error for one in odd}
-    outcomes = Counter(one.outcome for one in run.recording.history)
+    outcomes = Counter(one.outcome for one in run.recording().history)
     row = splitbrain("show", "@last", store=mine.parent / "runs").out.split("\nlan")[1].split()
     assert row[:4] == [str(count) for count in (outcomes.total(), outcomes["ok"], outcomes["fail"], outcomes["info"])]
     assert run.ok
@@ -134,7 +134,7 @@ def test_a_restarted_server_is_starting_until_it_answers(mine):
     edit(mine, "run: exec", "run: sleep 2; exec")
     chaos = "[{at: 1s, crash: {nodes: n1}, for: 100ms}, {at: 1500ms, crash: {nodes: n1}, for: 100ms}]"
     run = library.run(mine, store=mine.parent / "runs", sets={"chaos": chaos}).runs[0]
-    first, second = run.recording.faults
+    first, second = run.recording().faults
     assert second.injected_ns - first.healed_ns >= 2e9
 
 
