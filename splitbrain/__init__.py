@@ -20,7 +20,7 @@ from splitbrain.old_names import check_packages as check_packages
 from splitbrain.old_names import install
 
 if TYPE_CHECKING:
-    from splitbrain import checks, faults, nodes
+    from splitbrain import checks, faults, nodes, servers
     from splitbrain.chaos.fault import NotInjected
     from splitbrain.checking import Checked, check
     from splitbrain.cluster.failures import FabricError
@@ -58,7 +58,7 @@ __all__ = [  # noqa: RUF022 - by topic; the comments are the headings of the ref
     # Errors
     "InvalidFile", "Problem", "BadRequest", "StoreError", "DamagedRun", "FabricError", "NotRecorded", "NotInjected",
     # Modules
-    "nodes", "faults", "checks",
+    "nodes", "faults", "checks", "servers",
 ]
 # fmt: on
 

@@ -61,6 +61,7 @@ def test_an_example_has_one_import_line_of_ours():
 def test_what_new_writes_uses_only_public_names(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     assert command("new", "shop", "--services").code == command("new", "plain").code == 0
+    assert command("new", "real", "--server").code == 0
     text = "".join(file.read_text() for file in tmp_path.iterdir())
     assert IMPORT.search(text)
     assert private_names(text) == []
@@ -82,7 +83,8 @@ def test_each_public_name_loads_and_is_documented(name):
     assert all(hasattr(module, public) for public in module.__all__)
     assert set(module.__all__) <= set(dir(module))
     documented = {defined.name for defined in public_definitions(name) if defined.doc}
-    assert set(module.__all__) - documented == ({"nodes", "faults", "checks"} if module is splitbrain else set())
+    submodules = {other.partition(".")[2] for other in MODULES[1:]} if module is splitbrain else set()
+    assert set(module.__all__) - documented == submodules
 
 
 def test_a_wrong_name_is_an_error_as_in_any_module():

@@ -39,6 +39,23 @@ print(listen(context.socket(zmq.PULL), LOOPBACK))
 """
 
 
+REAL_SERVERS = """
+import importlib, pkgutil
+from splitbrain.actors import real
+from splitbrain.cluster import processes
+for package in (real, processes):
+    for module in pkgutil.iter_modules(package.__path__, f"{package.__name__}."):
+        print(importlib.import_module(module.name).__name__)
+"""
+
+
+def test_the_modules_of_real_servers_can_be_imported_without_what_only_linux_has() -> None:
+    code = HIDDEN + "import socket; del socket.AF_PACKET, socket.AF_NETLINK, socket.MSG_CMSG_CLOEXEC"
+    said = subprocess.run([sys.executable, "-c", code + REAL_SERVERS], capture_output=True, text=True)
+    assert said.returncode == 0, said.stderr
+    assert "processes.namespaces" in said.stdout
+
+
 def test_a_host_works_without_what_only_linux_has(tmp_path: Path) -> None:
     said = subprocess.run([sys.executable, "-c", HIDDEN + AS_A_HOST, tmp_path], capture_output=True, text=True)
     assert said.returncode == 0, said.stderr
