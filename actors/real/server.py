@@ -8,7 +8,7 @@ it sees the user's files.
 
 import re
 from collections.abc import Mapping
-from typing import Any, ClassVar
+from typing import Annotated, Any, ClassVar
 
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.message import Event
@@ -18,7 +18,7 @@ from splitbrain.actors.real.client import RealClient
 from splitbrain.actors.real.container import Commands, ContainerActor, Exited, Probed
 from splitbrain.actors.real.events import Answering, ProcessExited, ServerNotReady
 from splitbrain.actors.real.requirements import Program, program_of
-from splitbrain.actors.settings import MS, SECOND, DurationNs, Settings, ShellCommands
+from splitbrain.actors.settings import MS, SECOND, DurationNs, Most, Settings, ShellCommands
 
 MIN_MTU, MAX_MTU = 576, 65_535  # every IPv4 host must accept the first, and no packet is larger than the second
 _VARIABLE = re.compile(r"[A-Za-z_][A-Za-z0-9_]*=[^\0]*")
@@ -32,7 +32,7 @@ class RealSettings(Settings, frozen=True, kw_only=True):
     probe_every_ns: DurationNs = 20 * MS  # how often each server's role is polled
     ready_within_ns: DurationNs = 60 * SECOND  # how long the servers may take to become ready before the run
     restart_within_ns: DurationNs = 15 * SECOND  # the same after a restart, counting only time without faults
-    mtu: int = 1500  # the largest IP packet, in bytes
+    mtu: Annotated[int, Most(MAX_MTU)] = 1500  # the largest IP packet, in bytes
 
     def problems(self) -> list[tuple[str, str]]:
         problems = [

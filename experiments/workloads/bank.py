@@ -21,7 +21,7 @@ class Bank(TransactionWorkload, frozen=True):
     model: ClassVar = "bank"
 
     accounts: Annotated[int, Most(_MAX_ACCOUNTS)] = 4  # how many accounts there are; fewer give more conflicts
-    balance: int = 100  # of each account at first
+    balance: int = 100  # the initial balance of each account
     largest: int = 20  # the largest amount of a transfer; none overdraws its account
     reads: Share = 0.5  # the share of the transactions that read all accounts
 

@@ -94,7 +94,7 @@ def test_what_only_emulated_nodes_follow_is_a_warning_and_stays_in_their_variant
     assert [warning["path"] for warning in document["warnings"]] == ["cluster.fsync", "check[1]", "check[2]"]
     assert [(plan["fabric"], plan["check"]) for plan in document["plans"]] == [
         ("sim", ["linearizable", "raft-safety", "invariants"]),
-        ("ray", ["linearizable"]),
+        ("ray", ["servers-up", "linearizable"]),
     ]
 
 

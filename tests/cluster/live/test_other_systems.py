@@ -10,7 +10,7 @@ import ray, zmq  # which have asked already where they are
 for name in dir(os):
     if name.startswith(("EFD_", "SCHED_", "eventfd", "fdatasync", "memfd", "pidfd", "posix_fa", "sched_", "splice")):
         delattr(os, name)
-ctypes.CDLL = lambda _: types.SimpleNamespace()
+ctypes.CDLL = lambda *_, **__: types.SimpleNamespace()
 sys.platform = "darwin"
 """
 AS_A_HOST = """

@@ -40,11 +40,12 @@ BEYOND = {
 """The schema's example of a unit -> a value beyond its limit, and that limit."""
 
 COST_NOTHING = """
-accounts at_once bandwidth batch buffer burst checkpoint_every chunk connections cores count customers density
-disk_throughput failures faster in_flight_kb indirect keys learners leavers max_affected merge_keys messages
-min_in_sync most most_receives page poll_records products promote_lag queue r racks rate replaces
-rows rows_in_memory session_entries siblings_most siblings_warn snapshot_every spares split_keys stock
-suspicion_periods to trailing transfer_bytes_s tries uncommitted_kb voters w waits_for workers writes_per_key
+accounts at_once balance bandwidth batch buffer burst checkpoint_every chunk connections cores count customers
+density disk_throughput failures faster in_flight_kb indirect keys largest learners leavers max_affected merge_keys
+messages min_in_sync min_replicas_to_write most most_receives page poll_records products promote_lag queue quorum r
+racks rate replaces rows rows_in_memory session_entries siblings_most siblings_warn snapshot_every spares split_keys
+stock suspicion_periods to trailing transfer_bytes_s tries uncommitted_kb voters w wait waits_for workers
+writes_per_key
 """
 """The keys that have only the general limit: each is compared, or is the range of a draw. Before adding one, run it at
 that limit. If memory or time grow with it, give it a `Most`, or a row in `limits.PRODUCTS`."""
