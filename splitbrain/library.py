@@ -107,6 +107,7 @@ def hunt(
     store: str | Path = "runs",
     address: str | None = None,
     shrink_runs: int = 2000,
+    variant: str | None = None,
 ) -> HuntResult:
     """Search seeds and fault schedules for runs that violate a property, and shrink what is found.
 
@@ -122,6 +123,7 @@ def hunt(
         store: the folder under which the findings are written, to `found/`.
         address: of a Ray cluster whose workers try the seeds.
         shrink_runs: the most runs to spend on shrinking a finding.
+        variant: search this variant only; by default each seed draws one.
 
     Raises: the errors of `run`. KeyboardInterrupt comes after the findings so far are saved.
     """
@@ -140,7 +142,7 @@ def hunt(
     sets = {path: str(value) for path, value in (sets or {}).items()}
     effort = Effort(runs=runs, until_found=until_found, budget_s=budget_s, jobs=jobs, address=address)
     with UserImports(), running_code_of(folder_of(experiment, Path(store))):
-        target = read_target(experiment_file(Path(experiment)), sets=sets, mutant=mutant)
+        target = read_target(experiment_file(Path(experiment)), sets=sets, mutant=mutant, variant=variant)
         outcome = search(target, effort, Path(store), first=seed, shrink_runs=shrink_runs, told=lambda _: None)
     if outcome.interrupted:
         raise KeyboardInterrupt

@@ -93,6 +93,7 @@ nav:
       - reference/experiments.md
       - reference/api.md
       - reference/tables.md
+      - reference/formats.md
       - reference/mutants.md
       - reference/adversaries.md
       - reference/limits.md

@@ -212,11 +212,11 @@ def assumed(history: Columns, verdict: Verdict, model: str, options: Options) ->
     if COMPARE_DIFFERED in errors:
         notes.append("failed compares each found another value than they expected; --failed dropped leaves them out")
     if verdict.suspected is not None and model in with_bound():
-        notes.append("--within TIME sets the bound; --within 0s judges the last reads as they are")
+        notes.append("--within TIME sets the bound; --within 0s checks the last reads as they are")
     if verdict.valid is False:
         notes += _timeout_notes(history)
     if verdict.valid is False and history.final is not None and model in ("counter", "linearizable-counter"):
-        notes.append(f"{model} judges every read; --model pn-counter judges only the final ones, as Maelstrom does")
+        notes.append(f"{model} checks every read; --model pn-counter checks only the final ones, as Maelstrom does")
     if verdict.valid is False and options.initial is UNSAID:
         notes += _initial_value_notes(history, verdict, model)
     return [*notes, *verdict.evidence.get("assumed", ())]

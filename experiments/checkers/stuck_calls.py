@@ -1,6 +1,6 @@
 """Finds calls that keep failing without a fault until the end of a run, so that a longer run would not help.
 
-A checker of last reads returns unknown ("too soon to tell") while work may be in progress. A stuck call is in progress
+A checker of last reads returns unknown while work may be in progress. A stuck call is in progress
 for ever, and a stuck read leaves an earlier read as the last one. In both cases the verdict becomes invalid.
 """
 
@@ -38,7 +38,7 @@ class Failing:
 
 
 def unless_stuck(verdict: Verdict, run: Recording) -> Verdict:
-    """Turn a "too soon to tell" verdict into invalid if `stuck_in` finds a stuck call."""
+    """Turn a verdict that is unknown because of early reads into invalid if `stuck_in` finds a stuck call."""
     suspected = suspected_in(verdict)
     if suspected is None or (stuck := stuck_in(run)) is None:
         return verdict

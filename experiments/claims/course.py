@@ -11,6 +11,7 @@ from splitbrain.experiments.judge.claims import JudgedClaim, Word, combined
 from splitbrain.experiments.metrics import METRICS
 from splitbrain.experiments.report.claim_words import (
     KINDS,
+    claim_word,
     condition_text,
     measured_text,
     notes,
@@ -80,15 +81,17 @@ def index_page(rows: Sequence[JudgedRow]) -> Page:
 
 def _verdict(row: JudgedRow) -> Markup:
     """The verdict on the headline."""
-    text = row.headline_verdict
+    text = claim_word(row.headline_verdict)
     return (
-        _word(text) if row.ok else word(False, no=f"{text}; {'runs were lost' if row.lost else 'not as its file says'}")
+        _word(row.headline_verdict)
+        if row.ok
+        else word(False, no=f"{text}; {'runs were lost' if row.lost else 'not as its file says'}")
     )
 
 
 def _word(verdict: Word) -> Markup:
     """A verdict, with a tick only if it holds."""
-    return word({"holds": True, "disagrees": False}.get(verdict), yes=verdict, no=verdict, unknown=verdict)
+    return word({"holds": True, "disagrees": False}.get(verdict), yes=verdict, no=verdict, unknown=claim_word(verdict))
 
 
 def chapter_page(row: JudgedRow, runs: Sequence[StoredRun], ways: Markup) -> Page:

@@ -19,6 +19,7 @@ from splitbrain.experiments.judge.claims import (
     variants_claimed,
 )
 from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.report.claim_words import claim_word
 
 
 class JudgedRow(msgspec.Struct, frozen=True, kw_only=True):
@@ -74,17 +75,18 @@ class JudgedRow(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def because(self) -> str:
         """Why the verdict is not `holds`, or why the row is not ok."""
-        reasons = [f"{line} does not hold" for line in self.unmet]
+        reasons = [f"{line.removesuffix(' is valid')} failed" for line in self.unmet]
         if self.lost:
             return "; ".join((*reasons, f"runs lost: {len(self.lost)}", f"the first: {self.lost[0]}"))
         for fabric, statements in self.statements.items():
             for statement in statements:
                 if not statement.as_declared:
-                    reasons.append(f"{statement.says}: {statement.verdict} on {fabric}, not {statement.declared}")
+                    found, declared = claim_word(statement.verdict), claim_word(statement.declared)
+                    reasons.append(f"{statement.says}: {found} on {fabric}, not {declared}")
                 elif statement.verdict == "disagrees":
                     reasons.append(statement.because)
         if not any(self.statements.values()):
-            reasons.append("no run has been judged")
+            reasons.append("no run has been checked")
         return "; ".join(dict.fromkeys(reasons))
 
 

@@ -12,6 +12,7 @@ from splitbrain.benchmarks import BENCHES, SCALES, WITH_BUDGET, WITH_PEERS
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.hunt import seconds
 from splitbrain.experiments.cli.output import Answer, answering, console, plain_table
+from splitbrain.experiments.cli.whole_number import WholeNumber
 from splitbrain.experiments.store.origin import machine
 
 
@@ -20,8 +21,8 @@ from splitbrain.experiments.store.origin import machine
 @click.option("--scale", is_flag=True, help="Measure how the cost grows with size instead.")
 @click.option("--peers", is_flag=True, help="Measure other implementations in the same run (raft, ray: PySyncObj).")
 @click.option("--budget", metavar="TIME", help="How long it may take, such as 9m (hunt: its mutants share it).")
-@click.option("--runs", type=click.IntRange(min=1), help="hunt: the most runs for each mutant, without a time limit.")
-@click.option("--seed", type=click.IntRange(min=0), help="hunt: the first seed; 0 if not given.")
+@click.option("--runs", type=WholeNumber(1), help="hunt: the most runs for each mutant, without a time limit.")
+@click.option("--seed", type=WholeNumber(0), help="hunt: the first seed; 0 if not given.")
 @answering
 def bench(name: str, *, scale: bool, peers: bool, budget: str | None, runs: int | None, seed: int | None) -> Answer:
     """Measure splitbrain itself on this machine; a ratio compares it with a baseline measured in the same run.

@@ -20,7 +20,7 @@ from splitbrain.experiments.checkers.foreign import UNSAID, Options
 from splitbrain.experiments.checkers.picture import svg_picture
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.cli.kept_code import current_code_option, use_kept_code
-from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, store_option
+from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, run_label, store_option
 from splitbrain.experiments.cli.run_view import print_broken, verdicts_table, word
 from splitbrain.experiments.cli.time_limit import TimeUp, time_limit
 from splitbrain.experiments.exporters.files import write_lines
@@ -60,23 +60,30 @@ GRACE_S = 0.4  # extra time in which a checker can report how far it got
 )
 @click.option("--consistency", metavar="LEVEL", help="The level that transactions must keep: serializable, ...")
 @click.option("--within", metavar="TIME", help="The time bound of checkers that have one: convergence, staleness, ...")
-@click.option("--timeout", metavar="TIME", help="Give up after this long, reading included. Default: 60s of judging.")
+@click.option("--timeout", metavar="TIME", help="Give up after this long, reading included. Default: 60s of checking.")
 @click.option("--independent/--not-independent", default=None, help="Whether values are [key value].")
 @click.option("--lenient", is_flag=True, help="Leave out lines that can't be read, and count them.")
 @click.option(
     "--svg", type=click.Path(path_type=Path, dir_okay=False), help="Draw the first anomaly into this SVG file."
 )
-@click.option("--trust", is_flag=True, help="Execute the Python files that a run names, to judge by its own model.")
+@click.option(
+    "--trust", is_flag=True, help="Execute the Python files that a run names, to check it with its own model."
+)
 @current_code_option
 @store_option
 @answering
 def check(target: str, store: Path, svg: Path | None, *, trust: bool, **flags: Any) -> Answer:
-    """Judge a recorded run again, or the history in a file.
+    """Check a recorded run again, or the history in a file.
 
-    RUN is a folder, an id, a unique prefix, @last or @last~1; a run that was cut off is judged by what it recorded.
-    Where code of your own judged it, the stored verdict is shown, unless you add --trust.
+    RUN is a folder, an id, a unique prefix, @last or @last~1; a run that was cut off is checked as far as recorded.
+    If your own code checked it, the stored verdict is shown, unless you add --trust.
     FILE is a history in JSON, EDN, CSV or a Jepsen log, which may be compressed. It can also be a pipe, - or a folder
     of Jepsen's store. It needs a --model.
+
+    \b
+    splitbrain check @last
+    splitbrain export @last --to edn --out history.edn
+    splitbrain check history.edn --model cas-register
     """
     file = history_file(Path(target))
     if file is not None or flags["model"] is not None:
@@ -222,16 +229,16 @@ def _judge_run(run: str, store: Path, within_ns: int | None, *, trust: bool) -> 
     judged = judge_stored(stored, within_ns)
 
     def view(out: Console) -> None:
-        state = "" if stored.state == "complete" else f" ({stored.state}: only what was recorded is checked)"
-        out.print(f"{stored.plan.experiment}  run {stored.origin.run}{state}", soft_wrap=True)
+        partial_note = "" if stored.state == "complete" else f" ({stored.state}: only what was recorded is checked)"
+        out.print(f"{stored.plan.experiment}  run {stored.origin.run}{partial_note}", soft_wrap=True)
         out.print()
         out.print(verdicts_table(judged.verdicts, judged.expect, judged.metrics, ok=judged.ok))
         for note in judged.notes:
             out.print(f"note: {note}", soft_wrap=True)
         out.print()
-        plan, not_ok = stored.plan, "NOT OK" if stored.state == "complete" else stored.state
-        if not print_broken(out, stored.path, judged, fabric=plan.fabric, repeats=is_repeatable(plan), not_ok=not_ok):
-            out.print("ok" if judged.ok else not_ok)
+        plan, state = stored.plan, stored.state
+        if not print_broken(out, stored.path, judged, fabric=plan.fabric, repeats=is_repeatable(plan), state=state):
+            out.print("ok" if judged.ok else run_label(state, ok=False))
 
     document = {"verdicts": msgspec.to_builtins(judged.verdicts), "ok": judged.ok}
     if judged.stored:

@@ -30,6 +30,7 @@ from splitbrain.experiments.cli.output import (
     resource_error,
     store_option,
 )
+from splitbrain.experiments.cli.whole_number import WholeNumber
 from splitbrain.experiments.folding import print_to_stderr
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.store import StoreError
@@ -42,7 +43,7 @@ FABRICS = {**{name: (name,) for name in FABRIC_TABLE}, "both": (SIMULATOR, RAY)}
 @click.command
 @click.option("--only", metavar="CLAIMS", help="Test only these claims, by number or by a word: C03,stampede.")
 @click.option("--fabric", type=click.Choice(tuple(FABRICS)), default=SIMULATOR, show_default=True)
-@click.option("--seed", type=click.IntRange(min=0), help="The first run's seed; default: the file's.")
+@click.option("--seed", type=WholeNumber(0), help="The first run's seed; default: the file's.")
 @click.option("--full", is_flag=True, help="All experiments of each claim, every variant, with 8 seeds: hours.")
 @click.option("--report", metavar="FOLDER", type=click.Path(path_type=Path, file_okay=False), help=COURSE)
 @store_option

@@ -10,7 +10,14 @@ from rich.text import Text
 from splitbrain.experiments.claims.judged import JudgedRow
 from splitbrain.experiments.cli.output import plain_table
 from splitbrain.experiments.judge.claims import JudgedClaim, combined
-from splitbrain.experiments.report.claim_words import KINDS, condition_text, measured_text, notes, subject_text
+from splitbrain.experiments.report.claim_words import (
+    KINDS,
+    claim_word,
+    condition_text,
+    measured_text,
+    notes,
+    subject_text,
+)
 
 STYLES = {"holds": "green", "disagrees": "yellow", "unjudged": "red"}
 VERDICT_WIDTH = len("disagrees *")
@@ -46,7 +53,7 @@ def print_rows(out: Console, rows: Sequence[JudgedRow], *, total: int) -> None:
 
 def _verdict(row: JudgedRow) -> Text:
     word = row.headline_verdict
-    return Text(word, style=STYLES[word]) if row.ok else Text(f"{word}, not ok", style="red")
+    return Text(claim_word(word), style=STYLES[word]) if row.ok else Text(f"{claim_word(word)}, not ok", style="red")
 
 
 def _statements(statements: Sequence[Mapping[str, JudgedClaim]]) -> Table:
@@ -58,7 +65,7 @@ def _statements(statements: Sequence[Mapping[str, JudgedClaim]]) -> Table:
         first = next(iter(by_fabric.values()))
         word = combined(statement.verdict for statement in by_fabric.values())
         style = STYLES[word] if all(statement.as_declared for statement in by_fabric.values()) else "red"
-        grid.add_row(Text(f"{word} *" if first.headline else word, style=style), Text(first.says))
+        grid.add_row(Text(claim_word(word) + (" *" if first.headline else ""), style=style), Text(first.says))
         for line in (_measurement(by_fabric), *notes(first)):
             grid.add_row("", Text(line, style="dim"))
     return grid
@@ -71,7 +78,7 @@ def _measurement(by_fabric: Mapping[str, JudgedClaim]) -> str:
     values = [
         measured_text(statement)
         + (f" on {fabric}" if len(by_fabric) > 1 else "")
-        + (f" ({statement.verdict})" if differ else "")
+        + (f" ({claim_word(statement.verdict)})" if differ else "")
         for fabric, statement in by_fabric.items()
     ]
     measured = ": ".join(filter(None, (subject_text(first), ", ".join(values))))

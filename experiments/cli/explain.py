@@ -50,7 +50,7 @@ def explain(term: str) -> Answer:
         for entry in entries:
             out.print(f"{entry.name} ({entry.kind})", style="bold")
             out.print()
-            out.print(unwrapped(entry.paragraph), soft_wrap=screen_width(out.file) is None)
+            _print_text(out, entry.paragraph)
             if rows := entry.rows():
                 out.print()
                 table = plain_table("setting", "default", "what it is")
@@ -62,6 +62,21 @@ def explain(term: str) -> Answer:
             out.print(f"example: splitbrain run {Path(path).stem}", soft_wrap=True)
 
     return Answer({"terms": [document(entry) for entry in entries], "shown_by": shown_by}, view)
+
+
+def _print_text(out: Console, text: str) -> None:
+    """Print a docstring. A Markdown table in it becomes a table that fits the screen."""
+    for index, part in enumerate(text.split("\n\n")):
+        if index:
+            out.print()
+        if all(line.startswith("|") for line in part.splitlines()) and "\n|---" in part:
+            head, _, *rows = ([cell.strip() for cell in line.strip("|").split("|")] for line in part.splitlines())
+            table = plain_table(*head)
+            for row in rows:
+                table.add_row(*row)
+            out.print(table)
+        else:
+            out.print(unwrapped(part), soft_wrap=screen_width(out.file) is None)
 
 
 def _purpose(row: glossary.SettingRow) -> str:

@@ -6,6 +6,7 @@ import click
 from rich.console import Console
 
 from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, plain_table, store_option
+from splitbrain.experiments.cli.whole_number import WholeNumber
 from splitbrain.experiments.store.errors import StoreError
 from splitbrain.experiments.store.index import entries
 from splitbrain.experiments.store.removal import remove, size_text, unneeded
@@ -17,7 +18,7 @@ SHOWN = 30
 @click.option("--older-than", metavar="AGE", help="Complete runs of this age too, such as 30d.")
 @click.option(
     "--keep",
-    type=click.IntRange(min=0),
+    type=WholeNumber(0),
     help="Keep this many of the newest complete runs of each experiment and variant.",
 )
 @click.option("--yes", is_flag=True, help="Remove; without it only what would be removed is shown.")

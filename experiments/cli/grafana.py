@@ -24,7 +24,11 @@ TOKEN_VARIABLE = "GRAFANA_TOKEN"
 
 @click.group
 def grafana() -> None:
-    """Show runs in Grafana. The subcommands accept --json."""
+    """Show runs in Grafana. The subcommands accept --json.
+
+    \b
+    splitbrain grafana push --help
+    """
 
 
 @grafana.command

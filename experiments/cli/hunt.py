@@ -27,6 +27,7 @@ from splitbrain.experiments.cli.output import (
     text,
     warn,
 )
+from splitbrain.experiments.cli.whole_number import WholeNumber
 from splitbrain.experiments.counterexample.shrink import Progress as Shrinking
 from splitbrain.experiments.counterexample.shrink.shrinking import BUDGET_RUNS
 from splitbrain.experiments.folding import print_to_stderr
@@ -43,9 +44,9 @@ SHOWN = 5  # findings or lost runs that are listed
 
 @click.command("hunt")
 @experiment_argument
-@click.option("--runs", type=click.IntRange(min=1), default=1000, show_default=True, help="Maximum runs, one per seed.")
+@click.option("--runs", type=WholeNumber(1), default=1000, show_default=True, help="Maximum runs, one per seed.")
 @click.option("--until-found", is_flag=True, help="Stop at the first run that fails.")
-@click.option("--seed", type=click.IntRange(min=0, max=1 << 62), default=0, show_default=True, help="The first seed.")
+@click.option("--seed", type=WholeNumber(0, 1 << 62), default=0, show_default=True, help="The first seed.")
 @click.option(
     "--mutant",
     help="Hunt a faulty variant of the file's system: one of `list mutants`, or your own, path/to/file.py:ClassName.",
@@ -53,7 +54,7 @@ SHOWN = 5  # findings or lost runs that are listed
 @click.option(
     "--shrink",
     "shrink_runs",
-    type=click.IntRange(min=0),
+    type=WholeNumber(0),
     default=BUDGET_RUNS,
     show_default=True,
     help="The most runs to spend on shrinking a failure.",
@@ -61,7 +62,7 @@ SHOWN = 5  # findings or lost runs that are listed
 @click.option("--budget", metavar="TIME", help="Stop searching after this time, such as 60s.")
 @click.option("--set", "sets", multiple=True, metavar="PATH=VALUE", help="Set one value of the file.")
 @click.option("--variant", help="Search this variant only; by default each seed draws one.")
-@click.option("--jobs", type=click.IntRange(min=1), help=f"Processes, up to {MAX_JOBS}; by default one per core.")
+@click.option("--jobs", type=WholeNumber(1), help=f"Processes, up to {MAX_JOBS}; by default one per core.")
 @click.option("--address", help="Run as tasks of this Ray cluster; `local` starts Ray on this machine.")
 @click.option("--resume", is_flag=True, help="Continue an interrupted hunt with the same arguments.")
 @current_code_option

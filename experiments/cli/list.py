@@ -11,7 +11,8 @@ from rich.console import Console
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.list_groups import groups_of, when
-from splitbrain.experiments.cli.output import Answer, answering, plain_table, store_option
+from splitbrain.experiments.cli.output import Answer, answering, plain_table, run_label, store_option
+from splitbrain.experiments.cli.whole_number import WholeNumber
 from splitbrain.experiments.folding import print_to_stderr, screen_width
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plan import title_of
@@ -78,7 +79,7 @@ class RunFilter(NamedTuple):
 @click.option("--since", metavar="TIME", help="Only runs since: 2h or 7d ago, or a date such as 2026-11-25.")
 @click.option("--where", metavar="SQL", help="Only runs that fit this condition; `splitbrain sql` lists the columns.")
 @click.option("--sort", metavar="COLUMN", help="Sort by a column or a metric, smallest first; -COLUMN: largest first.")
-@click.option("--limit", type=click.IntRange(min=1), help="Show only the first N.")
+@click.option("--limit", type=WholeNumber(1), help="Show only the first N.")
 @store_option
 @answering
 def list_runs(what: str, *, sort: str | None, limit: int | None, store: Path, **wanted: Any) -> Answer:
@@ -274,7 +275,7 @@ def _narrowed(natural: Sequence[int], room: int) -> list[int]:
 
 def _cells(entry: Entry) -> tuple[str, ...]:
     availability, p99 = entry.metrics.get("availability"), entry.metrics.get("latency_p99_ms")
-    ended = ("ok" if entry.ok else "NOT OK") if entry.state == "complete" else entry.state
+    ended = run_label(entry.state, ok=entry.ok)
     return (
         entry.run,
         when(entry),

@@ -13,6 +13,7 @@ from rich.console import Console
 from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, console, store_option
+from splitbrain.experiments.cli.whole_number import WholeNumber
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.spec.document import read_tree
 from splitbrain.experiments.teaching import answer as answers
@@ -31,8 +32,8 @@ LAST = "last"
 @click.command("mystery")
 @click.argument("what", type=click.Path(path_type=Path, exists=True), required=False)
 @click.option("--level", type=click.Choice([*LEVELS]), default="easy", show_default=True, help="How hard it is.")
-@click.option("--seed", type=click.IntRange(min=0, max=1 << 40), default=1, show_default=True, help="Which mystery.")
-@click.option("--hint", type=click.IntRange(min=1), metavar="NUMBER", help="Show this hint; the first is 1.")
+@click.option("--seed", type=WholeNumber(0, 1 << 40), default=1, show_default=True, help="Which mystery.")
+@click.option("--hint", type=WholeNumber(1), help="Show this hint; the first is 1.")
 @click.option("--answer", metavar="SUSPECT", help="Check an answer: exit code 0 if it is right, 1 if it is not.")
 @click.option("--reveal", is_flag=True, help="Show the mistake.")
 @click.option("--mutant", help="A faulty class of your own, path/to/file.py:ClassName, or one of `list mutants`.")
@@ -54,16 +55,17 @@ def mystery_command(
     """Show how a system with one small mistake in it fails, and let you find the mistake.
 
     \b
-    splitbrain mystery                                   an easy one
-    splitbrain mystery --level hard --seed 5
-    splitbrain mystery --hint 1                          the first hint for the one shown last
-    splitbrain mystery --answer SUSPECT                  check your answer
+    splitbrain mystery
+    splitbrain mystery --hint 1
+    splitbrain mystery --reveal
+
+    --hint, --answer and --reveal apply to the mystery shown last. --answer takes one of the suspects that it lists.
 
     WHAT is the folder of a mystery. To make one that you can hand out, name a counterexample that a hunt has found,
     or an experiment and a faulty class. The answer is written next to its folder:
 
     \b
-    splitbrain mystery FILE --mutant wrong.py:Forgetful --out sheet
+    splitbrain mystery hunt-raft --mutant local-read --out sheet
     """
     stderr = console(sys.stderr)
 

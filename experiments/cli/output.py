@@ -180,6 +180,11 @@ def text(problem: Problem) -> str:
     return one_line(": ".join(str(part) for part in (where, problem.path, problem.message) if part))
 
 
+def run_label(state: str, *, ok: bool | None) -> str:
+    """How a run ended: ok or NOT OK if it is complete, otherwise its state."""
+    return state if state != "complete" else "ok" if ok else "NOT OK"
+
+
 def warn(message: str) -> None:
     """Print a warning to standard error."""
     print_to_stderr(f"{message} (warning)")

@@ -18,6 +18,7 @@ from splitbrain.cluster.models.placement import (
 )
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.output import Answer, answering, plain_table, store_option
+from splitbrain.experiments.cli.whole_number import WholeNumber
 from splitbrain.experiments.near_words import did_you_mean
 
 BY = {"worst": lambda placement: placement.worst_ms, "mean": lambda placement: placement.mean_ms}
@@ -29,7 +30,7 @@ CONFIRMED = 2  # the number of best placements that are also simulated
 @click.option(
     "--clients", metavar="REGIONS", required=True, help="Where clients are, such as us-east-1,eu-west-1,ap-southeast-1."
 )
-@click.option("--voters", type=click.IntRange(1, 15), default=3, show_default=True, help="Number of voters.")
+@click.option("--voters", type=WholeNumber(1, 15), default=3, show_default=True, help="Number of voters.")
 @click.option(
     "--by",
     type=click.Choice(tuple(BY)),

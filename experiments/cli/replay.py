@@ -86,6 +86,11 @@ def replay_command(
     Ray only the plan is repeated, on the simulator: that is another run.
 
     With --fabric ray --steer it runs on real sockets, and messages are held back to keep the simulator's order.
+
+    \b
+    splitbrain replay @last
+    splitbrain replay @last --until 1s --node n1
+    splitbrain replay @last --watch n1.term
     """
     if around is not None and (node, until, watch) != (None,) * 3:
         raise BadRequest("--around shows what all nodes did around one moment; leave out --node, --until and --watch")

@@ -25,10 +25,12 @@ from splitbrain.experiments.cli.output import (
     console,
     experiments_like,
     is_json_output,
+    run_label,
     store_option,
     text,
     warn,
 )
+from splitbrain.experiments.cli.whole_number import WholeNumber
 from splitbrain.experiments.folding import print_to_stderr
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.real_servers import require_emulated
@@ -49,14 +51,14 @@ if TYPE_CHECKING:
 @click.command
 @click.argument("file", shell_complete=experiments_like)
 @click.option("--fabric", type=click.Choice(tuple(FABRIC_TABLE)), help="Where to run it; default: sim.")
-@click.option("--seed", type=click.IntRange(min=0), help="The first run's seed.")
+@click.option("--seed", type=WholeNumber(0), help="The first run's seed.")
 @click.option("--set", "sets", multiple=True, metavar="PATH=VALUE", help="Set one value, as the file would.")
-@click.option("--repeat", type=click.IntRange(min=1), help="How many runs, with seeds that count up.")
+@click.option("--repeat", type=WholeNumber(1), help="How many runs, with seeds that count up.")
 @click.option("--duration", metavar="TIME", help="How long a run takes, such as 30s.")
 @click.option("--variant", help="Run this variant only.")
 @click.option("--address", help="A running Ray cluster's address; `local` starts Ray, and runs simulations as tasks.")
 @click.option("--quiet", is_flag=True, help="Print no progress.")
-@click.option("--metrics-port", type=click.IntRange(0, 65535), help="On Ray: serve metrics to Prometheus; 0: any port.")
+@click.option("--metrics-port", type=WholeNumber(0, 65535), help="On Ray: serve metrics to Prometheus; 0: any port.")
 @click.option("--twice", is_flag=True, help="Run each again in two new processes, and show the first difference.")
 @current_code_option
 @store_option
@@ -64,14 +66,14 @@ if TYPE_CHECKING:
 def run(
     file: str, store: Path, *, address: str | None, twice: bool, quiet: bool, metrics_port: int | None, **changes: Any
 ) -> Answer:
-    """Run an experiment, record it and judge it.
+    """Run an experiment, record it and check the result.
 
     FILE is an experiment file, a run's plan.json or the name of a run. The simulator repeats a plan exactly,
     unless its system declares that it is not repeatable.
 
     \b
     splitbrain run leader-election
-    splitbrain run FILE --fabric ray --seed 7 --set system.raft.batch=1
+    splitbrain run leader-election --fabric ray --repeat 1 --set cluster.nodes=3
     splitbrain run @last --json
     """
     use_kept_code(file, store)
@@ -229,4 +231,4 @@ def _outcome(done: Finished) -> str:
         return f"the fabric failed; the partial run is in {done.path}"
     if summary.interrupted:
         return f"interrupted; the partial run is in {done.path}"
-    return f"{'ok' if summary.ok else 'NOT OK'} after {summary.wall_s:.1f} s"
+    return f"{run_label(summary.state, ok=summary.ok)} after {summary.wall_s:.1f} s"

@@ -10,7 +10,7 @@ from rich.text import Text
 
 from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
 from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.cli.output import plain_table
+from splitbrain.experiments.cli.output import plain_table, run_label
 from splitbrain.experiments.cli.services_table import services_table
 from splitbrain.experiments.judge import Judged
 from splitbrain.experiments.judge.claims import JudgedClaim
@@ -25,6 +25,7 @@ from splitbrain.experiments.recording.fault_details import plain_detail
 from splitbrain.experiments.report import caveats
 from splitbrain.experiments.report.check_results import (
     EXPECTED_FAILURE,
+    FAILED,
     PASSED,
     UNKNOWN,
     check_results,
@@ -87,8 +88,7 @@ def run_view(out: Console, path: Path, plan: Plan, summary: Summary, *, brief: b
         out.print()
         out.print(verdicts_table(summary.verdicts, summary.expect, summary.metrics, ok=summary.ok))
     out.print()
-    not_ok = "interrupted" if summary.interrupted else "NOT OK"
-    if not print_broken(out, path, summary, fabric=plan.fabric, repeats=is_repeatable(plan), not_ok=not_ok):
+    if not print_broken(out, path, summary, fabric=plan.fabric, repeats=is_repeatable(plan), state=summary.state):
         out.print(look_at(path), soft_wrap=True)
 
 
@@ -131,18 +131,18 @@ def print_broken(
     *,
     fabric: str = SIMULATOR,
     repeats: bool = True,
-    not_ok: str = "NOT OK",
+    state: str = "complete",
 ) -> bool:
     """Print which checks did not pass, the command that repeats the run, and the one that opens its page.
 
     Args:
-        not_ok: the label of a run that is not ok; for one that ended early, its state.
+        state: the run's state, which is the label if it ended early.
 
     Returns: False if all passed, and nothing was printed.
     """
     broken = all_broken(judged)
     if broken:
-        label, style = ("ok:    ", GREEN) if judged.ok else (f"{not_ok}:", RED)
+        label, style = ("ok:    ", GREEN) if judged.ok else (f"{run_label(state, ok=False)}:", RED)
         results = "; ".join(failure.headline for failure in broken)
         out.print(Text(f"{label} {results}", style=style), soft_wrap=True)
         out.print(replay_of(path, fabric=fabric, repeats=repeats), soft_wrap=True)
@@ -227,19 +227,17 @@ def verdicts_table(
     return table
 
 
-def word(value: bool | str, *, yes: str = "passed", no: str = "failed") -> Text:
+def word(value: bool | str, *, yes: str = PASSED, no: str = FAILED) -> Text:
     """A verdict in one coloured word."""
-    if value is True:
-        return Text(yes, style=GREEN)
-    return Text(no, style=RED) if value is False else Text("unknown", style=YELLOW)
+    result = result_word(value)
+    return Text({PASSED: yes, FAILED: no}.get(result, result), style=RESULT_STYLES.get(result, RED))
 
 
 def ended(summary: Summary) -> Text:
     """Whether a run is ok, or why it ended early."""
-    if summary.failed is not None or summary.interrupted:
-        return Text("fabric failed" if summary.failed is not None else "interrupted", style=RED)
-    small = " (machine too small)" if summary.too_small else ""
-    return Text(f"ok{small}", style=GREEN) if summary.ok else Text(f"NOT OK{small}", style=RED)
+    label = "fabric failed" if summary.state == "failed" else run_label(summary.state, ok=summary.ok)
+    small = " (machine too small)" if summary.too_small and summary.state == "complete" else ""
+    return Text(label + small, style=GREEN if label == "ok" else RED)
 
 
 def _headline(plan: Plan, summary: Summary) -> Text:

@@ -12,6 +12,7 @@ from rich.console import Console
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.omissions import Omissions
 from splitbrain.experiments.cli.output import Answer, answering, incomplete, is_json_output, plain_table, store_option
+from splitbrain.experiments.cli.whole_number import WholeNumber
 from splitbrain.experiments.store.query import QueryError, Rows, query
 from splitbrain.experiments.store.views import EXAMPLES, VIEWS
 
@@ -23,7 +24,7 @@ NUMERIC_TYPES = ("INT", "DOUBLE", "FLOAT", "DECIMAL")
 @click.argument("select", required=False)
 @click.option(
     "--limit",
-    type=click.IntRange(min=1),
+    type=WholeNumber(1),
     default=SHOWN,
     show_default=True,
     help="Rows that the table shows; --json has all.",

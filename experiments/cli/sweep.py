@@ -27,6 +27,8 @@ from splitbrain.experiments.cli.output import (
     text,
     warn,
 )
+from splitbrain.experiments.cli.run_view import ended
+from splitbrain.experiments.cli.whole_number import WholeNumber
 from splitbrain.experiments.judge import judge_group
 from splitbrain.experiments.metrics import KEY_METRICS
 from splitbrain.experiments.plan.plan import last_word
@@ -53,8 +55,8 @@ LOST_SHOWN = 5
 @click.option(
     "--over", "axes", multiple=True, metavar="PATH=A,B,C", help="A setting and the values to try; may be repeated."
 )
-@click.option("--seeds", type=click.IntRange(min=1), help="Runs at each point, with seeds that count up.")
-@click.option("--seed", type=click.IntRange(min=0), help="The first seed.")
+@click.option("--seeds", type=WholeNumber(1), help="Runs at each point, with seeds that count up.")
+@click.option("--seed", type=WholeNumber(0), help="The first seed.")
 @click.option("--set", "sets", multiple=True, metavar="PATH=VALUE", help="Set one value at every point.")
 @click.option("--fabric", type=click.Choice(tuple(FABRIC_TABLE)), default=SIMULATOR, show_default=True)
 @click.option("--address", help="Run as tasks of this Ray cluster; `local` starts Ray on this machine.")
@@ -81,8 +83,7 @@ def sweep(file: Path, store: Path, **options: Any) -> Answer:
     def report(done: int, total: int, row: Row) -> None:
         point = (f"{path}={value}" for path, value in row.plan.matrix.items())
         where = " ".join(filter(None, (row.plan.variant, *point)))
-        word = f"lost: {row.lost}" if row.lost else "ok" if row.summary and row.summary.ok else "NOT OK"
-        word = "interrupted" if row.summary is not None and row.summary.interrupted else word
+        word = f"lost: {row.lost}" if row.lost or row.summary is None else ended(row.summary).plain
         stderr.print(f"[{done}/{total}] {where} seed {row.plan.seed}: {word}", soft_wrap=True)
 
     rows = run_sweep(grid, store, address=options["address"], told=report)

@@ -31,6 +31,7 @@ from splitbrain.experiments.cli.output import (
     refusal,
     store_option,
 )
+from splitbrain.experiments.cli.whole_number import WholeNumber
 from splitbrain.experiments.folding import print_to_stderr
 from splitbrain.experiments.run.request import Changes, overrides
 from splitbrain.experiments.short_path import near
@@ -52,7 +53,7 @@ _RESULTS = dict(zip(MEANINGS, ("back", "late", "unsettled", "not back"), strict=
 @click.option(
     "--trigger", metavar="PATH[=LEAST..MOST]", help="The size that is varied, such as chaos.0.surge.factor=1..20."
 )
-@click.option("--seeds", type=click.IntRange(min=1, max=100), default=3, show_default=True, help="Seeds of each case.")
+@click.option("--seeds", type=WholeNumber(1, 100), default=3, show_default=True, help="Seeds of each case.")
 @click.option("--set", "sets", multiple=True, metavar="PATH=VALUE", help="Set one value of the file.")
 @click.option("--combined", is_flag=True, help="Try every combination of the matrix, not one change at a time.")
 @click.option("--every-size", is_flag=True, help="Try every size, to find larger ones that it recovers from.")

@@ -12,10 +12,8 @@ from rich.console import Console
 
 from splitbrain.experiments.cli.output import Answer, answering, experiment_argument, text
 from splitbrain.experiments.plan import Plan, encode, timeline
-from splitbrain.experiments.plan.unfold import unfold
 from splitbrain.experiments.plurals import counted
-from splitbrain.experiments.run.request import Changes, of_variant, overrides
-from splitbrain.experiments.spec import load_spec
+from splitbrain.experiments.run.request import Changes, load_changed, overrides
 from splitbrain.experiments.spec.load import read_extended, with_overrides
 from splitbrain.experiments.spec.setting_text import duration_text
 from splitbrain.experiments.spec.systems import short_name
@@ -41,7 +39,7 @@ def validate(file: Path, show_plan: bool, sets: tuple[str, ...] = (), variant: s
     """
     changes = Changes(sets=sets, variant=variant)
     values = overrides(changes)
-    spec = load_spec(file, values, chosen=variant)
+    spec, plans = load_changed(file, changes)
     if any(point.file.hunt.vary for point in spec.points):
         from splitbrain.experiments.hunt.swarm import swarm_of  # lazy: few files are for hunts
 
@@ -50,7 +48,6 @@ def validate(file: Path, show_plan: bool, sets: tuple[str, ...] = (), variant: s
         from splitbrain.experiments.size.section import section_of  # lazy: the units library is slow to import
 
         section_of(with_overrides(read_extended(file), values))
-    plans = of_variant(unfold(spec, fabric="sim"), changes, str(file))
     warnings = list(spec.warnings)
     options = [word for item in sets for word in ("--set", item)] + (["--variant", variant] if variant else [])
 

@@ -27,6 +27,9 @@ def why(target: str, store: Path) -> Answer:
     """Repeat a run without each fault in turn, and show what each one caused.
 
     RUN is the name of a run, a plan.json or an experiment file (its first run). All runs are simulated.
+
+    \b
+    splitbrain why raft-under-partition
     """
     use_kept_code(target, store)
     plan = plans_of(target, store, Changes(fabric=SIMULATOR)).plans[0]

@@ -88,7 +88,9 @@ def _same(rows: Sequence[JudgedRow], titles: tuple[str, str]) -> Iterator[str]:
     """The unchanged verdicts, one line per outcome; with each side's count if only some runs have a violation."""
     still: dict[str, list[str]] = {}
     for row in rows:
-        if row.word == "not comparable" or row.p is not None:
+        if row.word == "not comparable" and row.kind == "expect":
+            yield words.one_sided(row, titles)
+        elif row.word == "not comparable" or row.p is not None:
             yield f"{row.name}: {words.judgement(row, 'a')} on {titles[0]}, {words.judgement(row, 'b')} on {titles[1]}"
         else:
             still.setdefault(words.judgement(row, "b").partition(" in ")[0], []).append(row.name)

@@ -4,8 +4,10 @@ from collections.abc import Sequence
 from itertools import groupby
 from typing import Any
 
+from splitbrain.experiments import expect
 from splitbrain.experiments.compare.comparison import Comparison, JudgedRow, MetricRow, Side
 from splitbrain.experiments.compare.estimate import ALPHA
+from splitbrain.experiments.expect.grammar import VerdictIs
 from splitbrain.experiments.plurals import plural
 
 COMMIT_SHOWN = 10  # digits of a commit hash to display
@@ -100,6 +102,23 @@ def judgement(row: JudgedRow, side: str) -> str:
         if key in counts:
             return word if total == 1 else f"{word} in {counts[key]} of {total}"
     return ""
+
+
+def one_sided(row: JudgedRow, titles: tuple[str, str]) -> str:
+    """A line on an expectation that only one side has; "" if it only repeats the result of a check."""
+    side, title = ("a", titles[0]) if row.counts_a else ("b", titles[1])
+    result = judgement(row, side)
+    try:
+        claim = expect.parse(row.name).claim
+    except ValueError:  # written in another release's grammar
+        claim = None
+    if not isinstance(claim, VerdictIs):
+        return f"expected of {title} only: {row.name.removeprefix(f'{title}: ')} {result}"
+    if claim.valid:
+        return ""
+    met, space, runs = result.partition(" ")
+    outcome = {"passed": "failed as expected", "failed": "passed unexpectedly"}.get(met, "is unknown")
+    return f"{claim.checker} {outcome} on {title}{space}{runs}"
 
 
 def side_text(side: Side) -> str:

@@ -89,7 +89,7 @@ def with_stored(judged: Judged, names: Iterable[str], reason: str, recording: Re
     """Mark these verdicts as the stored ones, with a note that gives the reason."""
     names = [name for name in names if name in (recording.stored_verdicts or ())]
     notes = [
-        f"{name}: the stored verdict, since {reason}; --trust executes the code and judges again" for name in names
+        f"{name}: the stored verdict, since {reason}; --trust executes the code and checks again" for name in names
     ]
     return msgspec.structs.replace(judged, stored=(*judged.stored, *names), notes=(*judged.notes, *notes))
 
@@ -104,7 +104,18 @@ def _expected(
 ) -> Expected:
     line = expect.parse(text)
     holds, value = expect.judge(line, metrics, verdicts)
-    return Expected(text=text, holds=holds, value=value, reason=_reason(line, [(None, no_value)]))
+    right = expect.judge(swapped, metrics, verdicts)[1] if (swapped := _right_side_first(line)) else msgspec.UNSET
+    return Expected(text=text, holds=holds, value=value, reason=_reason(line, [(None, no_value)]), right=right)
+
+
+def _right_side_first(line: expect.Expectation) -> expect.Expectation | None:
+    """A comparison with its sides exchanged, to get the value of the right one; None unless that names a metric."""
+    if not isinstance(line.claim, expect.Comparison):
+        return None
+    left, operator, right = line.claim
+    if not line._replace(claim=expect.Comparison(right, operator, right)).references:
+        return None
+    return line._replace(claim=expect.Comparison(right, operator, left))
 
 
 def _reason(line: expect.Expectation, runs: Iterable[tuple[str | None, Mapping[str, str]]]) -> str | msgspec.UnsetType:
@@ -141,7 +152,8 @@ def judge_group(runs: Sequence[tuple[Plan, Summary]]) -> tuple[GroupExpected, ..
             (plan.variant, summary.no_value) for plan, summary in runs if not variants or plan.variant in variants
         ]
         reason = _reason(line, relevant if holds == "unknown" else ())
-        judged.append(GroupExpected(text=text, holds=holds, value=value, variants=variants, reason=reason))
+        right = expect.judge_group(swapped, group)[1] if (swapped := _right_side_first(line)) else msgspec.UNSET
+        judged.append(GroupExpected(text=text, holds=holds, value=value, variants=variants, reason=reason, right=right))
     return tuple(judged)
 
 

@@ -23,7 +23,7 @@ OF_VALUES = (
     "has no value where the count depends on which of two equal values of a key was read, as with balances that go up "
     "and down, or keys that are deleted. Unique values and counters that move one way are never ambiguous for "
     "`lost_updates` and `write_skews`. `write_skews` also needs transactions to read a key before they write it. A "
-    "range counts for the keys that it returned. The checkers of transactions judge all dependencies."
+    "range counts for the keys that it returned. The checkers of transactions cover all dependencies."
 )
 
 

@@ -21,6 +21,7 @@ _WRITERS = {
     "experiments": "reference.name_pages:experiments_md",
     "faults": "reference.name_pages:faults_md",
     "file": "reference.file_page:file_format_md",
+    "formats": "cli.formats_page:formats_md",
     "glossary": "reference.name_pages:glossary_md",
     "limits": "reference.limit_table:limits_md",
     "metrics": "reference.metric_page:metrics_md",

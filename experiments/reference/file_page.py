@@ -90,7 +90,7 @@ def file_format_md() -> str:
         *("## final", _FINAL, _keys(FinalFile)),
         *("## hunt", _HUNT, _keys(HuntFile)),
         *("## claim", _CLAIM, _keys(ClaimFile)),
-        *("## size", _SIZE, _keys(SizeFile), "A sum may be a mapping:", _keys(SumFile)),
+        *("## size", _SIZE, _keys(SizeFile), "A formula may be a mapping:", _keys(SumFile)),
         *_workloads(),
         *_systems(),
     )
@@ -160,7 +160,7 @@ def _settings(kind: type[Settings] | None) -> str:
 _CLAIM = """A statement, and what measures it. A `figure` is compared with the median over the runs, and a bound with
 every run. The computed verdict must be the declared one. See [claims](../guides/claims.md)."""
 
-_SIZE = "The sums that `splitbrain size` computes; see [sizing](../guides/sizing.md). A run ignores them."
+_SIZE = "The formulas that `splitbrain size` computes; see [sizing](../guides/sizing.md). A run ignores them."
 
 _FINAL = "Off without this key; `final: {}` takes the defaults. See [final reads](../guides/final-reads.md)."
 _HUNT = "Settings for `splitbrain hunt`; see [the hunt](../guides/hunt.md). A plain run ignores them."
@@ -217,7 +217,7 @@ A line is a metric compared with a number or an expression, or a verdict:
     availability >= 99% in 90% of runs
 
 It holds in every run (of its variant) unless it says otherwise. Sums, differences, products, quotients and brackets are
-read; units are checked. A checker that a line names is judged by that line alone; every other one under `check` must be
+read; units are checked. A checker that a line names needs to meet only that line; every other one under `check` must be
 valid. An expectation without data is unknown, which is not ok.
 
 A time, a rate or a size that does not fit the other side is an error. A count that is compared with a share, such as

@@ -84,7 +84,18 @@ def models(only: Names = None) -> Iterator[Term]:
     for name in _among(MODELS, only):
         term = _term("model", name, MODELS[name].__doc__)
         use = f"Use it: check: [{{linearizable: {{model: {name}}}}}], or splitbrain check FILE --model {name}"
-        yield term._replace(paragraph=f"{term.paragraph}\n\n{use}")
+        yield term._replace(paragraph=f"{term.paragraph}\n\nFunctions: {model_functions(name)}.\n\n{use}")
+
+
+def model_functions(name: str) -> str:
+    """A model's functions, each with its aliases in brackets."""
+    from splitbrain.experiments.checkers.linearizable.models import MODELS
+
+    model, texts = MODELS[name], []
+    for function in sorted(model.functions):
+        aliases = ", ".join(f"`{alias}`" for alias, meant in model.aliases.items() if meant == function)
+        texts.append(f"`{function}` ({aliases})" if aliases else f"`{function}`")
+    return ", ".join(texts)
 
 
 def metrics(only: Names = None) -> Iterator[Term]:

@@ -22,7 +22,7 @@ _INTRODUCTION = """\
 A file beyond a limit is refused with its line, also if the value comes from `--set`, a variant, a matrix, a sweep,
 `hunt: vary` or a `configure` fault. The limits on products are about where a simulated run needs more than 24 GB or
 many hours, so a run below them may still be too large for your machine. They don't apply to a setting without effect,
-and those that count over `duration` don't apply with `stop_when` or to a run on Ray (`validate` judges for the
+and those that count over `duration` don't apply with `stop_when` or to a run on Ray (`validate` assumes the
 simulator). A plain number that your own class declares has only the limits that you give it. Stored runs and plans are
 read without limits. A closed loop is not limited where a fault may slow it down."""
 
@@ -101,9 +101,9 @@ def _file_limits() -> Iterator[tuple[str, int]]:
     yield "entries of `vary`, `outside`, `answers`, `themes`", models.MAX_VARIED
     yield "entries of `claim`", models.MAX_CLAIMS
     yield "entries of `given`, `sums`", MAX_SUMS
-    yield "characters of an expectation or a sum", MAX_LENGTH
+    yield "characters of an expectation or a formula", MAX_LENGTH
     yield "depth of their brackets", MAX_NESTING
-    yield "power of a unit in a sum", MAX_POWER
+    yield "power of a unit in a formula", MAX_POWER
     yield "`repeat`, `--repeat`, `sweep --seeds`", models.MAX_REPEATS
     yield "combinations of variants and matrix; points of a sweep", points.MAX_POINTS
     yield "runs of a file or a sweep", load.MAX_RUNS

@@ -47,7 +47,9 @@ def checkers_md() -> str:
     anomalies = ((f"`{name}`", one.meaning, ", ".join(map(link, one.checkers))) for name, one in ANOMALIES.items())
     parts += ["## Anomalies", table(("anomaly", "meaning", "found by"), anomalies)]
     parts += ["## Models", "A model defines the valid answers of one object, for `linearizable` and `check --model`."]
-    parts.append(table(("model", "object"), ((f"`{term.name}`", term.line) for term in glossary.models())))
+    models = ((f"`{term.name}`", term.line, glossary.model_functions(term.name)) for term in glossary.models())
+    parts.append(table(("model", "object", "functions (and aliases)"), models))
+    parts.append("In a history file, `compareAndSet` and `compare_and_set` also mean `compare-and-set`.")
     return page("Checkers", *parts)
 
 
@@ -59,7 +61,7 @@ def _checker_facts(checker: Checker) -> str:
         "Models": code_list(checker.models),
         "Needs one of the events": code_list(event.__name__ for event in checker.events),
         "Default of `within`": bound and f"`{bound}`{', or more if the run needs it' if checker.fits_bound else ''}",
-        "Final reads": "it judges the [last reads](../guides/final-reads.md)" if checker.reads_the_end else "",
+        "Final reads": "it checks the [last reads](../guides/final-reads.md)" if checker.reads_the_end else "",
         "Anomalies": code_list(checker.finds),
         "Detects violations of": "; ".join(checker.properties),
     }

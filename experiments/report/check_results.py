@@ -27,6 +27,12 @@ def result_word(value: bool | Literal["unknown"] | str | None) -> str:
     return PASSED if value is True else FAILED if value is False else UNKNOWN
 
 
+def checked_text(name: str, verdict: Verdict) -> str:
+    """How much a check covered. `invariants` counts servers, and a bare 3 would read as three invariants."""
+    is_servers = name.partition(" of ")[0] == "invariants"
+    return f"{counted(verdict.checked, 'server') if is_servers else f'{verdict.checked:,}'} checked"
+
+
 def checker_of(text: str) -> str | None:
     """The checker that an expectation names, if it names one."""
     try:
@@ -44,7 +50,7 @@ def check_results(verdicts: Mapping[str, Verdict], expected: Sequence[Expected],
     results = []
     for name, verdict in verdicts.items():
         outcomes = [line.holds for line in expected if checker_of(line.text) == name]
-        result, details = result_word(verdict.valid), verdict.reason or f"{verdict.checked:,} checked"
+        result, details = result_word(verdict.valid), verdict.reason or checked_text(name, verdict)
         if verdict.valid is False and (ok or (outcomes and False not in outcomes)):
             result = EXPECTED_FAILURE
         elif verdict.valid is True and False in outcomes:

@@ -2,7 +2,8 @@
 
 from splitbrain.experiments import expect
 from splitbrain.experiments.expect.grammar import UNITS, Arithmetic, Expression, Number, Reference, VerdictIs
-from splitbrain.experiments.judge.claims import JudgedClaim, Kind, Measured
+from splitbrain.experiments.judge.claims import JudgedClaim, Kind, Measured, Word
+from splitbrain.experiments.report.check_results import result_word
 from splitbrain.experiments.report.words import format_metric
 
 KINDS: dict[Kind, str] = {
@@ -29,7 +30,7 @@ def measured_text(claim: JudgedClaim) -> str:
         return with_range(Measured(metric.name + metric.labels, claim.measured, claim.low, claim.high))
     line = expect.parse(claim.shown_by).claim
     if isinstance(line, VerdictIs):
-        return f"{line.checker} is {'valid' if line.valid == (claim.verdict == 'holds') else 'invalid'}"
+        return f"{line.checker} {result_word(line.valid == (claim.verdict == 'holds'))}"
     return values_text(claim) or claim.shown_by
 
 
@@ -100,9 +101,15 @@ def notes(claim: JudgedClaim) -> list[str]:
     return [f"{label}: {text}" for label, text in (("input", claim.input), ("because", claim.because)) if text]
 
 
+def claim_word(verdict: Word) -> str:
+    """A claim's verdict for display. Files and JSON say `unjudged`."""
+    return "untested" if verdict == "unjudged" else verdict
+
+
 def verdict_text(claim: JudgedClaim) -> str:
     """The verdict, and the declared one if that differs."""
-    return claim.verdict if claim.as_declared else f"{claim.verdict}, not {claim.declared}"
+    word = claim_word(claim.verdict)
+    return word if claim.as_declared else f"{word}, not {claim_word(claim.declared)}"
 
 
 def statement_text(claim: JudgedClaim) -> str:

@@ -4,11 +4,11 @@ from collections.abc import Mapping, Sequence
 from functools import cache
 from types import MappingProxyType
 
-from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.judge import named_checkers
 from splitbrain.experiments.metrics import METRICS
 from splitbrain.experiments.reference import glossary
 from splitbrain.experiments.report.caveats import caveats, of_missing_values
+from splitbrain.experiments.report.check_results import checked_text
 from splitbrain.experiments.report.markup import Child, Markup, h
 from splitbrain.experiments.report.words import (
     SIGNS,
@@ -117,16 +117,14 @@ def _checks(summary: Summary) -> Markup:
         [
             name,
             word(verdict.valid),
-            [verdict.reason or _checked_text(verdict), h("span", _checker_lines().get(name, ""), cls="more")],
+            [
+                verdict.reason or f"{checked_text(name, verdict)}.",
+                h("span", _checker_lines().get(name, ""), cls="more"),
+            ],
         ]
         for name, verdict in summary.verdicts.items()
     ]
     return table(["check", "result", "details"], rows, stack=True)
-
-
-def _checked_text(verdict: Verdict) -> str:
-    """A sentence on how many items a checker examined."""
-    return f"{verdict.checked:,} checked."
 
 
 def expectations(lines: Sequence[Expected], metrics: Mapping[str, float] = MappingProxyType({})) -> Markup:

@@ -1,10 +1,14 @@
 """Formats numbers, verdicts and tables for reports and the terminal."""
 
 import time
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from functools import partial
 from typing import Any, Literal, NamedTuple
 
+import msgspec
+
 from splitbrain.experiments import expect
+from splitbrain.experiments.expect.grammar import TIME, Expression
 from splitbrain.experiments.judge import Judged
 from splitbrain.experiments.metrics import KEY_METRICS, METRICS, Recovery
 from splitbrain.experiments.plan import Plan
@@ -126,29 +130,35 @@ def word(value: bool | str | None, *, yes: str = "passed", no: str = "failed", u
 
 
 def value_words(line: Expected) -> str:
-    """Format the value that an expectation was judged by; for many runs or pairs, their range."""
-    value, metric = line.value, _left_metric(line.text)
-    if value is None:
+    """Format what an expectation measured, on both sides if both name metrics; for many runs or pairs, the range."""
+    if line.value is None:
         return "no value"
     if checker_of(line.text):
-        return verdict_words(value)
-
-    def number(amount: float) -> str:
-        return plain(amount) if metric is None else str(format_metric(metric, amount))
-
-    if isinstance(value, list):
-        return expect.range_of(value, number)
-    return number(value) if isinstance(value, int | float) and not isinstance(value, bool) else str(value)
-
-
-def _left_metric(text: str) -> str | None:
-    """The metric whose value an expectation is judged by, if its left side is one."""
+        return verdict_words(line.value)
     try:
-        claim = expect.parse(text).claim
+        claim = expect.parse(line.text).claim
     except ValueError:  # written in another release's grammar
-        return None
-    left = claim.left if isinstance(claim, expect.Comparison) else None
-    return left.name if isinstance(left, expect.Reference) else None
+        claim = None
+    if not isinstance(claim, expect.Comparison):
+        return _side_words(line.value, plain)
+    left = _side_words(line.value, partial(_amount_text, claim.left, claim.right))
+    if line.right is msgspec.UNSET:
+        return left
+    right = _side_words(line.right, partial(_amount_text, claim.right, claim.left))
+    return f"{left.partition(' in ')[0]} against {right}"  # the number of runs stands once
+
+
+def _side_words(value: Any, number: Callable[[float], str]) -> str:
+    return expect.range_of(value if isinstance(value, list) else [value], number)
+
+
+def _amount_text(side: Expression, other: Expression, amount: float) -> str:
+    """The value of one side of a comparison. A metric is in its own unit, and arithmetic in base units."""
+    if isinstance(side, expect.Reference):
+        return str(format_metric(side.name, amount))
+    if isinstance(other, expect.Reference):
+        return str(format_metric(other.name, amount / other.in_base_units(1)))
+    return str(duration(amount * 1e6)) if side.dimension == TIME else plain(amount)
 
 
 def judged_by(line: Expected, metrics: Mapping[str, float | None]) -> str:

@@ -35,7 +35,7 @@ PLAN = "plan.json"  # in the folder of a run
 OF_JEPSEN = ("history.edn", "history.jsonl", "history.json", "history.txt")
 ONE_SYSTEM = (
     "this run has separate services, and --model takes their equal keys for the same key; "
-    "without --model the run's own checkers judge them apart"
+    "without --model the run's own checkers keep them apart"
 )
 
 
@@ -172,7 +172,7 @@ def judge_by_name(read: Read, model: str, target: str) -> Verdict:
         raise BadRequest(f"{target}: {error}") from error
     except MemoryError:
         return Verdict(
-            valid="unknown", checked=0, reason=f"memory was not enough to judge {len(read.history):,} operations"
+            valid="unknown", checked=0, reason=f"memory was not enough to check {len(read.history):,} operations"
         )
     except Exception as error:
         if ".py:" not in model:

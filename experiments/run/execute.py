@@ -137,7 +137,7 @@ def _written(folder: OpenRun, plan: Plan) -> Iterator[None]:
         gc.collect()
         remedy = "make the experiment smaller, or give it more memory"
         if _has_record(folder.path, plan):
-            remedy = f"once there is more, `splitbrain check {folder.origin.run}` judges what it recorded"
+            remedy = f"once there is more, `splitbrain check {folder.origin.run}` checks what it recorded"
         raise StoreError(f"memory is too short to finish the run in {folder.path}; {remedy}") from error
 
 

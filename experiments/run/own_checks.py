@@ -90,7 +90,7 @@ def _by_checker(checker: Checker, subject: Subject) -> Verdict:
     read, run = subject.read, subject.run
     if run is not None and checker.of_run is not None:
         if read.options.initial is not UNSAID:
-            raise BadRequest(f"{checker.name} judges the whole run, and takes no initial value")
+            raise BadRequest(f"{checker.name} checks the whole run, and takes no initial value")
         return _verdict(checker.of_run(run), checker.name, len(read.history))
     if not checker.judges_files:
         raise BadRequest(f"{checker.name} has `of_run`, so it needs a run and not only a history")

@@ -43,7 +43,7 @@ def new_violations(stored: StoredRun, judged: Judged) -> Iterator[str]:
     for name, verdict in stored.summary.verdicts.items():
         if verdict.valid is True and judged.verdicts.get(name, verdict).valid is False:
             yield (
-                f"{name} was valid when the run ended: the checker has changed since, or the run is damaged; "
+                f"{name} passed when the run ended: the checker has changed since, or the run is damaged; "
                 "it has no checksums, so compare it with its source"
             )
 

@@ -19,7 +19,7 @@ from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.plan import plain_text
 from splitbrain.experiments.plan.unfold import unfold
 from splitbrain.experiments.run import plan_checks
-from splitbrain.experiments.spec import InvalidFile, Problem, load_spec
+from splitbrain.experiments.spec import InvalidFile, Problem, Spec, load_spec
 from splitbrain.experiments.spec.catalogue import CATALOG, experiment_file
 from splitbrain.experiments.spec.document import read_tree, tree_of
 from splitbrain.experiments.spec.load import spec_of
@@ -152,12 +152,18 @@ def _from_experiment(path: Path, changes: Changes) -> RunRequest:
     """Validate a file and unfold it."""
     if path.name == EXPERIMENT:
         _use_code_beside(path)
-    spec = load_spec(path, overrides(changes), chosen=changes.variant, fabric=changes.fabric or SIMULATOR)
-    unfolded = unfold(spec, fabric=changes.fabric or SIMULATOR)
+    spec, found = load_changed(path, changes)
     warnings = spec.warnings + _edited(path)
     if any(point.file.hunt.calm for point in spec.points):
         warnings += (Problem(str(path), 0, "hunt.calm", WITHOUT_CALM),)
-    return RunRequest(of_variant(unfolded, changes, str(path)), path.read_bytes(), warnings)
+    return RunRequest(found, path.read_bytes(), warnings)
+
+
+def load_changed(path: Path, changes: Changes) -> tuple[Spec, list[Plan]]:
+    """An experiment file with the command line's changes, and its plans. Raises InvalidFile or BadRequest."""
+    fabric = changes.fabric or SIMULATOR
+    spec = load_spec(path, overrides(changes), chosen=changes.variant, fabric=fabric)
+    return spec, of_variant(unfold(spec, fabric=fabric), changes, str(path))
 
 
 def of_variant(plans: list[Plan], changes: Changes, source: str) -> list[Plan]:

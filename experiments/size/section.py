@@ -50,7 +50,7 @@ def section_of(tree: Tree) -> Section:
     """Read the section of a file. Raises InvalidFile with all its errors."""
     assert isinstance(tree.value, dict)
     if SECTION not in tree.value:
-        message = "there is no section size:, whose sums this command works out; see guides/sizing.md in the manual"
+        message = "there is no section size:, whose formulas this command evaluates; see guides/sizing.md in the manual"
         raise InvalidFile([tree.problem((), message)])
     try:
         written = SizeFile.model_validate(tree.value[SECTION].plain())
@@ -77,9 +77,12 @@ def _names(written: SizeFile) -> Iterator[Finding]:
     for part, names in (("given", written.given), ("sums", written.sums)):
         for name in names:
             if not re.fullmatch(NAME, name):
-                yield (part, name), f"{name!r} is not a name for a figure; use letters, then digits and underscores too"
+                yield (
+                    (part, name),
+                    f"{name!r} is not a valid name; start with a letter, then use letters, digits and underscores",
+                )
     for name in written.given.keys() & written.sums.keys():
-        yield ("sums", name), f"{name} is given already; rename the sum"
+        yield ("sums", name), f"{name} is given already; rename the formula"
 
 
 def _prices(name: str | None, errors: list[Finding]) -> PriceFile | None:
@@ -110,7 +113,7 @@ def replaced(given: Quantities, texts: Mapping[str, str], refuse: Callable[[str,
     quantities = {}
     for name, text in texts.items():
         if name not in given:
-            refuse(name, f"no figure {name!r} is given; {did_you_mean(name, given)}")
+            refuse(name, f"no input {name!r} is given; {did_you_mean(name, given)}")
             continue
         try:
             value = parse_quantity(text)
@@ -138,13 +141,13 @@ def _claimed(written: SizeFile, results: Quantities, errors: list[Finding]) -> M
             continue
         result = results[name]
         if not result.is_compatible_with(claimed.least) or not result.is_compatible_with(claimed.most):
-            message = f"the sum is {text_of(readable(result))}, and {formula.says} is of another kind"
+            message = f"the result is {text_of(readable(result))}, and {formula.says} is of another kind"
             errors.append((("sums", name, "says"), message))
             continue
         ranges[name] = claimed
         if not claimed.holds(result, formula.within) and not formula.because:
             message = (
-                f"the sum is {text_of(result.to(claimed.least.units))}; say what is wrong in the text: because: ..."
+                f"the result is {text_of(result.to(claimed.least.units))}; say what is wrong in the text: because: ..."
             )
             errors.append((("sums", name, "says"), message))
     return ranges
@@ -171,6 +174,6 @@ def _measures(
                 errors.append((where, f"there is no variant {variant!r}; {did_you_mean(variant or '', variants)}"))
         if name in results and not results[name].is_compatible_with(unit_of(expressions[name])):
             result = text_of(readable(results[name]))
-            message = f"the sum is {result}, and {formula.measured} is {expressions[name].dimension}"
+            message = f"the result is {result}, and {formula.measured} is {expressions[name].dimension}"
             errors.append((where, message))
     return expressions

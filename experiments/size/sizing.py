@@ -98,7 +98,7 @@ def sizing_of(path: Path, store: Path, sets: Mapping[str, str], prices: str | No
 
 
 def _sums(section: Section, given: Quantities) -> Iterator[Sum]:
-    results = _results(section, given, "with these figures")
+    results = _results(section, given, "with these inputs")
     for name, written in section.written.sums.items():
         claimed, quantity = section.said.get(name), results[name]
         if claimed is None:

@@ -44,7 +44,7 @@ def evaluate_sums(lines: Mapping[str, str], given: Mapping[str, Quantity], unkno
     except CycleError as error:
         cycle = error.args[1][::-1]
         results.wrong[cycle[0]] = (
-            f"{', which needs '.join(cycle).replace(', which', '', 1)}; give one of them a figure of its own"
+            f"{', which needs '.join(cycle).replace(', which', '', 1)}; give one of them a fixed value"
         )
         return results
     missing = {*unknown, *results.wrong}
@@ -83,7 +83,7 @@ class _Reader(ArithmeticReader[Quantity]):
         for word in unit.split("/"):
             if word in self.known and not is_unit(word):
                 raise MalformedExpectation(
-                    f"{word!r} is not a unit but a figure; write * or / before it, between blanks"
+                    f"{word!r} is an input or a formula, not a unit; write * or / before it, between spaces"
                 )
         return amount(match["number"], unit)
 
@@ -93,7 +93,7 @@ class _Reader(ArithmeticReader[Quantity]):
             return rounded_up(self._factor())
         if name not in self.known:
             hint = f"as a unit it needs a number: 1 {name}" if is_unit(name) else did_you_mean(name, self.known)
-            raise MalformedExpectation(f"there is no figure {name!r}; {hint}")
+            raise MalformedExpectation(f"there is no input or formula {name!r}; {hint}")
         return self.known[name]
 
     def combined(self, sign: str, left: Quantity, right: Quantity) -> Quantity:
@@ -104,7 +104,7 @@ class _Reader(ArithmeticReader[Quantity]):
             raise MalformedExpectation("it divides by 0")
         quantity = _OPERATIONS[sign](left, right)
         if not math.isfinite(quantity.magnitude):
-            raise MalformedExpectation("the figure is too large")
+            raise MalformedExpectation("the result is too large")
         if any(abs(power) > MAX_POWER for power in quantity.dimensionality.values()):
             raise MalformedExpectation(f"units to the power of more than {MAX_POWER} mean nothing")
         return quantity

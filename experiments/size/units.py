@@ -59,7 +59,7 @@ def parse_quantity(text: str) -> Quantity:
     """A number with or without a unit, such as 20000/s, 200 B or 0.02 USD/GB. Raises MalformedExpectation."""
     match = QUANTITY.fullmatch(text.strip())
     if match is None:
-        raise MalformedExpectation(f"{text!r} is not a figure; write one such as 20000/s, 200 B or 0.02 USD/GB")
+        raise MalformedExpectation(f"{text!r} is not a quantity; write one such as 20000/s, 200 B or 0.02 USD/GB")
     return amount(match["number"], match["unit"] or "")
 
 

@@ -288,11 +288,11 @@ def _check_values(path: Path, values: dict[str, Number], reference: expect.Refer
     """Check a claim's expected value or bounds; `values` has them by their keys in the file."""
     for name, number in values.items():
         if number.dimension != reference.dimension:
-            yield (*path, name), f"{reference.name} is {reference.dimension}, and the figure is {number.dimension}"
+            yield (*path, name), f"{reference.name} is {reference.dimension}, and this value is {number.dimension}"
         if is_share(reference):
             yield from (((*path, name), message) for message in beyond_shares(number))
     if "figure" in values and len(values) > 1:
-        yield (*path, "figure"), "at_least and at_most replace the figure; leave it out"
+        yield (*path, "figure"), "at_least and at_most replace figure; leave it out"
     elif len(values) > 1 and values["at_least"].value > values["at_most"].value:
         yield (*path, "at_least"), "at_least is above at_most, so no value can hold; swap them"
 

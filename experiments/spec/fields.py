@@ -131,7 +131,7 @@ def figure(value: Any) -> str:
     try:
         quantity(text)
     except MalformedExpectation as error:
-        raise ValueError(f"{value!r} is not a figure: {error}") from error
+        raise ValueError(f"{value!r} is not a quantity: {error}") from error
     return text
 
 

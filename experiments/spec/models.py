@@ -154,15 +154,15 @@ class ClaimFile(FileModel):
     )
     headline: bool = key(default=False, description="whether it decides the claim's headline in `splitbrain claims`")
     metric: str = key(default="", description="what measures it, with labels; variant.metric where there are variants")
-    figure: Figure | None = key(default=None, description="the text's figure, with its unit")
-    at_least: Figure | None = key(default=None, description="a lower bound for every run, instead of a figure")
-    at_most: Figure | None = key(default=None, description="an upper bound for every run, instead of a figure")
+    figure: Figure | None = key(default=None, description="the claimed value, with its unit")
+    at_least: Figure | None = key(default=None, description="a lower bound for every run, instead of `figure`")
+    at_most: Figure | None = key(default=None, description="an upper bound for every run, instead of `figure`")
     shown_by: str = key(default="", description="the line of `expect` that says the same, instead of metric and figure")
     measures: str = key(default="", description="what the value is a value of, in words; else the metric's name")
     input: str = key(default="", description="the settings that determine the value, or that differ from the text's")
     within: Share = key(
         default=0.1,
-        description="how far the measured median may be off, as a share of the figure",
+        description="how far the measured median may be off, as a share of `figure`",
         written="10%",
     )
     verdict: Literal["holds", "disagrees", "unjudged"] = key(
@@ -174,7 +174,7 @@ class ClaimFile(FileModel):
 class OptionsFile(FileModel):
     """The options that every checker with options takes."""
 
-    of: str | None = key(default=None, description="the service whose calls it judges, as in: linearizable of db")
+    of: str | None = key(default=None, description="the service whose calls it checks, as in: linearizable of db")
 
 
 class LinearizableFile(OptionsFile):
@@ -261,12 +261,14 @@ class ExperimentFile(FileModel):
     check: list[Any] = key(default=[], description="checkers that must find the run valid")
     expect: list[str] = key(default=[], description="what must hold, such as availability >= 95%")
     crash_points: Literal["all"] | None = key(
-        default=None, description="all: run it again for each disk write, crash there, and judge each of these runs"
+        default=None, description="all: run it again for each disk write, crash there, and check each of these runs"
     )
     record: RecordLevel = key(default="events", description="how much is recorded; each includes those before")
     hunt: HuntFile = key(default=HuntFile(), description="what a hunt varies, and what it must have seen")
     claim: list[ClaimFile] = key(default=[], max_length=MAX_CLAIMS, description="what a text claims")
-    size: SizeFile | None = key(default=None, description="the resources needed, in sums that `splitbrain size` prints")
+    size: SizeFile | None = key(
+        default=None, description="the resources needed, as formulas that `splitbrain size` prints"
+    )
 
 
 @cache

@@ -13,7 +13,7 @@ MAX_POWER = 9  # the highest power of a unit in a formula
 
 def _text(value: Any) -> str:
     if isinstance(value, bool) or not isinstance(value, int | float | str):
-        raise ValueError(f"{value!r} is not a figure; write one such as 20000/s or 200 B")
+        raise ValueError(f"{value!r} is not a quantity; write one such as 20000/s or 200 B")
     return value if isinstance(value, str) else f"{Decimal(str(value)):f}"  # plain digits, not 1e-05
 
 
@@ -23,18 +23,18 @@ Written: TypeAlias = Annotated[
 ]
 
 Line: TypeAlias = Annotated[
-    str, reading(_text, {"type": ["string", "number"], "examples": ["writes * record"], "description": "a sum"})
+    str, reading(_text, {"type": ["string", "number"], "examples": ["writes * record"], "description": "a formula"})
 ]
 
 
 class SumFile(FileModel):
     """One sum, with the figure that a text gives for it and the metric that measures it."""
 
-    sum: Line = key(description="numbers, figures and other sums, with + - * / and brackets")
-    says: Written | None = key(default=None, description="the text's own figure, or a range such as 4000 USD..5500 USD")
-    because: str = key(default="", description="what is wrong in the text's figure, or why a run measures another")
+    sum: Line = key(description="numbers, inputs and other formulas, with + - * / and brackets")
+    says: Written | None = key(default=None, description="the published value, or a range such as 4000 USD..5500 USD")
+    because: str = key(default="", description="what is wrong in the published value, or why a run measures another")
     measured: str | None = key(
-        default=None, description="metrics that must match the sum in the scaled-down run; variant.metric"
+        default=None, description="metrics that must match the result in the scaled-down run; variant.metric"
     )
     within: Share = key(default=0.1, description="the tolerance for a match", written="10%")
 
@@ -55,10 +55,10 @@ class SizeFile(FileModel):
     """The resources a system needs; `splitbrain size` prints them."""
 
     prices: str | None = key(
-        default=None, description="a built-in price list, or a file of yours; sums can use its prices"
+        default=None, description="a built-in price list, or a file of yours; formulas can use its prices"
     )
-    given: dict[str, Written] = key(default={}, max_length=MAX_SUMS, description="the figures that the sums begin with")
+    given: dict[str, Written] = key(default={}, max_length=MAX_SUMS, description="the inputs of the formulas")
     sums: dict[str, Annotated[SumFile, _SUM]] = key(
         max_length=MAX_SUMS, description="named formulas or mappings, see below"
     )
-    run: dict[str, Written] = key(default={}, description="the given figures' values in the scaled-down run")
+    run: dict[str, Written] = key(default={}, description="the values of the inputs in the scaled-down run")

@@ -179,7 +179,7 @@ def _inapplicable_checkers(file: ExperimentFile) -> Iterator[Oddity]:
         checker = CHECKERS[name]
         if not any(checker.is_told(system.kind.events) for system in judged):
             names = " and ".join(short_name(system.name) for system in judged)
-            yield path, f"{name} can't judge {names}, which reports no {checker.events[0].__name__}"
+            yield path, f"{name} can't check {names}, which reports no {checker.events[0].__name__}"
 
 
 def _endless(file: ExperimentFile) -> Iterator[Oddity]:

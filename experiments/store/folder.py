@@ -229,9 +229,7 @@ def _decode_description(path: Path) -> tuple[Plan, Origin, Summary | None]:
 def _state(summary: Summary | None, *, is_locked: bool) -> State:
     if summary is None:
         return "running" if is_locked else "cut off"
-    if summary.failed is not None:
-        return "failed"
-    return "interrupted" if summary.interrupted else "complete"
+    return summary.state
 
 
 def _slug(name: str) -> str:

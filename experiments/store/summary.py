@@ -33,6 +33,7 @@ class Expected(msgspec.Struct, frozen=True, kw_only=True):
     holds: bool | Literal["unknown"]
     value: Any = None
     reason: str | msgspec.UnsetType = msgspec.UNSET  # why it is unknown, if the assumptions of a metric don't hold
+    right: Any = msgspec.UNSET  # like `value`, of the right side of a comparison if that names a metric
 
 
 class GroupExpected(Expected, frozen=True, kw_only=True):
@@ -92,6 +93,11 @@ class Summary(msgspec.Struct, frozen=True, kw_only=True):
     start_s: float | None = None  # until all nodes ran, on Ray
     memory_mb: float | None = None  # of the hosts' processes at the end, on Ray
     effects: Effects | None = None  # None: nothing readable was recorded, or an earlier release ran it
+
+    @property
+    def state(self) -> Literal["complete", "failed", "interrupted"]:
+        """How the run ended."""
+        return "failed" if self.failed is not None else "interrupted" if self.interrupted else "complete"
 
     def contract(self) -> dict[str, Any]:
         """The JSON object of one run that `--json` prints; it has `notes` and `no_value` if there are any."""

@@ -26,7 +26,7 @@ RUNS = {
     "seed": Column("BIGINT", "the run's seed"),
     "duration_s": Column("DOUBLE", "as planned"),
     "state": Column("VARCHAR", "complete, running, cut off, interrupted or failed"),
-    "ok": Column("BOOLEAN", "whether all checks and expectations held; NULL before the run was judged"),
+    "ok": Column("BOOLEAN", "whether all checks and expectations held; NULL before the run was checked"),
     "too_small": Column("BOOLEAN", "the machine could not keep up: its performance metrics are meaningless"),
     "commit": Column("VARCHAR", "of splitbrain; ends in -dirty if the tree was changed"),
     "digest": Column("VARCHAR", "of all that happened; equal digests are equal runs; NULL on Ray"),
@@ -51,7 +51,7 @@ VERDICTS = {
     "kind": Column("VARCHAR", "check or expect"),
     "name": Column("VARCHAR", "the checker, or the text of the expectation"),
     "said": Column("VARCHAR", "true, false or unknown"),
-    "because": Column("VARCHAR", "the checker's reason, or the value that was judged"),
+    "because": Column("VARCHAR", "the checker's reason, or the measured value"),
 }
 SETTINGS = {
     "run": RUN,

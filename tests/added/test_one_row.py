@@ -100,7 +100,7 @@ def test_a_checker_that_can_say_nothing_of_a_system_is_told_of(line: str, tmp_pa
     file = tmp_path / "silent.yaml"
     file.write_text(f"{{name: silent, cluster: {{nodes: 3}}, system: tally, workload: counting, duration: 1s, {line}}}")
     said = called("validate", file)
-    assert "membership can't judge tally, which reports no HealthChanged" in said.out + said.err
+    assert "membership can't check tally, which reports no HealthChanged" in said.out + said.err
 
 
 def test_a_program_of_the_first_release_may_add_a_plain_function(tmp_path: Path, monkeypatch: Any) -> None:

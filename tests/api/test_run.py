@@ -201,6 +201,14 @@ def test_a_hunt_refuses_a_mapping_and_takes_the_sets_of_run(tmp_path):
     assert splitbrain.hunt(file, runs=1, jobs=1, sets={"cluster.nodes": 1}, store=tmp_path).runs == 1
 
 
+def test_a_hunt_takes_a_variant(tmp_path):
+    variants = {"good": {}, "single": {"cluster.nodes": 1}}
+    (file := tmp_path / "small.yaml").write_text(json.dumps(SMALL | {"variants": variants}))
+    assert splitbrain.hunt(file, runs=2, jobs=1, variant="good", store=tmp_path).runs == 2
+    with pytest.raises(BadRequest, match="did you mean good"):
+        splitbrain.hunt(file, runs=1, jobs=1, variant="god", store=tmp_path)
+
+
 def test_a_run_that_is_judged_again_is_false_unless_it_is_ok(tmp_path):
     (run,) = splitbrain.run(SMALL | {"expect": ["linearizable is invalid"]}, store=tmp_path).runs
     assert not run.check()

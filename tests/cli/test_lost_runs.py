@@ -58,7 +58,7 @@ def test_a_claim_without_any_run_has_its_statements_and_its_chapter(lose, tmp_pa
     said = splitbrain("claims", "--only", claim, "--report", tmp_path / "course", store=tmp_path / "runs")
     assert said.code == 2
     assert "0 of 1 tested, 0 with the expected result" in said.out
-    assert said.out.count("unjudged") >= 2
+    assert said.out.count("untested") >= 2
     assert "no room" in (tmp_path / "course" / f"{claim.lower()}.html").read_text()
 
 

@@ -54,8 +54,6 @@ def test_no_line_ends_in_padding_or_runs_past_the_terminal(width, tmp_path, monk
 )
 def test_the_examples_of_help_work_in_an_empty_folder(command, tmp_path):
     examples = re.findall(r"^ +splitbrain (.*?)(?: > \S+|  .*)?$", splitbrain(command, "--help").out, re.MULTILINE)
-    if not examples and command in ("grafana", "check", "replay", "why"):
-        pytest.skip("its help has no example")
     assert examples
     if command in ("list", "sql") or any("@last" in example for example in examples):  # the reader has made runs before
         for seed in (1, 3):
@@ -63,3 +61,35 @@ def test_the_examples_of_help_work_in_an_empty_folder(command, tmp_path):
     for example in examples:
         said = splitbrain(*shlex.split(example))
         assert said.code in ((0, 1) if command in ("hunt", "mystery", "compare") else (0,)), (example, said.err)
+
+
+def test_help_and_errors_give_the_bounds_of_a_number_in_words():
+    assert "RANGE" not in "".join(splitbrain(command, "--help").out for command in COMMANDS)
+    assert "'16' is not a whole number from 1 to 15" in splitbrain("place", "--voters", 16).err
+    assert "'x' is not a whole number of 0 or more" in splitbrain("run", "split-brain", "--seed", "x").err
+
+
+def test_explain_keeps_the_table_of_a_docstring():
+    text = splitbrain("explain", "transactions").out
+    assert "|" not in text
+    assert re.search(r"^`read-committed` +the latest commit +nothing$", text, re.MULTILINE)
+
+
+@pytest.mark.slow
+def test_an_expectation_shows_both_of_its_sides(tmp_path):
+    lines = "[availability >= 1%, latency_p50_ms <= 2 * latency_p99_ms, a.latency_p50_ms < b.latency_p50_ms]"
+    group = splitbrain("run", write(tmp_path, TWO.replace("[availability >= 1%]", lines))).out
+    assert re.search(r"measured [\d.]+ ms to [\d.]+ ms against [\d.]+ ms to [\d.]+ ms in 2 runs", group)
+    one = splitbrain("show", "@last").out
+    assert re.search(r"measured [\d.]+ ms against [\d.]+ m?s\b", one)
+    assert re.search(r"measured [\d.]+%(?! against)", one)
+
+
+@pytest.mark.slow
+def test_compare_says_which_variant_an_expectation_is_about(tmp_path):
+    lines = '["a: linearizable is valid", "b: linearizable is invalid", "b: availability >= 1%"]'
+    splitbrain("run", write(tmp_path, TWO.replace("[availability >= 1%]", lines)))
+    text = splitbrain("compare", "@last-group").out
+    assert "linearizable passed unexpectedly on b in 2 of 2\n" in text
+    assert "expected of b only: availability >= 1% passed in 2 of 2\n" in text
+    assert "valid" not in text

@@ -124,11 +124,11 @@ def test_a_figure_of_the_user_is_not_shown_as_checked(tmp_path):
         ("writes * record", "writes + record", "small.yaml:10: size.sums.log: 10,000/s + 200 B means nothing"),
         ("writes * record", "storage * record", "needs"),
         ("10000/s", "10000/sec", "small.yaml:8: size.given.writes: there is no unit 'sec'"),
-        ("16 Mbit/s", "17 GB", "small.yaml:10: size.sums.log.says: the sum is 2 MB/s, and 17 GB is of another kind"),
+        ("16 Mbit/s", "17 GB", "small.yaml:10: size.sums.log.says: the result is 2 MB/s, and 17 GB is of another kind"),
         ("16 Mbit/s", "30 Mbit/s", "because: ..."),
         (": throughput_ops_s", ": latency_p50_ms", "latency_p50_ms is a time"),
         (": throughput_ops_s", ": fast.throughput_ops_s", "there is no variant 'fast'"),
-        ("{writes: 100/s}", "{reads: 100/s}", "small.yaml:15: size.run.reads: no figure 'reads' is given"),
+        ("{writes: 100/s}", "{reads: 100/s}", "small.yaml:15: size.run.reads: no input 'reads' is given"),
         ("{writes: 100/s}", "{writes: 100 B}", "of another kind"),
     ],
 )
@@ -154,7 +154,7 @@ def test_a_price_list_is_named_with_its_mistakes(tmp_path):
         ("writes", "name=value"),
         ("writs=5/s", "did you mean writes?"),
         ("writes=5 B", "of another kind"),
-        ("writes=x", "not a figure"),
+        ("writes=x", "not a quantity"),
     ],
 )
 def test_a_figure_of_the_user_must_fit(option, wrong, tmp_path):

@@ -33,9 +33,9 @@ def is_held_up(read: Operation | LastRead, spans: Iterable[Span], settle_ns: int
 def too_soon(what: str, settle_ns: int = SETTLE_NS) -> str:
     """The reason of an unknown verdict, for a finding that delayed work may explain."""
     return (
-        f"{what}. But the work may still have been under way, too soon to tell: end all faults earlier, or make the "
-        f"run and the workload's settle time longer, so that the last reads come more than {settle_ns / 1e9:g} s after "
-        "all writes, faults and retries"
+        f"{what}. But the last reads came too early, while work may have been in progress: end all faults earlier, or "
+        f"make the run and the workload's settle time longer, so that the last reads come more than "
+        f"{settle_ns / 1e9:g} s after all writes, faults and retries"
     )
 
 

@@ -21,7 +21,7 @@ SENDS, READS = ("send",), ("read",)
 TAKE = "take"  # the function by which consumers hand a message to an inbox
 LACKING = "the last read lacks {:,} of the acknowledged messages"
 TOO_SOON = LACKING + (
-    ", but consumers were not through: too soon to tell. "
+    ", but it came too early, before the consumers had finished. "
     "Give the workload a longer settle time, in which it only reads while all consumers run (with a queue, longer "
     "than its visibility and wait together), and record events"
 )

@@ -293,7 +293,7 @@ def _last_verdict(
     after = f"that read came {judged.settled_ns[findings[0].key] / 1e9:.3f} s after the key's last write"
     remedy = f"give the workload a settle time above {settle.after_write_ns / 1e9:g} s, in which it only reads"
     (suspected,) = _violations(history, findings[:1], text, name)
-    reason = f"{suspected.text}. But {after}, too soon to tell: {remedy}"
+    reason = f"{suspected.text}. But {after}, which is too early: {remedy}"
     if is_held_up(findings[0].read, held_up, settle.after_fault_ns):
         reason = too_soon(suspected.text, settle.after_fault_ns)
     return msgspec.structs.replace(

@@ -28,7 +28,7 @@ def convergence(
 ) -> Verdict:
     """Once all writes to a key and all faults have been over for `within_ns`, all reads of it return the same value.
 
-    Replicas that are never read can't be judged. A key is left out if some write was never answered, or if fewer than
+    Replicas that are never read can't be checked. A key is left out if some write was never answered, or if fewer than
     two processes read it after the last one. If it was not read twice after that time, it is enough that the last reads
     of all processes agree; if they don't, it is unknown. Lists are compared item by item, in order.
 
@@ -54,7 +54,9 @@ def convergence(
     unknown = "" if judged else "no key was read by two processes after its last write had ended"
     if too_early:
         bound = f"replicas have {within_ns / 1e9:g} s to agree after the last write and fault (`within`)"
-        unknown = f"{too_early[0]['what']}, too soon to tell: {bound}. Read all keys again after that (`settle`)"
+        unknown = (
+            f"{too_early[0]['what']}, but the reads came too early: {bound}. Read all keys again after that (`settle`)"
+        )
     suspected = violation_of("diverged", too_early[0], named_reads) if too_early else None
     return verdict_of(
         {"diverged": diverged},

@@ -28,8 +28,8 @@ NOT_MARKED = "no read is marked as final (`:final? true`, or `final` in JSON and
 def pn_counter(history: Sequence[Operation], *, initial: Any = 0, final: Collection[int] | None = None) -> Verdict:
     """Each final read is the sum of all acknowledged additions and any subset of those of unknown outcome.
 
-    This is how Maelstrom judges its counters. Amounts are integers of either sign. Reads that are not final may return
-    anything, and final reads need not agree. `counter` judges every read by the time at which it was made.
+    This is how Maelstrom checks its counters. Amounts are integers of either sign. Reads that are not final may return
+    anything, and final reads need not agree. `counter` checks every read by the time at which it was made.
 
     Args:
         final: the indexes of the final reads; None: those that the history's file marks.
@@ -66,7 +66,7 @@ def pn_counter(history: Sequence[Operation], *, initial: Any = 0, final: Collect
 def g_counter(history: Sequence[Operation], *, initial: Any = 0, final: Collection[int] | None = None) -> Verdict:
     """Each final read of a grow-only counter is the sum of all acknowledged additions and any of the unanswered ones.
 
-    It is judged exactly as `pn-counter` is, as in Maelstrom.
+    It is checked exactly as `pn-counter` is, as in Maelstrom.
     """
     return pn_counter(history, initial=initial, final=final)
 

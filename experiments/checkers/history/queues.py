@@ -31,7 +31,7 @@ def queue(history: Sequence[Operation], *, ordered: bool = True, initial: Any = 
     out wholly after it. `left`: it did not come out, but may still be in the queue.
 
     Sound. Not complete for linearizability: `fifo-queue` is. Complete for these properties, except that
-    `out-of-order` reports one case for each element, and does not judge the order within a drain.
+    `out-of-order` reports one case for each element, and does not check the order within a drain.
     """
     refuse_unknown(history, (ENQUEUES, DEQUEUES, DRAINS), "queue")
     by_key: dict[str, list[tuple[int, Operation]]] = defaultdict(list)

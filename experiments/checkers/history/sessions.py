@@ -165,7 +165,7 @@ def _judge(history: Sequence[Operation], wanted: Guarantee, initial: Any) -> Ver
         history=history,
         checked=len(accessed.steps),
         method=METHOD,
-        unknown=f"{unwritten[0]['what']}, so that read can't be judged" if unwritten else unknown,
+        unknown=f"{unwritten[0]['what']}, so that read can't be checked" if unwritten else unknown,
         harmless=("never-written",) if wanted.name != "read-your-writes" else (),
         keys=len({step.version[0] for step in accessed.steps}),
     )
@@ -194,7 +194,7 @@ def why_unknown(accessed: Accesses, tested: bool, nothing: str) -> str:
     """Why a history without violations still gets unknown; empty if it is valid."""
     if accessed.unclear:
         key, why = next(iter(sorted(accessed.unclear.items())))
-        return f"{len(accessed.unclear)} keys can't be judged; {key or 'the only one'}: {why}"
+        return f"{len(accessed.unclear)} keys can't be checked; {key or 'the only one'}: {why}"
     return "" if tested else nothing
 
 

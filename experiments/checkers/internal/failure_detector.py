@@ -57,14 +57,14 @@ def failure_detector(recording: Recording, *, within_ns: int = WITHIN_NS) -> Ver
     A crash or a pause is a cause to suspect the servers that it hits. One cut link is a cause for its two ends to
     suspect each other, and for nobody else: SWIM meets that only if its indirect probes work. A cause lasts until
     all servers have run without a fault for the bound; the suspicion must be over by then. Suspicions after any other
-    fault, or after a cut link beside another fault, are not judged.
+    fault, or after a cut link beside another fault, are not checked.
 
-    A crash is judged for as long as it is the only fault, unless it follows a fault such as delay or loss within the
+    A crash is checked for as long as it is the only fault, unless it follows a fault such as delay or loss within the
     bound. The bound must cover the effects that outlast a heal: delayed messages, and the longer intervals that phi
     accrual has learned from loss.
 
     Returns: invalid with the first suspicion without a cause, or else the first crash that a server missed; unknown if
-        there was neither a suspicion nor a crash to judge.
+        there was neither a suspicion nor a crash to check.
     """
     topology, beliefs = recording.topology, _beliefs(recording)
     faults = sorted([*recording.faults, *_downtimes(recording)], key=lambda fault: fault.earliest_ns)
@@ -86,7 +86,7 @@ def failure_detector(recording: Recording, *, within_ns: int = WITHIN_NS) -> Ver
     ]
     checked, violations = len(deadlines) + len(judged), first_in_reason(unfounded + missed)
     if not checked:
-        reason = "there was no suspicion and no crash to judge: let one fault at a time last for longer than the bound"
+        reason = "there was no suspicion and no crash to check: let one fault at a time last for longer than the bound"
         return Verdict(valid="unknown", checked=0, reason=reason)
     return Verdict(
         valid=not unfounded and not missed,

@@ -46,15 +46,15 @@ def liveness(
 ) -> Verdict:
     """Once all faults are over, requests are answered within `within_ns`: of the whole system, and of each key.
 
-    Any file may name it: `check: [liveness]`, or `{liveness: {within: 3s, of: db}}`. It judges the recovery phase, from
+    Any file may name it: `check: [liveness]`, or `{liveness: {within: 3s, of: db}}`. It checks the recovery phase, from
     the end of the last fault to the end of the workload, which must be as long as the bound. Without `of`, each service
-    that gets requests in that phase is judged, by those of clients and of other services. It is invalid if for that
+    that gets requests in that phase is checked, by those of clients and of other services. It is invalid if for that
     long
 
     - requests are pending, apart from pauses of at most half the bound, and none is answered; or
     - no request of one key, or of one function, is answered. One of them must have waited for the whole bound, or
       more must have failed in a row than the failures of other requests explain. So a key that is requested only
-      once shows no hang. A transaction of several keys is judged by its function, and its abort is an answer.
+      once shows no hang. A transaction of several keys is checked by its function, and its abort is an answer.
 
     An answer is `ok`, or a definite no such as `refused: ...` or a failed compare. Time-outs, `no-leader`, `failed` and
     `busy` are not answers. But where a service sheds the requests of some keys and answers others, or a rate limit

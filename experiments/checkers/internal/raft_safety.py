@@ -17,7 +17,7 @@ def raft_safety(events: Iterable[Observed], topology: Topology, *, recent: int =
     """The five safety rules of the Raft paper (figure 3) hold in the servers' logs, commits and elections.
 
     Besides, no commit index goes back, and successive configurations have overlapping quorums (§6).
-    State machine safety is judged by entries, and by states where snapshots are taken.
+    State machine safety is checked by entries, and by states where snapshots are taken.
 
     Sound: each violation is one of the recorded run. Complete for the record: durable logs as the nodes reported
     them, and commits as they knew them. A commit is missed if every node that knew of it crashed before reporting it.

@@ -28,10 +28,10 @@ def linearizable_run(
     """Every operation must look as if it happened at one moment between its call and its answer.
 
     So no read returns an older value than one that was already confirmed. The workload's model, such as a register,
-    defines the valid answers. Workloads with one model are judged together, and operations are numbered
+    defines the valid answers. Workloads with one model are checked together, and operations are numbered
     among them. An operation without an answer may have happened at any later time, or never.
 
-    Of transactions that append to lists, or read and write registers, each step is judged by itself: every single key
+    Of transactions that append to lists, or read and write registers, each step is checked by itself: every single key
     may be linearizable though the transactions are not serializable.
 
     Keys are checked separately: in O(n log n) if a key has only reads and unique writes (Gibbons and Korach, 1997),

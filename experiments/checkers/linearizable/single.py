@@ -47,7 +47,7 @@ def _steps(operation: Operation, number: int) -> Iterator[Operation]:
     times = Counter[Any]()  # how often each key has occurred
     for f, key, *given in steps:
         if f not in CODE_OF:
-            raise BadOperation(f"linearizable judges single keys, so no {f!r}; predicate knows it", place=number)
+            raise BadOperation(f"linearizable checks single keys, so no {f!r}; predicate knows it", place=number)
         function, value = NAMES[KINDS[CODE_OF[f]]], given[0] if given else None
         process = operation.process + OTHERS * times[key]
         times[key] += 1

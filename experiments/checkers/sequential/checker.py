@@ -33,7 +33,7 @@ def sequential(history: Sequence[Operation], *, initial: Any = None, timeout_s: 
 
     So reads may be stale, but all processes see the same sequence of writes, and none goes back in it. It applies to
     registers with read, write, compare-and-set and delete. Unlike linearizability it does not follow from each key
-    having it, so all keys are judged together. An operation of unknown outcome takes effect at any point after the
+    having it, so all keys are checked together. An operation of unknown outcome takes effect at any point after the
     earlier ones of its process, or never.
 
     Sound and complete, also if values are written more than once.

@@ -62,7 +62,7 @@ def _level(name: str) -> Checker:
 
     keeps.__doc__ = f"""Transactions keep the level {name}: {LEVELS[name].meaning}.
 
-    They are judged as by list-append, rw-register or predicate, by what they do.
+    They are checked as by list-append, rw-register or predicate, by what they do.
     """
     return Checker(
         name,

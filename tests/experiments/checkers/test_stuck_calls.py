@@ -1,4 +1,4 @@
-"""A call that fails for long without a fault makes a verdict invalid that would else be "too soon to tell"."""
+"""A call that fails for long without a fault makes a verdict invalid that would otherwise be unknown."""
 
 import pytest
 
@@ -55,7 +55,7 @@ def test_a_call_that_fails_to_the_end_is_named(checker):
     found = verdict(checker, attempts(function, range(END_S)))
     assert found.valid is False
     assert f"{function} 'k' at back has failed for 58.0 s without any fault" in found.reason
-    assert "too soon" not in found.reason
+    assert "too early" not in found.reason
     (violation,) = found.violations
     assert (violation.text, bool(violation.operations), found.suspected) == (found.reason, True, None)
 

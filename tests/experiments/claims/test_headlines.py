@@ -54,7 +54,7 @@ def test_all_statements_decide_if_none_is_marked():
 def test_a_headline_must_hold_on_each_fabric():
     row = row_of(statement(headline=True), ray=(statement("unjudged", headline=True),))
     assert row.headline_verdict == "unjudged"
-    assert "1 on sim (holds), no value on ray (unjudged)" in printed(row)
+    assert "1 on sim (holds), no value on ray (untested)" in printed(row)
 
 
 def test_each_statement_stands_under_its_kind_with_its_subject_and_input():

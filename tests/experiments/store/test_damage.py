@@ -349,7 +349,7 @@ class TestWithoutChecksums:
         shutil.copy(last / HISTORY, run)
         said = splitbrain("check", run, "--json", store=last.parent)
         assert said.code == 1
-        assert "linearizable was valid when the run ended" in said.document["notes"][0]
+        assert "linearizable passed when the run ended" in said.document["notes"][0]
 
     def test_a_run_whose_plan_is_unreadable_is_still_the_last(self, last: Path) -> None:
         (without_checksums(last) / PLAN).write_text(json.dumps({}))

@@ -94,7 +94,7 @@ def test_a_last_read_that_comes_at_once_after_the_last_write_condemns_nobody(che
     assert check(wrong, str).valid is False
     too_soon = check(at_once(wrong), str)
     assert too_soon.valid == "unknown"
-    assert "0.100 s after the key's last write, too soon to tell: give the workload a settle time" in too_soon.reason
+    assert "0.100 s after the key's last write, which is too early: give the workload a settle time" in too_soon.reason
     assert check(at_once(RIGHT), str).valid is True
 
 

@@ -1,0 +1,43 @@
+"""The tables that the page of formats writes out agree with the code."""
+
+import re
+from pathlib import Path
+from typing import get_args
+
+from support.command import TWO, splitbrain, write
+
+from splitbrain.experiments.claims.judged import document_of, judge_row
+from splitbrain.experiments.claims.table import CLAIMS
+from splitbrain.experiments.cli import formats_page
+from splitbrain.experiments.diagnosis.causes import Cause
+
+
+def test_every_cause_is_explained():
+    assert set(formats_page.CAUSES) == set(get_args(Cause))
+
+
+def test_every_omitted_count_is_explained():
+    sources = "".join(path.read_text() for path in Path(formats_page.__file__).parent.glob("*.py"))
+    assert set(re.findall(r'omissions\.count\(\s*"(\w+)"', sources)) == set(formats_page.OMITTED)
+
+
+def test_every_key_of_a_claim_is_explained():
+    document = document_of(judge_row(CLAIMS[0], {}))
+    assert {key for keys in formats_page.CLAIM_KEYS for key in keys} == set(document)
+
+
+def test_the_kafka_history_passes(tmp_path):
+    said = splitbrain("check", write(tmp_path, formats_page.KAFKA_HISTORY, "h.edn"), "--model", "kafka", "--json")
+    assert (said.code, said.document["ops"]) == (0, 3)
+
+
+def test_exported_metrics_have_the_listed_labels(tmp_path):
+    splitbrain("run", write(tmp_path, TWO), store=tmp_path / "runs")
+    splitbrain("prometheus", "@last", "--out", tmp_path / "run.om", store=tmp_path / "runs")
+    samples = re.findall(
+        r"^splitbrain_(\w+?)(?:_total|_bucket|_sum|_count)?{(.*)}", (tmp_path / "run.om").read_text(), re.M
+    )
+    assert samples
+    for name, labels in samples:
+        others = set(re.findall(r'(\w+)="', labels)) - {"run", "node", "region", "op", "le"}
+        assert others == set(formats_page.MORE_LABELS.get(name, "").split()), name
