@@ -18,8 +18,8 @@ HOLDS |= {"verdict": "holds", "declared": "holds"}
         ({"metric": "elections", "figure": "2", "measured": 2, "low": 2, "high": 2}, "2"),
         ({"metric": "elections", "figure": "2", "verdict": "unjudged"}, "no value"),
         ({"shown_by": "elections >= 1", "values": (Measured("elections", 3, 2, 7),)}, "3 (2 to 7)"),
-        ({"shown_by": "a: linearizable is invalid"}, "linearizable is invalid"),
-        ({"shown_by": "a: linearizable is invalid", "verdict": "disagrees"}, "linearizable is valid"),
+        ({"shown_by": "a: linearizable is invalid"}, "linearizable failed"),
+        ({"shown_by": "a: linearizable is invalid", "verdict": "disagrees"}, "linearizable passed"),
     ],
 )
 def test_a_measurement_is_worded(fields, text):
