@@ -1,7 +1,7 @@
 """Real PostgreSQL: one server, or a primary with streaming standbys.
 
-The first server is the primary, and the next one, its successor, takes over if it falls silent. All others then clone
-the new primary. `cluster/processes/postgres_supervisor.py` has the rule. Nothing fences a primary that is cut off: it
+The first server is the primary, and the next one, its successor, takes over if it falls silent. The old primary then
+clones the new one. `cluster/processes/postgres_supervisor.py` has the rule. Nothing fences a primary that is cut off: it
 answers reads, and asynchronous writes, until it hears of its successor.
 """
 
@@ -9,8 +9,9 @@ import shlex
 import sys
 from collections.abc import Mapping
 from pathlib import Path
-from typing import Literal
+from typing import ClassVar, Literal
 
+from splitbrain.actors.events.transactions import TriedAgain
 from splitbrain.actors.real.container import Commands
 from splitbrain.actors.real.requirements import Program
 from splitbrain.actors.real.server import RealServer, RealSettings
@@ -42,6 +43,7 @@ class Postgres(RealServer):
 
     settings_type = PostgresSettings
     leader_names = ("primary",)
+    events: ClassVar = (*RealServer.events, TriedAgain)  # metrics know a transactional store by this event
     libraries = ("psycopg",)
 
     @classmethod

@@ -11,6 +11,7 @@ from collections.abc import Mapping
 from typing import Annotated, Any, ClassVar
 
 from splitbrain.actors.election import RoleChanged
+from splitbrain.actors.events.transactions import TriedAgain
 from splitbrain.actors.message import Event
 from splitbrain.actors.node import Node
 from splitbrain.actors.real import faults
@@ -121,6 +122,7 @@ class Server(RealServer):
     """A real server whose commands and client are given in the experiment file."""
 
     settings_type = ServerSettings
+    events: ClassVar = (*RealServer.events, TriedAgain)  # its connection may run transactions
 
     @classmethod
     def commands(cls, settings: ServerSettings, servers: Mapping[str, str]) -> Commands:

@@ -3,9 +3,10 @@
 The servers take turns: the first is the primary of term 1, the second of term 2, and so on in a ring. The next in turn
 is the primary's successor, and its only synchronous standby. All send each other heartbeats with their data's term.
 
-1. The successor promotes itself once the primary has been silent for `failover_after`, if it has cloned that primary
+1. The successor promotes itself once the primary has been silent for `failover_after`, if it has joined that primary
    and hears half of the servers, itself included.
-2. A primary stops when it hears of a later term. Every server replaces its data by a clone of the new primary.
+2. A primary stops when it hears of a later term. Standbys follow the new primary if they can. The old primary, and
+   standbys that are ahead of the new one, replace their data by a clone of it.
 3. A primary that restarts stays down until it hears that its successor has not taken over.
 
 Only one server can begin a term, and it has every synchronous commit of the term before. So no vote is needed.
@@ -14,6 +15,7 @@ This file runs as a script, and imports only the standard library, because a res
 """
 
 import argparse
+import os
 import select
 import shutil
 import signal
@@ -27,10 +29,12 @@ from typing import NamedTuple
 PORT = 5433  # of the heartbeats, over UDP
 TICK_MS = 100
 HEARD_FOR_TICKS = 5
+FOLLOW_WITHIN_TICKS = 20
 DATA, CLONE, SETTINGS = Path("postgres"), Path("clone"), Path("settings.conf")
 TERM_FILE = "splitbrain_term"  # in the data folder, so that a clone has its primary's term
 GIVE_UP = "connect_timeout=2 keepalives_idle=1 keepalives_interval=1 keepalives_count=3"
 SCHEMA = 'create table kv (key text collate "C" primary key, value jsonb not null)'
+TIMELINE = "select received_tli from pg_stat_wal_receiver where status = 'streaming'"  # equal to the term
 CONFIG = (
     "listen_addresses = '*'",
     "unix_socket_directories = ''",
@@ -81,7 +85,7 @@ class Ring(NamedTuple):
         return any(beat.term > term for beat in self.heard.values())
 
     def later_primary(self, term: int) -> str | None:
-        """Rule 2: the server to clone, if any."""
+        """Rule 2: the server to join, if any."""
         latest = max((beat.term for beat in self.present().values()), default=0)
         beat = self.present().get(self.primary(latest), Heartbeat())
         return self.primary(latest) if beat.is_serving and beat.term == latest > term else None
@@ -111,7 +115,7 @@ class Supervisor:
             self._receive_heartbeats()
             self._act()
             self._send_heartbeats()
-            select.select((), (), (), TICK_MS / 1000)  # `time.sleep` fails under some versions of libfaketime
+            _wait_a_tick()
         return self._server.returncode
 
     def _receive_heartbeats(self) -> None:
@@ -135,7 +139,8 @@ class Supervisor:
         ring, term = self._ring, self._term
         is_primary = ring.name == ring.primary(term)
         if (primary := ring.later_primary(term)) is not None:
-            self._clone(primary)
+            if not self._follow(ring.heard[primary].term):
+                self._clone(primary)
         elif not term:
             if ring.may_create():
                 self._create()
@@ -168,6 +173,21 @@ class Supervisor:
         self._term = _store_term(1)
         self._start()
 
+    def _follow(self, term: int) -> bool:
+        """Make a running standby stream from a term's primary. Returns False if PostgreSQL does not get there."""
+        if self._server is None or self._status() != "ready" or not (DATA / "standby.signal").exists():
+            return False
+        _log(f"{self._ring.name} follows {self._ring.primary(term)}, the primary of term {term}")
+        self._write_settings(term)
+        self._server.send_signal(signal.SIGHUP)
+        query = ["psql", "-XAtc", TIMELINE, f"host={self._ring.name} port=5432 user=postgres dbname=postgres"]
+        for _ in range(FOLLOW_WITHIN_TICKS):
+            _wait_a_tick()
+            if subprocess.run(query, capture_output=True, text=True, check=False).stdout.strip() == str(term):
+                self._term, self._primary_silent_ticks = _store_term(term), 0
+                return True
+        return False
+
     def _clone(self, primary: str) -> None:
         """Replace the data by a copy of a primary's. If that fails, the next tick tries again."""
         _log(f"{self._ring.name} clones {primary}, the primary of term {self._ring.heard[primary].term}")
@@ -189,15 +209,18 @@ class Supervisor:
             self._server = None
 
     def _start(self) -> None:
+        self._write_settings(self._term)
+        (DATA / "postmaster.pid").unlink(missing_ok=True)  # after a crash, another process may have the id in it
+        self._server, self._primary_silent_ticks = subprocess.Popen(["postgres", "-D", DATA]), 0
+
+    def _write_settings(self, term: int) -> None:
         ring = self._ring
         successor = ring.primary(ring.servers.index(ring.name) + 2)
         lines = [*CONFIG, f"cluster_name = '{ring.name}'"]
-        lines.append(f"primary_conninfo = 'host={ring.primary(self._term)} user=postgres {GIVE_UP}'")
+        lines.append(f"primary_conninfo = 'host={ring.primary(term)} user=postgres {GIVE_UP}'")
         if self._is_synchronous and successor != ring.name:
             lines.append(f"synchronous_standby_names = '\"{successor}\"'")
         SETTINGS.write_text("\n".join([*lines, *self._config, ""]))
-        (DATA / "postmaster.pid").unlink(missing_ok=True)  # after a crash, another process may have the id in it
-        self._server, self._primary_silent_ticks = subprocess.Popen(["postgres", "-D", DATA]), 0
 
 
 def _stored_term() -> int:
@@ -216,12 +239,18 @@ def _compression() -> list[str]:
     return ["--compress=server-gzip:1"] if b"server}-" in usage else []
 
 
+def _wait_a_tick() -> None:
+    select.select((), (), (), TICK_MS / 1000)  # `time.sleep` fails under some versions of libfaketime
+
+
 def _log(text: str) -> None:
     sys.stderr.write(f"supervisor: {text}\n")
 
 
 def main() -> None:
     """Supervise the server until it exits."""
+    for variable in [name for name in os.environ if name.startswith("PG")]:  # such as the user's PGPORT
+        del os.environ[variable]
     parser = argparse.ArgumentParser()
     parser.add_argument("name")
     parser.add_argument("servers", nargs="+")

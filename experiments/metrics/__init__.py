@@ -26,6 +26,7 @@ from splitbrain.experiments.metrics.clocks import CLOCKS
 from splitbrain.experiments.metrics.distributed import DISTRIBUTED
 from splitbrain.experiments.metrics.event_stores import EVENT_STORES
 from splitbrain.experiments.metrics.faults import FAULTS
+from splitbrain.experiments.metrics.final_reads import FINAL_READS
 from splitbrain.experiments.metrics.hot_keys import HOT_KEYS
 from splitbrain.experiments.metrics.leaders import LEADERS
 from splitbrain.experiments.metrics.logs import LOGS
@@ -69,7 +70,7 @@ METRICS: dict[str, Metric] = {
     for row in (
         *(*OPERATIONS, *FAULTS, *LEADERS, *LOGS, *TRAFFIC, *SERVICES, *REPLICAS, *STALENESS, *CACHES),
         *(*TRANSACTIONS, *DISTRIBUTED, *MESSAGES, *REGIONS, *HOT_KEYS, *CLOCKS),
-        *(*STANDBYS, *STORAGE, *EVENT_STORES),
+        *(*STANDBYS, *STORAGE, *EVENT_STORES, *FINAL_READS),
     )
 }
 

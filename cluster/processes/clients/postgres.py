@@ -33,7 +33,8 @@ ADD = """
     where (kv.value::numeric + %(more)s - %(limit)s) * %(sign)s <= 0 returning value"""
 PRIMARY = "select pg_is_in_recovery(), (select sender_host from pg_stat_wal_receiver)"
 ROLE = """
-    select pg_is_in_recovery(), case when pg_is_in_recovery() then (pg_control_checkpoint()).timeline_id
+    select pg_is_in_recovery(), case when pg_is_in_recovery() then
+    greatest((pg_control_checkpoint()).timeline_id, (pg_control_recovery()).min_recovery_end_timeline)
     else ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::int end"""
 IS_READY = "select not pg_is_in_recovery() or exists (select from pg_stat_wal_receiver where status = 'streaming')"
 

@@ -8,7 +8,7 @@ from support.stores.watched import before, interrupted, measured, now_ms
 
 from splitbrain.actors.services.replicas.log_shipping import LogShipping
 
-COVERS = ("standby_lag_p50_ms", "standby_lag_max_ms", "confirmed_lost", "recovery_point_ms")
+COVERS = ("standby_lag_p50_ms", "standby_lag_max_ms", "confirmed_lost", "recovery_point_ms", "writes_missing")
 
 FILE = """
 cluster: {latency: {us: {eu: 40ms}}}
@@ -86,3 +86,14 @@ def test_a_standby_that_never_returns_has_no_longest_lag():
     found = interrupted(found.run, 1900)
     assert found.metrics["standby_lag_max_ms"] is None
     assert "had not applied some writes" in found.reasons["standby_lag_max_ms"]
+
+
+@pytest.mark.parametrize("confirm", ["none", "all"])
+def test_missing_writes_are_those_that_the_new_primary_lacked(monkeypatch, confirm):
+    """The run ends before the new primary can overwrite any. No write overlaps another, since there is one client."""
+    writes = Writes(monkeypatch)
+    workload = {"register": {"clients": 1, "rate": "20/s", "keys": 4, "timeout": "300ms", "mix": {"write": "100%"}}}
+    chaos = "[{at: 3700ms, partition: {isolate: primary of db}, max_affected: all}, {at: 3990ms, crash: {nodes: db1}}]"
+    metrics = measured(FILE % (1, confirm), chaos=chaos, workload=workload, final={"wait": "2s"}).metrics
+    assert metrics["writes_missing"] == metrics["writes_missing[service=db]"] == len(writes.lost)
+    assert bool(writes.lost) == (confirm == "none")

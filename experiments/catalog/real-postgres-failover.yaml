@@ -1,0 +1,22 @@
+# Needs PostgreSQL. The cut separates the servers only: clients still reach the old primary. After the heal it clones the new one.
+name: real-postgres-failover
+description: Real PostgreSQL, whose primary is cut off and replaced. With asynchronous replication the failover loses acknowledged
+  writes, with synchronous replication none.
+cluster: {nodes: 3}
+system: {postgres: {replication: asynchronous, failover_after: 1s}}
+workload:
+  set: {clients: 6, rate: 30/s, timeout: 1s}
+duration: 8s
+chaos:
+  - {at: 2s, partition: {isolate: primary}, for: 5s}
+final: {wait: 2s}
+check: [set, election-safety]
+variants:
+  asynchronous: {}
+  synchronous: {system.postgres.replication: synchronous}
+expect:
+  - "elections >= 2"
+  - "asynchronous: set is invalid"
+  - "asynchronous: writes_missing >= 10"
+  - "synchronous: set is valid"
+  - "synchronous: writes_missing == 0"

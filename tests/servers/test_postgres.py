@@ -1,0 +1,80 @@
+"""Real PostgreSQL, as a user runs it."""
+
+import secrets
+
+import pytest
+from support.real_servers import needs, run_unprivileged
+
+import splitbrain
+
+pytestmark = [pytest.mark.ray, needs("initdb")]
+
+CRASHED = """\
+name: crashed
+cluster: {nodes: 3}
+system: {postgres: {replication: synchronous, failover_after: 1s, config: [deadlock_timeout = 20ms]}}
+workload:
+  list-append: {clients: 3, rate: 10/s, keys: 3, timeout: 1s}
+  set: {clients: 3, rate: 10/s, timeout: 1s}
+duration: 6s
+chaos: [{at: 2s, crash: {nodes: primary}, for: 4s}]
+final: {wait: 2s}
+check: [strict-serializable, set, election-safety]
+expect: [elections >= 2]
+"""
+RANDOM_FAULTS = """\
+name: random-faults
+cluster: {nodes: 3}
+system: {postgres: {replication: synchronous, failover_after: 500ms}}
+workload: {set: {clients: 6, rate: 20/s, timeout: 1s}}
+duration: 30s
+chaos:
+  - every: 4s
+    for: 2s
+    one_of:
+      - partition: {isolate: primary}
+      - partition: {halves: random, clients: true}
+      - half_open: {nodes: primary}
+      - crash: {nodes: primary}
+      - crash: {nodes: random}
+      - pause: {nodes: primary}
+      - loss: {nodes: all, share: 20%}
+    allow_empty: true
+final: {wait: 5s}
+check: [set, election-safety]
+"""
+
+
+def test_a_synchronous_standby_takes_over_with_every_commit(tmp_path):
+    (tmp_path / "crashed.yaml").write_text(CRASHED)
+    said = run_unprivileged("run", "crashed.yaml", folder=tmp_path)
+    assert said.code == 0, said.out + said.err
+
+
+def runs_of(experiment, tmp_path, repeat):
+    """New seeds each time, because no seed repeats a run of real servers anyway."""
+    values = {"seed": secrets.randbelow(1_000_000), "repeat": repeat}
+    return splitbrain.run(experiment, set=values, store=tmp_path / "runs").runs
+
+
+@pytest.mark.long
+@pytest.mark.timeout(3600)
+@pytest.mark.parametrize("experiment", ["real-postgres-failover", "real-postgres-isolation"])
+def test_a_file_of_the_catalogue_is_ok_in_19_of_20_runs(tmp_path, experiment):
+    runs = runs_of(experiment, tmp_path, 20)
+    assert len(runs) >= 40
+    assert len({run.plan.seed for run in runs if not run.ok}) <= 1
+
+
+@pytest.mark.long
+@pytest.mark.timeout(1200)
+@pytest.mark.parametrize("experiment", ["log-shipping-vs-postgres", "transactions-vs-postgres"])
+def test_the_emulator_shows_the_same_effects(tmp_path, experiment):
+    assert {run.ok for run in runs_of(experiment, tmp_path, 1)} == {True}
+
+
+@pytest.mark.long
+@pytest.mark.timeout(3600)
+def test_synchronous_replication_loses_nothing_under_random_faults(tmp_path):
+    (tmp_path / "random-faults.yaml").write_text(RANDOM_FAULTS)
+    assert [run.ok for run in runs_of(tmp_path / "random-faults.yaml", tmp_path, 10)] == [True] * 10
