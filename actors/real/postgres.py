@@ -1,8 +1,8 @@
 """Real PostgreSQL: one server, or a primary with streaming standbys.
 
 The first server is the primary, and the next one, its successor, takes over if it falls silent. The old primary then
-clones the new one. `cluster/processes/postgres_supervisor.py` has the rule. Nothing fences a primary that is cut off: it
-answers reads, and asynchronous writes, until it hears of its successor.
+clones the new one. `cluster/processes/postgres_supervisor.py` has the rule. Nothing fences a primary that is cut off:
+it answers reads, and asynchronous writes, until it hears of its successor.
 """
 
 import shlex
