@@ -19,6 +19,7 @@ from splitbrain.cluster.models.capacity import MachineModel
 from splitbrain.cluster.models.cpu import CpuModel
 from splitbrain.cluster.models.latency import Profile
 from splitbrain.cluster.models.nic import NicModel
+from splitbrain.cluster.settings import TCP_TIMEOUT_NS, Transport
 from splitbrain.cluster.settings import HostLoss as HostLoss
 from splitbrain.cluster.steering import Turn
 from splitbrain.cluster.topology import Topology
@@ -51,6 +52,8 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     cpu: CpuModel | None = None  # of each server; None: handling takes no time
     cpus: dict[str, CpuModel] = {}  # of each server of these services, in place of `cpu`
     nic: NicModel | None = None  # of each server; None: sending takes no time
+    transport: Transport = "datagram"
+    tcp_timeout_ns: int = TCP_TIMEOUT_NS
     machine: MachineModel | None = None  # on the simulator: cores that all hosts share, in place of `cpu`
     actors: tuple[ActorSpec, ...]  # one per node, by id
     duration_ns: int  # the workload's end, when the controller heals everything
@@ -66,6 +69,11 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     def has_containers(self) -> bool:
         """Whether the nodes are real servers and their clients. A run never mixes these with emulated nodes."""
         return issubclass(self.actors[0].kind, ContainerActor)
+
+    @property
+    def models_tcp(self) -> bool:
+        """Whether messages go through the model of TCP. Real servers have their kernel's."""
+        return self.transport == "tcp" and not self.has_containers
 
 
 class Progress(msgspec.Struct, frozen=True):

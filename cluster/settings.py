@@ -4,12 +4,15 @@ from typing import Literal, TypeAlias
 
 import msgspec
 
-from splitbrain.actors.settings import MS, DurationNs
+from splitbrain.actors.settings import MS, SECOND, DurationNs
 from splitbrain.cluster.models.capacity import Capacity
 from splitbrain.cluster.models.latency import Profile
 
 HostLoss: TypeAlias = Literal["fail", "stay_down", "restart"]
 """After the loss of a host the run fails, or its nodes stay down, or they restart where their disk can be reached."""
+
+Transport: TypeAlias = Literal["datagram", "tcp"]
+TCP_TIMEOUT_NS = 900 * SECOND  # about as long as Linux's 15 retries take
 
 
 class ClusterSettings(msgspec.Struct, frozen=True, kw_only=True):
@@ -30,5 +33,7 @@ class ClusterSettings(msgspec.Struct, frozen=True, kw_only=True):
     cpu_cores: int = 1
     capacity: Capacity | None = None  # measured capacity of the machine to simulate
     bandwidth_bits_s: int | None = None  # None: sending takes no time
+    transport: Transport = "datagram"  # tcp: lost messages are sent again, and all arrive in order
+    tcp_timeout_ns: DurationNs = TCP_TIMEOUT_NS  # with tcp: a connection that is silent this long drops its messages
     host_loss: HostLoss = "fail"  # on Ray: what to do if a host is lost without a fault
     density: int = 1  # on Ray: nodes per actor

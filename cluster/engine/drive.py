@@ -136,7 +136,7 @@ class DrivenNode:
         self.instant = at_once  # writes are durable at once: no fault slows the disk, and nothing waits for it
         self.clock: Clock | None = None  # None until a fault changes the node's clock
         self.dirty = False  # there are saves, unsaved sends, or a sync in progress
-        self.links: dict[NodeId, Link] = {}  # its links used so far, by receiver; {} if a network card is modelled
+        self.links: dict[NodeId, Link] = {}  # its links used so far, by receiver; {} if sends take the slow path
         self._seed = seed
         self._streams: dict[str, Random] = {}
         self._deadlines: dict[str, int] = {}

@@ -4,11 +4,12 @@ from typing import Any, TypeAlias
 
 from splitbrain.actors.message import NodeId
 
-DELIVER, TIMER, SYNCED, SERVED, DETOURS, CALL, STOP, FAIL, TURN = range(9)
+DELIVER, TIMER, SYNCED, SERVED, DETOURS, CALL, STOP, FAIL, TURN, TCP = range(10)
 
 Due: TypeAlias = tuple[int, int, int, NodeId, int, Any]
 """(time ns, sequence number, kind, node, sender, payload).
 
 The payload is a message, a timer's name, a sync's (incarnation, mark), or, for SERVED, the node's incarnation. For a
 TIMER the sender field holds the wake-up's time. For a TURN it holds the host's number, and the payload the next stage.
+For TCP, the wake-up of a connection from the node, it holds the receiver, and the payload the wake-up's time.
 """

@@ -18,10 +18,11 @@ from splitbrain.actors.node import Node, Stored
 from splitbrain.actors.settings import Settings
 from splitbrain.cluster.control import LinkRule
 from splitbrain.cluster.engine.drive import DrivenNode, Effect
-from splitbrain.cluster.engine.due import DELIVER, DETOURS, FAIL, SERVED, SYNCED, TIMER, TURN
+from splitbrain.cluster.engine.due import DELIVER, DETOURS, FAIL, SERVED, SYNCED, TCP, TIMER, TURN
 from splitbrain.cluster.engine.machine import Envelope, Machine
 from splitbrain.cluster.engine.mailboxes import Mailboxes
 from splitbrain.cluster.engine.message_recorder import Arrival
+from splitbrain.cluster.engine.tcp_transport import TcpTransport
 from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.journal import (
     NOBODY,
@@ -60,6 +61,7 @@ class Loop(Mailboxes):
             inside_region_rtt_ns=setup.inside_region_rtt_ns,
         )
         self._nics = None if setup.nic is None else Nics(setup.nic)
+        self.tcp = TcpTransport(self, setup.tcp_timeout_ns) if setup.models_tcp else None
         if setup.machine is not None:
             self.machine = Machine(setup.machine, pack_hosts(setup.topology, setup.density).values(), self)
         self._incarnations: dict[NodeId, int] = {}
@@ -100,8 +102,10 @@ class Loop(Mailboxes):
             disk=disk,
             at_once=self.syncs_at_once,
         )
-        if self._nics is None and self.machine is None:
+        if self._nics is None and self.machine is None and self.tcp is None:
             node.links = self.network.links_from(node_id)
+        if self.tcp is not None and incarnation:
+            self.tcp.refuse_old_messages(node_id)
         node.gated = self.has_cpu(node_id)
         self.nodes[node_id] = node
         node.impair(self.impairments.get(node_id, HEALTHY))
@@ -118,10 +122,17 @@ class Loop(Mailboxes):
         if node is None:
             return  # it has stopped by itself
         self._disks[node_id] = node.disk.crash(self.crash_draw(node))
+        if self.tcp is not None:
+            self.tcp.close(source=node_id)
         if self.recorder is not None:
             self.recorder.forget(node_id)
         node.end()
         self.publish(node_id, NodeStopped())
+
+    def close_connections(self, node_id: NodeId) -> None:
+        """Close the TCP connections from and to a node, which may run on another host."""
+        if self.tcp is not None:
+            self.tcp.close(source=node_id, target=node_id)
 
     def disk_left(self, node_id: NodeId) -> Stored:
         """The disk content of a node that is down."""
@@ -212,8 +223,10 @@ class Loop(Mailboxes):
             leaves_ns = self._nics.leaves_ns(source, message, leaves_ns)
         if self.machine is not None:
             self.machine.post((leaves_ns, source, target, message))
-            return
-        self.forward_all(self.network.link(source, target).pass_(leaves_ns, message), source, target, message)
+        elif self.tcp is not None:
+            self.tcp.send(source, target, message, leaves_ns)
+        else:
+            self.forward_all(self.network.link(source, target).pass_(leaves_ns, message), source, target, message)
 
     def forward_all(self, dues_ns: tuple[int, ...], source: NodeId, target: NodeId, message: Message) -> None:
         """Forward a message once per arrival time that its link returned: never, once, or twice."""
@@ -255,6 +268,9 @@ class Loop(Mailboxes):
             return self._served(node, sender, incarnation=what)
         if kind == FAIL:
             return self._fail(node, what)
+        if kind == TCP and self.tcp is not None:  # also during a pause, which does not stop the kernel
+            self.tcp.wake(node_id, sender, what)
+            return False
         if self.recorder is not None and kind == DELIVER:
             self.recorder.arrived(node_id, Arrival(sender, what, self.due_ns(), self.now_ns))
         if node.gated:
@@ -343,6 +359,9 @@ class Loop(Mailboxes):
     def leave_host(self, letter: Envelope) -> None:
         """Put a message on its link when it leaves its host; its delay counts from when it was sent."""
         sent_ns, source, target, message = letter
+        if self.tcp is not None:
+            self.tcp.send(source, target, message, sent_ns)
+            return
         dues_ns = self.network.link(source, target).pass_(sent_ns, message)
         self.forward_all(tuple(max(due_ns, self.now_ns) for due_ns in dues_ns), source, target, message)
 

@@ -5,7 +5,7 @@ matched by sender, receiver and due time, in the order of sending: nothing is ad
 journal of its own, so that it changes neither the run nor its digest.
 """
 
-from collections import defaultdict
+from collections import defaultdict, deque
 from collections.abc import Callable, Sequence
 from typing import Any
 
@@ -50,6 +50,15 @@ class PendingSend(msgspec.Struct, frozen=True, gc=False):
     asked_ns: int
 
 
+class Deferred(msgspec.Struct, gc=False):
+    """An entry that waits until TCP knows when this or an earlier message arrives: journals are sorted by time."""
+
+    time_ns: int
+    node: NodeId
+    event: Event
+    is_open: bool = False
+
+
 class MessageRecorder:
     """Records the handler runs and messages of one loop's nodes. Times are ns since the start of the run."""
 
@@ -66,10 +75,18 @@ class MessageRecorder:
         self._set_by: dict[tuple[NodeId, str], int] = {}  # timer -> the step that set it last
         self._served_ns: dict[NodeId, int] = {}  # when the node's CPU started on its current message
         self._syncing_ns: dict[NodeId, int] = {}
+        self._deferred: deque[Deferred] = deque()
+        self._defers_next = False
 
     def close(self) -> None:
         """Flush and close the journal."""
+        self.write_deferred()
         self._journal.close()
+
+    def write_deferred(self) -> None:
+        """Write the entries that wait, at the end of a run. Messages that TCP still holds never arrive."""
+        while self._deferred:
+            self.resolved(self._deferred[0], None)
 
     def flush(self) -> None:
         """Write the pending entries, which a killed process would lose."""
@@ -176,6 +193,21 @@ class MessageRecorder:
         event = MessageSent(target, kind, size, tuple(dues_ns), pending.step, pending.asked_ns, _process(message))
         self._write(now_ns, source, event)
 
+    def buffered(self, source: NodeId, target: NodeId, message: Message, *, now_ns: int) -> Deferred:
+        """Record a message that enters a TCP connection. Returns its entry, for `resolved`."""
+        self._defers_next = True
+        self.sent(source, target, message, dues_ns=(), now_ns=now_ns)
+        return self._deferred[-1]
+
+    def resolved(self, entry: Deferred, due_ns: int | None) -> None:
+        """Add the arrival time to a buffered message, None if it never arrives, and write the entries that waited."""
+        entry.is_open = False
+        if due_ns is not None:
+            entry.event = msgspec.structs.replace(entry.event, due_ns=(due_ns,))
+        while self._deferred and not self._deferred[0].is_open:
+            first = self._deferred.popleft()
+            self._journal.write(first.time_ns + self._origin_ns, first.node, first.event)
+
     def sent_itself(self, node: NodeId, message: Message, *, now_ns: int) -> None:
         """Record a node's message to itself, once the saves before it are durable."""
         pending = self._take(node, node, message, now_ns)
@@ -219,7 +251,11 @@ class MessageRecorder:
             del self._set_by[key]
 
     def _write(self, time_ns: int, node: NodeId, event: Event) -> None:
-        self._journal.write(time_ns + self._origin_ns, node, event)
+        if self._deferred or self._defers_next:
+            self._deferred.append(Deferred(time_ns, node, event, is_open=self._defers_next))
+            self._defers_next = False
+        else:
+            self._journal.write(time_ns + self._origin_ns, node, event)
 
 
 class RecordingNode:

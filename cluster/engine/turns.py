@@ -3,9 +3,12 @@
 from typing import Any
 
 from splitbrain.actors.message import NodeId
-from splitbrain.cluster.engine.due import DELIVER, DETOURS, FAIL, SERVED, SYNCED, TIMER
+from splitbrain.cluster.engine.due import DELIVER, DETOURS, FAIL, SERVED, SYNCED, TCP, TIMER
 
-KINDS = {DELIVER: "deliver", TIMER: "timer", SYNCED: "synced", SERVED: "served", FAIL: "fail", DETOURS: "detours"}
+KINDS = {
+    DELIVER: "deliver", TIMER: "timer", SYNCED: "synced", SERVED: "served", FAIL: "fail", DETOURS: "detours",
+    TCP: "tcp",
+}  # fmt: skip
 
 
 def key_of(kind: int, node: NodeId, sender: int, what: Any) -> tuple[str, NodeId, int, str, Any]:

@@ -9,7 +9,9 @@ from a hash of these bits.
 import sys
 from array import array
 from collections import Counter
+from collections.abc import Iterator
 from hashlib import blake2b, shake_128
+from itertools import chain
 from math import isqrt
 from struct import Struct
 
@@ -175,6 +177,7 @@ class Network:
         self._inside_region_rtt_ns = inside_region_rtt_ns
         self._rules: list[tuple[frozenset[NodeId], frozenset[NodeId], LinkRule]] = []  # (sources, targets, rule)
         self._links: dict[NodeId, dict[NodeId, Link]] = {}
+        self._ack_links: dict[NodeId, dict[NodeId, Link]] = {}
         self._trips: dict[tuple[str, str], Trip] = {}  # by regions
         self._minute = 0
         self._detours: dict[tuple[str, str], int] = {}  # of this minute, by regions
@@ -193,14 +196,24 @@ class Network:
         links = self.links_from(source)
         link = links.get(target)
         if link is None:
-            link = links[target] = self._new_link(source, target)
+            link = links[target] = self._new_link(self._seed, source, target)
         return link
+
+    def ack_link(self, source: NodeId, target: NodeId) -> Link:
+        """The same route for TCP's acknowledgements, with draws of its own: the loop of `target` uses it."""
+        links = self._ack_links.setdefault(source, {})
+        if target not in links:
+            links[target] = self._new_link(self._seed + b"acks", source, target)
+        return links[target]
+
+    def _by_source(self) -> Iterator[tuple[NodeId, dict[NodeId, Link]]]:
+        return chain(self._links.items(), self._ack_links.items())
 
     def apply_rules(self, rules: tuple[LinkRule, ...]) -> None:
         """Replace the rules in force with these."""
         self.spoils = any(rule.corrupt for rule in rules)
         self._rules = [(frozenset(rule.sources), frozenset(rule.targets), rule) for rule in rules]
-        for source, links in self._links.items():
+        for source, links in self._by_source():
             for target, link in links.items():
                 link_rules = self._rules_over(source, target)
                 if link_rules != link.rules:
@@ -215,7 +228,7 @@ class Network:
         """At the start of a minute, draw again for each route whether it takes a detour."""
         self._minute = now_ns // MINUTE_NS
         self._detours.clear()
-        for source, links in self._links.items():
+        for source, links in self._by_source():
             for target, link in links.items():
                 if link.detour_ns != self._detour_ns(source, target):
                     self._judge(link, source, target)
@@ -236,7 +249,7 @@ class Network:
 
     def touched(self) -> list[tuple[int, int]]:
         """Drain the counts of affected messages of all faults, active ones included, as (fault number, messages)."""
-        for links in self._links.values():
+        for _, links in self._by_source():
             for link in links.values():
                 self._settle(link)
         counts = sorted(self._touched.items())
@@ -249,12 +262,12 @@ class Network:
         ended = sorted(injection for injection in self._touched if injection not in active)
         return [(injection, self._touched.pop(injection)) for injection in ended]
 
-    def _new_link(self, source: NodeId, target: NodeId) -> Link:
+    def _new_link(self, seed: bytes, source: NodeId, target: NodeId) -> Link:
         route = self._topology.regions[source], self._topology.regions[target]
         trip = self._trips.get(route)
         if trip is None:
             trip = self._trips[route] = self._profile.trip(*route, self._inside_region_rtt_ns)
-        link = Link(self._seed, (source, target), trip)
+        link = Link(seed, (source, target), trip)
         self._judge(link, source, target)
         return link
 

@@ -24,7 +24,7 @@ class Pending(msgspec.Struct, frozen=True, kw_only=True, repr_omit_defaults=True
     """
 
     kind: Literal["message", "timer", "sync", "fault", "turn", "detour"]
-    time_ns: int | None  # when it is due; None: it waits in a mailbox, or for a condition
+    time_ns: int | None  # when it is due; None: it waits in a mailbox or a TCP buffer, or for a condition
     node: str | None = None  # the receiver of a message, the owner of a timer or a disk
     name: str = ""  # of the message's class, the timer or the fault
     sender: str | None = None  # of a message; None if a fault has sent it
@@ -72,6 +72,8 @@ def pending_of(loop: SimLoop) -> list[Pending]:
             else:
                 timed.append((entry.time_ns, True, entry))
     for _, source, target, message in loop.machine.unsent() if loop.machine is not None else ():
+        waiting.append(_message(loop, None, target, source, message))
+    for source, target, message in loop.tcp.held() if loop.tcp is not None else ():
         waiting.append(_message(loop, None, target, source, message))
     return [entry for *_, entry in sorted(timed, key=lambda item: item[:2])] + waiting
 

@@ -19,6 +19,7 @@ from splitbrain.cluster.director import Director
 from splitbrain.cluster.engine.drive import DrivenNode
 from splitbrain.cluster.engine.due import DELIVER, Due
 from splitbrain.cluster.engine.loop import Loop
+from splitbrain.cluster.engine.tcp_transport import TcpTransport
 from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.journal import Journal
 from splitbrain.cluster.named import Names, named
@@ -160,6 +161,7 @@ class Rerun(Protocol):
     now_ns: int
     heap: list[Due]  # messages in flight, among other entries
     nodes: dict[NodeId, DrivenNode]
+    tcp: TcpTransport | None
     reel: TraceBuffer
     watch: Watch
 
@@ -227,6 +229,11 @@ def snapshot_of(loop: Rerun, node_id: NodeId) -> NodeSnapshot:
     in_flight = [
         f"{due_ns / 1e6:.3f} ms from {named(sender, NodeId, name)}: {_message_text(message, name)}"
         for due_ns, _, _, _, sender, message in coming
+    ]
+    in_flight += [
+        f"held by TCP from {name(source)}: {_message_text(message, name)}"
+        for source, target, message in (loop.tcp.held() if loop.tcp is not None else ())
+        if target == node_id
     ]
     node = loop.nodes.get(node_id)
     if node is None:

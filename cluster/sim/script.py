@@ -40,7 +40,7 @@ class ScriptRecordingControl(SimControl):
 
     def __init__(self, loop: ScriptRecordingLoop) -> None:
         super().__init__(loop)
-        self._script = loop.script
+        self._script, self._models_tcp = loop.script, loop.setup.models_tcp
         self._now_ns: Callable[[], int] = lambda: loop.now_ns
 
     def _write(self, primitive: str, node: NodeId, what: Any = None) -> None:
@@ -57,6 +57,8 @@ class ScriptRecordingControl(SimControl):
 
     def start_nodes(self, nodes: tuple[NodeId, ...]) -> None:
         for node in nodes:
+            if self._models_tcp:
+                self._write("close_connections", NOBODY, node)
             self._write("start", node, self._damages.get(node))
             if self.is_paused(node):
                 self._write("pause", node)

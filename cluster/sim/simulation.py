@@ -136,3 +136,5 @@ class Simulator:
         else:
             self.phase = Phase.ENDED
             loop.record(loop.traffic())
+            if loop.recorder is not None:
+                loop.recorder.write_deferred()

@@ -83,6 +83,7 @@ nav:
       - systems/clocks.md
       - systems/overload.md
       - systems/real-servers.md
+      - systems/emulator-and-reality.md
   - Reference:
       - reference/glossary.md
       - reference/commands.md

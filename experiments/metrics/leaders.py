@@ -10,6 +10,10 @@ from splitbrain.experiments.recording.leadership import changes, overlap_ns
 
 ROLES = (RoleChanged,)
 REELECTION = "time from a fault that deposes the leader to the next election in a later term"
+AFTER_CUTS = {
+    "step_down": "time from a partition that deposes the leader until that node stops leading",
+    "rejoin": "time from the heal of such a partition until the old leader adopts the term that began during the cut",
+}
 CAUSES = (
     "Each change of leader counts once. If several faults hit the leader, it counts from the last one that stopped, "
     "paused or cut it off; if none did, from the last one. A fault is left out if it only sets wall clocks, or if the "
@@ -19,6 +23,10 @@ CAUSES = (
 
 def _reelection_ms(per_mille: int) -> Callable[[Sample], float | None]:
     return lambda sample: in_ms(percentile(sample.reelections_ns, per_mille))
+
+
+def _after_cuts_ms(index: int, per_mille: int) -> Callable[[Sample], float | None]:
+    return lambda sample: in_ms(percentile(sample.after_cuts_ns[index], per_mille))
 
 
 def _leaders_per_term_max(sample: Sample) -> float | None:
@@ -87,5 +95,10 @@ LEADERS = (
         0.2,
         events=ROLES,
         more=CAUSES,
+    ),
+    *(
+        Metric(f"{name}_{rank}_ms", "ms", f"{word} {text}", _after_cuts_ms(index, at), "lower", least, events=ROLES)
+        for index, (name, text) in enumerate(AFTER_CUTS.items())
+        for rank, word, at, least in (("p50", "median", 500, 0.1), ("max", "longest", 1000, 0.2))
     ),
 )

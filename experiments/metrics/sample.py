@@ -20,7 +20,7 @@ from splitbrain.experiments.metrics.recovery import Recovery, recoveries
 from splitbrain.experiments.metrics.shared_counts import SharedCounts, after_warm_up
 from splitbrain.experiments.recording import Observed, Recording, Unsent, of_kinds
 from splitbrain.experiments.recording.connected import by_connected_services
-from splitbrain.experiments.recording.leadership import Belief, beliefs, reelections_ns
+from splitbrain.experiments.recording.leadership import Belief, Deposal, after_cuts_ns, beliefs, deposals
 from splitbrain.experiments.recording.long_history import LongHistory
 from splitbrain.experiments.recording.service_counts import ServiceCounts
 from splitbrain.experiments.recording.services import of_workloads
@@ -130,9 +130,18 @@ class Sample:
         return counts
 
     @cached_property
-    def reelections_ns(self) -> "NDArray[np.int64]":
+    def _deposals(self) -> list[Deposal]:
         stops = {(observed.node, observed.time_ns) for observed in of_kinds(self.recording.events, NodeStopped)}
-        return sorted_ns(reelections_ns(self.beliefs, self.recording.faults, stops))
+        return deposals(self.beliefs, self.recording.faults, stops)
+
+    @cached_property
+    def reelections_ns(self) -> "NDArray[np.int64]":
+        return sorted_ns([deposal.successor.start_ns - deposal.at_ns for deposal in self._deposals])
+
+    @cached_property
+    def after_cuts_ns(self) -> "list[NDArray[np.int64]]":
+        """The times that leaders took to step down when they were cut off, and to rejoin after the heal."""
+        return [sorted_ns(times_ns) for times_ns in after_cuts_ns(self._deposals, self.recording.events)]
 
     @property
     def systems(self) -> "list[Sample]":

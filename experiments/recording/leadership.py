@@ -3,7 +3,7 @@
 import math
 from bisect import bisect_left, bisect_right
 from collections.abc import Collection, Iterable, Iterator, Sequence
-from itertools import groupby, product
+from itertools import chain, groupby, product
 from operator import attrgetter, itemgetter
 from typing import NamedTuple
 
@@ -28,6 +28,15 @@ class Belief(NamedTuple):
     start_ns: int
     end_ns: int
     group: int = ALL
+
+
+class Deposal(NamedTuple):
+    """A change of leader that a fault caused."""
+
+    leader: Belief
+    successor: Belief
+    fault: FaultRecord
+    at_ns: int  # when the fault hit the leader
 
 
 class Change(NamedTuple):
@@ -104,7 +113,14 @@ def _joined(spans: Iterable[tuple[int, int]]) -> Iterator[tuple[int, int]]:
 def reelections_ns(
     held: Sequence[Belief], faults: Iterable[FaultRecord], stops: Collection[tuple[NodeId, int]] = ()
 ) -> list[int]:
-    """For each leader that a fault deposed: the time from that fault to the next election in a later term of its group.
+    """For each of the `deposals`: the time from its fault to the next election."""
+    return [deposal.successor.start_ns - deposal.at_ns for deposal in deposals(held, faults, stops)]
+
+
+def deposals(
+    held: Sequence[Belief], faults: Iterable[FaultRecord], stops: Collection[tuple[NodeId, int]] = ()
+) -> list[Deposal]:
+    """Each leader that a fault deposed, with the next leader of a later term in its group.
 
     The leader is the node with the latest term of those that believed that they led. Of several faults that hit it,
     the last that stopped, paused or cut it off counts, or else the last of all. A fault that it outlasted is left out.
@@ -114,7 +130,7 @@ def reelections_ns(
     """
     groups = [Intervals(group, attrgetter("start_ns", "end_ns")) for group in by_group(held)]
     in_order = sorted(stops, key=itemgetter(1))
-    causes: dict[Belief, tuple[bool, int, int]] = {}  # (whether the fault disables it, when it hit, the next election)
+    causes: dict[Belief, tuple[tuple[bool, int], Deposal]] = {}  # ranked by (whether it disables the leader, when)
     for fault in (candidate for candidate in faults if candidate.traits.delays_work):
         for (stopped, at_ns), group in product(_hits(fault, in_order), groups):
             present = group.overlapping(at_ns, at_ns)
@@ -123,9 +139,43 @@ def reelections_ns(
                 continue
             successor = _successor(group.items, leader, at_ns)
             if successor is not None and (stopped is not None or _may_depose(fault, leader, successor)):
-                cause = stopped is not None or _disables(fault, leader, successor), at_ns, successor.start_ns
-                causes[leader] = max(cause, causes.get(leader, cause))
-    return [elected_ns - at_ns for _, at_ns, elected_ns in causes.values()]
+                rank = stopped is not None or _disables(fault, leader, successor), at_ns
+                cause = rank, Deposal(leader, successor, fault, at_ns)
+                causes[leader] = max(cause, causes.get(leader, cause), key=itemgetter(0))
+    return [deposal for _, deposal in causes.values()]
+
+
+def after_cuts_ns(deposed: Iterable[Deposal], events: Iterable[Observed]) -> tuple[list[int], list[int]]:
+    """Of leaders that a partition deposed: the times from the cut to their step-down, and from the heal to rejoining.
+
+    A node rejoins when it follows, or leads, in its successor's term or a later one. That counts only if the successor
+    was elected during the cut, and the node had not heard of it. A crash ends the wait for either, without a time.
+    """
+    by_node: dict[NodeId, list[Change]] = {}
+    for change in changes(events):
+        by_node.setdefault(change.node, []).append(change)
+    step_downs_ns, rejoins_ns = [], []
+    for leader, successor, fault, at_ns in deposed:
+        if not (fault.traits.splits_network and _disables(fault, leader, successor)):
+            continue
+        roles = _roles_until_stop(by_node[leader.node], leader.group, at_ns)
+        if (first := next(roles, None)) is None:
+            continue
+        step_downs_ns.append(first[0] - at_ns)
+        joined = (at for at, now in chain([first], roles) if now.term >= successor.term and now.role != "candidate")
+        if fault.healed_ns is not None and successor.start_ns <= fault.healed_ns <= (joined_ns := next(joined, -1)):
+            rejoins_ns.append(joined_ns - fault.healed_ns)
+    return step_downs_ns, rejoins_ns
+
+
+def _roles_until_stop(of_node: Sequence[Change], group: int, after_ns: int) -> Iterator[tuple[int, RoleChanged]]:
+    """A node's roles in a group after a time, each with its time, up to the node's next crash."""
+    for index in range(bisect_right(of_node, after_ns, key=attrgetter("time_ns")), len(of_node)):
+        change = of_node[index]
+        if change.now is None:
+            return
+        if change.group == group:
+            yield change.time_ns, change.now
 
 
 def _successor(held: Sequence[Belief], leader: Belief, at_ns: int) -> Belief | None:

@@ -88,6 +88,8 @@ def setup_of(plan: Plan, *, name: str) -> Setup:
         cpus={part.name: part.cpu for part in plan.parts if part.cpu is not None},
         machine=machine_of(plan),
         nic=None if plan.cluster.bandwidth_bits_s is None else NicModel(bandwidth_bits_s=plan.cluster.bandwidth_bits_s),
+        transport=plan.cluster.transport,
+        tcp_timeout_ns=plan.cluster.tcp_timeout_ns,
         actors=servers_of(plan) + client_pools(plan),
         duration_ns=plan.duration_ns,
         warm_up_ns=plan.warm_up_ns,

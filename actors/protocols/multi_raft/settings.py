@@ -2,7 +2,7 @@
 
 from typing import Annotated
 
-from splitbrain.actors.protocols.raft.settings import RaftSettings
+from splitbrain.actors.protocols.raft.settings import CheckQuorum, RaftSettings
 from splitbrain.actors.settings import SECOND, DurationNs, Most, Rate
 
 UNSUPPORTED_SETTINGS = ("voters", "learners", "witnesses", "preferred", "upgrade")
@@ -19,7 +19,7 @@ class MultiRaftSettings(RaftSettings, frozen=True):
     merge_keys: int | None = None  # the most keys of two neighbours that are merged; None: never
     replace_after_ns: DurationNs = 10 * SECOND  # a server that is silent for this long loses its replicas to others
     pre_vote: bool = True
-    check_quorum: bool = True
+    check_quorum: CheckQuorum = True
 
     def problems(self) -> list[tuple[str, str]]:
         problems = super().problems()

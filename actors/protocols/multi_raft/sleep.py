@@ -33,7 +33,7 @@ class Sleep(ReplicaBase):
         if self.settings.check_quorum:
             for follower in self.progress.values():
                 follower.active = True  # no follower was contacted during the sleep
-            self.node.set_timer("quorum", self.settings.election_timeout_ns[1])
+            self.node.set_timer("quorum", self.settings.quorum_period_ns)
         self.node.set_timer("heartbeat", 0)
         self.send_heartbeats()
 

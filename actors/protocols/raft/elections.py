@@ -62,7 +62,7 @@ class Elections(RaftBase):
         self.node.cancel_timer("election")
         self.node.emit(RoleChanged("leader", self.term))
         if self.settings.check_quorum:
-            self.node.set_timer("quorum", self.settings.election_timeout_ns[1])
+            self.node.set_timer("quorum", self.settings.quorum_period_ns)
         self.add(Entry(self.term, None))
         if self.forced is not None:
             self.confirm_forced()
@@ -253,4 +253,4 @@ class Elections(RaftBase):
             return
         for follower in self.progress.values():
             follower.active = False
-        self.node.set_timer("quorum", self.settings.election_timeout_ns[1])
+        self.node.set_timer("quorum", self.settings.quorum_period_ns)

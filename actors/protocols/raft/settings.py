@@ -5,6 +5,7 @@ from typing import Literal
 from splitbrain.actors.settings import MS, DurationNs, DurationRangeNs, Int64, MutantName, Settings, Share, Target
 
 Reads = Literal["log", "read-index", "lease", "follower", "stale"]
+CheckQuorum = bool | Literal["shortest"]
 
 LATEST_VERSION = 2
 
@@ -15,7 +16,7 @@ class RaftSettings(Settings, frozen=True):
     election_timeout_ns: DurationRangeNs = (150 * MS, 300 * MS)  # how long a follower waits for a leader (§9.3)
     heartbeat_ns: DurationNs | None = None  # time between heartbeats; else a third of the least election time-out
     pre_vote: bool = False  # check whether an election could be won before beginning one
-    check_quorum: bool = False  # a leader steps down after an election time-out without a quorum's replies
+    check_quorum: CheckQuorum = False  # a leader steps down without a quorum; `shortest` checks as often as etcd
     preferred: Target | None = None  # nodes or regions whose servers should lead: the others wait one time-out more
 
     reads: Reads = "log"  # how a read is answered
@@ -83,9 +84,14 @@ class RaftSettings(Settings, frozen=True):
         return self.heartbeat_ns or self.election_timeout_ns[0] // 3
 
     @property
+    def quorum_period_ns(self) -> int:
+        """How often a leader checks that a quorum has replied. etcd uses the shortest election time-out."""
+        return self.election_timeout_ns[0 if self.check_quorum == "shortest" else 1]
+
+    @property
     def is_sticky(self) -> bool:
         """Whether a server that hears from a leader refuses its vote (thesis §4.2.3); leases need it."""
-        return self.pre_vote or self.check_quorum or self.reads == "lease"
+        return self.pre_vote or bool(self.check_quorum) or self.reads == "lease"
 
     @property
     def counts_rounds(self) -> bool:

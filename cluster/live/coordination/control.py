@@ -24,6 +24,7 @@ class LiveControl(Control):
     ) -> None:
         super().__init__(setup.topology, setup.density)
         self._fleet = fleet
+        self._models_tcp = setup.models_tcp
         self._publish = publish
         self._clock = clock
         self._has_containers = setup.has_containers
@@ -89,6 +90,8 @@ class LiveControl(Control):
             slot.up.difference_update(nodes)
             self._fleet.send_to(slot, "crash_nodes", nodes)
             return
+        if self._models_tcp:  # so that it counts and records the messages that its connections hold
+            self._fleet.send_to(slot, "close_connections", nodes)
         self._fleet.kill(slot)
         for node in nodes:
             self._publish(node, NodeStopped(killed_process=True))
@@ -107,6 +110,8 @@ class LiveControl(Control):
             self._starting.difference_update(nodes)
 
     def _start_up(self, slot: HostSlot, nodes: tuple[NodeId, ...]) -> None:
+        if self._models_tcp:
+            self._fleet.send_to_all("close_connections", nodes)
         if slot.actor is not None:
             slot.call("damage", self._damages_of(nodes))
             self._fleet.start_in(slot, nodes)

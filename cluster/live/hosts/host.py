@@ -167,6 +167,10 @@ class Host:
         for node, before in starts.items():
             self._loop.command(partial(self._loop.restart, node, before))
 
+    def close_connections(self, nodes: tuple[NodeId, ...]) -> None:
+        for node in nodes:
+            self._loop.command(partial(self._loop.close_connections, node))
+
     def pause(self, nodes: tuple[NodeId, ...]) -> None:
         for node in nodes:
             self._loop.command(partial(self._loop.pause, node))

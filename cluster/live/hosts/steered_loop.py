@@ -140,6 +140,8 @@ class SteeredLoop(HostLoop):
                 if argument is not None:
                     self.damages[node] = argument
                 self.start(node)
+            case "close_connections":
+                self.close_connections(argument)
             case "pause":
                 self.pause(node)
             case "resume":

@@ -12,6 +12,7 @@ from splitbrain.actors.state.configuration import Configuration
 COVERS = (
     *("elections", "candidacies", "leader_overlap_ms", "leaders_per_term_max", "first_leader_ms"),
     *("reelection_p50_ms", "reelection_max_ms"),
+    *("step_down_p50_ms", "step_down_max_ms", "rejoin_p50_ms", "rejoin_max_ms"),
     *("compactions", "snapshots_installed", "logs_rotten", "configurations_committed"),
 )
 QUICK = {"election_timeout": "60ms..120ms", "heartbeat": "20ms"}
@@ -98,6 +99,36 @@ def test_a_reelection_counts_from_the_fault_that_deposed_the_leader(deposing, un
     assert [metrics["reelection_p50_ms"], metrics["reelection_max_ms"]] == pytest.approx(
         [truth_ms] * 2, abs=4
     )  # one sync
+
+
+@pytest.mark.parametrize(
+    ("check_quorum", "within_ms"), [("shortest", (60, 120)), (True, (120, 240)), (False, (400, 900))]
+)
+def test_a_leader_that_is_cut_off_steps_down_and_rejoins(check_quorum, within_ms):
+    spied, seen = Spied(), []
+
+    def look():
+        old = spied.actors("n")[2]
+        seen.append((spied.now_ns / MS, old.role, old.term))
+
+    chaos = [{"at": "500ms", "for": "400ms", "partition": {"isolate": "leader"}}]
+    document = rafts(chaos, duration="1500ms", pre_vote=True, check_quorum=check_quorum)
+    metrics = spied.run(document | {"cluster": {"nodes": 3, "transport": "tcp"}}, each_ms=look)
+    later = [row for row in seen if row[0] >= 500]
+    assert later[0][1] == "leader"
+    step_down_ms = next(at_ms for at_ms, role, _ in later if role != "leader") - 500
+    rejoin_ms = next(at_ms for at_ms, _, term in later if term > later[0][2]) - 900
+    assert within_ms[0] <= step_down_ms <= within_ms[1]
+    assert [metrics["step_down_p50_ms"], metrics["step_down_max_ms"]] == pytest.approx([step_down_ms] * 2, abs=3)
+    assert [metrics["rejoin_p50_ms"], metrics["rejoin_max_ms"]] == pytest.approx([rejoin_ms] * 2, abs=3)
+
+
+def test_a_leader_that_crashes_neither_steps_down_nor_rejoins():
+    cut = {"at": "500ms", "for": "400ms", "partition": {"isolate": "leader"}}
+    for chaos in ([{"at": "500ms", "crash": {"nodes": "n3"}}], [cut, {"at": "800ms", "restart": {"nodes": "n3"}}]):
+        metrics = Spied().run(rafts(chaos))
+        assert metrics["reelection_p50_ms"] > 0
+        assert metrics.get("step_down_p50_ms") is metrics.get("rejoin_p50_ms") is None
 
 
 def test_a_rolling_restart_counts_from_the_stop_of_each_leader():
