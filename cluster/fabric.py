@@ -64,6 +64,7 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     record: str = "events"  # a level of `splitbrain.cluster.journal.KEPT`
     script: tuple[Turn, ...] | None = None  # on Ray: the order of steps that hosts follow; None: any order
     checked: bool = False  # check the actor's invariants after each handler; not on unsteered hosts
+    faults: tuple[str, ...] = ()  # the names of the faults in the schedule; containers need hooks for some
 
     @property
     def has_containers(self) -> bool:

@@ -92,6 +92,10 @@ class Etcd(EtcdOperator):
         return (Program(("etcd",), "install it, on Debian and Ubuntu with `apt install etcd-server`"),)
 
     @classmethod
+    def clock_functions(cls, settings: EtcdSettings) -> tuple[()]:
+        return ()
+
+    @classmethod
     def connection(cls, settings: EtcdSettings) -> str:
         return "splitbrain.cluster.processes.clients.etcd:EtcdConnection"
 

@@ -1,4 +1,4 @@
-"""The events of a real server's processes. The check `servers-up` reads them."""
+"""The events of a real server's processes. The check `servers-up` reads their exits and starts."""
 
 from splitbrain.actors.message import Event
 
@@ -22,3 +22,9 @@ class ServerNotReady(Event, frozen=True):
     is_restart: bool
     log: str  # the last lines of the server's output
     probe_error: str  # the last error of its probe
+
+
+class FsyncFaultMissed(Event, frozen=True):
+    """An fsync fault has ended without effect, because the emitting server made no sync call meanwhile."""
+
+    fault: str

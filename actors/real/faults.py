@@ -1,23 +1,29 @@
 """Which faults reach real servers, why the others don't, and where a fault differs from its emulated form."""
 
+from typing import Literal, TypeAlias, get_args
+
+ClockFunction: TypeAlias = Literal["clock_gettime", "gettimeofday", "time"]
+"""A function of libc that reads the wall clock."""
+CLOCK_FUNCTIONS: tuple[ClockFunction, ...] = get_args(ClockFunction)
+
 NETWORK_FAULTS = (
     *("bandwidth", "bursty_loss", "corrupt", "delay", "duplicate", "flapping", "half_open", "jitter", "loss"),
-    *("partition", "region_cut", "reorder", "swizzle_clog"),
+    *("partition", "region_cut", "reorder", "reset", "swizzle_clog"),
 )
 PROCESS_FAULTS = ("crash", "pause", "region_outage", "restart", "restart_loop", "rolling_restart", "wipe")
 LOAD_FAULTS = ("hot_key", "slow_client", "surge")
-SUPPORTED = (*NETWORK_FAULTS, *PROCESS_FAULTS, *LOAD_FAULTS)
+FSYNC_FAULTS = ("failed_fsync", "slow_fsync")
+CLOCK_FAULTS = ("clock_freeze", "clock_jump", "clock_strobe", "clock_sync", "leap_second")
+SUPPORTED = (*NETWORK_FAULTS, *PROCESS_FAULTS, *LOAD_FAULTS, *FSYNC_FAULTS, *CLOCK_FAULTS)
 
+NO_DRIFT = "libfaketime can't change the rate of a monotonic clock without making it jump"
 _REFUSED = {
     ("bit_rot", "disk_full", "lost_writes", "misdirected_read", "read_only", "torn_write"): (
         "a real server's reads and writes go straight to the machine's file system"
     ),
     ("bounded_inbox", "buggify", "less_memory", "slow_cpu"): "it changes a model that only emulated nodes have",
     ("reconnect", "retry_storm"): "it resends open operations, which a real server would apply twice",
-    ("clock_drift", "clock_freeze", "clock_jump", "clock_strobe", "clock_sync", "leap_second"): (
-        "a real server reads the machine's clock"
-    ),
-    ("failed_fsync", "slow_fsync"): "a real server's syncs go straight to the machine's file system",
+    ("clock_drift",): f"{NO_DRIFT}; clock_sync slews the wall clock alone",
     ("configure", "upgrade"): "a real server always restarts with the same commands",
     ("add_node", "force_quorum", "leave_joint", "members", "remove_node", "replace_node", "transfer"): (
         "splitbrain has no command for it on this server"
@@ -25,16 +31,15 @@ _REFUSED = {
 }
 REASONS = {fault: reason for faults, reason in _REFUSED.items() for fault in faults}
 OTHER_REASON = "only built-in faults are known to reach real servers"
+TRUE_CLOCK_REASON = "it reads the clock without libc, as Go programs do, so libfaketime does not reach it"
 
-_KEEPS_WRITES = "Its processes are killed, so writes that it has not synced survive in the machine's page cache."
-_PACKETS = "It applies to IP packets, and TCP hides"
 DIFFERENCES = {
-    "crash": _KEEPS_WRITES,
-    "region_outage": _KEEPS_WRITES,
-    "pause": "Its processes get SIGSTOP. Packets wait outside its kernel, so they are not acknowledged either.",
-    "half_open": "No TCP handshake or acknowledgement gets through, so connections stall in both directions.",
-    "partition": "A cut in one direction stalls a TCP connection in both.",
-    "duplicate": f"{_PACKETS} the copies from the program.",
-    **dict.fromkeys(("bursty_loss", "corrupt", "loss", "reorder"), f"{_PACKETS} it from the program, except as delay."),
+    "crash": "Unsynced writes survive in the machine's page cache.",
+    "pause": "Its processes get SIGSTOP, and its packets are not acknowledged.",
+    "half_open": "TCP handshakes fail too.",
+    "partition": "A one-way cut stalls TCP in both directions.",
+    "slow_fsync": "Writes with `O_SYNC`, `O_DSYNC` or io_uring are unaffected.",
+    "failed_fsync": "Every sync call returns `EIO` until the heal, and the server may exit or continue.",
+    "leap_second": "Only `by: step` is supported.",
 }
 """What a user must know about a fault on a real server, for the reference."""

@@ -11,6 +11,7 @@ from hashlib import sha1
 from typing import Literal
 
 from splitbrain.actors.real.container import Commands
+from splitbrain.actors.real.faults import ClockFunction
 from splitbrain.actors.real.requirements import Program
 from splitbrain.actors.real.server import RealServer, RealSettings
 from splitbrain.actors.settings import MS, SECOND, DurationNs
@@ -88,6 +89,11 @@ class Redis(RealServer):
     def programs(cls, settings: RedisSettings) -> tuple[Program, ...]:
         name = f"{settings.program}-server"
         return (Program((name,), f"install it, on Debian and Ubuntu with `apt install {name}`"),)
+
+    @classmethod
+    def clock_functions(cls, settings: RedisSettings) -> tuple[ClockFunction, ...]:
+        """Redis needs `clock_gettime` only for its monotonic clock, and jemalloc hangs in libfaketime's version."""
+        return "gettimeofday", "time"
 
     @classmethod
     def connection(cls, settings: RedisSettings) -> str:

@@ -17,7 +17,8 @@ from splitbrain.actors.node import Node
 from splitbrain.actors.real import faults
 from splitbrain.actors.real.client import RealClient
 from splitbrain.actors.real.container import Commands, ContainerActor, Exited, Probed
-from splitbrain.actors.real.events import Answering, ProcessExited, ServerNotReady
+from splitbrain.actors.real.events import Answering, FsyncFaultMissed, ProcessExited, ServerNotReady
+from splitbrain.actors.real.faults import CLOCK_FUNCTIONS, ClockFunction
 from splitbrain.actors.real.requirements import Program, program_of
 from splitbrain.actors.settings import MS, SECOND, DurationNs, Most, Settings, ShellCommands
 
@@ -57,7 +58,13 @@ class RealServer(ContainerActor):
     settings_type: ClassVar[type[Settings]] = RealSettings
     client_type = RealClient
     supported_faults: ClassVar[tuple[str, ...]] = faults.SUPPORTED
-    events: ClassVar[tuple[type[Event], ...]] = (RoleChanged, Answering, ProcessExited, ServerNotReady)
+    events: ClassVar[tuple[type[Event], ...]] = (
+        RoleChanged,
+        Answering,
+        ProcessExited,
+        ServerNotReady,
+        FsyncFaultMissed,
+    )
     libraries: ClassVar[tuple[str, ...]] = ()  # the modules of the extra `servers` that its connection imports
 
     def __init__(self, node: Node, settings: Any) -> None:
@@ -92,7 +99,14 @@ class RealServer(ContainerActor):
         return ""
 
     @classmethod
+    def clock_functions(cls, settings: Any) -> tuple[ClockFunction, ...]:
+        """The functions of libc that clock faults replace in its programs; () if they read the clock without libc."""
+        return CLOCK_FUNCTIONS
+
+    @classmethod
     def why_unsupported(cls, fault: str, settings: Any) -> str | None:
+        if fault in (*faults.CLOCK_FAULTS, "clock_drift") and not cls.clock_functions(settings):
+            return faults.TRUE_CLOCK_REASON
         return None if fault in cls.supported_faults else faults.REASONS.get(fault, faults.OTHER_REASON)
 
     def on_probed(self, probed: Probed) -> None:
@@ -116,6 +130,7 @@ class ServerSettings(RealSettings, frozen=True, kw_only=True):
     client: str  # its `Connection`, as path/to/file.py:ClassName
     setup: str | None = None  # a command that fills an empty folder: at the first start, and after a wipe
     version: str = ""  # a command that prints the program's version, which is kept with the run
+    clock_functions: tuple[ClockFunction, ...] = CLOCK_FUNCTIONS  # those that clock faults replace; [] for Go programs
 
 
 class Server(RealServer):
@@ -143,3 +158,7 @@ class Server(RealServer):
     @classmethod
     def version_command(cls, settings: ServerSettings) -> str:
         return settings.version
+
+    @classmethod
+    def clock_functions(cls, settings: ServerSettings) -> tuple[ClockFunction, ...]:
+        return settings.clock_functions

@@ -24,3 +24,4 @@ class LinkRule(msgspec.Struct, frozen=True, kw_only=True):
     burst_length: float = 1.0  # mean number of messages in a burst
     flap_ns: int = 0  # the link is down in every second period of this length
     injection: int = -1  # the number of the fault that added this rule
+    reset: bool = False  # TCP segments of real servers are answered with RST; the link itself is not impaired

@@ -2,12 +2,13 @@
 
 Read `container.py` first: it is the host's side of a container. `preflight.py` checks that the machine can run a
 system, and `environment.py` has the variables of its commands. `logs.py` keeps their output, and `data_folder.py`
-removes their files. These run inside a container:
+removes their files. `resets.py` and `wall_clock.py` apply faults from the host's side. These run inside a container:
 
     init.py          process 1, which starts, signals and reaps the others
     namespaces.py    creates the namespaces
     private_folders.py   gives it its own /tmp and /run
     device.py        creates the network device
+    fsyncs.py        delays or fails sync calls
     agent.py         the process that runs a `Connection`: it probes a server, or makes a client's calls
     mistakes.py      separates the bugs of a `Connection` from the errors that faults cause
     clients/         the connections of the built-in systems

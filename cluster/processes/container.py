@@ -6,7 +6,7 @@ import subprocess
 import sys
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from importlib import import_module
 from pathlib import Path
@@ -19,6 +19,7 @@ from splitbrain.cluster.failures import FabricError
 from splitbrain.cluster.processes import init, logs
 from splitbrain.cluster.processes.channel import Channel
 from splitbrain.cluster.processes.init import ContainerSpec, Signal
+from splitbrain.cluster.processes.resets import Resetter
 from splitbrain.cluster.user_class import load_class
 from splitbrain.cluster.user_payload import Payload
 
@@ -50,6 +51,8 @@ class LinuxContainer:
         """
         self.name, self.log = spec.name, log
         self.device: int | None = None  # the descriptor of its packet socket, once that exists
+        self.resetter: Resetter | None = None  # while a fault resets some of its connections
+        self.on_exit: Callable[[], bool] = lambda: False  # returns whether it has handled a command's exit
         self._nodes = nodes
         self._write = write
         self.started_ns = time.monotonic_ns()
@@ -59,6 +62,8 @@ class LinuxContainer:
         self.agent_output = logs.Output(log.with_suffix(".probe.log") if spec.run else log, write)
         self.outputs = self.output, self.agent_output
         spec.folder.parent.mkdir(parents=True, exist_ok=True)
+        if spec.is_wiped:
+            init.wipe_request(spec).touch()
         (control, their_control), (calls, their_calls) = socket.socketpair(), socket.socketpair()
         with their_control, their_calls:
             descriptors = their_control.fileno(), their_calls.fileno()
@@ -73,6 +78,7 @@ class LinuxContainer:
             )
         for output in self.outputs:
             os.close(output.writer)
+        self.pid = self._process.pid  # of the process that stays outside, in the container's network
         self.channels = self._init, self._agent = Channel(control), Channel(calls)
         self._init.send(spec)
         self._agent.send(agent)
@@ -85,7 +91,7 @@ class LinuxContainer:
                 data = os.read(self.device, LARGEST_FRAME_BYTES)
                 if 0 <= (target := node_at(data[DESTINATION])) < self._nodes:
                     packets.append((target, data))
-        return packets
+        return packets if self.resetter is None else self.resetter.filter(packets)
 
     def put_packet(self, data: bytes) -> None:
         if self.device is not None:
@@ -115,7 +121,7 @@ class LinuxContainer:
         for value in self._init.receive(wait=False):
             if isinstance(value, str):
                 self._write(self.log.with_suffix(".version"), value.encode())
-            else:
+            elif not self.on_exit():
                 self.has_exited = True
                 yield Exited(value[0], value[1], self.output.last_lines())
 

@@ -41,6 +41,8 @@ class ContainerSpec(NamedTuple):
     environment: dict[str, str]  # of the commands
     version: str = ""  # a command whose output is sent to the host
     needed: tuple[str, ...] = ()  # paths that must stay visible
+    preload: dict[str, str] | None = None  # more variables for the commands, but not for the agent
+    sync_file: Path | None = None  # the shared state of fsync faults, if the run has any
 
 
 class Signal(NamedTuple):
@@ -56,6 +58,15 @@ class Init:
         self._spec = spec
         self._channel = channel
         self._commands: dict[int, str] = {}  # by process id
+        self._is_paused = False
+        self._pause_changes = threading.Condition()
+
+    def signal(self, number: int) -> None:
+        """Signal all other processes. No command starts between SIGSTOP and SIGCONT."""
+        with self._pause_changes, suppress(ProcessLookupError):
+            self._is_paused = number == signal.SIGSTOP
+            self._pause_changes.notify_all()
+            namespaces.signal_all(number)
 
     def start_agent(self, descriptor: int) -> None:
         """Start the agent, and pass on its end of its channel."""
@@ -71,6 +82,10 @@ class Init:
         spec = self._spec
         if spec.version:
             self._send_version()
+        if spec.sync_file is not None:
+            from splitbrain.cluster.processes import fsyncs  # imported here: few runs need it
+
+            fsyncs.intercept(fsyncs.shared_state(spec.sync_file))
         if not _marker(spec).exists():
             setup = self._spawn(spec.setup)
             while (exited := self._reap())[0] != setup:
@@ -95,9 +110,10 @@ class Init:
 
     def _spawn(self, command: str) -> int:
         arguments, output = ["sh", "-ec", command], [(os.POSIX_SPAWN_DUP2, 1, 2)]
-        return os.posix_spawn(
-            "/bin/sh", arguments, self._spec.environment, file_actions=output, setsigdef=RESET_SIGNALS
-        )
+        environment = self._spec.environment | (self._spec.preload or {})
+        with self._pause_changes:
+            self._pause_changes.wait_for(lambda: not self._is_paused)
+            return os.posix_spawn("/bin/sh", arguments, environment, file_actions=output, setsigdef=RESET_SIGNALS)
 
     def _reap(self) -> tuple[int, int]:
         """Wait for any child, orphans included, and report it if it is a command. Returns its id and status."""
@@ -113,6 +129,11 @@ def _marker(spec: ContainerSpec) -> Path:
     return spec.folder.with_suffix(".set-up")
 
 
+def wipe_request(spec: ContainerSpec) -> Path:
+    """The file that exists until the folder is wiped. The next incarnation finds it if this one crashes at once."""
+    return spec.folder.with_suffix(".wipe")
+
+
 def _create_container(spec: ContainerSpec, channel: Channel) -> None:
     """Continue as process 1 of the container, in its folder, and send the host the device's socket."""
     hosts_file, temporary = spec.folder.with_suffix(".hosts"), spec.folder.with_suffix(".tmp")
@@ -122,8 +143,9 @@ def _create_container(spec: ContainerSpec, channel: Channel) -> None:
         namespaces.become_init(channel.fileno())
     lines = (f"{address} {name}\n" for name, address in {**spec.addresses, spec.name: spec.address}.items())
     hosts_file.write_text("127.0.0.1 localhost\n" + "".join(lines))
-    if spec.is_wiped or not _marker(spec).exists():
+    if wipe_request(spec).exists() or not _marker(spec).exists():
         _marker(spec).unlink(missing_ok=True)
+        wipe_request(spec).unlink(missing_ok=True)
         shutil.rmtree(spec.folder, ignore_errors=True)
         shutil.rmtree(temporary, ignore_errors=True)
         spec.folder.mkdir()
@@ -145,8 +167,7 @@ def main() -> None:
     init.start_agent(int(sys.argv[2]))
     threading.Thread(target=init.supervise, daemon=True).start()
     for request in requests:
-        with suppress(ProcessLookupError):
-            namespaces.signal_all(request.number)
+        init.signal(request.number)
 
 
 if __name__ == "__main__":

@@ -11,12 +11,13 @@ import socket
 import subprocess
 import sys
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from functools import cache
 from importlib.util import find_spec
 from pathlib import Path
 
 from splitbrain.actors.real.addresses import NETMASK, address_of
+from splitbrain.actors.real.faults import CLOCK_FAULTS, FSYNC_FAULTS
 from splitbrain.actors.real.requirements import Program
 from splitbrain.actors.real.server import RealServer, RealSettings
 
@@ -30,7 +31,9 @@ FORBIDDING = {
 OTHER_REMEDY = "in Docker, add `--security-opt seccomp=unconfined --security-opt apparmor=unconfined`"
 
 
-def problems(kind: type[RealServer], settings: RealSettings, *, with_programs: bool = True) -> Iterator[str]:
+def problems(
+    kind: type[RealServer], settings: RealSettings, faults: Iterable[str] = (), *, with_programs: bool = True
+) -> Iterator[str]:
     """Everything that a real system lacks on this machine. A machine with only its clients needs no programs."""
     if sys.platform != "linux":
         yield f"real servers need Linux namespaces, and this is {sys.platform}; run splitbrain in a Linux VM"
@@ -44,6 +47,17 @@ def problems(kind: type[RealServer], settings: RealSettings, *, with_programs: b
             yield f"the client needs the Python package {library}; install the extra: pip install 'splitbrain[servers]'"
     if (refusal := _refusal()) is not None:
         yield f"real servers need unprivileged user namespaces ({refusal}); {_remedy()}"
+    if with_programs:
+        yield from _fault_problems({fault for fault in faults if kind.why_unsupported(fault, settings) is None})
+
+
+def _fault_problems(faults: set[str]) -> Iterator[str]:
+    from splitbrain.cluster.processes import fsyncs, wall_clock  # imported here: they need Linux
+
+    if faults.intersection(FSYNC_FAULTS) and (reason := fsyncs.why_unavailable()) is not None:
+        yield reason
+    if faults.intersection(CLOCK_FAULTS) and wall_clock.find_library() is None:
+        yield wall_clock.MISSING
 
 
 def search_path(kind: type[RealServer], settings: RealSettings) -> str:

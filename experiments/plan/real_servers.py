@@ -4,6 +4,7 @@ from collections.abc import Iterable
 
 from splitbrain.actors.real.container import ContainerActor
 from splitbrain.actors.settings import settings_from
+from splitbrain.chaos.schedule import every_step
 from splitbrain.cluster.failures import FabricError
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.plan.actors import class_of, system_in_plan
@@ -13,6 +14,11 @@ from splitbrain.experiments.plan.plan import Plan
 def has_real_servers(plan: Plan) -> bool:
     """Whether a plan's nodes are real servers. A run never mixes these with emulated ones."""
     return issubclass(system_in_plan(plan, plan.system), ContainerActor)
+
+
+def plan_faults(plan: Plan) -> tuple[str, ...]:
+    """The names of the faults that a plan's schedule may inject."""
+    return tuple(dict.fromkeys(step.fault for step in every_step(plan.chaos) if step.fault))
 
 
 def require_emulated(plan: Plan, what: str, remedy: str = "use `splitbrain run`") -> None:
@@ -26,16 +32,16 @@ def check_machine(plans: Iterable[Plan], address: str | None = None) -> None:
 
     With the address of a Ray cluster they may run on other machines, so each host checks its own.
     """
-    systems = [part.system for plan in plans if has_real_servers(plan) for part in plan.parts]
+    systems = [(part.system, plan_faults(plan)) for plan in plans if has_real_servers(plan) for part in plan.parts]
     if not systems or address not in (None, "local"):
         return
     from splitbrain.actors.real.server import RealServer, RealSettings  # imported late: few plans have real servers
     from splitbrain.cluster.processes.preflight import problems
 
-    for system in {repr(system): system for system in systems}.values():
+    for system, faults in {repr(entry): entry for entry in systems}.values():
         kind = class_of(system)
         settings = settings_from(system.settings, kind.settings_type)
         assert issubclass(kind, RealServer)
         assert isinstance(settings, RealSettings)
-        for problem in problems(kind, settings):
+        for problem in problems(kind, settings, faults):
             raise FabricError(problem)

@@ -1,6 +1,6 @@
 """The reference pages of built-in names: checkers, faults, mutants, experiments, and the glossary."""
 
-from splitbrain.actors.real.faults import DIFFERENCES
+from splitbrain.actors.real.faults import CLOCK_FAULTS, DIFFERENCES
 from splitbrain.actors.real.server import RealServer
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.chaos.faults import FAULTS
@@ -25,7 +25,13 @@ _FAULTS = """\
 Each step under `chaos:` names one fault, such as `{at: 10s, partition: {isolate: leader}, for: 5s}`.
 [The experiment file](file.md#chaos) has the keys that say when a step starts and ends, and the targets that select
 nodes. A system may refuse a fault that it has no means for, such as `members` without membership changes;
-`splitbrain validate` reports that."""
+`splitbrain validate` reports that.
+
+On real servers, link faults act on IP packets, so TCP turns most of them into delay. Fsync faults need Linux 5.5 on
+x86-64 or arm64; the summary says if a server made no sync call. Clock faults preload libfaketime
+(`apt install libfaketime`), which slows each read of the wall clock. A run fails before its start if a process doesn't
+load the library or is written in Go. A program that links jemalloc may hang with it, unless its `server` has
+`clock_functions: [gettimeofday, time]`. Clients always keep the true time."""
 
 _MUTANTS = """\
 A mutant is a built-in system with a deliberate bug. Select one with the system's setting `mutant`, or with
@@ -85,6 +91,8 @@ def _real_systems(fault: str) -> str:
     """The real systems that support a fault: all, none, or their names."""
     real = {name: kind for name, kind in SYSTEMS.items() if issubclass(kind, RealServer)}
     supporting = [name for name, kind in real.items() if fault in kind.supported_faults]
+    if fault in CLOCK_FAULTS:
+        return "with libfaketime; not `etcd`"
     return "all" if len(supporting) == len(real) else code_list(supporting) or "none"
 
 

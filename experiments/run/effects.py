@@ -5,6 +5,7 @@ from collections.abc import Iterator, Sequence
 from itertools import islice
 
 from splitbrain.actors.flow import failure
+from splitbrain.actors.real.events import FsyncFaultMissed
 from splitbrain.actors.service_engine import FlowFailed
 from splitbrain.experiments.checkers.internal.commands import undone_commands
 from splitbrain.experiments.metrics import Recovery, recoveries
@@ -46,7 +47,7 @@ def effects_of(plan: Plan, recording: Recording) -> Effects:
             )
             for fault, recovery, each in rows
         ),
-        remarks=(*of_faults, *_uncaught(plan, recording), *_failed_flows(recording)),
+        remarks=(*of_faults, *_missed(recording), *_uncaught(plan, recording), *_failed_flows(recording)),
         errors=_errors(recording),
     )
 
@@ -94,6 +95,14 @@ def _idle(hits: Sequence[Hit]) -> Iterator[str]:
     if idle:
         more = f" and {len(idle) - KEPT} more" if len(idle) > KEPT else ""
         yield f"faults that hit nothing (no message, no operation, no node): {', '.join(idle[:KEPT])}{more}"
+
+
+def _missed(recording: Recording) -> Iterator[str]:
+    """Fsync faults on real servers that made no sync call meanwhile."""
+    for observed in islice(of_kinds(recording.events, FsyncFaultMissed), KEPT):
+        if isinstance(observed.event, FsyncFaultMissed):
+            fault = f"{observed.event.fault} until {seconds(observed.time_ns)}"
+            yield f"{fault} had no effect on {recording.topology.name(observed.node)}, which made no sync call"
 
 
 def _not_injected(recording: Recording) -> Iterator[str]:

@@ -22,6 +22,7 @@ from splitbrain.experiments.plan.actors import (
     topology_of,
     workload_of,
 )
+from splitbrain.experiments.plan.real_servers import plan_faults
 from splitbrain.experiments.plan.stored import to_run
 from splitbrain.experiments.run.watched_director import WatchedDirector
 
@@ -98,6 +99,7 @@ def setup_of(plan: Plan, *, name: str) -> Setup:
         host_loss=plan.cluster.host_loss,
         record=plan.record,
         checked=checks_invariants(plan),
+        faults=plan_faults(plan),
     )
 
 

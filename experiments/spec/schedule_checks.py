@@ -206,8 +206,9 @@ def _unsupported(path: Path, step: Any, systems: tuple[ChosenSystem, ...]) -> It
         fault = settings_of(FAULTS[name], model_of(step, name))
         reasons = [fault.lacks(system.kind) for system in systems]
         if None not in reasons:
-            able = ", ".join(other for other, kind in SYSTEMS.items() if fault.lacks(kind) is None)
-            yield (*path, name), f"{short_name(systems[0].name)} {reasons[0]}" + (f"; {able} can" if able else "")
+            able = [other for other, kind in SYSTEMS.items() if fault.lacks(kind) is None]
+            hint = f"; {', '.join(able)} can" if 0 < len(able) < len(SYSTEMS) * 3 // 4 else ""  # else nearly all can
+            yield (*path, name), f"{short_name(systems[0].name)} {reasons[0]}{hint}"
         if not step.allow_empty:
             yield from _leader_targets((*path, name), fault, systems)
     for kind in BLOCKS:

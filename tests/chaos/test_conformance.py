@@ -1,6 +1,7 @@
 """Every fault has a measured effect that healing ends: all of them on the simulator, one of each class on Ray."""
 
 import pytest
+from support.systems import SIMULATED_FAULTS
 
 from splitbrain.benchmarks.fault_effects import ALONE, CASES, LOAD, PROCESS, names
 from splitbrain.benchmarks.faults import HEAD, LATE_MS, Outcome, outcomes_of
@@ -16,7 +17,8 @@ def judged(outcomes: list[Outcome], fabric: str) -> None:
 
 def test_every_fault_has_its_line_in_the_table():
     """But for an operator's steps, which take a system that obeys: `test_operator_steps` measures them."""
-    assert sorted(names(CASES)) == sorted(name for name, kind in FAULTS.items() if not issubclass(kind, OperatorStep))
+    expected = [name for name in SIMULATED_FAULTS if not issubclass(FAULTS[name], OperatorStep)]
+    assert sorted(names(CASES)) == sorted(expected)
 
 
 @pytest.mark.parametrize("group", [ALONE, PROCESS, LOAD], ids=["alone", "process", "load"])

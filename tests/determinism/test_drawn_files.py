@@ -11,9 +11,8 @@ from pathlib import Path
 
 import pytest
 from support.plans import random_files
-from support.systems import PROTOCOLS
+from support.systems import PROTOCOLS, SIMULATED_FAULTS
 
-from splitbrain.chaos.faults import FAULTS
 from splitbrain.experiments.workloads import WORKLOADS
 
 ROOT = Path(__file__).parents[2]
@@ -67,4 +66,4 @@ def test_fifty_files_have_every_fault_system_and_workload_among_them():
         drawn.update(document["system"].keys())
         named = document["workload"]
         drawn.update(key for one in (named if isinstance(named, list) else [named]) for key in one)
-    assert {*FAULTS, *PROTOCOLS, *WORKLOADS} <= drawn.keys()
+    assert {*SIMULATED_FAULTS, *PROTOCOLS, *WORKLOADS} <= drawn.keys()

@@ -10,9 +10,11 @@ from splitbrain.experiments.plan.unfold import unfold
 from splitbrain.experiments.spec.load import load_spec
 
 FILE = "name: real\ncluster: {{nodes: 3}}\nsystem: {system}\nworkload: register\nduration: 9s\nchaos: {chaos}\n"
+CLIENT = "from splitbrain.servers import Connection\nclass C(Connection):\n    def invoke(self, *operation): ...\n"
 
 
 def written(folder, chaos, system="etcd"):
+    (folder / "c.py").write_text(CLIENT)
     (folder / "real.yaml").write_text(FILE.format(system=system, chaos=chaos))
     return folder / "real.yaml"
 
@@ -28,6 +30,11 @@ def test_each_fault_is_supported_or_has_a_reason():
         ("etcd", "torn_write: {nodes: n1}", "etcd does not support torn_write: a real server's reads and writes"),
         ("etcd", "retry_storm: {time: 1s}", "would apply twice"),
         ("etcd", "together: [{slow_cpu: {nodes: n1, time: 1ms}}]", "only emulated nodes have"),
+        ("etcd", "clock_jump: {nodes: n1, by: 1s}", "as Go programs do"),
+        ("{server: {run: x, client: c.py:C, clock_functions: []}}", "clock_freeze: {nodes: n1}", "as Go programs do"),
+        ("redis", "clock_drift: {nodes: n1, ppm: 100}", "clock_sync slews the wall clock alone"),
+        ("redis", "leap_second: {nodes: n1, by: smear}", "redis supports only by: step"),
+        ("raft", "reset: {nodes: n1}", "raft is emulated, and has no TCP connections to reset; etcd,"),
     ],
 )
 def test_validate_gives_the_reason(tmp_path, system, fault, reason):
@@ -39,5 +46,5 @@ def test_validate_gives_the_reason(tmp_path, system, fault, reason):
 def test_a_mix_keeps_only_faults_that_reach_the_server(tmp_path):
     (plan,) = unfold(load_spec(written(tmp_path, "{mixes: [everything], beyond_fault_model: true}")), fabric="sim")
     kept = {step.fault for step in every_step(plan.chaos)}
-    assert {"partition", "crash", "wipe", "surge"} <= kept
+    assert {"partition", "crash", "wipe", "surge", "slow_fsync"} <= kept
     assert kept.isdisjoint({"torn_write", "slow_cpu", "retry_storm", "upgrade", "clock_jump"})

@@ -47,3 +47,12 @@ def start_unprivileged(*args, folder, **variables):
         command = ["unshare", "--mount", sys.executable, "-I", as_nobody.__file__, ":".join(map(str, needed)), *command]
     pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
     return subprocess.Popen(command, cwd=folder, env=env, text=True, start_new_session=True, **pipes)
+
+
+def _lacks_libfaketime():
+    from splitbrain.cluster.processes.wall_clock import find_library
+
+    return find_library() is None and "servers" not in os.environ.get("SPLITBRAIN_REQUIRE", "")
+
+
+needs_libfaketime = pytest.mark.skipif(sys.platform != "linux" or _lacks_libfaketime(), reason="no libfaketime")

@@ -84,7 +84,7 @@ class ContainerLoop(HostLoop):
         """Raise FabricError if this machine of a cluster lacks what its nodes need."""
         has_servers = {self._system_of(node): node in self.setup.topology.servers for node in sorted(self.starts)[::-1]}
         for (kind, settings), with_programs in has_servers.items() if self.plan.ip is None else ():
-            for problem in problems(kind, settings, with_programs=with_programs):
+            for problem in problems(kind, settings, self.setup.faults, with_programs=with_programs):
                 raise FabricError(f"on the machine of {self.host} ({socket.gethostname()}): {problem}")
 
     def _is_late(self, node: NodeId, limit_ns: int) -> bool:
@@ -157,6 +157,7 @@ class ContainerLoop(HostLoop):
             version=kind.version_command(settings) if is_server and is_first else "",
             needed=tuple(sys.path),
         )
+        spec = self._with_hooks(node, spec)
         connection = kind.local_connection(settings) if is_server else kind.connection(settings)
         agent = AgentSpec(load_connection(connection), settings, node if is_server else None)
         log = self.plan.folder / logs.FOLDER / f"{name}.log"
@@ -164,6 +165,10 @@ class ContainerLoop(HostLoop):
         if not is_first:
             write(log, f"[splitbrain: restarted at {self.now_ns / 1e9:.1f} s]\n".encode())
         return LinuxContainer(spec, pack(agent), log=log, nodes=len(topology.regions), write=write)
+
+    def _with_hooks(self, node: NodeId, spec: ContainerSpec) -> ContainerSpec:
+        """A container's spec with the additions that faults need; see `fault_loop.py`."""
+        return spec
 
     def start(self, node_id: NodeId, image: Stored | None = None, incarnation: int | None = None) -> None:
         if node_id not in self._containers:

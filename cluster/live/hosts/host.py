@@ -213,9 +213,9 @@ class Host:
 
 def _loop_type(setup: Setup) -> type[HostLoop]:
     if setup.has_containers:
-        from splitbrain.cluster.live.hosts.container_loop import ContainerLoop  # imported late: it needs Linux
+        from splitbrain.cluster.live.hosts.fault_loop import FaultLoop  # imported late: it needs Linux
 
-        return ContainerLoop
+        return FaultLoop
     return RecordedLoop if setup.record == "inputs" else HostLoop if setup.script is None else SteeredLoop
 
 

@@ -20,7 +20,7 @@ from typing import Annotated, Any, Literal, Union, get_args, get_origin
 
 import msgspec
 import yaml
-from support.systems import PROTOCOLS
+from support.systems import PROTOCOLS, SIMULATED_FAULTS
 
 from splitbrain.actors.settings import MS, Settings, Unit, file_key
 from splitbrain.actors.systems import SYSTEMS
@@ -54,7 +54,7 @@ class Hopeless(Exception):
 def document_of(number: int) -> Document:
     """The experiment file of this number, as a mapping that the validator accepts."""
     draw = Random(f"random file {number}")
-    kinds = list(FAULTS)
+    kinds = SIMULATED_FAULTS
     due = [kinds[(2 * number + place) % len(kinds)] for place in range(2)]
     document = _base(draw, number, due)
     for fault in (*due, *draw.choices(kinds, k=draw.randrange(5))):

@@ -5,6 +5,7 @@ from random import Random
 from typing import Any
 
 from support.plans.random_files import OFTEN, _settings
+from support.systems import SIMULATED_FAULTS
 
 import splitbrain
 from splitbrain import BadRequest, InvalidFile, NotInjected, Run, Simulation
@@ -49,7 +50,7 @@ def play(sim: Simulation, draw: Random, *, moves: int, stride_ms: int, faults: b
 
 
 def _inject(sim: Simulation, draw: Random) -> splitbrain.InjectedFault:
-    fault = draw.choice(COMMON if draw.random() < 0.5 else list(FAULTS))
+    fault = draw.choice(COMMON if draw.random() < 0.5 else SIMULATED_FAULTS)
     keys = _settings(FAULTS[fault], draw, said=OFTEN, words=(*TARGETS, *sim.servers))
     if fault in ("crash", "partition"):
         keys = {"nodes" if fault == "crash" else "isolate": draw.choice((*TARGETS, *sim.servers))}
