@@ -235,5 +235,5 @@ A time, a rate or a size that does not fit the other side is an error. A count t
 Mappings merge, lists and scalars replace; `system` is replaced whole when its name changes, and `nodes` and `regions`
 replace each other. A variant or a matrix can't
 change {fixed}, which apply to the whole file. `--set path=value` does the same from the command line, before all others
-(but after a variant that `--variant` chooses);
-`splitbrain sweep --over path=a,b,c` spans a grid over a file from outside."""
+(but after a variant that `--variant` chooses); `--set variants.NAME.path=value` changes one variant.
+`splitbrain sweep --over path=a,b,c` spans a grid over a file in the same way."""

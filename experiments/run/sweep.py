@@ -19,7 +19,7 @@ from splitbrain.experiments.run.batch import Batch, Ended, run_batch
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.spec import load_spec
 from splitbrain.experiments.spec.idle_settings import idle_settings
-from splitbrain.experiments.spec.load import MAX_RUNS, Spec
+from splitbrain.experiments.spec.load import MAX_RUNS, Spec, why_overridden
 from splitbrain.experiments.spec.points import MAX_POINTS
 from splitbrain.experiments.spec.problem import Problem, path_text
 from splitbrain.experiments.store import StoreError, Summary, open_run
@@ -40,7 +40,7 @@ class Sweep(msgspec.Struct, frozen=True, kw_only=True):
     name: str
     plans: tuple[Plan, ...]
     source: bytes
-    warnings: tuple[Problem, ...] = ()  # of settings that have no effect at any point
+    warnings: tuple[Problem, ...] = ()  # of settings and axes that have no effect
 
 
 class Row(msgspec.Struct, frozen=True, kw_only=True):
@@ -82,8 +82,26 @@ def plan_sweep(path: Path, axes: Sequence[Axis], *, sets: Mapping[str, str], fab
         total = len(plans) * count // number  # estimated from the first point: each has about as many
         if total > MAX_RUNS:
             raise BadRequest(f"the grid makes {total:,} runs; {MAX_RUNS:,} are allowed")
+    warnings = (*_overridden(specs, axes, sets), *_idle_in_all(specs))
     digest = blake2b(b"".join(map(encode, plans)), digest_size=4).hexdigest()
-    return Sweep(name=f"s{digest}", plans=tuple(plans), source=path.read_bytes(), warnings=_idle_in_all(specs))
+    return Sweep(name=f"s{digest}", plans=tuple(plans), source=path.read_bytes(), warnings=warnings)
+
+
+def _overridden(specs: Sequence[Spec], axes: Sequence[Axis], sets: Mapping[str, str]) -> Iterator[Problem]:
+    """Warnings for the axes that some variants override, and for the values of `--set` that all do.
+
+    Raises: BadRequest if no run has some value of an axis, because the rows would be labelled with it all the same.
+    """
+    points = [point for spec in specs for point in spec.points]
+    for path, _ in axes:
+        if lost := [point for point in points if path in point.overridden]:
+            why = why_overridden(path, lost)
+            if any(all(path in point.overridden for point in spec.points) for spec in specs):
+                raise BadRequest(f"--over {path} has no effect: {why}")
+            yield Problem("--over", 0, path, f"this has no effect in some rows: {why}")
+    for path, text in sets.items():
+        if all(path in point.overridden for point in points):
+            yield Problem(f"--set {path}={text}", 0, path, f"this has no effect: {why_overridden(path, points)}")
 
 
 def _idle_in_all(specs: Sequence[Spec]) -> tuple[Problem, ...]:

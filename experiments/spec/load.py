@@ -1,6 +1,6 @@
 """Loads an experiment file: parses it, applies `extends`, overrides and variants, and reports all errors at once."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from itertools import islice
 from pathlib import Path
 from typing import Any
@@ -18,7 +18,7 @@ from splitbrain.experiments.spec.further_errors import check_remainder
 from splitbrain.experiments.spec.idle_settings import idle_settings
 from splitbrain.experiments.spec.limits import check_limits
 from splitbrain.experiments.spec.models import ExperimentFile, file_model
-from splitbrain.experiments.spec.points import MAX_UNFOLDED, Combination, combinations, variant_names
+from splitbrain.experiments.spec.points import FOLDED, MAX_UNFOLDED, Combination, combinations, variant_names
 from splitbrain.experiments.spec.problem import InvalidFile, Problem, path_text
 from splitbrain.experiments.spec.real_checks import fabric_for
 from splitbrain.experiments.spec.relative_paths import file_in, resolve_paths
@@ -36,6 +36,7 @@ class Point(msgspec.Struct, frozen=True, kw_only=True):
     matrix: dict[str, Any]  # dotted path -> value as written
     params: dict[str, Any]  # every value that overrides the file's base
     file: Any  # the ExperimentFile with all overrides applied
+    overridden: tuple[str, ...] = ()  # the paths of command-line values that its variant or the matrix replaces
 
 
 class Spec(msgspec.Struct, frozen=True, kw_only=True):
@@ -79,18 +80,20 @@ def spec_of(
     trees: list[Tree] = []
     problems: list[Problem] = []
     warnings: list[Problem] = []
+    given = {path: overrides.assigned(path, text) for path, text in sets.items() if path.split(".")[0] not in FOLDED}
     for unfolded in combinations(tree):
         point = set_again(unfolded, sets) if chosen is not None and unfolded.variant == chosen else unfolded
         file, errors = validate(point.tree, variants, fabric)
         problems += errors
         if file is not None:
             params = dict(sets) | point.params
-            points.append(Point(variant=point.variant, matrix=point.matrix, params=params, file=file))
+            lost = tuple(path for path, over in given.items() if not overrides.survives(over, point.tree))
+            points.append(Point(variant=point.variant, matrix=point.matrix, params=params, file=file, overridden=lost))
             trees.append(point.tree)
             warnings += [point.tree.problem(key_path, message) for key_path, message in warnings_for(file)]
         elif len(problems) > MAX_PROBLEMS:
             break  # the same few errors would repeat at every point of a matrix
-    warnings += _without_effect(sets, points)
+    warnings += _without_effect(sets, [point for point in points if chosen in (None, point.variant)])
     if not problems:
         problems += _too_many(tree, points)
     if len(problems) >= MAX_PROBLEMS:
@@ -168,9 +171,9 @@ def read_extended(path: Path, above: tuple[Path, ...] = ()) -> Tree:
 
 def set_again(place: Combination, sets: Mapping[str, str]) -> Combination:
     """Reapply the command-line overrides that the variant has overridden."""
-    variant_paths = [f"{path}." for path in place.params if path not in place.matrix]
+    variant_paths = [path for path in place.params if path not in place.matrix]
     for path, text in sets.items():
-        if any(prefix.startswith(f"{path}.") or f"{path}.".startswith(prefix) for prefix in variant_paths):
+        if any(_overlap(path, own) for own in variant_paths):
             tree = overrides.merged(place.tree, overrides.assigned(path, text))
             place = place._replace(tree=tree, params=place.params | {path: text})
     return place
@@ -179,9 +182,25 @@ def set_again(place: Combination, sets: Mapping[str, str]) -> Combination:
 def _without_effect(sets: Mapping[str, str], points: list[Point]) -> Iterator[Problem]:
     """Warnings for command-line values that every variant, or the matrix, overrides."""
     for path, text in sets.items():
-        if points and all(str(point.params[path]) != text for point in points):
+        if points and all(path in point.overridden for point in points):
             option = f"{overrides.COMMAND_LINE} {path}={text}"
-            yield Problem(option, 0, path, "this has no effect: the file's variants or its matrix set it again")
+            yield Problem(option, 0, path, f"this has no effect: {why_overridden(path, points)}")
+
+
+def why_overridden(path: str, points: Sequence[Point]) -> str:
+    """What replaces a command-line value at these points, and how to set it there."""
+    if any(_overlap(path, axis) for axis in points[0].matrix):
+        return "the file's matrix sets it again; change the matrix instead"
+    names = list(dict.fromkeys(point.variant for point in points if point.variant))
+    if not names:
+        return "a later value on the command line replaces it"
+    which = f"variant {names[0]} replaces" if len(names) == 1 else f"the variants {', '.join(names)} replace"
+    return f"{which} it; to change one variant, write variants.NAME.{path}"
+
+
+def _overlap(path: str, other: str) -> bool:
+    """Whether two dotted paths are equal, or one lies inside the other."""
+    return f"{path}.".startswith(f"{other}.") or f"{other}.".startswith(f"{path}.")
 
 
 def _too_many(tree: Tree, points: list[Point]) -> list[Problem]:

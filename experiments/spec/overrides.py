@@ -47,6 +47,20 @@ def _are_indexes(items: list[Tree], over: dict[str, Tree]) -> bool:
     return bool(over) and all(key.isdecimal() and len(key) < 19 and int(key) < len(items) for key in over)
 
 
+def survives(over: Tree, result: Tree) -> bool:
+    """Whether some value of an override is in a tree into which it, and perhaps later overrides, were merged."""
+    given, found = _children(over), _children(result)
+    if given:
+        return any(key in found and survives(inner, found[key]) for key, inner in given.items())
+    return isinstance(result.value, dict) if over.value == {} else over.value == result.value
+
+
+def _children(tree: Tree) -> dict[str, Tree]:
+    if isinstance(tree.value, list):
+        return {str(index): item for index, item in enumerate(tree.value)}
+    return tree.value if isinstance(tree.value, dict) else {}
+
+
 def without(tree: Tree, names: Iterable[str]) -> Tree:
     """A mapping without some of its keys."""
     assert isinstance(tree.value, dict)

@@ -69,3 +69,14 @@ def test_a_wrong_grid_is_refused_before_anything_runs(tmp_path: Path, args: list
     assert said.code == 2
     assert says in said.err
     assert not (tmp_path / "s").exists()
+
+
+def test_an_axis_that_variants_override_is_refused_or_warned_of(tmp_path: Path) -> None:
+    variants = "variants: {a: {cluster.fsync: 1ms}, b: {cluster.fsync: 2ms, cluster.nodes: 3}}\n"
+    asked = ("sweep", write(tmp_path, QUICK + variants), "--over")
+    refused = splitbrain(*asked, "cluster.fsync=1ms,5ms", store=tmp_path / "s")
+    assert refused.code == 2
+    assert "--over cluster.fsync has no effect" in refused.err
+    assert "variants.NAME.cluster.fsync" in refused.err
+    assert "no effect in some rows: variant b" in splitbrain(*asked, "cluster.nodes=5", store=tmp_path / "s").err
+    assert "no effect" not in splitbrain(*asked, "variants.a.cluster.fsync=5ms", store=tmp_path / "s").err
