@@ -165,14 +165,16 @@ def _view(out: Console, outcome: HuntResult) -> None:
     out.print(f"{runs}, {outcome.runs_s:.1f} runs/s, {faults}: {status}")
     for finding in outcome.found[:SHOWN]:
         out.print()
-        out.print(f"seed {finding.seed}, run {finding.runs:,}: {finding.violation} failed", soft_wrap=True)
+        variant = f", variant {finding.variant}" if finding.variant else ""
+        out.print(f"seed {finding.seed}, run {finding.runs:,}{variant}: {finding.violation} failed", soft_wrap=True)
         out.print(f"  {finding.reason}", soft_wrap=True)
         before, tried = counted(finding.faults_before, "fault"), counted(finding.shrink_runs, "run")
         shrunk = f"shrunk from {before} to {finding.faults_after} in {tried}"
         out.print(f"  {shrunk}" if finding.shrink_runs else f"  {before}, not shrunk")
         if finding.note:
             out.print(f"  {finding.note}", soft_wrap=True)
-        out.print(f"  explained at the top of {near(Path(finding.file))}", soft_wrap=True)
+        if finding.shrink_runs:
+            out.print(f"  explained at the top of {near(Path(finding.file))}", soft_wrap=True)
         again = "replay: splitbrain replay" if finding.is_repeatable else "rerun:  splitbrain run"
         out.print(f"  {again} {near(Path(finding.file))}", soft_wrap=True)
     if len(outcome.found) > SHOWN:

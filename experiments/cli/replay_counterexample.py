@@ -17,12 +17,15 @@ def marks_in(target: str) -> Marks | None:
 
 def counterexample_again(marks: Marks, trial: Trial) -> Answer:
     """Whether a counterexample still fails, and whether it is the same run."""
-    same, fails = trial.digest == marks.digest, marks.violation in trial.violated
+    same = trial.digest == marks.digest if marks.digest else None
+    fails = marks.violation in trial.violated
     lines = [f"{name} failed: {reason}" for name, reason in sorted(trial.reasons.items())]
     if not fails:
         lines.append(f"{marks.violation} no longer fails")
     run = f"{trial.messages:,} messages, digest {trial.digest}"
-    if same:
+    if same is None:
+        lines.append(f"{run}: there is no recorded digest to compare with")
+    elif same:
         lines.append(f"{run}: the same run")
     else:
         lines.append(f"{run}: not the run that was found, whose digest is {marks.digest}")
@@ -34,7 +37,7 @@ def counterexample_again(marks: Marks, trial: Trial) -> Answer:
 
     document = {
         "digest": trial.digest,
-        "recorded": marks.digest,
+        "recorded": marks.digest or None,
         "same": same,
         "violation": marks.violation,
         "fails": fails,

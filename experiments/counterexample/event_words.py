@@ -9,6 +9,7 @@ from splitbrain.actors.events.members import PlaceChanged
 from splitbrain.actors.events.replicas import Held
 from splitbrain.actors.history import Retried
 from splitbrain.actors.message import NodeId
+from splitbrain.actors.service_caller import FIRST_PROCESS
 from splitbrain.actors.state.configuration import Configuration
 from splitbrain.cluster.journal import DiskFailed, InvariantBroken, NodePaused, NodeResumed, NodeStarted, NodeStopped
 from splitbrain.cluster.named import who_is
@@ -83,7 +84,8 @@ class EventDescriber:
             case Committed():
                 return self._commit(one.node, who, event)
             case Retried():
-                return LAST, f"{who}/{event.process} retries its request (attempt {event.attempt})"
+                caller = who if event.process >= FIRST_PROCESS else f"{who}/{event.process}"
+                return LAST, f"{caller} retries its request (attempt {event.attempt})"
             case MembersChanged():
                 return self._changed_members(one.node, who, event)
             case _:

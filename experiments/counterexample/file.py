@@ -28,6 +28,7 @@ from splitbrain.experiments.spec.systems import short_name
 
 WIDTH = 110
 MARK = re.compile(r"^# (violation|digest|written by): +(.*?) *$", re.MULTILINE)
+UNSHRUNK = re.compile(r"# Found in run .*\n# (.+?) failed: ")  # the header of a finding that was not shrunk
 LISTS = ("chaos", "check", "expect")
 
 
@@ -35,7 +36,7 @@ class Marks(msgspec.Struct, frozen=True):
     """The facts about the original run that a counterexample's header records."""
 
     violation: str
-    digest: str
+    digest: str  # "" for a finding that was not shrunk
     version: str
 
 
@@ -101,10 +102,7 @@ def head_of(shrunk: Shrunk, path: Path, found: str) -> Iterator[str]:
     yield from _conditions(shrunk, near)
     yield ""
     yield "To replay it (exit code 1 if it still fails, 0 if it passes):"
-    from splitbrain.chaos.zoo import is_own  # imported here: most hunts need no zoo
-
-    has_custom_mutant = any(is_own(_mutant(party) or "") for party in services_in(document))
-    file = path if has_custom_mutant else path.name  # a mutant's path, too, is relative to the working directory
+    file = path.name
     yield f"  splitbrain replay {file}"
     if near is not None and near.document["seed"] == document["seed"]:
         yield f"  splitbrain replay {file} --around '#{near.shared}'      (the steps where the two runs diverge)"
@@ -133,7 +131,7 @@ def _setting(document: Document) -> str:
     parts = []
     for party in services_in(document):
         mutant = _mutant(party)
-        wrong = f" with the bug {mutant}" if mutant else ""
+        wrong = f" with the bug {short_name(mutant)}" if mutant else ""
         service = f"{party.name}: " if document.get("services") else ""
         parts.append(f"{service}{counted(party.servers, 'server')} running {short_name(system_name(party))}{wrong}")
     return f"{'; '.join(parts)}; seed {document['seed']}"
@@ -184,6 +182,8 @@ def own_version() -> str:
 def marks_of(text: str) -> Marks | None:
     """The marks in a counterexample's header; None for any other file."""
     marks = dict(MARK.findall(text))
+    if unshrunk := UNSHRUNK.match(text):
+        marks = {"violation": unshrunk[1], "digest": ""}
     if not {"violation", "digest"} <= set(marks):
         return None
     return Marks(marks["violation"], marks["digest"], marks.get("written by", "an unknown splitbrain"))

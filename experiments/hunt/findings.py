@@ -13,10 +13,12 @@ from splitbrain.experiments.counterexample.resolve import resolve_document
 from splitbrain.experiments.counterexample.shrink import DoesNotFail, Progress
 from splitbrain.experiments.counterexample.shrink.still_fails import OutOfBudget
 from splitbrain.experiments.hunt.adversaries.table import OF_ANSWERS
-from splitbrain.experiments.hunt.search import Attempt, HuntTarget, drawn_for
+from splitbrain.experiments.hunt.search import Attempt, HuntTarget, drawn_for, variant_for
 from splitbrain.experiments.plan.repeatable import why_not_repeatable
 from splitbrain.experiments.printable import one_line
 from splitbrain.experiments.run.trial import plan_of_drawn
+from splitbrain.experiments.spec.document import tree_of
+from splitbrain.experiments.spec.relative_paths import resolve_paths
 from splitbrain.experiments.store import StoreError
 
 FOLDER = "found"
@@ -35,6 +37,7 @@ class Finding(msgspec.Struct, frozen=True, kw_only=True):
     shrink_runs: int = 0
     note: str = ""  # why its steps were not made explicit, or why it was not shrunk
     is_repeatable: bool = True  # whether its file gives the same run again
+    variant: str | None = None  # the variant of the hunted file that the seed drew
 
 
 def keep(
@@ -58,9 +61,10 @@ def keep(
     """
     broken = [name for name in attempt.violated if name not in attempt.right_violated]
     violation = min(broken, key=lambda name: name in OF_ANSWERS)  # prefer another checker: a wrong result needs clients
-    document = {**drawn_for(target, attempt.seed), "name": name_of(target, attempt.seed)}
+    document, variant = _document_of(target, attempt.seed), variant_for(target, attempt.seed)
     path = store / FOLDER / f"{document['name']}.yaml"
-    origin = f"Found in run {runs:,} of a hunt with {target.swarm.name}, with seed {attempt.seed}."
+    hunted = f"{target.swarm.name} (variant {variant})" if variant else target.swarm.name
+    origin = f"Found in run {runs:,} of a hunt with {hunted}, with seed {attempt.seed}."
     finding = Finding(
         file=str(path),
         seed=attempt.seed,
@@ -69,6 +73,7 @@ def keep(
         runs=runs,
         faults_before=0,
         faults_after=0,
+        variant=variant,
     )
     try:
         if (reason := why_not_repeatable(plan_of_drawn(document))) is not None:
@@ -92,6 +97,13 @@ def keep(
     except Exception as error:  # the finding matters more than its size
         why = f"Not shrunk, because shrinking failed with {type(error).__name__}: {one_line(str(error))}"
     return replace(finding, note=f"{finding.note} {why}".strip())
+
+
+def _document_of(target: HuntTarget, seed: int) -> dict[str, Any]:
+    """The document of a seed. Files from the command line get absolute paths too, so that it replays in any folder."""
+    named = {**drawn_for(target, seed), "name": name_of(target, seed)}
+    document: dict[str, Any] = resolve_paths(tree_of(named, "<finding>"), Path()).plain()
+    return document
 
 
 def _write(finding: Finding, document: dict[str, Any], origin: str) -> Finding:

@@ -15,7 +15,7 @@ from splitbrain.cluster.available_cores import cores
 from splitbrain.cluster.fabric import map_function
 from splitbrain.cluster.streams import stream
 from splitbrain.experiments.counterexample.shrink.still_fails import without_mutant
-from splitbrain.experiments.hunt.swarm import Swarm, draw_document
+from splitbrain.experiments.hunt.swarm import Swarm, draw_document, draw_space
 from splitbrain.experiments.run.collecting import collect_last_run, own_process, seldom_collected
 from splitbrain.experiments.run.pool import in_pools
 from splitbrain.experiments.run.trial import plan_of_drawn, try_plan
@@ -107,17 +107,29 @@ def drawn_for(target: HuntTarget, seed: int) -> dict[str, Any]:
 
 def read_for(target: HuntTarget, seed: int) -> tuple[dict[str, Any], Any]:
     """Like `drawn_for`, but also returns the validated model, because validating takes as long as drawing."""
+    return _draw(target, seed)[1:]
+
+
+def variant_for(target: HuntTarget, seed: int) -> str | None:
+    """The variant of the file that the document of a seed comes from; None if the file has no variants."""
+    return draw_space(target.swarm, _draw(target, seed)[0]).variant
+
+
+def _draw(target: HuntTarget, seed: int) -> tuple[int, dict[str, Any], Any]:
+    """The seed of the last draw, its document, and the validated model."""
+    drawing_seed = seed
     document = draw_document(target.swarm, seed, calm=has_calm(target))
     file = file_model().model_validate(document)
     if target.mutant is None:
-        return document, file
+        return drawing_seed, document, file
     rng = stream(seed, "hunt", "anew")
     for _ in range(DRAWN_ANEW):
         if idle_mutant(file) is None:
             break
-        document = draw_document(target.swarm, rng.randrange(1 << 62), calm=has_calm(target)) | {"seed": seed}
+        drawing_seed = rng.randrange(1 << 62)
+        document = draw_document(target.swarm, drawing_seed, calm=has_calm(target)) | {"seed": seed}
         file = file_model().model_validate(document)
-    return document, file
+    return drawing_seed, document, file
 
 
 def try_seed(target: HuntTarget, seed: int, unseen: tuple[str, ...] = ()) -> Attempt:

@@ -40,6 +40,7 @@ class SearchSpace(NamedTuple):
     is_bounded: bool = True  # whether faults are no stronger than the system claims to survive
     themes: tuple[tuple[str, ...], ...] = ()  # names of adversaries, if the file chooses them
     restricts_faults: bool = False  # whether a system declares faults that it does not support
+    variant: str | None = None
 
     @property
     def safe(self) -> tuple[Kind, ...]:

@@ -156,7 +156,7 @@ def _swarm(tree: Tree, sets: Mapping[str, str], mutant: str | None, variant: str
         file, problems = validate(cell.tree, variant_names(tree))
         if file is None:
             raise InvalidFile(problems)
-        space = _search_space(cell.tree, file, mutant)
+        space = _search_space(cell.tree, file, mutant)._replace(variant=cell.variant)
         if calm_ns := _missing_calm_ns(file):
             space = _with_calm(space, calm_ns)
             notes.append(f"the file has no hunt.calm, so each run goes on for {duration_text(calm_ns)} without faults")
@@ -328,15 +328,19 @@ def _kind(step: dict[str, Any]) -> Iterator[Kind]:
 # drawing
 
 
+def draw_space(swarm: Swarm, seed: int) -> SearchSpace:
+    """The variant and the cell of the matrix that a seed draws."""
+    rng = stream(seed, "hunt", "ground")  # renaming the stream would change every seed's draws
+    return rng.choices(swarm.spaces, [SELDOM if space.has_unsafe else 1.0 for space in swarm.spaces])[0]
+
+
 def draw_document(swarm: Swarm, seed: int, *, calm: bool = True) -> dict[str, Any]:
     """The document of a seed.
 
     Args:
         calm: whether the run includes the recovery phase; if not, it ends with the safety phase.
     """
-    rng = stream(seed, "hunt", "ground")  # renaming the stream would change every seed's draws
-    shares = [SELDOM if space.has_unsafe else 1.0 for space in swarm.spaces]
-    (space,) = rng.choices(swarm.spaces, shares)
+    space = draw_space(swarm, seed)
     document = _varied(space, seed)
     if not calm and space.calm_ns:
         space = space._replace(duration_ns=space.duration_ns - space.calm_ns, calm_ns=0)

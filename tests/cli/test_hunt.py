@@ -119,3 +119,18 @@ def test_an_interrupt_exits_with_130_and_the_hunt_can_go_on(tmp_path: Path) -> N
     assert done > 0
     again = splitbrain("hunt", file, "--runs", done + 3, "--jobs", 1, "--resume", "--json", store=store)
     assert (again.code, again.document["runs"]) == (0, done + 3)
+
+
+def test_an_unshrunk_finding_names_its_variant_and_fails_again_from_another_folder(tmp_path: Path, monkeypatch) -> None:
+    (document,) = re.findall(r"```python\n(# store.py\n.*?)```", OWN_DOCUMENT.read_text(), re.DOTALL)
+    (tmp_path / "store.py").write_text(document)
+    (tmp_path / "wrong.py").write_text(WRONG)
+    file, store = write(tmp_path, OWN + "variants: {calm: {chaos: []}, rough: {}}\n"), tmp_path / "s"
+    for way in (("--mutant", "wrong.py:Forgetful"), ("--set", "system.use=wrong.py:Forgetful")):
+        monkeypatch.chdir(tmp_path)
+        said = splitbrain("hunt", file, *way, "--until-found", "--jobs", 1, "--shrink", 0, "--json", store=store)
+        (found,) = said.document["found"]
+        assert found["variant"] == "rough"
+        assert "(variant rough)" in Path(found["file"]).read_text()
+        monkeypatch.chdir(store)
+        assert splitbrain("replay", found["file"], store=store).code == 1

@@ -10,11 +10,13 @@ from support.command import SMALL
 
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.members import Place
+from splitbrain.actors.history import Retried
+from splitbrain.actors.service_caller import FIRST_PROCESS
 from splitbrain.experiments.checkers.anomalies import named
 from splitbrain.experiments.counterexample.event_words import MEMBERSHIP_STATES, NAMED
 from splitbrain.experiments.counterexample.message_capture import CapturedMessage, answer_to, capture_messages, voters
 from splitbrain.experiments.counterexample.story import MOST, Line, everything, legend, shortened
-from splitbrain.experiments.recording import Recording
+from splitbrain.experiments.recording import Observed, Recording
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.trial import plan_of, run_in_memory
 from splitbrain.experiments.spec.document import parse
@@ -142,6 +144,15 @@ def test_a_pause_is_one_line_and_its_end_another():
 
 def test_each_place_in_the_ring_has_words():
     assert set(MEMBERSHIP_STATES) == set(get_args(Place))
+
+
+def test_a_retry_by_a_service_names_the_server_without_a_process_number(recording):
+    def retry(process):
+        event = Observed(1, 0, Retried(process=process, attempt=2))
+        lines = everything(msgspec.structs.replace(recording, events=[event]), "", ())
+        return [line.text for line in lines if "retries" in line.text]
+
+    assert retry(FIRST_PROCESS + 5) == ["n1 retries its request (attempt 2)"]
 
 
 def test_the_legend_explains_only_the_notation_that_is_used():

@@ -190,7 +190,7 @@ def test_a_wrong_protocol_of_the_users_own_is_found_as_the_documents_say(tmp_pat
     (found,) = outcome.found
     assert "AnswersTooSoon" in Path(found.file).name
     left = Path(found.file).read_text()
-    assert f"splitbrain replay {found.file}\n" in left  # from where the hunt was called, as the mutant's path counts
+    assert f"splitbrain replay {Path(found.file).name}\n" in left
     document = yaml.safe_load(left)
     assert found.violation in try_document(document).violated
     del document["system"]["raft"]["mutant"]
