@@ -37,7 +37,11 @@ class Phase(Settings, frozen=True):
 
 
 class Retry(Settings, frozen=True):
-    """When a client sends an operation again before it gives up. The command keeps its number: it is applied once."""
+    """When a client sends an operation again before it gives up.
+
+    The command keeps its process and serial, so a server can detect the copy. A `Service` runs its function again,
+    unless that is in `at_most_once`.
+    """
 
     attempts: Annotated[int, Most(_MAX_ATTEMPTS)] = 1  # the attempts in total; 1: no retry
     after_ns: DurationNs = 500 * MS  # how long to wait for an answer before the next attempt

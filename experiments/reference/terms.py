@@ -72,7 +72,7 @@ TERMS: dict[str, str] = {
     "judged": "A checker or an expectation of the file.",
     "because": "The reason for the outcome: the operations that contradict each other, or how many were checked.",
     "on": "The fabric that the run took place on: sim or ray.",
-    "when": "The local time at which the run began.",
+    "when": "In a list of runs, the local time at which the run began.",
     "tags": "Names that you gave to the run.",
     "measured": "The median of the metric over the runs.",
     "says": "The claim or the statement, in short.",
