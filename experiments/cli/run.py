@@ -57,7 +57,7 @@ if TYPE_CHECKING:
 @click.option("--duration", metavar="TIME", help="How long a run takes, such as 30s.")
 @click.option("--variant", help="Run this variant only.")
 @click.option("--address", help="A running Ray cluster's address; `local` starts Ray, and runs simulations as tasks.")
-@click.option("--quiet", is_flag=True, help="Print no progress.")
+@click.option("--quiet", is_flag=True, help="Print no progress and no warnings.")
 @click.option("--metrics-port", type=WholeNumber(0, 65535), help="On Ray: serve metrics to Prometheus; 0: any port.")
 @click.option("--twice", is_flag=True, help="Run each again in two new processes, and show the first difference.")
 @current_code_option
