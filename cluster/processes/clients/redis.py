@@ -28,6 +28,7 @@ return found
 """
 WRITES = {"write": "SET", "add": "SADD", "append": "RPUSH"}
 REFUSALS = ("NOREPLICAS", "MISCONF")  # too few good replicas; a failed disk
+UNREADY = frozenset(("disconnected", "s_down", "o_down", "failover_in_progress"))  # flags of a Sentinel's peers
 PRIMARY_ADDRESS = ("SENTINEL", "GET-MASTER-ADDR-BY-NAME", GROUP)
 PRIMARY_STATE = ("SENTINEL", "MASTER", GROUP)
 
@@ -79,7 +80,7 @@ class RedisConnection(Connection):
         peers = ("SENTINEL", "REPLICAS", GROUP), ("SENTINEL", "SENTINELS", GROUP)
         primary, replicas, sentinels = _call(self._sentinel, PRIMARY_STATE, *peers)
         states = [_fields(state) for state in (primary, *replicas, *sentinels)]
-        if not all(state["flags"] in ("master", "slave", "sentinel") and state["runid"] for state in states):
+        if not all(state["runid"] and UNREADY.isdisjoint(state["flags"].split(",")) for state in states):
             return False
         (role,) = _call(self._server, ("ROLE",))
         return bool(len(role[2]) == len(replicas) if role[0] == "master" else role[3] == "connected")
@@ -110,6 +111,8 @@ class RedisConnection(Connection):
             return _call(self._server, command)[0]
         except (redis.ReadOnlyError, redis.BusyLoadingError, redis.exceptions.MasterDownError) as error:
             raise NotHere from error
+        except redis.exceptions.OutOfMemoryError as error:
+            raise Busy("OOM") from error
         except redis.TimeoutError as error:
             raise TimeoutError from error
         except redis.ResponseError as error:

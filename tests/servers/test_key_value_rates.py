@@ -1,0 +1,58 @@
+"""How often runs of real etcd and Redis end as they should. Each test takes about a quarter of an hour."""
+
+import secrets
+
+import pytest
+from support.real_servers import needs
+
+import splitbrain
+
+pytestmark = [pytest.mark.ray, pytest.mark.long, pytest.mark.timeout(3600)]
+
+RANDOM_FAULTS = """\
+name: random-faults
+cluster: {nodes: 3}
+system: {etcd: {election_timeout: 500ms, heartbeat: 50ms, flags: [--snapshot-count=100]}}
+workload:
+  register: {clients: 16, rate: 40/s, keys: 4, timeout: 500ms, mix: {read: 50%, write: 25%, cas: 25%}}
+duration: 16s
+final: {wait: 1s}
+chaos:
+  - every: 3s
+    for: 2s
+    one_of:
+      - partition: {isolate: leader}
+      - partition: {halves: random, clients: true}
+      - half_open: {nodes: leader}
+      - crash: {nodes: leader}
+      - crash: {nodes: random}
+      - pause: {nodes: leader}
+      - loss: {nodes: all, share: 20%}
+      - delay: {nodes: leader, time: 300ms}
+      - duplicate: {nodes: all, share: 30%}
+      - corrupt: {nodes: all, share: 5%}
+    allow_empty: true
+  - {every: 4s, jitter: 1s, transfer: {to: random}, allow_empty: true}
+check: [linearizable, election-safety]
+"""
+
+
+def runs_of(experiment, tmp_path, repeat):
+    """New seeds each time, because no seed repeats a run of real servers anyway."""
+    return splitbrain.run(experiment, seed=secrets.randbelow(1_000_000), repeat=repeat, store=tmp_path / "runs").runs
+
+
+@pytest.mark.parametrize(
+    "experiment",
+    [pytest.param("real-etcd", marks=needs("etcd")), pytest.param("real-redis-failover", marks=needs("redis-server"))],
+)
+def test_a_file_of_the_catalogue_is_ok_in_19_of_20_runs(tmp_path, experiment):
+    runs = runs_of(experiment, tmp_path, 20)
+    assert len(runs) == 40
+    assert len({run.stored.plan.seed for run in runs if not run.ok}) <= 1
+
+
+@needs("etcd")
+def test_etcd_is_never_accused_under_random_faults(tmp_path):
+    (tmp_path / "random-faults.yaml").write_text(RANDOM_FAULTS)
+    assert [run.ok for run in runs_of(tmp_path / "random-faults.yaml", tmp_path, 30)] == [True] * 30
