@@ -22,7 +22,7 @@ class WrongResult(Exception):
 def as_value(result: Any) -> Value:
     """An operation's result, with tuples in place of lists. Raises WrongResult if a history can't hold it."""
     try:
-        value: Value = msgspec.convert(result, Value)  # type: ignore[arg-type]
+        value: Value = msgspec.convert(result, Value)
     except msgspec.ValidationError:
         remedy = "return None, a number, a string, or a list of these"
         raise WrongResult(f"an operation returned {reprlib.repr(result)}; {remedy}") from None
@@ -32,7 +32,7 @@ def as_value(result: Any) -> Value:
 def as_role(result: Any) -> tuple[Role, int] | None:
     """The result of `Connection.role`. Raises WrongResult."""
     try:
-        role: tuple[Role, int] | None = msgspec.convert(result, tuple[Role, int] | None)  # type: ignore[arg-type]
+        role: tuple[Role, int] | None = msgspec.convert(result, tuple[Role, int] | None)
     except msgspec.ValidationError:
         remedy = f"return None, or a pair of {', '.join(map(repr, get_args(Role)))} and the term as an integer"
         raise WrongResult(f"role returned {reprlib.repr(result)}; {remedy}") from None

@@ -18,6 +18,7 @@ from splitbrain.actors.events.streams import Evicted, Lagged, Missed
 from splitbrain.actors.history import CallBegan
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.node import Actor, invariant_hooks
+from splitbrain.actors.real.container import ContainerActor
 from splitbrain.actors.settings import settings_from
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.actors.workload import Workload
@@ -154,11 +155,12 @@ def known_of_services(plan: Plan) -> dict[str, ServiceInfo]:
         settings = settings_from(part.system.settings, kind.settings_type)
         events = recorded_events(kind, plan.record)
         facts = stored.get(part.name) or facts_of(plan, part, kind, workloads)
+        is_transparent = part.system.name in SYSTEMS and not (plan.services and issubclass(kind, ContainerActor))
         by_name[part.name] = ServiceInfo(
             **msgspec.structs.asdict(facts) | {"deciders": tuple(first + node for node in facts.deciders)},
             system_events=events,
             model=plan.check_options.get(f"linearizable of {part.name}", {}).get("model", kind.calls_model),
-            shows_calls=part.system.name in SYSTEMS and (CallBegan in events or CallBegan not in kind.events),
+            shows_calls=is_transparent and (CallBegan in events or CallBegan not in kind.events),
             only_coordinates=kind.only_coordinates,
             longest_timeout_ns=max(_timeouts_ns(msgspec.to_builtins(settings)), default=0),
             has_cpu=part.cpu is not None or plan.cluster.cpu_message_ns is not None,

@@ -72,11 +72,12 @@ def check_real(file: ExperimentFile) -> Iterator[Finding]:
         if system.kind is Server:
             yield from (((*system.path, "client"), error) for error in _client_errors(system, is_called=name in called))
     yield from _start_order(real)
+    yield from _unrecorded_calls(file, real.keys() - called)
     for workload in workloads_of(file):
         if workload.settings.retry.attempts > 1:
             yield (*workload.path, "retry"), "a real server would apply a repeated write twice; leave retry out"
-        if (system := real.get(workload.service or next(iter(systems)))) is not None:
-            yield from _transaction_errors(system, workload)
+        if (target := real.get(workload.service or next(iter(systems)))) is not None:
+            yield from _transaction_errors(target, workload)
     if file.record == "inputs":
         yield ("record",), "real servers can't be replayed from their inputs; use record: events"
     if file.crash_points:
@@ -127,6 +128,15 @@ def _accepts(method: object, parameters: tuple[str, ...]) -> bool:
     except TypeError:
         return False
     return True
+
+
+def _unrecorded_calls(file: ExperimentFile, uncalled: set[str]) -> Iterator[Finding]:
+    """Find checks of the history of a service that only other real services call."""
+    for index, name in enumerate(checks_of(file)):
+        checker, service = split_check_name(name)
+        if service in uncalled and checker in CHECKERS and CHECKERS[checker].models:
+            remedy = f"give a workload `service: {service}`, or check the service that clients call"
+            yield ("check", index), f"calls between real services are not recorded; {remedy}"
 
 
 def _start_order(real: dict[str, ChosenSystem]) -> Iterator[Finding]:

@@ -1,10 +1,14 @@
 """What `validate` and the commands that simulate say about files with real servers. No server is started."""
 
+from types import SimpleNamespace
+
 import pytest
+from msgspec.structs import replace
 from support.command import refused, splitbrain
 
 import splitbrain as library
 from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.judge.judge import group_runs
 from splitbrain.experiments.plan import encode
 from splitbrain.experiments.run.request import Changes, plans_of
 
@@ -81,6 +85,7 @@ def test_a_mistake_in_the_client_is_found_without_a_server(mine, old, new, says)
         ("{a: {etcd: {}}, b: {raft: {}}}", "services.b: raft is emulated and a is real"),
         ("{a: {raft: {}}, b: {etcd: {}}}", "services.a: raft is emulated and b is real"),
         ("{a: {etcd: {after: [b]}}, b: {etcd: {after: [a]}}}", "a after b after a can never start"),
+        ("{a: {etcd: {}}, b: {etcd: {}}}\ncheck: [linearizable of b]", "calls between real services are not recorded"),
     ],
 )
 def test_services_that_cannot_run_together_are_refused(tmp_path, services, says):
@@ -96,6 +101,18 @@ def test_what_only_emulated_nodes_follow_is_a_warning_and_stays_in_their_variant
         ("sim", ["linearizable", "raft-safety", "invariants"]),
         ("ray", ["servers-up", "linearizable"]),
     ]
+
+
+def test_an_expectation_pairs_an_emulated_run_with_a_real_one(tmp_path):
+    file = written(tmp_path, ETCD + "variants: {emulated: {system: raft}, real: {}}")
+    emulated, real = plans_of(str(file), tmp_path, Changes()).plans
+    summary = SimpleNamespace(metrics={}, too_small=False, verdicts={})
+
+    def pairings(*plans):
+        return {run[1] for run in group_runs([(plan, summary) for plan in plans])}
+
+    assert len(pairings(emulated, real)) == 1
+    assert len(pairings(emulated, replace(emulated, fabric="ray"), real)) == 2
 
 
 def test_a_stored_plan_of_real_servers_stays_on_ray(tmp_path):

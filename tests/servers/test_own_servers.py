@@ -118,7 +118,7 @@ def test_an_exception_after_a_write_is_an_unknown_outcome(mine):
     [
         ("json.loads", "json.lods", 3, "failed: the client has a mistake: "),
         ("def close", "def role(self):\n        return 'master'\n\n    def close", 3, "role returned 'master'"),
-        ("def close", "def role(self):\n        return {}['role']\n\n    def close", 3, "role: KeyError: 'role'"),
+        ("def close", "def role(self):\n        return {}['role']\n\n    def close", 1, "role: KeyError: 'role'"),
         ("return found if", "return {}['value'] if", 1, "no read has a known outcome"),
     ],
 )
@@ -144,3 +144,5 @@ def test_an_application_starts_after_its_database_and_survives_faults_of_both(tm
         (tmp_path / name).write_text(text)
     said = splitbrain("run", tmp_path / "shop.yaml", store=tmp_path / "runs")
     assert said.code == 0, said.out + said.err
+    assert "\napp " in said.out
+    assert "\ndb " not in said.out  # a row would claim that it got no requests
