@@ -92,4 +92,4 @@ layouts: ## tell the compiled parts which fields the classes have that they read
 clean: ## remove .venv and caches; runs stay
 	rm -rf .venv build dist *.egg-info .pytest_cache .mypy_cache .ruff_cache .import_linter_cache .hypothesis
 	find . -name __pycache__ -type d -prune -exec rm -rf {} +
-	find actors cluster experiments \( -name '*.so' -o -name '*.c' \) -delete
+	find actors cluster experiments \( -name '*.so' -o -name '*.c' -o -name lockstep \) ! -name lockstep.c -delete

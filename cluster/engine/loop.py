@@ -8,6 +8,7 @@ is recorded (`publish`).
 import heapq
 from abc import abstractmethod
 from collections.abc import Iterable, Mapping, Sequence
+from pathlib import Path
 from random import Random
 from typing import Any
 
@@ -15,6 +16,7 @@ from msgspec.structs import replace
 
 from splitbrain.actors.message import Message, NodeId
 from splitbrain.actors.node import Node, Stored
+from splitbrain.actors.programs.process import ProcessActor
 from splitbrain.actors.settings import Settings
 from splitbrain.cluster.control import LinkRule
 from splitbrain.cluster.engine.drive import DrivenNode, Effect
@@ -49,6 +51,7 @@ class Loop(Mailboxes):
     def __init__(self, setup: Setup, host: str) -> None:
         super().__init__(setup)
         self.host = host
+        self.logs: Path | None = None  # the folder for the standard error of programs; None: it is not kept
         self.damages: dict[NodeId, Damage] = {}  # disk damage to apply at each node's next start
         self.syncs_at_once = False  # a sync completes within the step that saves
         self.sent = self.delivered = 0
@@ -110,7 +113,17 @@ class Loop(Mailboxes):
         self.nodes[node_id] = node
         node.impair(self.impairments.get(node_id, HEALTHY))
         self.publish(node_id, NodeStarted(incarnation, self.host))
-        node.attach(spec.kind.made_for(self.node_api(node), configured(spec.settings, node.impairments)))
+        actor = spec.kind.made_for(self.node_api(node), configured(spec.settings, node.impairments))
+        if isinstance(actor, ProcessActor):
+            self._start_process(node_id, actor)
+        node.attach(actor)
+
+    def _start_process(self, node_id: NodeId, actor: ProcessActor) -> None:
+        from splitbrain.cluster.processes.program import start_process  # imported late: few runs need it
+
+        log = None if self.logs is None else self.logs / f"{self.setup.topology.name(node_id)}.log"
+        actor.process = start_process(actor.launch(), log)
+        actor.client_settings = tuple(self.setup.actors[client].settings for client in self.setup.topology.clients)
 
     def node_api(self, node: DrivenNode) -> Node:
         """The `Node` that the actor gets: the node itself, or the recorder's wrapper if messages are recorded."""

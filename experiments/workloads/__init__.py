@@ -9,10 +9,11 @@ WORKLOADS: LazyTable[type[Workload]] = LazyTable(
     __name__,
     {
         "append": "append:Append",
-        "bank": "bank:Bank",
+        "broadcast": "programs.broadcast:Broadcast",
         "calls": "calls:Calls",
         "carts": "carts:Carts",
         "changes": "changes:Changes",
+        "echo": "programs.echo:Echo",
         "flash-sale": "flash_sale:FlashSale",
         "kafka": "kafka:Kafka",
         "ledger": "ledger:Ledger",

@@ -1,0 +1,13 @@
+"""Programs of any language as nodes. They speak Maelstrom's protocol: one JSON message a line, on two pipes.
+
+This package has the part without processes; `cluster/processes` starts them. Read `program.py` first.
+
+    process.py      the interface between the actor and its process
+    lines.py        messages, and the names of nodes in them
+    topologies.py   the neighbours that `broadcast` suggests
+    client.py       the client node, which also hosts the services
+    workload.py     the base class of the workloads for programs
+    services.py     the key-value stores that programs may call
+
+Source of the protocol: github.com/jepsen-io/maelstrom, doc/protocol.md.
+"""

@@ -1,0 +1,61 @@
+"""Maelstrom's messages, and the names of nodes in them: n0, n1... for servers, and c1, c2... for client processes."""
+
+from typing import Any, TypeAlias
+
+import msgspec
+
+from splitbrain.actors.message import Event, Message, NodeId
+from splitbrain.actors.node import Node
+
+Body: TypeAlias = dict[str, Any]
+
+HANDSHAKE_CLIENT = "c0"  # the sender of `init` and `topology`
+
+
+class Line(Message, frozen=True):
+    """One JSON message with its line feed, as it was printed: a program may forward one under its first `src`."""
+
+    text: bytes
+
+
+class ProgramFailed(Event, frozen=True):
+    """A server's program has exited or broken the protocol."""
+
+    server: NodeId
+    what: str
+    last_errors: str = ""  # the end of its standard error
+
+
+class Envelope(msgspec.Struct):
+    """A line with its body left undecoded."""
+
+    src: str
+    dest: str
+    body: msgspec.Raw
+
+
+ENVELOPE = msgspec.json.Decoder(Envelope)
+BODY = msgspec.json.Decoder(Body)
+
+
+def line_of(src: str, dest: str, body: Body) -> bytes:
+    return msgspec.json.encode({"src": src, "dest": dest, "body": body}) + b"\n"
+
+
+def server_name(server: NodeId) -> str:
+    return f"n{server}"
+
+
+def client_name(node: Node, process: int) -> str:
+    """The name of a process of this client node. It encodes both, so that any server can answer it."""
+    return f"c{1 + process * _client_nodes(node) + node.id - len(node.peers)}"
+
+
+def client_of_name(node: Node, name: str) -> tuple[NodeId, int]:
+    """The client node and the process of a `client_name`."""
+    process, index = divmod(int(name[1:]) - 1, _client_nodes(node))
+    return len(node.peers) + index, process
+
+
+def _client_nodes(node: Node) -> int:
+    return len(node.regions) - len(node.peers)

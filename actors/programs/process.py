@@ -1,0 +1,52 @@
+"""The interface between an actor and the process of its program."""
+
+from collections.abc import Sequence
+from typing import Literal, NamedTuple, Protocol, TypeAlias
+
+from splitbrain.actors.node import Actor
+from splitbrain.actors.settings import Settings
+
+Clock: TypeAlias = Literal["virtual", "real"]
+
+
+class Launch(NamedTuple):
+    """How to start a process."""
+
+    command: str  # the program and its arguments, quoted as for a shell
+    clock: Clock
+    seed: int  # of the random bytes that it gets in virtual time
+
+
+class Output(NamedTuple):
+    """The result of a step."""
+
+    printed: bytes  # on standard output; the last line may be incomplete
+    wake_ns: int | None  # the monotonic time of its next step without input; None: it only waits for input
+    ended: str | None = None  # how the process has ended, such as "exited with status 1"
+
+
+class Process(Protocol):
+    """The process of one incarnation of a node."""
+
+    def step(self, monotonic_ns: int, wall_ns: int, data: bytes) -> Output:
+        """Write `data` to its standard input. In virtual time, set its clocks first, and run it until it waits."""
+
+    def last_errors(self) -> str:
+        """The last lines of its standard error."""
+
+    def kill(self) -> None:
+        """End it and its children, and wait for that."""
+
+
+class ProcessActor(Actor):
+    """An actor with a process, which the fabric starts before `start`."""
+
+    process: Process
+    client_settings: Sequence[Settings]  # of the run's client nodes, whose workloads decide on the handshake
+
+    def launch(self) -> Launch:
+        """How to start its process."""
+        raise NotImplementedError
+
+    def crashed(self) -> None:
+        self.process.kill()
