@@ -41,6 +41,7 @@ SYSTEMS: LazyTable[type[Actor]] = LazyTable(
         "monitor": "services.replicas.monitor:Monitor",
         "multi-raft": "protocols.multi_raft.multi_raft:MultiRaft",
         "outbox": "services.distributed.outbox:Outbox",
+        "postgres": "real.postgres:Postgres",
         "program": "programs.program:Program",
         "queue": "services.queue:Queue",
         "raft": "protocols.raft.raft:Raft",

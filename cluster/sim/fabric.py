@@ -45,6 +45,8 @@ def run(
             loop.recorder = None if messages is None else MessageRecorder(messages)
         else:
             loop = loop_of(setup, journal, director, watched=watch is not unwatched, messages=messages)
+        if loop.recorder is not None:
+            files.callback(loop.recorder.write_deferred)  # also if a node fails
         loop.logs = folder / "logs"
         try:
             interrupted = Simulator(loop, director, watch=watch).run()

@@ -9,6 +9,7 @@ WORKLOADS: LazyTable[type[Workload]] = LazyTable(
     __name__,
     {
         "append": "append:Append",
+        "bank": "bank:Bank",
         "broadcast": "programs.broadcast:Broadcast",
         "calls": "calls:Calls",
         "carts": "carts:Carts",
