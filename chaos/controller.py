@@ -14,6 +14,7 @@ import msgspec
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.groups import InGroup, RoleInGroup
 from splitbrain.actors.message import Event, NodeId
+from splitbrain.actors.programs.lines import ProgramFailed
 from splitbrain.actors.settings import targets_in
 from splitbrain.chaos.agenda import Agenda, At, Done, Ended, TaskSteps, Until
 from splitbrain.chaos.cluster_view import ClusterView
@@ -80,6 +81,7 @@ class Controller(Director):
         self._events = {event.__name__: event for event in events}
         self._final = final
         self._agenda = Agenda()
+        self._has_failed = False  # a program has failed, so the run ends without a drain or a final phase
         self._injections = 0
         self._late_ns = 0  # delay of the whole schedule, if the steady state came late
         self._in_force: dict[int, Injected] = {}
@@ -94,7 +96,8 @@ class Controller(Director):
         if self._steady or self._stop_when or is_grouped or not waited <= self._events.keys():
             return None
         named = (*(self._events[name] for name in sorted(waited)), *(self._final.watches if self._final else ()))
-        return (RoleChanged, RoleInGroup, NodeStarted, NodeStopped, *named)
+        failures = (ProgramFailed, RunStopped) if ProgramFailed.__name__ in self._events else ()
+        return (RoleChanged, RoleInGroup, NodeStarted, NodeStopped, *named, *failures)
 
     @property
     def stops_nodes(self) -> bool:
@@ -128,6 +131,9 @@ class Controller(Director):
         if self._final is not None:
             self._final.observe(node, event)
         self._agenda.look(self._view)
+        if isinstance(event, ProgramFailed) and not self._has_failed:
+            self._has_failed = True
+            self._agenda.begin(self._end_after(_wait_until(time_ns)), time_ns)
 
     def finish(self, now_ns: int) -> None:
         """Heal all active faults in reverse order, stop injecting, and begin the final phase if there is one.
@@ -143,7 +149,11 @@ class Controller(Director):
                 self._heal(injection)
         self._in_force.clear()
         self._agenda.clear()
-        if self._final is not None:
+        if self._has_failed:
+            self.over = False
+            self._agenda.begin(self._end_after(_wait_until(now_ns)), now_ns)
+            self._record(RunStopped("a program has failed", now_ns))
+        elif self._final is not None:
             self.over = False  # a stop condition has ended only the workload
             self._agenda.begin(self._end_after(self._final.steps(self._control, self._record)), now_ns)
             self._final.begin(self._control, self._record)
@@ -368,3 +378,8 @@ def _stops(step: Step) -> bool:
     """Whether a step, or one inside it, stops nodes."""
     fault = fault_of(step)
     return (fault is not None and fault.stops) or any(map(_stops, (*step.sequence, *step.together)))
+
+
+def _wait_until(time_ns: int) -> TaskSteps:
+    yield At(time_ns)
+    return time_ns

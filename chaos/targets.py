@@ -43,7 +43,7 @@ several services; `leader` alone is the server that leads most groups.
 TELLER = "teller"
 HOTTEST = "hottest"  # needs all events
 _RANDOM_K = re.compile(r"random (\d{1,5})")
-_SERVER = re.compile(r"(.*[^0-9])([1-9][0-9]{0,8})")
+_SERVER = re.compile(r"(.*[^0-9])(0|[1-9][0-9]{0,8})")
 _NOT = "not "
 _OF = " of "
 _OF_GROUP = re.compile(r"(.+) of group (\d{1,6})")
@@ -218,7 +218,8 @@ def _server_named(word: str, topology: Topology) -> NodeId:
     """The server of this name, or -1. Avoids a scan of all servers, because a file may have thousands of targets."""
     match = _SERVER.fullmatch(word)
     nodes = topology.services.get(match[1], ()) if match else ()
-    return nodes[int(match[2]) - 1] if match and int(match[2]) <= len(nodes) else -1
+    index = int(match[2]) - topology.first_number if match else -1
+    return nodes[index] if 0 <= index < len(nodes) else -1
 
 
 def how_many(words: tuple[str, ...], topology: Topology) -> int:

@@ -9,6 +9,7 @@ from typing import Any, Protocol
 import msgspec
 
 from splitbrain.actors.node import Actor
+from splitbrain.actors.programs.process import ProcessActor
 from splitbrain.actors.real.container import ContainerActor
 from splitbrain.actors.settings import Settings
 from splitbrain.cluster.director import Director
@@ -70,6 +71,18 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     def has_containers(self) -> bool:
         """Whether the nodes are real servers and their clients. A run never mixes these with emulated nodes."""
         return issubclass(self.actors[0].kind, ContainerActor)
+
+    @property
+    def has_programs(self) -> bool:
+        """Whether the servers are programs. A run never mixes these with other servers."""
+        return bool(self.actors) and issubclass(self.actors[0].kind, ProcessActor)
+
+    @property
+    def has_real_time_programs(self) -> bool:
+        """Whether the servers are programs that run on the machine's clock."""
+        return any(
+            issubclass(spec.kind, ProcessActor) and spec.kind.is_real_time(spec.settings) for spec in self.actors[:1]
+        )
 
     @property
     def models_tcp(self) -> bool:

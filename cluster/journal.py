@@ -24,6 +24,7 @@ from splitbrain.actors.final_reads import FinalReadSent, FinalReadsLeft
 from splitbrain.actors.history import Abandoned, Invoke, Retried, Return
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.operator import CommandDone, CommandRefused, CommandSaved
+from splitbrain.actors.programs.lines import ProgramFailed
 from splitbrain.actors.real.events import ProcessExited, ServerNotReady
 
 FORMAT = 1
@@ -293,7 +294,7 @@ OF_RINGS = (PlaceChanged, Configured, Owned, RemovalAccepted, RefusalWithdrawn)
 OF_COMMANDS = (CommandSaved, CommandDone, CommandRefused, MembersChanged, QuorumForced, *OF_RINGS)
 """The events that show whether an operator's commands were carried out. They are rare, so every level keeps them."""
 
-OF_SERVERS = (RoleChanged, RoleInGroup, ProcessExited, ServerNotReady)
+OF_SERVERS = (RoleChanged, RoleInGroup, ProcessExited, ServerNotReady, ProgramFailed)
 
 KEPT: dict[str, frozenset[type[Event]] | None] = {
     "history": frozenset((Invoke, Return, Abandoned, Retried, *OF_SERVERS, *OF_COMMANDS, *FABRIC_EVENTS)),

@@ -21,13 +21,16 @@ class Topology(msgspec.Struct, frozen=True):
     services: dict[str, tuple[NodeId, ...]] = {}  # in order of ids; by default all servers are one service, n
     asked: tuple[str, ...] = ()  # the service that each client node calls; by default the first
     focus: str = ""  # the only service that a checker or a target considers; by default all
+    first_number: int = 1  # in the name of a service's first server; programs count from n0
 
     def __post_init__(self) -> None:
         if not self.services:
             msgspec.structs.force_setattr(self, "services", {ALONE: tuple(self.servers)})
 
     @classmethod
-    def of(cls, services: Mapping[str, Sequence[str]], clients: Sequence[tuple[str, str]] = ()) -> "Topology":
+    def of(
+        cls, services: Mapping[str, Sequence[str]], clients: Sequence[tuple[str, str]] = (), *, first_number: int = 1
+    ) -> "Topology":
         """Make a topology of services that call one another.
 
         Args:
@@ -39,9 +42,8 @@ class Topology(msgspec.Struct, frozen=True):
         for name, placed in services.items():
             ids[name] = tuple(range(len(regions), len(regions) + len(placed)))
             regions += placed
-        return cls(
-            (*regions, *(region for region, _ in clients)), len(regions), ids, tuple(service for _, service in clients)
-        )
+        called = tuple(service for _, service in clients)
+        return cls((*regions, *(region for region, _ in clients)), len(regions), ids, called, first_number=first_number)
 
     def only(self, service: str) -> "Topology":
         """The same topology, with `servers` restricted to one service."""
@@ -79,7 +81,7 @@ class Topology(msgspec.Struct, frozen=True):
         if node >= self.server_count:
             return f"c{node - self.server_count + 1}"
         service = self.service_of(node)
-        return f"{service}{node - self.services[service][0] + 1}"
+        return f"{service}{node - self.services[service][0] + self.first_number}"
 
     def names(self, nodes: Iterable[NodeId]) -> str:
         """The nodes' names in order of id, separated by commas; "nobody" if there are none."""

@@ -3,6 +3,8 @@
 This package has the part without processes; `cluster/processes` starts them. Read `program.py` first.
 
     process.py      the interface between the actor and its process
+    faults.py       the faults that are refused
+    storms.py       detects message storms
     lines.py        messages, and the names of nodes in them
     topologies.py   the neighbours that `broadcast` suggests
     client.py       the client node, which also hosts the services

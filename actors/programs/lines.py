@@ -24,6 +24,7 @@ class ProgramFailed(Event, frozen=True):
     server: NodeId
     what: str
     last_errors: str = ""  # the end of its standard error
+    is_proven: bool = True  # False: it has exceeded a limit of the run, as a correct program may
 
 
 class Envelope(msgspec.Struct):

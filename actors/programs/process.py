@@ -1,27 +1,28 @@
 """The interface between an actor and the process of its program."""
 
-from collections.abc import Sequence
-from typing import Literal, NamedTuple, Protocol, TypeAlias
+from collections.abc import Mapping, Sequence
+from typing import Any, Literal, NamedTuple, Protocol, TypeAlias
 
 from splitbrain.actors.node import Actor
 from splitbrain.actors.settings import Settings
 
-Clock: TypeAlias = Literal["virtual", "real"]
+Clock: TypeAlias = Literal["auto", "virtual", "real"]
 
 
 class Launch(NamedTuple):
     """How to start a process."""
 
     command: str  # the program and its arguments, quoted as for a shell
-    clock: Clock
+    clock: Clock  # auto counts as virtual
     seed: int  # of the random bytes that it gets in virtual time
+    environment: Mapping[str, str] = {}  # in addition to the few variables that it inherits
 
 
 class Output(NamedTuple):
     """The result of a step."""
 
     printed: bytes  # on standard output; the last line may be incomplete
-    wake_ns: int | None  # the monotonic time of its next step without input; None: it only waits for input
+    wake_ns: int | None  # the monotonic time of its next step without input; None: it needs none
     ended: str | None = None  # how the process has ended, such as "exited with status 1"
 
 
@@ -35,14 +36,22 @@ class Process(Protocol):
         """The last lines of its standard error."""
 
     def kill(self) -> None:
-        """End it and its children, and wait for that."""
+        """End it and its children, and wait for that. Further calls do nothing."""
 
 
 class ProcessActor(Actor):
-    """An actor with a process, which the fabric starts before `start`."""
+    """An actor with a process, which the fabric starts before `start`.
+
+    In real time the fabric fires the timer "wake" when the process has printed something.
+    """
 
     process: Process
     client_settings: Sequence[Settings]  # of the run's client nodes, whose workloads decide on the handshake
+
+    @classmethod
+    def is_real_time(cls, settings: Any) -> bool:
+        """Whether its process runs on the machine's clock, so that the simulator must keep pace with that."""
+        raise NotImplementedError
 
     def launch(self) -> Launch:
         """How to start its process."""

@@ -1,16 +1,19 @@
 """A program of any language that speaks Maelstrom's protocol: one JSON message a line, on standard input and output.
 
-A crash kills its process, and a restart begins with an empty memory and a new `init`.
+Its servers are called n0, n1... A crash kills its process, and a restart begins with an empty memory and a new `init`.
+A program that exits, breaks the protocol or causes a message storm ends the run, and fails the check `servers-up`.
 """
 
 import re
-from typing import ClassVar
+import shlex
+from typing import Any, ClassVar
 
 import msgspec
 
 from splitbrain.actors.client import ClientSettings
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.node import Actor, Node
+from splitbrain.actors.programs import faults
 from splitbrain.actors.programs.client import ProgramClient
 from splitbrain.actors.programs.lines import (
     BODY,
@@ -25,19 +28,37 @@ from splitbrain.actors.programs.lines import (
 )
 from splitbrain.actors.programs.process import Clock, Launch, ProcessActor
 from splitbrain.actors.programs.services import SERVICES
+from splitbrain.actors.programs.storms import StormDetector
 from splitbrain.actors.programs.workload import ProgramWorkload
 from splitbrain.actors.settings import MS, SECOND, Settings
 
-HANDSHAKE_NS = 10 * SECOND
-SHOWN_BYTES = 120  # of a bad line
-CLIENT_NAME = re.compile(r"c[0-9]{1,18}")
+HANDSHAKE_S = 10
+SHOWN_CHARACTERS = 120  # of a bad line
+LONGEST_LINE_BYTES = 16 << 20
+DEEPEST = 100  # levels of a body; later readers of it have less room on the stack
+CLIENT_NAME = re.compile(r"c[1-9][0-9]{0,17}")
+VARIABLE_NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
 
 
 class ProgramSettings(Settings, frozen=True):
-    """The program, and its clock."""
+    """The program, its clock and its environment."""
 
-    command: str  # the program and its arguments, quoted as for a shell
-    clock: Clock = "virtual"  # virtual is faster and can be repeated; it needs Linux on x86-64
+    command: str  # the program and its arguments, quoted as for a shell; paths are relative to the file
+    clock: Clock = "auto"  # virtual time is faster, but needs Linux on x86-64; auto falls back to real time
+    env: dict[str, str] = {}  # environment variables; it inherits only PATH, HOME and LANG
+
+    def problems(self) -> list[tuple[str, str]]:
+        problems = [
+            ("env", f"{name!r} is not a variable with a text, such as LOG_LEVEL: debug")
+            for name, value in self.env.items()
+            if not VARIABLE_NAME.fullmatch(name) or "\0" in value
+        ]
+        try:
+            if "\0" in self.command or not shlex.split(self.command):
+                problems.append(("command", "name a program, such as ./node or python3 node.py"))
+        except ValueError as error:
+            problems.append(("command", f"{str(error).lower()}; quote it as for a shell"))
+        return problems
 
 
 class Program(ProcessActor):
@@ -45,7 +66,8 @@ class Program(ProcessActor):
 
     settings_type = ProgramSettings
     client_type = ProgramClient
-    beyond_model = (*Actor.beyond_model, "crash", "restart", "restart_loop", "rolling_restart", "duplicate", "corrupt")
+    beyond_model = (*Actor.beyond_model, "crash", "duplicate", "region_outage")
+    beyond_model += ("restart", "restart_loop", "rolling_restart")
     events: ClassVar[tuple[type[Event], ...]] = (ProgramFailed,)
 
     def __init__(self, node: Node, settings: ProgramSettings) -> None:
@@ -53,93 +75,196 @@ class Program(ProcessActor):
         self.settings = settings
         self.name = server_name(node.id)
         self.servers = {server_name(server): server for server in node.peers}
-        self.partial_line = b""
+        self.partial_line = bytearray()
         self.handshake: list[Body] = []  # the requests that it has yet to answer; the first is sent
-        self.held: list[bytes] = []  # lines that wait for the end of the handshake
+        self.handshake_s = 0  # how long that has taken, without pauses
+        self.held: list[tuple[NodeId, bytes]] = []  # lines that wait for the end of the handshake, with their senders
+        self.unanswered = 0  # its messages to servers and services during the handshake, less those that it got
         self.has_failed = False
+        self.storms = StormDetector()
         self.skew_ns = node.random("skew").randrange(MS)  # or programs that seed a generator by the time draw the same
 
+    @classmethod
+    def is_real_time(cls, settings: Any) -> bool:
+        return bool(settings.clock == "real")
+
+    @classmethod
+    def why_unsupported(cls, fault: str, settings: Any) -> str | None:
+        if fault in faults.CLOCK_FAULTS and cls.is_real_time(settings):
+            return faults.REAL_CLOCK_REASON
+        return faults.REASONS.get(fault)
+
     def launch(self) -> Launch:
-        return Launch(self.settings.command, self.settings.clock, self.node.random("process").getrandbits(63))
+        seed = self.node.random("process").getrandbits(63)
+        return Launch(self.settings.command, self.settings.clock, seed, self.settings.env)
 
     def start(self) -> None:
         names = list(self.servers)
         self.handshake = [{"type": "init", "node_id": self.name, "node_ids": names}]
-        for pool in self.client_settings[:1]:
+        for pool in self.client_settings:
             if isinstance(pool, ClientSettings) and isinstance(pool.workload, ProgramWorkload):
-                self.handshake += pool.workload.handshake(names)
-        self.node.set_timer("handshake", HANDSHAKE_NS)
+                self.handshake += [body for body in pool.workload.handshake(names) if body not in self.handshake]
+        self.node.set_timer("handshake", SECOND)
         self._continue_handshake()
 
-    def on_line(self, _: NodeId, line: Line) -> None:
-        if self.handshake and ENVELOPE.decode(line.text).src not in SERVICES:  # a handler of init may call a service
-            self.held.append(line.text)
+    def on_line(self, sender: NodeId, line: Line) -> None:
+        is_server = sender < len(self.servers)
+        if not is_server and not _is_from_service(line.text):
+            self.storms.count_request()
+            self._take(sender, line.text, must_wait=True)
+        elif storm := self.storms.count(
+            self.node.monotonic_ns(), server_name(sender) if is_server else None, line.text
+        ):
+            self._fail(storm.what, is_proven=storm.is_proven)
+        else:  # a handler of init may call a service, or another server
+            self._take(sender, line.text, must_wait=is_server and not self._waits_for_answer())
+
+    def _take(self, sender: NodeId, line: bytes, *, must_wait: bool) -> None:
+        if self.handshake and must_wait:
+            self.held.append((sender, line))
         else:
-            self._step(line.text)
+            self.unanswered = max(0, self.unanswered - 1)
+            self._step(line)
 
     def on_wake(self) -> None:
         self._step(b"")
 
-    def on_handshake_timeout(self) -> None:
-        self._fail(f"has not answered {self.handshake[0]['type']} within 10 s; does it flush its output?")
+    # the handshake
+
+    def on_handshake_second(self) -> None:
+        """Count the seconds one by one, so that a pause counts as one at most."""
+        self.node.set_timer("handshake", SECOND)
+        self.handshake_s += 1
+        if self._waits_for_answer():  # a fault may have lost it, so the program is not to blame
+            held, self.held = self.held, []
+            for sender, line in held:
+                self._take(sender, line, must_wait=sender >= len(self.servers))
+        elif self.handshake_s >= HANDSHAKE_S:
+            self._fail_handshake(f"within {HANDSHAKE_S} s")
+
+    def _waits_for_answer(self) -> bool:
+        return self.unanswered > 0 and self.handshake_s > 0
 
     def _continue_handshake(self) -> None:
         if self.handshake:
+            self.handshake_s = self.unanswered = 0
             self._step(line_of(HANDSHAKE_CLIENT, self.name, {**self.handshake[0], "msg_id": len(self.handshake)}))
             return
         self.node.cancel_timer("handshake")
         held, self.held = self.held, []
-        for line in held:
+        for _, line in held:
             self._step(line)
+
+    def _take_handshake_answer(self, answer: Body) -> None:
+        if not self.handshake or answer.get("in_reply_to") in range(len(self.handshake) + 1, 100):
+            return  # a second answer to an earlier request
+        kind, number = self.handshake[0]["type"], len(self.handshake)
+        answered = f"answered {kind} with {_shown(msgspec.json.encode(answer))}"
+        if answer.get("in_reply_to") != number:
+            if answer.get("type") == f"{kind}_ok":
+                self._fail(f"{answered}, whose in_reply_to must be the request's msg_id, {number}")
+        elif answer.get("type") != f"{kind}_ok":
+            self._fail(f"{answered}, whose type must be {kind}_ok")
+        else:
+            del self.handshake[0]
+
+    def _fail_handshake(self, when: str) -> None:
+        remedy = "It must print its answer, and flush its output"
+        if self.partial_line:
+            remedy = f"It has printed {_shown(self.partial_line)} without a line feed"
+        self._fail(f"has not answered {self.handshake[0]['type']} {when}. {remedy}")
+
+    # its output
 
     def _step(self, data: bytes) -> None:
         """Give the process its input, and send what it prints."""
         if self.has_failed:
             return
-        now_ns, unanswered = self.node.monotonic_ns(), len(self.handshake)
+        now_ns, requests = self.node.monotonic_ns(), len(self.handshake)
         printed, wake_ns, ended = self.process.step(now_ns, self.node.now_ns() + self.skew_ns, data)
         if wake_ns is None:
             self.node.cancel_timer("wake")
         else:
             self.node.set_timer("wake", max(0, wake_ns - now_ns))
-        *lines, self.partial_line = (self.partial_line + printed).split(b"\n")
-        for line in lines:
-            self._route(line + b"\n")
+        self._route_all(printed)
         if ended is not None:
-            self._fail(ended)
-        elif len(self.handshake) < unanswered:
+            self._fail(f"{ended}; a node must run until it is killed" if ended.endswith("status 0") else ended)
+        elif len(self.handshake) < requests:
             self._continue_handshake()
+        elif self.handshake and wake_ns is None and not self.unanswered and not self.is_real_time(self.settings):
+            self._fail_handshake("and waits for more input")
+
+    def _route_all(self, printed: bytes) -> None:
+        complete, line_feed, rest = printed.rpartition(b"\n")
+        if line_feed:
+            complete = bytes(self.partial_line) + complete
+            self.partial_line.clear()
+            for line in complete.split(b"\n"):
+                if not self.has_failed:
+                    self._route(line + b"\n")
+        self.partial_line += rest
+        if len(self.partial_line) > LONGEST_LINE_BYTES:
+            self._fail_long_line(self.partial_line)
 
     def _route(self, line: bytes) -> None:
         """Send a printed line to its receiver."""
-        try:
-            envelope = ENVELOPE.decode(line)
-            body = BODY.decode(envelope.body)
-        except msgspec.DecodeError as error:
-            self._fail(f"printed {line[:SHOWN_BYTES]!r}, which is no message ({error}); log to standard error")
+        if len(line) > LONGEST_LINE_BYTES:
+            self._fail_long_line(line)
             return
-        if envelope.dest in self.servers:
-            self.node.send(self.servers[envelope.dest], Line(line))
-        elif envelope.dest in SERVICES:
-            self.node.send(len(self.servers), Line(line))
-        elif envelope.dest == HANDSHAKE_CLIENT:
+        try:
+            receiver, body = _parse(line)
+        except (ValueError, RecursionError) as error:
+            self._fail(f"printed {_shown(line)}, which is no message ({error}); log to standard error")
+            return
+        if receiver in self.servers or receiver in SERVICES:
+            self.unanswered += bool(self.handshake)
+            self.node.send(self.servers.get(receiver, len(self.servers)), Line(line))
+        elif receiver == HANDSHAKE_CLIENT:
             self._take_handshake_answer(body)
-        elif CLIENT_NAME.fullmatch(envelope.dest):
-            self.node.send(client_of_name(self.node, envelope.dest)[0], Line(line))
-        else:
-            self._fail(f"sent a message to {envelope.dest!r}, but the servers are n0 to n{len(self.servers) - 1}")
+        elif not CLIENT_NAME.fullmatch(receiver):
+            known = f"the servers are n0 to n{len(self.servers) - 1}, and the services {', '.join(SERVICES)}"
+            self._fail(f"sent a message to {receiver[:SHOWN_CHARACTERS]!r}, but {known}")
+        elif type(body.get("in_reply_to")) is int:
+            self.node.send(client_of_name(self.node, receiver)[0], Line(line))
+        elif body.get("in_reply_to") is not None or str(body.get("type")).endswith("_ok"):
+            self._fail(f"printed {_shown(line)}, whose in_reply_to must be the request's msg_id, a whole number")
 
-    def _take_handshake_answer(self, answer: Body) -> None:
-        if self.handshake and answer.get("in_reply_to") == len(self.handshake):
-            kind = self.handshake.pop(0)["type"]
-            if answer.get("type") != f"{kind}_ok":
-                self._fail(f"answered {kind} with {answer}, whose type must be {kind}_ok")
+    def _fail_long_line(self, line: bytes | bytearray) -> None:
+        self._fail(f"printed a line of more than {LONGEST_LINE_BYTES >> 20} MiB, which begins {_shown(line)}")
 
-    def _fail(self, what: str) -> None:
-        """Report the program's first failure. The node is silent from then on."""
+    def _fail(self, what: str, *, is_proven: bool = True) -> None:
+        """Report the program's first failure, and end its process."""
         if not self.has_failed:
             self.has_failed = True
-            self.node.emit(ProgramFailed(self.node.id, what, self.process.last_errors()))
+            self.node.emit(ProgramFailed(self.node.id, what, self.process.last_errors(), is_proven))
+            self.process.kill()
 
     handlers: ClassVar = {Line: on_line}
-    timers: ClassVar = {"wake": on_wake, "handshake": on_handshake_timeout}
+    timers: ClassVar = {"wake": on_wake, "handshake": on_handshake_second}
+
+
+def _parse(line: bytes) -> tuple[str, Body]:
+    """A line's receiver and body. Raises ValueError or RecursionError."""
+    envelope = ENVELOPE.decode(line)
+    body = BODY.decode(envelope.body)
+    if line.count(b"[") + line.count(b"{") > DEEPEST and _is_too_deep(body):
+        raise ValueError(f"it has more than {DEEPEST} levels")
+    return envelope.dest, body
+
+
+def _is_too_deep(body: Body) -> bool:
+    level: list[Any] = [body]
+    for _ in range(DEEPEST):
+        values = (value for outer in level for value in (outer.values() if type(outer) is dict else outer))
+        if not (level := [value for value in values if type(value) in (dict, list)]):
+            return False
+    return True
+
+
+def _is_from_service(line: bytes) -> bool:
+    return ENVELOPE.decode(line).src in SERVICES
+
+
+def _shown(line: bytes | bytearray) -> str:
+    text = line[: SHOWN_CHARACTERS + 1].decode(errors="backslashreplace").removesuffix("\n")
+    return f"`{text[:SHOWN_CHARACTERS]}{'...' if len(text) > SHOWN_CHARACTERS else ''}`" if text else "an empty line"

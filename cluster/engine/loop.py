@@ -8,7 +8,6 @@ is recorded (`publish`).
 import heapq
 from abc import abstractmethod
 from collections.abc import Iterable, Mapping, Sequence
-from pathlib import Path
 from random import Random
 from typing import Any
 
@@ -24,6 +23,7 @@ from splitbrain.cluster.engine.due import DELIVER, DETOURS, FAIL, SERVED, SYNCED
 from splitbrain.cluster.engine.machine import Envelope, Machine
 from splitbrain.cluster.engine.mailboxes import Mailboxes
 from splitbrain.cluster.engine.message_recorder import Arrival
+from splitbrain.cluster.engine.programs import Programs
 from splitbrain.cluster.engine.tcp_transport import TcpTransport
 from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.journal import (
@@ -51,7 +51,7 @@ class Loop(Mailboxes):
     def __init__(self, setup: Setup, host: str) -> None:
         super().__init__(setup)
         self.host = host
-        self.logs: Path | None = None  # the folder for the standard error of programs; None: it is not kept
+        self.programs = Programs(setup)
         self.damages: dict[NodeId, Damage] = {}  # disk damage to apply at each node's next start
         self.syncs_at_once = False  # a sync completes within the step that saves
         self.sent = self.delivered = 0
@@ -115,15 +115,8 @@ class Loop(Mailboxes):
         self.publish(node_id, NodeStarted(incarnation, self.host))
         actor = spec.kind.made_for(self.node_api(node), configured(spec.settings, node.impairments))
         if isinstance(actor, ProcessActor):
-            self._start_process(node_id, actor)
+            self.programs.start(node, actor, self.now_ns)
         node.attach(actor)
-
-    def _start_process(self, node_id: NodeId, actor: ProcessActor) -> None:
-        from splitbrain.cluster.processes.program import start_process  # imported late: few runs need it
-
-        log = None if self.logs is None else self.logs / f"{self.setup.topology.name(node_id)}.log"
-        actor.process = start_process(actor.launch(), log)
-        actor.client_settings = tuple(self.setup.actors[client].settings for client in self.setup.topology.clients)
 
     def node_api(self, node: DrivenNode) -> Node:
         """The `Node` that the actor gets: the node itself, or the recorder's wrapper if messages are recorded."""
@@ -141,6 +134,14 @@ class Loop(Mailboxes):
             self.recorder.forget(node_id)
         node.end()
         self.publish(node_id, NodeStopped())
+
+    def pause(self, node_id: NodeId) -> None:
+        super().pause(node_id)
+        self.programs.pause(node_id)
+
+    def resume(self, node_id: NodeId) -> None:
+        self.programs.resume(node_id)
+        super().resume(node_id)
 
     def close_connections(self, node_id: NodeId) -> None:
         """Close the TCP connections from and to a node, which may run on another host."""

@@ -12,4 +12,6 @@ removes their files. `resets.py` and `wall_clock.py` apply faults from the host'
     agent.py         the process that runs a `Connection`: it probes a server, or makes a client's calls
     mistakes.py      separates the bugs of a `Connection` from the errors that faults cause
     clients/         the connections of the built-in systems
+
+`program.py` starts the nodes of `system: program`, which need no container, and `lockstep.c` gives them virtual time.
 """

@@ -41,7 +41,7 @@ class Output:
         self._end = b""
         self._reader, self.writer = os.pipe()
         os.set_blocking(self._reader, False)
-        with suppress(PermissionError):  # the user's pipes are at their limit
+        with suppress(PermissionError, AttributeError):  # the user's pipes are at their limit, or this is not Linux
             fcntl.fcntl(self._reader, fcntl.F_SETPIPE_SZ, PIPE_BYTES)
 
     def fileno(self) -> int:

@@ -1,17 +1,22 @@
 """The process of a program, in virtual or in real time. Both implement `splitbrain.actors.programs.process.Process`."""
 
 import os
+import platform
+import select
 import shlex
+import shutil
 import signal
 import struct
 import subprocess
 import tempfile
-from collections.abc import Mapping, Sequence
+import weakref
+from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 
 from splitbrain.actors.programs.process import Launch, Output
-from splitbrain.cluster.failures import FabricError
+from splitbrain.cluster.failures import CannotStep, FabricError
+from splitbrain.cluster.processes import logs
 
 LOCKSTEP = Path(__file__).with_name("lockstep")
 HEADER = struct.Struct("qqq")  # of `struct ask` and `struct answer` in lockstep.c
@@ -19,96 +24,170 @@ ENDED, CANNOT_STEP = 1, 2
 NEVER = (1 << 63) - 1
 KEPT_VARIABLES = ("PATH", "HOME", "LANG")  # any other moves Go's garbage collections, and so changes the run
 UPTIME_NS = 1_000_000_000_000  # Go fails on a monotonic clock that begins at 0
-POLL_NS = 1_000_000
-LAST_BYTES, LAST_LINES = 4_000, 10
+RETRY_NS = 1_000_000  # after a write to a full pipe
+COPY_ERRORS_EVERY_MS = 10  # during a step, so that a full pipe does not block the program
+STEPPER_END_MS = 1_000
+LAST_LINES = 10
 PIPE_BYTES = 1 << 16
-
-
-class CannotStep(FabricError):
-    """The program can't run in virtual time. That is no fault of the program."""
+GUARDIAN = 'read -r _; kill -s KILL -- "-$0"; rm -rf -- "$1"'
+"""Ends a process group and removes its folder when its input closes, which happens even after a SIGKILL of ours."""
 
 
 class Child:
     """A process group with pipes for its input and output, and a temporary working folder."""
 
-    def __init__(self, arguments: Sequence[str], environment: Mapping[str, str] | None, log: Path | None) -> None:
-        """Start it. Its standard error is appended to `log`, by default to a temporary file."""
-        self._folder = tempfile.TemporaryDirectory(prefix="splitbrain-program-")
-        self._log = log or Path(self._folder.name, "stderr")
-        self._log.parent.mkdir(parents=True, exist_ok=True)
-        with self._log.open("ab") as errors:
+    def __init__(self, arguments: Sequence[str], launch: Launch, errors: logs.Output) -> None:
+        """Start it, with its standard error on this pipe, which it closes in the end. Raises FabricError."""
+        self.errors = errors
+        folder = tempfile.mkdtemp(prefix="splitbrain-program-")
+        started: list[subprocess.Popen[bytes]] = []
+        self._end = weakref.finalize(self, _end, os.getpid(), started, folder, errors)
+        environment = {name: os.environ[name] for name in KEPT_VARIABLES if name in os.environ}
+        try:
             self._child = subprocess.Popen(
                 arguments,
+                bufsize=0,
                 stdin=subprocess.PIPE,
                 stdout=subprocess.PIPE,
-                stderr=errors,
-                cwd=self._folder.name,
-                env=environment,
+                stderr=errors.writer,
+                cwd=folder,
+                env={**environment, **launch.environment},
                 process_group=0,
             )
+            started.append(self._child)
+            guardian = ["/bin/sh", "-c", GUARDIAN, str(self._child.pid), folder]
+            null = subprocess.DEVNULL
+            started.append(subprocess.Popen(guardian, stdin=subprocess.PIPE, stdout=null, stderr=null, process_group=0))
+        except OSError as error:
+            self._end()
+            raise FabricError(f"`{launch.command}` can't be started: {error.strerror or error}") from error
         assert self._child.stdin is not None
         assert self._child.stdout is not None
-        self._input, self._output = self._child.stdin, self._child.stdout
+        self._input, self.output = self._child.stdin.fileno(), self._child.stdout.fileno()
+
+    @property
+    def is_alive(self) -> bool:
+        """Whether `kill` has not been called."""
+        return self._end.alive
 
     def last_errors(self) -> str:
-        with self._log.open("rb") as log:
-            log.seek(max(0, self._log.stat().st_size - LAST_BYTES))
-            return "\n".join(log.read().decode(errors="replace").splitlines()[-LAST_LINES:])
-
-    def signal(self, number: int) -> None:
-        """Signal all of its processes."""
-        with suppress(ProcessLookupError):
-            os.killpg(self._child.pid, number)
+        return self.errors.last_lines(LAST_LINES)
 
     def kill(self) -> None:
-        self.signal(signal.SIGKILL)
-        self._child.wait()
-        self._input.close()
-        self._output.close()
-        self._folder.cleanup()
+        self._end()
+
+
+def _end(owner: int, started: list["subprocess.Popen[bytes]"], folder: str, errors: logs.Output) -> None:
+    if os.getpid() != owner:  # a forked process has collected its copy
+        return
+    for process in reversed(started):
+        with suppress(ProcessLookupError, PermissionError):  # macOS refuses to signal a group of zombies
+            os.killpg(process.pid, signal.SIGKILL)
+        process.wait()
+        for pipe in filter(None, (process.stdin, process.stdout)):
+            pipe.close()
+    shutil.rmtree(folder, ignore_errors=True)
+    os.close(errors.writer)
+    errors.close()
 
 
 class SteppedProcess(Child):
     """Runs only within `step`, and sees only the clocks that it is given there."""
 
-    def __init__(self, launch: Launch, log: Path | None) -> None:
-        environment = {name: os.environ[name] for name in KEPT_VARIABLES if name in os.environ}
-        super().__init__([str(LOCKSTEP), str(launch.seed), *shlex.split(launch.command)], environment, log)
+    def __init__(self, launch: Launch, errors: logs.Output) -> None:
+        super().__init__([str(LOCKSTEP), str(launch.seed), *shlex.split(launch.command)], launch, errors)
+        self._answers = select.poll()
+        self._answers.register(self.output, select.POLLIN)
+        self._is_waiting = True  # the stepper waits for the next step
 
     def step(self, monotonic_ns: int, wall_ns: int, data: bytes) -> Output:
         """Raises CannotStep."""
-        os.write(self._input.fileno(), HEADER.pack(monotonic_ns + UPTIME_NS, wall_ns, len(data)) + data)
-        wake_ns, state, length = HEADER.unpack(self._output.read(HEADER.size))
-        printed = self._output.read(length)
+        self._is_waiting = False
+        unwritten = HEADER.pack(monotonic_ns + UPTIME_NS, wall_ns, len(data)) + data
+        with suppress(BrokenPipeError):  # the stepper has ended, and its answer says why
+            while unwritten:
+                unwritten = unwritten[os.write(self._input, unwritten) :]
+        while not self._answers.poll(COPY_ERRORS_EVERY_MS):
+            self.errors.copy()
+        answer = self._read(bytearray(), HEADER.size)
+        wake_ns, state, length = HEADER.unpack_from(answer)
+        printed = bytes(self._read(answer, HEADER.size + length)[HEADER.size :])
+        self.errors.copy()
         if state == CANNOT_STEP:
-            raise CannotStep(printed.decode())
+            raise CannotStep(printed.decode(errors="replace"))
         if state == ENDED:
-            return Output(b"", None, printed.decode())
+            how = printed.decode(errors="replace")
+            number = int(how.split()[-1])
+            return Output(b"", None, _how_it_ended(-number if "signal" in how else number))
+        self._is_waiting = True
         return Output(printed, None if wake_ns == NEVER else wake_ns - UPTIME_NS)
+
+    def _read(self, answer: bytearray, length: int) -> bytearray:
+        while len(answer) < length:
+            if not (data := os.read(self.output, PIPE_BYTES)):
+                raise CannotStep(f"the stepper {_how_it_ended(self._child.wait())}")
+            answer += data
+        return answer
+
+    def kill(self) -> None:
+        if self.is_alive and self._is_waiting:  # it reaps the program; without an init process nothing else would
+            with suppress(BrokenPipeError):
+                os.write(self._input, HEADER.pack(0, 0, -1))
+            self._answers.poll(STEPPER_END_MS)
+        super().kill()
 
 
 class FreeProcess(Child):
-    """Runs by itself in real time, and is polled."""
+    """Runs by itself, in real time. A step exchanges what the pipes have room for, and never blocks."""
 
-    def __init__(self, launch: Launch, log: Path | None) -> None:
-        super().__init__(shlex.split(launch.command), None, log)
-        self._unwritten = b""
-        os.set_blocking(self._input.fileno(), False)  # a paused program must not stop the loop
-        os.set_blocking(self._output.fileno(), False)
+    def __init__(self, launch: Launch, errors: logs.Output) -> None:
+        super().__init__(shlex.split(launch.command), launch, errors)
+        self._unwritten = bytearray()
+        os.set_blocking(self._input, False)
+        os.set_blocking(self.output, False)
 
     def step(self, monotonic_ns: int, wall_ns: int, data: bytes) -> Output:
         self._unwritten += data
-        with suppress(BlockingIOError, BrokenPipeError):
-            self._unwritten = self._unwritten[os.write(self._input.fileno(), self._unwritten) :]
+        if self._unwritten:
+            with suppress(BlockingIOError, BrokenPipeError):
+                del self._unwritten[: os.write(self._input, self._unwritten)]
+        wake_ns = monotonic_ns + RETRY_NS if self._unwritten else None
+        self.errors.copy()
         try:
-            printed = os.read(self._output.fileno(), PIPE_BYTES)
+            printed = os.read(self.output, PIPE_BYTES)
         except BlockingIOError:
-            return Output(b"", monotonic_ns + POLL_NS)
-        if not printed:
-            return Output(b"", None, f"exited with status {self._child.wait()}")
-        return Output(printed, monotonic_ns + POLL_NS)
+            return Output(b"", wake_ns)
+        if printed:
+            return Output(printed, wake_ns)
+        try:
+            return Output(b"", None, _how_it_ended(self._child.wait(timeout=1)))
+        except subprocess.TimeoutExpired:
+            return Output(b"", None, "has closed its standard output")
+
+    def signal(self, number: int) -> None:
+        """Signal all of its processes."""
+        if self.is_alive:
+            with suppress(ProcessLookupError, PermissionError):
+                os.killpg(self._child.pid, number)
 
 
-def start_process(launch: Launch, log: Path | None) -> SteppedProcess | FreeProcess:
-    """Start a program, with its standard error appended to `log`. Raises OSError."""
-    return (SteppedProcess if launch.clock == "virtual" else FreeProcess)(launch, log)
+def _how_it_ended(status: int) -> str:
+    """An exit status in words; a negative one is a signal."""
+    with suppress(ValueError):
+        return f"was killed by {signal.Signals(-status).name}"
+    return f"exited with status {status}"
+
+
+def why_no_stepper() -> str | None:
+    """Why this installation has no virtual time; None if it has the stepper."""
+    if (platform.system(), platform.machine()) != ("Linux", "x86_64"):
+        return "that needs Linux on x86-64"
+    return None if os.access(LOCKSTEP, os.X_OK) else "splitbrain was installed without a C compiler"
+
+
+def start_process(launch: Launch, log: Path | None, write: logs.Append = logs.append) -> SteppedProcess | FreeProcess:
+    """Start a program, with its standard error appended to `log` by `write`. Raises FabricError."""
+    if launch.clock != "real" and (reason := why_no_stepper()) is not None:
+        raise CannotStep(reason)
+    errors = logs.Output(log or Path(), write if log else lambda *_: None)
+    return (FreeProcess if launch.clock == "real" else SteppedProcess)(launch, errors)

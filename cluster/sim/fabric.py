@@ -9,7 +9,7 @@ from typing import Any
 
 from splitbrain.cluster.director import Director
 from splitbrain.cluster.engine.message_recorder import MessageRecorder
-from splitbrain.cluster.fabric import FabricResult, NodeFailed, Progress, Setup, unwatched
+from splitbrain.cluster.fabric import FabricError, FabricResult, NodeFailed, Progress, Setup, unwatched
 from splitbrain.cluster.journal import WITH_MESSAGES, Follow, Journal
 from splitbrain.cluster.sim.checked_loop import CheckedLoop, PlainLoop
 from splitbrain.cluster.sim.fast_loop import FastLoop
@@ -47,7 +47,7 @@ def run(
             loop = loop_of(setup, journal, director, watched=watch is not unwatched, messages=messages)
         if loop.recorder is not None:
             files.callback(loop.recorder.write_deferred)  # also if a node fails
-        loop.logs = folder / "logs"
+        loop.programs.logs = folder / "logs"
         try:
             interrupted = Simulator(loop, director, watch=watch).run()
         except Exception as error:
@@ -60,6 +60,16 @@ def run(
 
 def result_of(loop: SimLoop, digest: str, *, wall_s: float, interrupted: bool = False) -> FabricResult:
     """The result of a loop whose run is over."""
+    if (pacer := loop.pacer) is not None:
+        return FabricResult(
+            digest=None,
+            messages=loop.delivered,
+            wall_s=wall_s,
+            virtual_s=None,
+            interrupted=interrupted,
+            notes=(pacer.note(),),
+            too_small=pacer.is_too_late,
+        )
     return FabricResult(
         digest=digest, messages=loop.delivered, wall_s=wall_s, virtual_s=loop.now_ns / 1e9, interrupted=interrupted
     )
@@ -82,10 +92,10 @@ def loop_of(
     setup: Setup, journal: Journal, director: Director, *, watched: bool = True, messages: Journal | None = None
 ) -> SimLoop:
     """The fast loop for a setup, or the plain one if it is to record `messages`; `watched` as in `SimLoop`."""
-    if messages is None:
+    if messages is None and not setup.has_real_time_programs:
         return (CheckedLoop if setup.checked else FastLoop)(setup, journal, director, watched=watched)
     loop = PlainLoop(setup, journal, director)
-    loop.recorder = MessageRecorder(messages)
+    loop.recorder = None if messages is None else MessageRecorder(messages)
     return loop
 
 
@@ -104,7 +114,7 @@ def run_workload(loop: SimLoop, until_ns: int, watch: Callable[[Progress], None]
 def code_that_failed(error: Exception, loop: SimLoop) -> str | None:
     """Describe an error that a node's code raised, with the node, time and function; None for other errors."""
     node = loop.failed_node()
-    if node is None or isinstance(error, MemoryError):
+    if node is None or isinstance(error, MemoryError | FabricError):
         return None
     name, function = loop.setup.topology.name(node), extract_tb(error.__traceback__)[-1].name
     return f"{type(error).__name__}: {error} ({name}, {loop.now_ns / 1e6:.1f} ms, in {function})"

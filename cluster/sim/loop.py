@@ -15,6 +15,7 @@ from splitbrain.cluster.fabric import Progress, Setup, with_director_data
 from splitbrain.cluster.journal import NOBODY, Journal
 from splitbrain.cluster.sim.digest import BULK, Digest, NoDigest
 from splitbrain.cluster.sim.interrupts import Interrupts
+from splitbrain.cluster.sim.pacer import Pacer
 
 WATCH_EVERY_S = 0.2
 
@@ -51,6 +52,7 @@ class SimLoop(Loop):
         self.interrupts = Interrupts()
         self.most_bulks: int | None = None  # of BULK steps each; counted, so that a run is cut off at the same step
         self._bulks = 0
+        self.pacer = Pacer(self) if setup.has_real_time_programs else None
         journal.copy_to = self.digest.add_events
 
     def skip_digest(self) -> None:
@@ -149,6 +151,9 @@ class SimLoop(Loop):
 
     def run_until(self, end_ns: int, watch: Watch) -> None:
         """Handle everything that is due before `end_ns`, or until the director ends the run."""
+        if self.pacer is not None:
+            self.pacer.run_until(end_ns, watch)
+            return
         heap, steps = self.heap, self.digest.steps
         while heap and heap[0][0] < end_ns:  # as `step`, without a call for each entry
             due = heapq.heappop(heap)
@@ -180,14 +185,18 @@ class SimLoop(Loop):
         """Do the work that is due every BULK steps. Raises CutOff."""
         self.digest.drain()
         self._journal.flush_if_full()
+        self.attend(watch)
+        self._bulks += 1
+        if self.most_bulks is not None and self._bulks > self.most_bulks:
+            raise CutOff
+
+    def attend(self, watch: Watch) -> None:
+        """Between two steps, pass on an interrupt and report the progress."""
         self.interrupts.look()
         now_s = time.monotonic()
         if now_s - self._watched_s > WATCH_EVERY_S:
             self._watched_s = now_s
             watch(with_director_data(self.counter.progress(self.now_ns), self._director))
-        self._bulks += 1
-        if self.most_bulks is not None and self._bulks > self.most_bulks:
-            raise CutOff
 
     def hexdigest(self) -> str:
         """The digest over all that has happened so far."""

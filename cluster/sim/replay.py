@@ -201,9 +201,12 @@ class ReplayLoop(TracedLoop):
 def replay(loop: ReplayLoop, director: Director, *, until_ns: int | None) -> None:
     """Run a setup again up to a moment (all that is due at it included), or until the loop stops it."""
     simulator = Simulator(loop, director)
-    with suppress(WindowComplete):
-        simulator.start()
-        simulator.run_until(None if until_ns is None else until_ns + 1)
+    try:
+        with suppress(WindowComplete):
+            simulator.start()
+            simulator.run_until(None if until_ns is None else until_ns + 1)
+    finally:
+        loop.programs.end()
 
 
 class NodeSnapshot(msgspec.Struct, frozen=True, kw_only=True):

@@ -49,6 +49,12 @@ class Simulator:
 
         An interrupt ends it between two steps. The faults are healed then too, and after an error.
         """
+        try:
+            return self._run()
+        finally:
+            self.loop.programs.end()
+
+    def _run(self) -> bool:
         self.start()
         interrupted = False
         with self.loop.interrupts:
@@ -115,6 +121,7 @@ class Simulator:
 
     def release(self) -> None:
         """Release the actors, whose state is of no use after that: a service closes its flows."""
+        self.loop.programs.end()
         was_released, self._is_released = self._is_released, True
         for node in () if was_released else self.loop.nodes.values():
             if hasattr(node, "actor"):  # else its constructor has failed

@@ -43,6 +43,7 @@ from splitbrain.experiments.cli.replay_steered import SteerOptions, steer_option
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan import actors as plan_actors
+from splitbrain.experiments.plan.programs import has_programs
 from splitbrain.experiments.plan.real_servers import require_emulated
 from splitbrain.experiments.plan.repeatable import why_not_repeatable
 from splitbrain.experiments.plurals import counted
@@ -107,6 +108,8 @@ def replay_command(
         warn(f"{reason}: this is another run of its plan, whose times, states and verdicts may differ")
     elif marks is not None and not inspects:
         return counterexample_again(marks, try_plan(plan))
+    elif inspects and has_programs(plan):
+        warn("a program may not repeat its run; `splitbrain replay` without options tests that")
     if inspects and not flight:
         _warn_of_other_fabric(target, fabric_of(target, store))
     topology = plan_actors.topology_of(plan)
@@ -189,15 +192,15 @@ def _unknown(error: UnknownAttribute, watch: str, plan: Plan) -> BadRequest:
 
 def _compare_digests(loop: ReplayLoop, stored: StoredRun | None) -> Answer:
     """Compare the replay's digest with the recorded one, if the target is a stored run."""
-    digest = loop.hexdigest()
+    digest = loop.hexdigest() if loop.pacer is None else None
     recorded = None if stored is None or stored.summary is None else stored.summary.digest
     another = None if stored is None else _why_not_same(stored.plan)
     same = None if recorded is None or another else digest == recorded
     result = {None: "there is no recorded digest to compare with", True: "the same run", False: f"not {recorded}"}[same]
-    result = another or result
+    result, shown = another or result, "no digest" if digest is None else f"digest {digest}"
 
     def view(out: Console) -> None:
-        out.print(f"{loop.reel.count:,} events, {loop.delivered:,} messages, digest {digest}: {result}", soft_wrap=True)
+        out.print(f"{loop.reel.count:,} events, {loop.delivered:,} messages, {shown}: {result}", soft_wrap=True)
 
     document = {"digest": digest, "recorded": recorded, "same": same, "events": loop.reel.count}
     return Answer(document, view, NOT_OK if same is False else OK)

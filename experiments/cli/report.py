@@ -11,12 +11,13 @@ from urllib.parse import quote
 import click
 from rich.console import Console
 
-from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
+from splitbrain.cluster.fabric_table import SIMULATOR
 from splitbrain.cluster.user_class import file_ending_in
 from splitbrain.cluster.whole_files import write_atomically, write_output
 from splitbrain.experiments.cli.output import Answer, answering, store_option
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.exporters.files import writing
+from splitbrain.experiments.plan.programs import is_real_time
 from splitbrain.experiments.plan.repeatable import is_repeatable
 from splitbrain.experiments.report.comparison_page import comparison_page
 from splitbrain.experiments.report.group_page import group_page
@@ -140,7 +141,7 @@ def _run_pages(runs: Sequence[StoredRun], group_page: Path) -> dict[str, str]:
 def _commands(stored: StoredRun) -> Commands:
     """Follow-up commands for a run, with paths relative to the current folder."""
     folder, plan = near(stored.path), stored.plan
-    differs = "real timing will differ" if FABRIC_TABLE[plan.fabric].is_real_time else "the result may differ"
+    differs = "real timing will differ" if is_real_time(plan) else "the result may differ"
     again = "Run it again, exactly" if is_repeatable(plan) else f"Run its plan again; {differs}"
     shown = {again: shlex.join(["splitbrain", "run", f"{folder}/{PLAN}"])}
     if plan.fabric == SIMULATOR and is_repeatable(plan):

@@ -98,7 +98,7 @@ def run(
     group = new_group()
     finished = run_all(request, store, group=group, address=address, quiet=quiet, metrics_port=metrics_port)
     result = answer(finished, group, total=len(request.plans))
-    return and_twice(result, request.plans) if twice and result.code in (OK, NOT_OK) else result
+    return and_twice(result, [done.plan for done in finished]) if twice and result.code in (OK, NOT_OK) else result
 
 
 def run_all(
@@ -206,6 +206,9 @@ def answer(finished: list[Finished], group: str, *, total: int) -> Answer:
 
 def and_twice(answered: Answer, plans: list[Plan]) -> Answer:
     """Add the result of running each plan twice to the answer; not ok if the two runs of a plan differ."""
+    if reason := next(filter(None, map(why_not_repeatable, plans)), None):  # it has fallen back to real time
+        warn(f"--twice compares runs bit for bit, but {reason}")
+        return Answer({**answered.document, "ok": False}, answered.view, NOT_OK)
     repeated = [run_twice(plan) for plan in plans]
     ok = answered.document["ok"] and all(twice.same for twice in repeated)
     document = {**answered.document, "twice": msgspec.to_builtins(repeated), "ok": ok}

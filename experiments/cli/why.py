@@ -14,8 +14,8 @@ from splitbrain.experiments.cli.output import Answer, answering, console, store_
 from splitbrain.experiments.cli.replay_flight import fabric_of
 from splitbrain.experiments.counterexample.why import why as find_why
 from splitbrain.experiments.plan.real_servers import require_emulated
-from splitbrain.experiments.plan.repeatable import why_not_repeatable
 from splitbrain.experiments.run.request import Changes, plans_of
+from splitbrain.experiments.run.trial import why_not_repeated
 
 
 @click.command(name="why")
@@ -36,7 +36,7 @@ def why(target: str, store: Path) -> Answer:
     require_emulated(plan, "why", "run it with and without a fault as variants, and use `splitbrain compare`")
     if not plan.chaos:
         raise BadRequest(f"{target} has no fault in its schedule; there is nothing to leave out")
-    if (reason := why_not_repeatable(plan)) is not None:
+    if (reason := why_not_repeated(plan)) is not None:
         raise BadRequest(f"{reason}, so two runs differ by chance too; use `splitbrain compare` on many runs of each")
     if (fabric := fabric_of(target, store)) != SIMULATOR:
         title = FABRIC_TABLE[fabric].title

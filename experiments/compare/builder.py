@@ -19,6 +19,7 @@ from splitbrain.experiments.metrics import METRICS, measure
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plan import point_name
 from splitbrain.experiments.plan.actors import workloads_of
+from splitbrain.experiments.plan.programs import is_real_time
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.store import StoredRun, load_recording
 from splitbrain.experiments.store.origin import ENGINE, versions
@@ -155,7 +156,7 @@ def _notes_on_pair(a: ComparableSide, b: ComparableSide, matched: Matched) -> It
     if matched.alone > named:
         why = "no partner of their seed and variant" if matched.paired else "a shared seed or no partner"
         yield f"left out of {both}: {counted(matched.alone - named, 'run')} with {why}"
-    real = [[run for run in runs if FABRIC_TABLE[run.plan.fabric].is_real_time] for runs in (matched.a, matched.b)]
+    real = [[run for run in runs if is_real_time(run.plan)] for runs in (matched.a, matched.b)]
     groups = [{run.origin.group for run in runs} for runs in real]
     if all(groups) and groups[0].isdisjoint(groups[1]):
         where = " and ".join(dict.fromkeys(FABRIC_TABLE[run.plan.fabric].title for runs in real for run in runs))

@@ -15,6 +15,11 @@ class DocumentService(NamedTuple):
     path: tuple[str, ...]  # the key path of its system
     system: dict[str, Any]  # as under `system:`
 
+    @property
+    def numbers(self) -> range:
+        """The numbers in its servers' names."""
+        return range(self.servers) if "program" in self.system else range(1, self.servers + 1)
+
 
 def services_in(document: Mapping[str, Any]) -> Iterator[DocumentService]:
     """The services of a document; one with `system:` has one, called n."""
@@ -31,7 +36,7 @@ def services_in(document: Mapping[str, Any]) -> Iterator[DocumentService]:
 
 def server_names(document: Mapping[str, Any]) -> tuple[str, ...]:
     """The names of all servers."""
-    return tuple(f"{party.name}{number + 1}" for party in services_in(document) for number in range(party.servers))
+    return tuple(f"{party.name}{number}" for party in services_in(document) for number in party.numbers)
 
 
 def system_name(party: DocumentService) -> str:

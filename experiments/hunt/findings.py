@@ -14,9 +14,8 @@ from splitbrain.experiments.counterexample.shrink import DoesNotFail, Progress
 from splitbrain.experiments.counterexample.shrink.still_fails import OutOfBudget
 from splitbrain.experiments.hunt.adversaries.table import OF_ANSWERS
 from splitbrain.experiments.hunt.search import Attempt, HuntTarget, drawn_for, variant_for
-from splitbrain.experiments.plan.repeatable import why_not_repeatable
 from splitbrain.experiments.printable import one_line
-from splitbrain.experiments.run.trial import plan_of_drawn
+from splitbrain.experiments.run.trial import plan_of_drawn, why_not_repeated
 from splitbrain.experiments.spec.document import tree_of
 from splitbrain.experiments.spec.relative_paths import resolve_paths
 from splitbrain.experiments.store import StoreError
@@ -76,7 +75,7 @@ def keep(
         variant=variant,
     )
     try:
-        if (reason := why_not_repeatable(plan_of_drawn(document))) is not None:
+        if (reason := why_not_repeated(plan_of_drawn(document))) is not None:
             note = f"Not shrunk: {reason}, so another run of this file may pass."
             return _write(replace(finding, note=note, is_repeatable=False), document, f"{origin} {note}")
         finding = _write(finding, document, origin)

@@ -30,6 +30,7 @@ from splitbrain.cluster.topology import Topology
 from splitbrain.experiments import expect
 from splitbrain.experiments.plan.fault_traits import with_traits
 from splitbrain.experiments.plan.plan import PartPlan, Plan, ServicePlan, WorkloadPlan
+from splitbrain.experiments.plan.programs import has_programs
 from splitbrain.experiments.plan.stored import ServiceFacts, StoredPlan, stand_in, to_run
 from splitbrain.experiments.recording import Recording, ServiceInfo
 from splitbrain.experiments.spec.systems import recorded_events, system_named
@@ -240,7 +241,8 @@ def topology_of(plan: Plan) -> Topology:
     for part in plan.parts:
         services[part.name] = tuple(islice(regions, part.servers))
     targets = _target_services(plan)
-    return Topology.of(services, [(region, targets[workload]) for workload, region in _pools(plan)])
+    clients = [(region, targets[workload]) for workload, region in _pools(plan)]
+    return Topology.of(services, clients, first_number=0 if has_programs(plan) else 1)
 
 
 def _pools(plan: Plan) -> list[tuple[int, str]]:

@@ -4,14 +4,20 @@ from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.cluster.user_class import short_name
 from splitbrain.experiments.plan.actors import system_in_plan, system_path
 from splitbrain.experiments.plan.plan import Plan
+from splitbrain.experiments.plan.programs import clock_of, has_programs
 
 
 def is_repeatable(plan: Plan) -> bool:
-    """Whether running a plan again gives the same run. A stored plan loads no user's class."""
-    return FABRIC_TABLE[plan.fabric].is_repeatable and why_not_repeatable(plan) is None
+    """Whether running a plan again gives the same run. A stored plan loads no user's class.
+
+    That is never known of programs in advance; `splitbrain.experiments.run.trial.why_not_repeated` tests it.
+    """
+    return FABRIC_TABLE[plan.fabric].is_repeatable and not has_programs(plan) and why_not_repeatable(plan) is None
 
 
 def why_not_repeatable(plan: Plan) -> str | None:
     """A clause such as "Store is not repeatable", if the plan's runs differ even on the simulator; else None."""
+    if clock_of(plan) == "real":
+        return "its program runs in real time"
     systems = (part.system for part in plan.parts if not system_in_plan(plan, part.system).is_repeatable)
     return next((f"{short_name(system_path(system))} is not repeatable" for system in systems), None)

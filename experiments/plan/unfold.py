@@ -2,9 +2,11 @@
 
 import math
 from collections.abc import Iterator
+from pathlib import Path
 
 import msgspec
 
+from splitbrain.actors.programs.process import ProcessActor
 from splitbrain.actors.real.container import ContainerActor
 from splitbrain.actors.settings import planned_values
 from splitbrain.chaos.final_phase import FinalSettings
@@ -23,6 +25,7 @@ from splitbrain.experiments.spec.parts import (
     systems_of,
     workloads_of,
 )
+from splitbrain.experiments.spec.program_command import with_absolute_paths
 from splitbrain.experiments.spec.real_checks import checks_left_out, fabric_for
 
 ALONE_UP_TO = 16  # on Ray, up to this many nodes get an actor each
@@ -38,7 +41,7 @@ def _plans(point: Point, fabric: str) -> Iterator[Plan]:
     file: ExperimentFile = point.file
     fabric, left_out = fabric_for(file, fabric), checks_left_out(file)
     checks = {name: options for name, options in checks_of(file).items() if name not in left_out}
-    if issubclass(system_of(file).kind, ContainerActor):
+    if issubclass(system_of(file).kind, ContainerActor | ProcessActor):
         checks = {"servers-up": {}} | checks
     plan = Plan(
         experiment=file.name,
@@ -94,7 +97,10 @@ def cluster_plan(file: ExperimentFile) -> ClusterSettings:
 
 def system_plan(system: ChosenSystem) -> PartPlan:
     """The plan of a system, with all its settings."""
-    return PartPlan(name=system.name, settings=planned_values(system.settings))
+    settings = planned_values(system.settings)
+    if issubclass(system.kind, ProcessActor):  # paths that were not beside the file, or came from the command line
+        settings["command"] = with_absolute_paths(settings["command"], Path())
+    return PartPlan(name=system.name, settings=settings)
 
 
 def service_plans(file: ExperimentFile) -> tuple[ServicePlan, ...]:

@@ -14,8 +14,8 @@ import msgspec
 
 from splitbrain.cluster.available_cores import cores
 from splitbrain.cluster.fabric import Progress, fabric_session, map_function, unwatched
-from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan.programs import is_real_time
 from splitbrain.experiments.plan.real_servers import check_machine
 from splitbrain.experiments.run.execute import Finished, execute
 from splitbrain.experiments.store.archive import pack, unpack
@@ -71,7 +71,7 @@ def ends_batch(ended: Finished | Exception, *, keep_going: bool = False) -> bool
 
 
 def _all(batch: Batch, watch: Callable[[int, Progress], None]) -> Iterator[Ended]:
-    simulated = not any(FABRIC_TABLE[plan.fabric].is_real_time for plan in batch.plans)
+    simulated = not any(map(is_real_time, batch.plans))
     workers = min(batch.workers or cores(), len(batch.plans))
     if simulated and batch.address is not None:
         return _as_tasks(batch)

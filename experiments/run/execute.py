@@ -2,6 +2,7 @@
 
 import gc
 import secrets
+import shutil
 import traceback
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager
@@ -10,16 +11,19 @@ from pathlib import Path
 import msgspec
 
 from splitbrain.cluster.fabric import FabricError, FabricResult, NodeFailed, Progress
+from splitbrain.cluster.failures import CannotStep
 from splitbrain.cluster.journal import Follow
 from splitbrain.experiments.exporters.about import about
 from splitbrain.experiments.judge import Judged, judge_run
 from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan.programs import clock_of, has_programs, on_best_clock
 from splitbrain.experiments.plan.stored import to_run
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.collecting import seldom_collected
 from splitbrain.experiments.run.crash_points import why_no_crash_points, with_crash_points
 from splitbrain.experiments.run.effects import effects_of
+from splitbrain.experiments.run.program_hashes import keep_hashes
 from splitbrain.experiments.run.recorder import RunRecorder
 from splitbrain.experiments.spec.systems import user_code_error
 from splitbrain.experiments.store import Origin, StoreError, Summary, create, drop_journals
@@ -61,7 +65,7 @@ def execute(
     """Run one plan and keep what happened in a folder of the store.
 
     A failing fabric, an exception in a node, or an interrupt ends the run early. Its folder is still closed properly,
-    and the summary gives the reason.
+    and the summary gives the reason. The plan in the folder has the clock that its programs have used.
 
     Args:
         group: the name shared by the runs of one command.
@@ -74,29 +78,47 @@ def execute(
 
     Raises: StoreError if the store can't be written to; InvalidFile for an error in the user's code.
     """
-    plan = to_run(plan)
-    with (
-        seldom_collected(),
-        create(store, plan, group=group, source=source, group_size=group_size) as folder,
-        _written(folder, plan),
-        closing(RunRecorder(folder.path, plan, second_core=second_core)) as recorder,
-    ):
-        result, failed = NOTHING, None
-        try:
-            if simulated is None:
-                labels = about(plan, folder.origin) if metered else None
-                result = runner.run_plan(
-                    plan, folder.path, watch=watch, address=address, about=labels, follow=recorder.follow
-                )
-            else:
-                result = simulated(folder.path, recorder.follow)
-            result = msgspec.structs.replace(result, wall_s=result.wall_s - recorder.took_s)
-        except KeyboardInterrupt:
-            pass  # the interrupt came outside the fabric; NOTHING marks the run as interrupted
-        except Exception as error:
-            if (failed := failure_of(error, plan)) is None:
-                raise
-        return _close(folder, plan, result, recorder, failed=failed, watch=watch)
+    may_fall_back = clock_of(plan) == "auto"
+
+    def run_on_fabric(plan: Plan, folder: OpenRun, follow: Follow) -> FabricResult:
+        if has_programs(plan):
+            keep_hashes(folder.path, plan)
+        if simulated is not None:
+            return simulated(folder.path, follow)
+        labels = about(plan, folder.origin) if metered else None
+        return runner.run_plan(plan, folder.path, watch=watch, address=address, about=labels, follow=follow)
+
+    def attempt(plan: Plan, note: str | None = None) -> Finished:
+        with (
+            seldom_collected(),
+            create(store, plan, group=group, source=source, group_size=group_size) as folder,
+            _written(folder, plan),
+            _removed_if_not_stepped(folder),
+            closing(RunRecorder(folder.path, plan, second_core=second_core and not has_programs(plan))) as recorder,
+        ):
+            result, failed = NOTHING, None
+            try:
+                result = run_on_fabric(plan, folder, recorder.follow)
+                notes = result.notes if note is None else (note, *result.notes)
+                result = msgspec.structs.replace(result, wall_s=result.wall_s - recorder.took_s, notes=notes)
+            except KeyboardInterrupt:
+                pass  # the interrupt came outside the fabric; NOTHING marks the run as interrupted
+            except Exception as error:
+                if (may_fall_back and isinstance(error, CannotStep)) or (failed := failure_of(error, plan)) is None:
+                    raise
+            return _close(folder, plan, result, recorder, failed=failed, watch=watch)
+
+    return on_best_clock(to_run(plan), attempt) if may_fall_back else attempt(to_run(plan))
+
+
+@contextmanager
+def _removed_if_not_stepped(folder: OpenRun) -> Iterator[None]:
+    """Remove the folder of a run whose virtual time has failed, since a run in real time replaces it."""
+    try:
+        yield
+    except CannotStep:
+        shutil.rmtree(folder.path, ignore_errors=True)
+        raise
 
 
 def failure_of(error: Exception, plan: Plan) -> str | None:

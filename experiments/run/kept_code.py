@@ -11,6 +11,7 @@ from splitbrain.cluster.user_class import Source, announcing, text_in
 from splitbrain.cluster.user_modules import in_place_of_files, is_imported_from
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.folding import print_to_stderr
+from splitbrain.experiments.run.program_hashes import changed_files
 from splitbrain.experiments.spec.catalogue import experiment_file
 from splitbrain.experiments.store import StoreError, find_run
 from splitbrain.experiments.store.description import PLAN
@@ -53,6 +54,8 @@ def running_code_of(
     code = _read(folder)
     for source in dict.fromkeys((*code.files, *code.modules.values())):
         say(f"executing {source.path}: {_which(source, current=current)}")
+    for line in changed_files(folder):
+        say(line)
     named = {source.path for source in code.files}
 
     def announce(path: str) -> None:

@@ -16,10 +16,12 @@ from splitbrain.experiments.judge import named_checkers
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan import actors as plan_actors
+from splitbrain.experiments.plan.programs import has_programs
 from splitbrain.experiments.spec import fields
 from splitbrain.experiments.spec.fault_support import FaultSupport
 from splitbrain.experiments.spec.models import MAX_NODES
 from splitbrain.experiments.spec.parts import ChosenSystem
+from splitbrain.experiments.spec.program_command import why_not_executable
 from splitbrain.experiments.spec.quantities import LONGEST_NS
 
 MAX_SEED = fields.MAX_SEED
@@ -67,6 +69,10 @@ def _parts(plan: Plan) -> Iterator[str]:
     for service in plan.parts:
         kind = plan_actors.class_of(service.system).settings_type
         yield from _wrong(service.system.name, settings_from(service.system.settings, kind))
+    if has_programs(plan):
+        settings = plan.system.settings
+        if (reason := why_not_executable(settings["command"], settings.get("env", {}).get("PATH"))) is not None:
+            yield reason
     if not plan.workloads:
         yield "there is no workload"
     for part in plan.workloads:

@@ -37,6 +37,7 @@ from splitbrain.cluster.sim.pending import Counts, Emitted, Pending, StepResult,
 from splitbrain.cluster.sim.simulation import Phase, Simulator
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.plan import Plan, timeline
+from splitbrain.experiments.plan.programs import clock_of, with_clock
 from splitbrain.experiments.plan.real_servers import require_emulated
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.execute import failure_of
@@ -51,7 +52,11 @@ class SteppedRun:
 
     def __init__(self, plan: Plan, code: PinnedCode) -> None:
         require_emulated(plan, "simulate", "use `splitbrain.run`")
-        self.plan = plan
+        if clock_of(plan) == "real":
+            raise BadRequest(
+                "simulate stops the time between steps, which `clock: real` can't do; use `splitbrain.run`"
+            )
+        self.plan = plan = with_clock(plan, "virtual")
         self.code = code
         controller = runner.controller_of(plan, ManualController)
         assert isinstance(controller, ManualController)
@@ -87,6 +92,8 @@ class SteppedRun:
             self.error = interrupt
             raise
         finally:
+            if self.error is not None or self.simulator.phase == Phase.ENDED:
+                self.loop.programs.end()
             self._wall_s += time.monotonic() - began_s
 
     def start(self) -> None:

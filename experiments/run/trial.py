@@ -7,12 +7,14 @@ Parquet files, and computes only the metrics that an expectation names.
 import time
 import traceback
 from collections.abc import Mapping, Sequence
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 import msgspec
 
 from splitbrain.chaos.controller import Controller
+from splitbrain.cluster.failures import CannotStep, FabricError
 from splitbrain.cluster.journal import Journal
 from splitbrain.cluster.sim.fabric import code_that_failed, loop_of
 from splitbrain.cluster.sim.loop import CutOff
@@ -26,7 +28,9 @@ from splitbrain.experiments.judge.verdicts import verdicts_of
 from splitbrain.experiments.metrics import METRICS, Sample, after_warm_up, measure
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan import actors as plan_actors
+from splitbrain.experiments.plan.programs import clock_of, has_programs, on_best_clock
 from splitbrain.experiments.plan.real_servers import require_emulated
+from splitbrain.experiments.plan.repeatable import why_not_repeatable
 from splitbrain.experiments.plan.unfold import unfold
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.recording.recorder import Recorder
@@ -65,6 +69,7 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True):
     unknown: dict[str, str] = {}  # checker -> why it could not judge the run
     decided: tuple[str, ...] = ()  # the checkers that found it valid or invalid
     violations: dict[str, tuple[Violation, ...]] = {}  # for each of `violated` what its reason is about
+    note: str | None = None  # why its programs ran in real time, though the plan did not say so
 
 
 class UnjudgedRun(msgspec.Struct, frozen=True, kw_only=True):
@@ -125,7 +130,12 @@ def try_plan(plan: Plan, *, with_digest: bool = True, sometimes: Sequence[str] =
 
     An exception in a node's code ends the run and counts as a violation of `CRASHED`. The run so far is checked too,
     because a violation often makes code fail a little later.
+
+    Raises: FabricError if its programs can't be started.
     """
+    if clock_of(plan) == "auto":
+        attempt = partial(try_plan, with_digest=with_digest, sometimes=sometimes)
+        return on_best_clock(plan, lambda timed, note: msgspec.structs.replace(attempt(timed), note=note))
     began_s = time.perf_counter()
     ran = run_in_memory(plan, runner.controller_of(plan), with_digest=with_digest)
     verdicts = {} if ran.is_cut_off else _verdicts(plan, ran.recording)
@@ -149,6 +159,17 @@ def try_plan(plan: Plan, *, with_digest: bool = True, sometimes: Sequence[str] =
         decided=tuple(name for name, verdict in verdicts.items() if verdict.valid != "unknown"),
         is_cut_off=ran.is_cut_off,
     )
+
+
+def why_not_repeated(plan: Plan) -> str | None:
+    """As `why_not_repeatable`, but a plan of programs is run twice to find out."""
+    if (reason := why_not_repeatable(plan)) is not None or not has_programs(plan):
+        return reason
+    try:
+        digests = {run_in_memory(plan, runner.controller_of(plan)).digest for _ in range(2)}
+    except CannotStep as error:
+        return f"its program can't run in virtual time ({error.reason})"
+    return None if len(digests) == 1 else "two runs of its program with this seed differ"
 
 
 def _about(name: str, reason: str, verdicts: Mapping[str, Verdict], ran: UnjudgedRun) -> tuple[Violation, ...]:
@@ -182,10 +203,12 @@ def run_in_memory(plan: Plan, controller: Controller, *, with_digest: bool = Tru
             raise KeyboardInterrupt
     except CutOff:  # it is not checked, because a partial run proves nothing
         is_cut_off = True
+    except FabricError:  # no violation
+        raise
     except Exception as error:
         failure = error
         failed = code_that_failed(error, loop) or f"{type(error).__name__}: {error}"
-    digest = loop.hexdigest() if with_digest else None
+    digest = loop.hexdigest() if with_digest and loop.pacer is None else None
     journal.flush()
     journal.follow = None  # the loop is in reference cycles, and the recording is freed sooner without it
     recording = plan_actors.with_plan(recorder.told(loop.setup.topology, plan.duration_ns, plan.warm_up_ns), plan)

@@ -35,6 +35,7 @@ from splitbrain.experiments.spec.parts import (
 )
 from splitbrain.experiments.spec.placement_checks import MAX_SERVICES, check_placement
 from splitbrain.experiments.spec.problem import Finding, Path
+from splitbrain.experiments.spec.program_checks import check_programs
 from splitbrain.experiments.spec.real_checks import check_real
 from splitbrain.experiments.spec.schedule_checks import check_outside, check_schedule
 from splitbrain.experiments.spec.shares import beyond_shares, is_share, percent_left_out
@@ -60,6 +61,7 @@ def check_file(file: ExperimentFile, variants: tuple[str, ...]) -> Iterator[Find
         yield from _problems(workload.path, workload.settings)
     if not wrong_systems:
         yield from check_real(file)
+        yield from check_programs(file)
         yield from check_names(file)
         yield from _missing_metrics(file)
         yield from _unrecorded(file)

@@ -246,7 +246,7 @@ def regions_of(file: ExperimentFile) -> tuple[str, ...]:
 
 def topology_of(file: ExperimentFile) -> Topology | None:
     """The servers of a file; None if their placement is invalid."""
-    return _topology(_counts(file))
+    return _topology(_counts(file), 0 if getattr(file.system, "program", None) is not None else 1)
 
 
 def server_count(file: ExperimentFile) -> int:
@@ -288,6 +288,6 @@ def _regions(counts: _Counts) -> tuple[str, ...]:
 
 
 @lru_cache(maxsize=64)
-def _topology(counts: _Counts) -> Topology | None:
+def _topology(counts: _Counts, first_number: int) -> Topology | None:
     services = _placed(counts)
-    return Topology.of(services) if all(services.values()) else None
+    return Topology.of(services, first_number=first_number) if all(services.values()) else None

@@ -7,11 +7,13 @@ from typing import Literal
 
 from splitbrain.experiments.spec.document import Tree
 from splitbrain.experiments.spec.latency import FILE, names_a_file
+from splitbrain.experiments.spec.program_command import with_absolute_paths
 
 NAMING = ("capacity", "client", "fault", "latency", "model", "mutant", "prices", "system", "use")
 """Keys whose values may name a file, or a class in a file: path/to/file.py:ClassName."""
 WHOLE = ("capacity", "latency", "model", "prices")
 """Keys that name a whole file. Under the other keys a plain word such as raft is never taken for a file."""
+COMMAND = "program.command"
 
 
 def resolve_paths(tree: Tree, folder: Path, key: str = "") -> Tree:
@@ -21,6 +23,8 @@ def resolve_paths(tree: Tree, folder: Path, key: str = "") -> Tree:
         return Tree(tree.mark, children, tree.keys)
     if isinstance(tree.value, list):
         return Tree(tree.mark, [resolve_paths(inner, folder, key) for inner in tree.value])
+    if key == COMMAND and isinstance(tree.value, str):
+        return Tree(tree.mark, with_absolute_paths(tree.value, folder))
     if key not in NAMING or not isinstance(tree.value, str) or (key == "latency" and not names_a_file(tree.value)):
         return tree
     path, colon, name = tree.value.rpartition(":") if ".py:" in tree.value else (tree.value, "", "")
@@ -45,6 +49,8 @@ def files_named(tree: Tree, key: str = "") -> Iterator[str]:
 
 def _naming(key: str, name: str) -> str:
     """The key that a value counts as: the last part of a dotted path, but `latency` for `latency.file`."""
+    if f".{key}.{name}".endswith(f".{COMMAND}"):
+        return COMMAND
     return key if (key, name) == ("latency", FILE) else name.rpartition(".")[2]
 
 

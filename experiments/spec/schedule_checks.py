@@ -282,7 +282,7 @@ def _target_hint(word: str, topology: Topology) -> str:
     if len(several) > 1 and all(is_known(part, topology) for part in several):
         return f"; write several as a list: [{', '.join(several)}]"
     if word[:1] == "n" and word[1:].isdecimal() and len(topology.services) == 1:
-        return f"; the servers are n1 to n{topology.server_count}"
+        return f"; the servers are {topology.name(0)} to {topology.name(topology.server_count - 1)}"
     if REGION.fullmatch(word) and len(set(topology.regions)) > 1:
         return f"; there are servers in {', '.join(dict.fromkeys(topology.regions))}"
     if topology.server_count > _SUGGESTED:

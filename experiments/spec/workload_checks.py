@@ -5,6 +5,8 @@ from collections.abc import Iterator
 from typing import Any
 
 from splitbrain.actors.client import client_of
+from splitbrain.actors.programs.process import ProcessActor
+from splitbrain.actors.programs.workload import ProgramWorkload
 from splitbrain.actors.protocols.dynamo.client import ContextClient, ContextWorkload
 from splitbrain.actors.service import Service
 from splitbrain.actors.systems import SYSTEMS
@@ -58,6 +60,8 @@ def mix_of(workload: NamedWorkload) -> dict[str, Any]:
 
 
 def _understood(service: str, system: ChosenSystem, workload: NamedWorkload) -> Iterator[Finding]:
+    if issubclass(system.kind, ProcessActor) or issubclass(workload.kind, ProgramWorkload):
+        return  # see `check_programs`
     client = client_of(system.kind)
     if issubclass(workload.kind, ContextWorkload) and not issubclass(client, ContextClient):
         able = ", ".join(name for name, kind in SYSTEMS.items() if issubclass(client_of(kind), ContextClient))

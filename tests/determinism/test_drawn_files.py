@@ -13,8 +13,6 @@ import pytest
 from support.plans import random_files
 from support.systems import PROTOCOLS, SIMULATED_FAULTS
 
-from splitbrain.experiments.workloads import WORKLOADS
-
 ROOT = Path(__file__).parents[2]
 
 SOME = 6
@@ -66,4 +64,4 @@ def test_fifty_files_have_every_fault_system_and_workload_among_them():
         drawn.update(document["system"].keys())
         named = document["workload"]
         drawn.update(key for one in (named if isinstance(named, list) else [named]) for key in one)
-    assert {*SIMULATED_FAULTS, *PROTOCOLS, *WORKLOADS} <= drawn.keys()
+    assert {*SIMULATED_FAULTS, *PROTOCOLS, *SIMULATED_WORKLOADS} <= drawn.keys()

@@ -1,9 +1,15 @@
 """The built-in systems and faults, by where they run."""
 
+from splitbrain.actors.programs.process import ProcessActor
+from splitbrain.actors.programs.workload import ProgramWorkload
 from splitbrain.actors.service import Service
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.chaos.faults import FAULTS
+from splitbrain.experiments.workloads import WORKLOADS
 
-SIMULATED = {name: kind for name, kind in SYSTEMS.items() if kind.is_repeatable}  # all but the real servers
+SIMULATED = {
+    name: kind for name, kind in SYSTEMS.items() if kind.is_repeatable and not issubclass(kind, ProcessActor)
+}  # all but real servers and programs
+SIMULATED_WORKLOADS = {name: kind for name, kind in WORKLOADS.items() if not issubclass(kind, ProgramWorkload)}
 PROTOCOLS = {name: kind for name, kind in SIMULATED.items() if not issubclass(kind, Service)}
 SIMULATED_FAULTS = [name for name in FAULTS if name != "reset"]  # `tests/servers` measures that one

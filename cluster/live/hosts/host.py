@@ -216,6 +216,10 @@ def _loop_type(setup: Setup) -> type[HostLoop]:
         from splitbrain.cluster.live.hosts.fault_loop import FaultLoop  # imported late: it needs Linux
 
         return FaultLoop
+    if setup.has_programs:
+        from splitbrain.cluster.live.hosts.program_loop import ProgramLoop  # imported late: few runs need it
+
+        return ProgramLoop
     return RecordedLoop if setup.record == "inputs" else HostLoop if setup.script is None else SteeredLoop
 
 

@@ -1,9 +1,10 @@
-"""Checks that real servers start, and end only when a fault kills them."""
+"""Checks that real servers and programs start, and end only when a fault kills them."""
 
 import signal
 from collections.abc import Iterator
 from contextlib import suppress
 
+from splitbrain.actors.programs.lines import ProgramFailed
 from splitbrain.actors.real.events import ProcessExited, ServerNotReady
 from splitbrain.cluster.journal import NodeStarted
 from splitbrain.experiments.checkers.checker import Checker
@@ -22,17 +23,22 @@ def servers_up(run: Recording) -> Verdict:
     This check is always on for real servers. A server must be ready within `ready_within` before the run. After a
     restart it must be ready at the run's end, if no fault was active for the last `restart_within`.
 
+    It is always on for programs too, which must also follow the protocol and cause no message storm.
+
     Returns: invalid with the server and the end of its log; unknown for an emulated system.
     """
-    if run.system_events is not None and ProcessExited not in run.system_events:
+    if run.system_events is not None and not SERVERS_UP.is_told(run.system_events):
         return Verdict(valid="unknown", checked=0, reason="the system has no real servers")
     violations = first_in_reason(_violations(run))
     starts = sum(start.node in run.topology.servers for start in of_kinds(run.events, NodeStarted))
+    if not violations and (stopped := next(_program_failures(run, is_proven=False), None)):
+        return Verdict(valid="unknown", checked=starts, reason=stopped.text)
     reason = violations[0].text if violations else ""
     return Verdict(valid=not violations, checked=starts, reason=reason, violations=violations)
 
 
 def _violations(run: Recording) -> Iterator[Violation]:
+    yield from _program_failures(run, is_proven=True)
     calm_ns = max(map(run.fault_end_ns, (fault for fault in run.faults if not fault.traits.is_momentary)), default=0)
     for observed in of_kinds(run.events, ProcessExited, ServerNotReady):
         name, event = run.topology.name(observed.node), observed.event
@@ -48,6 +54,15 @@ def _violations(run: Recording) -> Iterator[Violation]:
         yield Violation(
             property=broken, text=printable(f"{name} {text} {log}"), nodes=(name,), time_ns=observed.time_ns
         )
+
+
+def _program_failures(run: Recording, *, is_proven: bool) -> Iterator[Violation]:
+    for observed in of_kinds(run.events, ProgramFailed):
+        if isinstance(event := observed.event, ProgramFailed) and event.is_proven == is_proven:
+            name = run.topology.name(event.server)
+            log = f" Its standard error ends with:\n{event.last_errors}" if event.last_errors else ""
+            text = printable(f"at {observed.time_ns / 1e9:.3f} s, {name} {event.what}.{log}")
+            yield Violation(property="programs follow the protocol", text=text, nodes=(name,), time_ns=observed.time_ns)
 
 
 def _exit_text(event: ProcessExited, time_ns: int) -> str:
@@ -66,4 +81,4 @@ def _not_ready_text(event: ServerNotReady) -> str:
     return f"was not ready {when or f'within {limit} (ready_within)'}.{probe}"
 
 
-SERVERS_UP = Checker("servers-up", servers_up, servers_up, events=(ProcessExited,), bytes_an_operation=0)
+SERVERS_UP = Checker("servers-up", servers_up, servers_up, events=(ProcessExited, ProgramFailed), bytes_an_operation=0)

@@ -4,13 +4,13 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from splitbrain.experiments.counterexample.document_services import DocumentService, server_names
+from splitbrain.experiments.counterexample.document_services import DocumentService, server_names, services_in
 from splitbrain.experiments.counterexample.shrink.paths import Document, at, leaves, replaced, without
 from splitbrain.experiments.spec.quantities import duration_ns
 from splitbrain.experiments.spec.schedule import STEP_KEYS
 from splitbrain.experiments.spec.setting_text import duration_text
 
-_SERVER = re.compile(r"n([1-9]\d*)")
+_SERVER = re.compile(r"n(0|[1-9]\d*)")
 WHEN = frozenset(("at", "for", "name", *(key.removesuffix("_") for key in STEP_KEYS)))
 """Keys of a step that are not its fault."""
 
@@ -67,10 +67,11 @@ def node_count(document: Document) -> int:
 def with_nodes(document: Document, count: int) -> Iterator[Document]:
     """Candidates with `count` servers: the first of those that faults name, renumbered; then simply the first ones."""
     named = sorted({int(name[1]) for name in _servers(document.get("chaos") or [])})
-    others = [number for number in range(1, node_count(document) + 1) if number not in named]
+    numbers = next(services_in(document)).numbers
+    others = [number for number in numbers if number not in named]
     for order in ([*named, *others], sorted([*named, *others])):
         names: dict[str, str | None] = {f"n{number}": None for number in order[count:]}
-        names |= {f"n{number}": f"n{new_number}" for new_number, number in enumerate(order[:count], 1)}
+        names |= {f"n{number}": f"n{new_number}" for new_number, number in enumerate(order[:count], numbers.start)}
         yield _with_names({**document, "cluster": _cluster_of(document["cluster"], count)}, names)
 
 

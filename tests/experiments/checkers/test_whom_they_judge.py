@@ -8,6 +8,7 @@ import splitbrain
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.spec import InvalidFile
 from splitbrain.experiments.workloads import WORKLOADS
+from tests.support.systems import SIMULATED_WORKLOADS
 
 SYSTEMS = {
     "append": "raft",
@@ -45,7 +46,7 @@ SERVICES = {
 GIVEN = {"shop": {"method": "charge"}}  # what a workload can't do without
 ALONE = ("transactions", "accounts")  # systems that run on one server
 
-MEANT = [name for name, kind in WORKLOADS.items() if kind.model]
+MEANT = [name for name, kind in SIMULATED_WORKLOADS.items() if kind.model]
 """All but those whose functions mean what a service makes of them."""
 
 

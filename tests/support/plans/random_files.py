@@ -35,7 +35,6 @@ from splitbrain.experiments.spec.document import tree_of
 from splitbrain.experiments.spec.load import spec_of
 from splitbrain.experiments.spec.problem import InvalidFile
 from splitbrain.experiments.spec.setting_text import duration_text
-from splitbrain.experiments.workloads import WORKLOADS
 
 Document = dict[str, Any]
 
@@ -136,8 +135,8 @@ def _workload(draw: Random, *, said: float) -> Any:
     count = 2 if draw.random() < 0.2 else 1
     found = []
     for place in range(count):
-        kind = draw.choice(sorted(WORKLOADS))
-        settings = _settings(WORKLOADS[kind], draw, said=said, words=("n1",))
+        kind = draw.choice(sorted(SIMULATED_WORKLOADS))
+        settings = _settings(SIMULATED_WORKLOADS[kind], draw, said=said, words=("n1",))
         settings |= {"clients": draw.randrange(1, 6), "rate": f"{draw.choice((20, 100))}/s"}
         found.append({kind: settings} if count == 1 else {"name": f"w{place + 1}", kind: settings})
     return found[0] if count == 1 else found

@@ -1,0 +1,64 @@
+"""The processes of a loop's nodes, in a run of programs."""
+
+import signal
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from splitbrain.actors.message import NodeId
+from splitbrain.actors.programs.process import Process, ProcessActor
+from splitbrain.cluster.engine.drive import DrivenNode
+from splitbrain.cluster.fabric import Setup
+
+if TYPE_CHECKING:
+    from splitbrain.cluster.processes.logs import Append
+    from splitbrain.cluster.processes.program import FreeProcess
+
+
+class Programs:
+    """Starts, pauses and ends the processes. In virtual time a pause needs no signal: it only withholds steps."""
+
+    def __init__(self, setup: Setup) -> None:
+        self.logs: Path | None = None  # the folder for their standard error; None: it is not kept
+        self.append_log: Append | None = None  # by default to a local file
+        self._setup = setup
+        self._latest: dict[NodeId, Process] = {}
+        self._free: dict[NodeId, FreeProcess] = {}  # those that run in real time
+        self._paused: set[NodeId] = set()
+
+    def start(self, node: DrivenNode, actor: ProcessActor, now_ns: int) -> None:
+        """Give an actor its process. Raises FabricError."""
+        from splitbrain.cluster.processes import logs, program  # imported late: few runs need them
+
+        topology, append = self._setup.topology, self.append_log or logs.append
+        log = None if self.logs is None else self.logs / f"{topology.name(node.id)}.log"
+        if log is not None and node.incarnation:
+            append(log, f"[splitbrain: restarted at {now_ns / 1e9:.1f} s]\n".encode())
+        actor.process = self._latest[node.id] = process = program.start_process(actor.launch(), log, append)
+        actor.client_settings = tuple(self._setup.actors[client].settings for client in topology.clients)
+        if isinstance(process, program.FreeProcess):
+            self._free[node.id] = process
+            self._paused.discard(node.id)
+
+    def pause(self, node: NodeId) -> None:
+        if node in self._free:
+            self._paused.add(node)
+            self._free[node].signal(signal.SIGSTOP)
+
+    def resume(self, node: NodeId) -> None:
+        if node in self._free:
+            self._paused.discard(node)
+            self._free[node].signal(signal.SIGCONT)
+
+    def pipes(self) -> dict[int, NodeId]:
+        """The descriptors to poll, with their nodes: the output of each process that is running in real time."""
+        return {
+            descriptor: node
+            for node, process in self._free.items()
+            if process.is_alive and node not in self._paused
+            for descriptor in (process.output, process.errors.fileno())
+        }
+
+    def end(self) -> None:
+        """End all processes."""
+        for process in self._latest.values():
+            process.kill()

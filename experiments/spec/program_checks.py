@@ -1,0 +1,36 @@
+"""Checks of a file whose nodes are programs, or whose workloads are for programs."""
+
+from collections.abc import Iterator
+
+from splitbrain.actors.programs.process import ProcessActor
+from splitbrain.actors.programs.workload import ProgramWorkload
+from splitbrain.experiments.spec.models import ExperimentFile
+from splitbrain.experiments.spec.parts import systems_of, workloads_of
+from splitbrain.experiments.spec.problem import Finding
+from splitbrain.experiments.spec.program_command import why_not_executable
+from splitbrain.experiments.workloads import WORKLOADS
+
+
+def check_programs(file: ExperimentFile) -> Iterator[Finding]:
+    """All errors that only a file with programs or their workloads can have."""
+    programs = [system for system in systems_of(file).values() if issubclass(system.kind, ProcessActor)]
+    for workload in workloads_of(file):
+        is_for_programs = issubclass(workload.kind, ProgramWorkload)
+        if is_for_programs and not programs:
+            yield workload.path, f"{workload.name} is for programs: system: {{program: {{command: ./node}}}}"
+        elif programs and not is_for_programs:
+            able = ", ".join(name for name, kind in WORKLOADS.items() if issubclass(kind, ProgramWorkload))
+            yield workload.path, f"a program can't run {workload.name}; the workloads for programs are {able}"
+        elif programs and workload.settings.retry.attempts > 1:
+            yield (*workload.path, "retry"), "a program would apply a repeated request twice; leave retry out"
+    for program in programs:
+        if file.services is not None:
+            yield program.path, "a program can't be a service, since it calls only its own nodes; use `system:`"
+        elif not program.settings.problems():
+            command, env = (getattr(program.settings, name) for name in ("command", "env"))
+            if (reason := why_not_executable(command, env.get("PATH"))) is not None:
+                yield (*program.path, "command"), reason
+    if programs and file.record == "inputs":
+        yield ("record",), "programs can't be replayed from their inputs; use record: messages"
+    if programs and file.crash_points:
+        yield ("crash_points",), "a program has no emulated disk, so there is no write to crash at"
