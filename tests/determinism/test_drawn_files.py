@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 from support.plans import random_files
-from support.systems import PROTOCOLS, SIMULATED_FAULTS
+from support.systems import PROTOCOLS, SIMULATED_FAULTS, SIMULATED_WORKLOADS
 
 ROOT = Path(__file__).parents[2]
 

@@ -3,12 +3,12 @@
 from pathlib import Path
 
 import pytest
+from support.systems import SIMULATED_WORKLOADS
 
 import splitbrain
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.spec import InvalidFile
 from splitbrain.experiments.workloads import WORKLOADS
-from tests.support.systems import SIMULATED_WORKLOADS
 
 SYSTEMS = {
     "append": "raft",

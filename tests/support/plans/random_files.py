@@ -20,7 +20,7 @@ from typing import Annotated, Any, Literal, Union, get_args, get_origin
 
 import msgspec
 import yaml
-from support.systems import PROTOCOLS, SIMULATED_FAULTS
+from support.systems import PROTOCOLS, SIMULATED_FAULTS, SIMULATED_WORKLOADS
 
 from splitbrain.actors.settings import MS, Settings, Unit, file_key
 from splitbrain.actors.systems import SYSTEMS
