@@ -1,4 +1,4 @@
-"""A broadcast node for the tests of the runtime. Its argument names what it does at its third broadcast or its start."""
+"""A broadcast node for the tests of the runtime. Its argument names its mistake."""
 
 import json
 import os
