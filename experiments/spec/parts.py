@@ -246,7 +246,8 @@ def regions_of(file: ExperimentFile) -> tuple[str, ...]:
 
 def topology_of(file: ExperimentFile) -> Topology | None:
     """The servers of a file; None if their placement is invalid."""
-    return _topology(_counts(file), 0 if getattr(file.system, "program", None) is not None else 1)
+    has_programs = file.system is not None and "program" in chosen(file.system, SYSTEMS)
+    return _topology(_counts(file), 0 if has_programs else 1)
 
 
 def server_count(file: ExperimentFile) -> int:
