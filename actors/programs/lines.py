@@ -17,6 +17,12 @@ class Line(Message, frozen=True):
 
     text: bytes
 
+    @property
+    def is_of_service(self) -> bool:
+        """On a link of a client node: whether a service sends or receives it, rather than a client."""
+        envelope = ENVELOPE.decode(self.text)
+        return not (envelope.src.startswith("c") or envelope.dest.startswith("c"))
+
 
 class ProgramFailed(Event, frozen=True):
     """A server's program has exited or broken the protocol."""

@@ -13,6 +13,8 @@ from random import Random
 
 import msgspec
 
+from splitbrain.cluster.models.distributions import Distribution
+
 PROFILES = Path(__file__).parents[1] / "profiles"
 GAMMA2_MEDIAN = 1.67834699  # of a gamma variable with shape 2 and scale 1
 GAMMA2_DEVIATION = 1.41421356  # its standard deviation, sqrt 2
@@ -42,6 +44,7 @@ class Profile(msgspec.Struct, frozen=True, kw_only=True):
     regions: tuple[str, ...]
     rtt_ms: dict[str, dict[str, float]] = {}
     inside_rtt_ms: dict[str, float] = {}  # by region, if its inner round trip is known; else inside_region_rtt_ms
+    distribution: Distribution | msgspec.UnsetType = msgspec.UNSET  # replaces all the above; see `UnorderedLink`
 
     def trip(self, source: str, target: str, inside_region_rtt_ns: int | None = None) -> "Trip":
         """The distribution of one-way trips between two regions. Raises KeyError for a pair that was not measured."""

@@ -17,7 +17,8 @@ from struct import Struct
 
 from splitbrain.actors.message import Message, NodeId
 from splitbrain.cluster.models.codec import size_bytes
-from splitbrain.cluster.models.latency import Profile, Trip
+from splitbrain.cluster.models.distributions import Distribution, delays_ns
+from splitbrain.cluster.models.latency import TABLE_SIZE, Profile, Trip
 from splitbrain.cluster.models.link_impairments import LinkImpairments, impairments_of, impairs
 from splitbrain.cluster.models.link_rule import LinkRule
 from splitbrain.cluster.streams import stream
@@ -161,6 +162,33 @@ class Link:
         return self.trip.spike_ns * (1 << 20) // isqrt(uniform << 20)
 
 
+class UnorderedLink(Link):
+    """A link whose delays come from a `Distribution`. Later messages may overtake earlier ones.
+
+    Messages from and to clients take the shortest time. A client node also hosts the services of programs, whose
+    messages are delayed like those between servers.
+    """
+
+    __slots__ = ("_client_table", "_server_table")
+
+    def use(self, distribution: Distribution, *, has_client: bool) -> None:
+        """Set the distribution, before the first message. `has_client`: one end is a client node."""
+        self._server_table = delays_ns(distribution, TABLE_SIZE)
+        self._client_table = delays_ns(Distribution("constant", 0), TABLE_SIZE) if has_client else None
+
+    def judge(self, rules: tuple[LinkRule, ...]) -> None:
+        super().judge(rules)
+        self.plain_below = 0
+
+    def pass_bits(self, bits: int, now_ns: int, message: Message | None = None) -> tuple[int, ...]:
+        if self._client_table is None or getattr(message, "is_of_service", False):
+            self.table = self._server_table
+        else:
+            self.table = self._client_table
+        self.last_due_ns = 0
+        return super().pass_bits(bits, now_ns, message)
+
+
 def _more_bits(bits: int) -> int:
     """Another 64 bits, for a message that needs them."""
     return int.from_bytes(blake2b(bits.to_bytes(8, "little"), digest_size=8).digest(), "little")
@@ -267,7 +295,12 @@ class Network:
         trip = self._trips.get(route)
         if trip is None:
             trip = self._trips[route] = self._profile.trip(*route, self._inside_region_rtt_ns)
-        link = Link(seed, (source, target), trip)
+        link: Link
+        if isinstance(distribution := self._profile.distribution, Distribution):
+            link = UnorderedLink(seed, (source, target), trip)
+            link.use(distribution, has_client=max(source, target) >= self._topology.server_count)
+        else:
+            link = Link(seed, (source, target), trip)
         self._judge(link, source, target)
         return link
 

@@ -57,6 +57,7 @@ CHECKERS = Checkers(
         "writes-follow-reads": "history.sessions:WRITES_FOLLOW_READS",
         "writes-kept": "final_state.siblings:WRITES_KEPT",
         "writes-visible": "final_state.siblings:WRITES_VISIBLE",
+        "read-uncommitted": "transactions.by_level:READ_UNCOMMITTED",
         "read-committed": "transactions.by_level:READ_COMMITTED",
         "cursor-stability": "transactions.by_level:CURSOR_STABILITY",
         "repeatable-read": "transactions.by_level:REPEATABLE_READ",

@@ -4,6 +4,7 @@ import signal
 import sys
 import time
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -28,8 +29,9 @@ from splitbrain.experiments.cli.output import (
     warn,
 )
 from splitbrain.experiments.cli.whole_number import WholeNumber
+from splitbrain.experiments.counterexample.file import story_in
 from splitbrain.experiments.counterexample.shrink import Progress as Shrinking
-from splitbrain.experiments.counterexample.shrink.shrinking import BUDGET_RUNS
+from splitbrain.experiments.counterexample.shrink.shrinking import BUDGET_RUNS, PROGRAM_BUDGET_RUNS
 from splitbrain.experiments.folding import print_to_stderr
 from splitbrain.experiments.hunt.hunting import HuntResult, hunt, idle_in, read_target
 from splitbrain.experiments.hunt.search import MAX_JOBS, Effort, Progress
@@ -40,11 +42,17 @@ from splitbrain.experiments.spec import load_spec
 
 PROGRESS_EVERY_S = 5.0
 SHOWN = 5  # findings or lost runs that are listed
+RUNS = 1000
+PROGRAM_BUDGET = "60s"
+
+
+class NothingChecked(BadRequest):
+    """No checker could judge any run of a hunt."""
 
 
 @click.command("hunt")
 @experiment_argument
-@click.option("--runs", type=WholeNumber(1), default=1000, show_default=True, help="Maximum runs, one per seed.")
+@click.option("--runs", type=WholeNumber(1), help=f"Maximum runs, one per seed; default: {RUNS}.")
 @click.option("--until-found", is_flag=True, help="Stop at the first run that fails.")
 @click.option("--seed", type=WholeNumber(0, 1 << 62), default=0, show_default=True, help="The first seed.")
 @click.option(
@@ -55,9 +63,7 @@ SHOWN = 5  # findings or lost runs that are listed
     "--shrink",
     "shrink_runs",
     type=WholeNumber(0),
-    default=BUDGET_RUNS,
-    show_default=True,
-    help="The most runs to spend on shrinking a failure.",
+    help=f"The most runs to spend on shrinking a failure; default: {BUDGET_RUNS}, for a program {PROGRAM_BUDGET_RUNS}.",
 )
 @click.option("--budget", metavar="TIME", help="Stop searching after this time, such as 60s.")
 @click.option("--set", "sets", multiple=True, metavar="PATH=VALUE", help="Set one value of the file.")
@@ -78,10 +84,19 @@ def hunt_command(file: Path, store: Path, **options: Any) -> Answer:
     Each seed picks values for what the file leaves open: faults, their times, strengths and targets, and the settings
     under `hunt: vary`. A file without `chaos:` gets the mix `standard`. Each finding is saved as a file that reproduces
     it. Exits 1 if something was found, 2 if no run could be checked, 3 if nothing was found and runs were lost.
+
+    For a program, a seed also picks the clients, the rate, the length and the latency, and a file without `chaos:` gets
+    partitions. Without --runs and --budget, its hunt ends at the first finding or after 60 s.
     """
     use_kept_code(file, store)
+    return hunt_file(file, store, options)
+
+
+def hunt_file(file: Path, store: Path, options: dict[str, Any]) -> Answer:
+    """Hunt a file with the options of the command. Raises InvalidFile, BadRequest, StoreError or FabricError."""
     sets = overrides(Changes(sets=options["sets"]))
     target = read_target(file, sets=sets, mutant=options["mutant"], variant=options["variant"])
+    options = _with_defaults(options, has_programs=target.swarm.has_programs)
     if (reason := idle_in(target)) is not None:
         print_to_stderr(f"--mutant {target.mutant}: {reason} (warning)")
     for problem in load_spec(file, sets, chosen=options["variant"]).idle:
@@ -110,9 +125,20 @@ def hunt_command(file: Path, store: Path, **options: Any) -> Answer:
         raise BadRequest(f"no run could be made of this file: {outcome.lost[0].lost}")
     if not (outcome.judged or outcome.found or outcome.accused or outcome.interrupted):
         why = "; ".join(f"{name}: {reason}" for name, reason in outcome.never_judged.items())
-        raise BadRequest(f"no run of this file could be checked: {why or 'each took too many steps; lower the load'}")
+        raise NothingChecked(
+            f"no run of this file could be checked: {why or 'each took too many steps; lower the load'}"
+        )
     code = NOT_OK if outcome.found or outcome.accused else FABRIC_FAILED if outcome.lost else OK
-    return Answer(_document(outcome), lambda out: _view(out, outcome), INTERRUPTED if outcome.interrupted else code)
+    view = partial(_view, outcome=outcome, with_stories=target.swarm.has_programs)
+    return Answer(_document(outcome), view, INTERRUPTED if outcome.interrupted else code)
+
+
+def _with_defaults(options: dict[str, Any], *, has_programs: bool) -> dict[str, Any]:
+    """The options with the defaults that depend on the system."""
+    if has_programs and options["runs"] is None and options["budget"] is None:
+        options = {**options, "budget": PROGRAM_BUDGET, "until_found": True}
+    defaults = {"runs": RUNS, "shrink_runs": PROGRAM_BUDGET_RUNS if has_programs else BUDGET_RUNS}
+    return options | {name: value for name, value in defaults.items() if options[name] is None}
 
 
 def seconds(budget: str) -> float:
@@ -158,7 +184,7 @@ def _document(outcome: HuntResult) -> dict[str, Any]:
     return plain
 
 
-def _view(out: Console, outcome: HuntResult) -> None:
+def _view(out: Console, outcome: HuntResult, with_stories: bool = False) -> None:
     status = "interrupted; --resume continues" if outcome.interrupted else f"{len(outcome.found)} found"
     status += f", {len(outcome.lost):,} lost" if outcome.lost else ""
     runs, faults = counted(outcome.runs, "run"), counted(outcome.faults, "fault")
@@ -174,6 +200,8 @@ def _view(out: Console, outcome: HuntResult) -> None:
         if finding.note:
             out.print(f"  {finding.note}", soft_wrap=True)
         if finding.shrink_runs:
+            for row in story_in(Path(finding.file).read_text()) if with_stories else ():
+                out.print(f"  {row}", soft_wrap=True)
             out.print(f"  explained at the top of {near(Path(finding.file))}", soft_wrap=True)
         again = "replay: splitbrain replay" if finding.is_repeatable else "rerun:  splitbrain run"
         out.print(f"  {again} {near(Path(finding.file))}", soft_wrap=True)

@@ -17,8 +17,10 @@ import yaml
 from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments.counterexample.document_services import DocumentService, services_in, system_name
 from splitbrain.experiments.counterexample.nearest import Nearest, nearest, needed
+from splitbrain.experiments.counterexample.program_story import program_story
 from splitbrain.experiments.counterexample.shrink import Progress, Shrunk, shrink
 from splitbrain.experiments.counterexample.shrink.paths import Document
+from splitbrain.experiments.counterexample.shrink.shrinking import has_program
 from splitbrain.experiments.counterexample.shrink.still_fails import OutOfBudget
 from splitbrain.experiments.counterexample.story import legend, story_of
 from splitbrain.experiments.plurals import counted
@@ -29,6 +31,7 @@ from splitbrain.experiments.spec.systems import short_name
 WIDTH = 110
 MARK = re.compile(r"^# (violation|digest|written by): +(.*?) *$", re.MULTILINE)
 UNSHRUNK = re.compile(r"# Found in run .*\n# (.+?) failed: ")  # the header of a finding that was not shrunk
+STORY = "What happens:"
 LISTS = ("chaos", "check", "expect")
 
 
@@ -93,12 +96,18 @@ def head_of(shrunk: Shrunk, path: Path, found: str) -> Iterator[str]:
         yield from textwrap.wrap(f"The rule: {rule}", WIDTH, subsequent_indent="  ")
     yield ""
     yield from textwrap.wrap(f"Setup: {_setting(document)}.", WIDTH, subsequent_indent="  ")
-    yield "What happens:"
-    lines = story_of(plan_of(document), shrunk.reason, violations=shrunk.violations)
+    yield STORY
+    is_program, left_out = has_program(document), 0
+    if is_program:
+        lines, left_out = program_story(plan_of(document), shrunk.violations)
+    else:
+        lines = story_of(plan_of(document), shrunk.reason, violations=shrunk.violations)
     yield from (f"  {row}" for line in lines for row in line.wrapped(WIDTH - 2))
+    if left_out:
+        yield f"Not shown: {counted(left_out, 'other message')}."
     yield from legend([line.written() for line in lines])
     yield ""
-    near = nearest(document, shrunk.reason, violations=shrunk.violations)
+    near = None if is_program else nearest(document, shrunk.reason, violations=shrunk.violations)
     yield from _conditions(shrunk, near)
     yield ""
     yield "To replay it (exit code 1 if it still fails, 0 if it passes):"
@@ -106,7 +115,8 @@ def head_of(shrunk: Shrunk, path: Path, found: str) -> Iterator[str]:
     yield f"  splitbrain replay {file}"
     if near is not None and near.document["seed"] == document["seed"]:
         yield f"  splitbrain replay {file} --around '#{near.shared}'      (the steps where the two runs diverge)"
-    yield f"  splitbrain replay {file} --fabric ray --steer      (the same order, on real sockets)"
+    if not is_program:
+        yield f"  splitbrain replay {file} --fabric ray --steer      (the same order, on real sockets)"
     yield ""
     if found:
         yield from textwrap.wrap(found, WIDTH)
@@ -114,6 +124,12 @@ def head_of(shrunk: Shrunk, path: Path, found: str) -> Iterator[str]:
     yield f"violation: {shrunk.violation}"
     yield f"digest: {shrunk.digest}"
     yield f"written by: splitbrain {own_version()}"
+
+
+def story_in(text: str) -> list[str]:
+    """The rows of the story in a counterexample's header; none if it has no story."""
+    story = text.partition(f"# {STORY}\n")[2].partition("\n#\n")[0]
+    return [row.removeprefix("# ") for row in story.splitlines()]
 
 
 def rule_of(violation: str) -> str:
@@ -143,7 +159,8 @@ def _conditions(shrunk: Shrunk, near: Nearest | None) -> Iterator[str]:
     if shrunk.held_against_right_code:
         yield "The correct code passes with the same file and seed."
     if near is None:
-        yield "Every similar run that was tried fails too."
+        if not has_program(shrunk.document):  # no similar run is tried
+            yield "Every similar run that was tried fails too."
         return
     yield from textwrap.wrap(f"A similar run passes: the one {near.change}.", WIDTH, subsequent_indent="  ")
     for title, difference in (("only in the failing run:", near.here), ("only in the passing run:", near.there)):

@@ -115,7 +115,7 @@ def everything(
     trace = trace_of(recording, focus, heard)
     steps = (Line(step.time_ns, NAMED if step.is_named else FIRST, step.text, "trace") for step in trace.steps)
     lines = (
-        *_faults(recording),
+        *fault_lines(recording),
         *_votes(recording, focus, heard),
         *steps,
         *_events_and_operations(recording, focus, heard, trace),
@@ -160,7 +160,7 @@ def _votes(recording: Recording, named: Focus, heard: Sequence[CapturedMessage])
             yield Line(sent_ns, weight, f"{name(voter)} votes for {name(candidate)} in term {term}")
 
 
-def _faults(recording: Recording) -> Iterator[Line]:
+def fault_lines(recording: Recording) -> Iterator[Line]:
     """The start and end of each fault. The end is left out if the restart of its nodes shows it."""
     started = {
         (observed.time_ns, observed.node) for observed in recording.events if isinstance(observed.event, NodeStarted)

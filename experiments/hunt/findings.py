@@ -11,7 +11,7 @@ from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments.counterexample import file as counterexample
 from splitbrain.experiments.counterexample.resolve import resolve_document
 from splitbrain.experiments.counterexample.shrink import DoesNotFail, Progress
-from splitbrain.experiments.counterexample.shrink.still_fails import OutOfBudget
+from splitbrain.experiments.counterexample.shrink.still_fails import SERVERS_UP, OutOfBudget
 from splitbrain.experiments.hunt.adversaries.table import OF_ANSWERS
 from splitbrain.experiments.hunt.search import Attempt, HuntTarget, drawn_for, variant_for
 from splitbrain.experiments.printable import one_line
@@ -60,6 +60,7 @@ def keep(
     """
     broken = [name for name in attempt.violated if name not in attempt.right_violated]
     violation = min(broken, key=lambda name: name in OF_ANSWERS)  # prefer another checker: a wrong result needs clients
+    violation = SERVERS_UP if SERVERS_UP in broken else violation  # a program's failure causes the others
     document, variant = _document_of(target, attempt.seed), variant_for(target, attempt.seed)
     path = store / FOLDER / f"{document['name']}.yaml"
     hunted = f"{target.swarm.name} (variant {variant})" if variant else target.swarm.name

@@ -196,5 +196,10 @@ def hunt(
         interrupted=interrupted,
         never_judged=progress.never_judged,
         judged=bool(progress.decided) or not (progress.never_judged or 0 < progress.done == len(progress.cut_off)),
-        notes=(*target.swarm.notes, *([NO_FAULT] if progress.done and not progress.faults else [])),
+        notes=_notes(target, progress),
     )
+
+
+def _notes(target: HuntTarget, progress: Progress) -> tuple[str, ...]:
+    is_expected = target.swarm.has_programs and (progress.found or not any(s.kinds for s in target.swarm.spaces))
+    return (*target.swarm.notes, *([NO_FAULT] if progress.done and not progress.faults and not is_expected else []))

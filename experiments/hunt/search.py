@@ -14,11 +14,12 @@ import msgspec
 from splitbrain.cluster.available_cores import cores
 from splitbrain.cluster.fabric import map_function
 from splitbrain.cluster.streams import stream
-from splitbrain.experiments.counterexample.shrink.still_fails import without_mutant
-from splitbrain.experiments.hunt.swarm import Swarm, draw_document, draw_space
+from splitbrain.experiments.counterexample.shrink.still_fails import SERVERS_UP, without_mutant
+from splitbrain.experiments.hunt.swarm import PROGRAM, Swarm, draw_document, draw_space
+from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.run.collecting import collect_last_run, own_process, seldom_collected
 from splitbrain.experiments.run.pool import in_pools
-from splitbrain.experiments.run.trial import plan_of_drawn, try_plan
+from splitbrain.experiments.run.trial import Trial, plan_of_drawn, try_plan
 from splitbrain.experiments.spec.models import file_model
 from splitbrain.experiments.spec.warning_checks import idle_mutant
 
@@ -28,6 +29,7 @@ AT_ONCE = frozenset(("raft-safety", "linearizable", "invariants", "cursor-stabil
 
 DRAWN_ANEW = 20  # maximum; some mutants need a value that is seldom drawn, such as a kind of reads
 CHUNK = 8  # seeds per batch of a worker process
+LONGER_WAIT, LONGER_WAIT_IN_REAL_TIME = 6, 2  # times the final wait, to confirm that a program fails
 MAX_JOBS = 1_024  # processes; more would change no result
 CLUSTER_CHUNK = 64  # seeds per batch of a Ray task
 
@@ -139,6 +141,8 @@ def try_seed(target: HuntTarget, seed: int, unseen: tuple[str, ...] = ()) -> Att
     if target.properties is not None:  # only these are judged
         plan = msgspec.structs.replace(plan, check=tuple(name for name in plan.check if name in target.properties))
     trial = try_plan(plan, with_digest=False, sometimes=unseen)
+    if trial.violated and plan.system.name == PROGRAM:
+        trial = _confirmed(trial, plan)
     relevant = {name for name in trial.violated if target.properties is None or name in target.properties}
     also_without_mutant: frozenset[str] = frozenset()
     if relevant and (twin := without_mutant(document)) is not None:
@@ -155,6 +159,19 @@ def try_seed(target: HuntTarget, seed: int, unseen: tuple[str, ...] = ()) -> Att
         unknown=trial.unknown,
         decided=trial.decided,
     )
+
+
+def _confirmed(trial: Trial, plan: Plan) -> Trial:
+    """A failing trial of programs, without the violations that more time to settle removes.
+
+    The hunt chose the load and the latency, under which a correct program may need longer than the file's wait.
+    """
+    if plan.final is None or SERVERS_UP in trial.violated:
+        return trial
+    factor = LONGER_WAIT_IN_REAL_TIME if plan.system.settings.get("clock") == "real" else LONGER_WAIT
+    final = msgspec.structs.replace(plan.final, wait_ns=factor * plan.final.wait_ns)
+    again = try_plan(msgspec.structs.replace(plan, final=final), with_digest=False)
+    return msgspec.structs.replace(trial, violated=trial.violated & again.violated, is_cut_off=again.is_cut_off)
 
 
 class Progress(msgspec.Struct, kw_only=True):
@@ -210,7 +227,7 @@ def search(target: HuntTarget, progress: Progress, effort: Effort, told: Callabl
     """
     deadline_s = None if effort.budget_s is None else time.monotonic() + effort.budget_s
     last = progress.first + effort.runs
-    chunk = CHUNK if effort.address is None else CLUSTER_CHUNK
+    chunk = 1 if target.swarm.has_programs else CHUNK if effort.address is None else CLUSTER_CHUNK
 
     def tasks() -> Iterator[SeedBatch]:
         for start in range(progress.first + progress.done, last, chunk):
@@ -219,7 +236,7 @@ def search(target: HuntTarget, progress: Progress, effort: Effort, told: Callabl
             unseen = tuple(line for line in target.swarm.sometimes if line not in progress.seen)
             yield SeedBatch(target, range(start, min(start + chunk, last)), unseen, effort.until_found)
 
-    with closing(_in_order(tasks(), effort)) as attempts:
+    with closing(_in_order(tasks(), effort, chunk)) as attempts:
         for attempt in attempts:
             progress.take(attempt)
             told(progress)
@@ -229,7 +246,7 @@ def search(target: HuntTarget, progress: Progress, effort: Effort, told: Callabl
                 return
 
 
-def _in_order(tasks: Iterator[SeedBatch], effort: Effort) -> Generator[Attempt, None, None]:
+def _in_order(tasks: Iterator[SeedBatch], effort: Effort, chunk: int) -> Generator[Attempt, None, None]:
     """The attempts in seed order, whichever worker finishes first."""
     submitted: dict[int, SeedBatch] = {}
     waiting: dict[int, list[Attempt]] = {}
@@ -240,7 +257,7 @@ def _in_order(tasks: Iterator[SeedBatch], effort: Effort) -> Generator[Attempt, 
             submitted[index] = batch
             yield batch
 
-    for index, outcome in _outcomes(noted(), effort):
+    for index, outcome in _outcomes(noted(), effort, chunk):
         seeds = submitted.pop(index).seeds
         lost = isinstance(outcome, Exception)
         waiting[index] = [Attempt(seed=seed, violated={}, lost=str(outcome)) for seed in seeds] if lost else outcome
@@ -249,8 +266,8 @@ def _in_order(tasks: Iterator[SeedBatch], effort: Effort) -> Generator[Attempt, 
             next_index += 1
 
 
-def _outcomes(tasks: Iterator[SeedBatch], effort: Effort) -> Iterator[tuple[int, Any]]:
-    jobs = min(effort.jobs or cores(), max(2, -(-effort.runs // CHUNK)), MAX_JOBS)  # a pool starts them all at once
+def _outcomes(tasks: Iterator[SeedBatch], effort: Effort, chunk: int) -> Iterator[tuple[int, Any]]:
+    jobs = min(effort.jobs or cores(), max(2, -(-effort.runs // chunk)), MAX_JOBS)  # a pool starts them all at once
     if effort.address is not None:
         return map_function(_try_seeds_on_ray, tasks, address=effort.address)
     if jobs > 1:

@@ -41,6 +41,7 @@ class SearchSpace(NamedTuple):
     themes: tuple[tuple[str, ...], ...] = ()  # names of adversaries, if the file chooses them
     restricts_faults: bool = False  # whether a system declares faults that it does not support
     variant: str | None = None
+    fixed: tuple[str, ...] = ()  # for a program: the paths whose values `programs.draw_load` must keep
 
     @property
     def safe(self) -> tuple[Kind, ...]:

@@ -25,7 +25,7 @@ from splitbrain.experiments.checkers.internal.recovery_phase import WITHIN_NS
 from splitbrain.experiments.counterexample.document_services import server_names, services_in
 from splitbrain.experiments.counterexample.shrink.paths import Path as Place
 from splitbrain.experiments.counterexample.shrink.paths import at, replaced
-from splitbrain.experiments.hunt import strength
+from splitbrain.experiments.hunt import programs, strength
 from splitbrain.experiments.hunt.adversaries.noise import noise_of, own_faults_of
 from splitbrain.experiments.hunt.adversaries.table import adversaries_of, is_of_outages
 from splitbrain.experiments.hunt.fault_limits import bounds_of, clamped
@@ -70,6 +70,8 @@ ONCE = "10s"
 SAMPLED_SEEDS = 20
 """The number of seeds to draw before reporting that an adversary has no effect in a file."""
 
+PROGRAM = "program"
+
 DEFAULT_MIX = "standard"
 """The mix for a file without `chaos:`."""
 
@@ -88,6 +90,11 @@ class Swarm(NamedTuple):
     name: str
     spaces: tuple[SearchSpace, ...]
     notes: tuple[str, ...] = ()  # where the faults that are drawn differ from those of the file
+
+    @property
+    def has_programs(self) -> bool:
+        """Whether the nodes of some runs are programs, whose steps cost far more than those of emulated nodes."""
+        return any(space.system == PROGRAM for space in self.spaces)
 
     @property
     def sometimes(self) -> tuple[str, ...]:
@@ -150,13 +157,17 @@ def _swarm(tree: Tree, sets: Mapping[str, str], mutant: str | None, variant: str
         if variant not in (None, written.variant):
             continue
         cell = set_again(written, sets)
-        if "chaos" not in cell.tree.plain():
+        has_chaos, system = "chaos" in cell.tree.plain(), cell.tree.plain().get("system")
+        if not has_chaos and not (isinstance(system, dict) and PROGRAM in system):
             cell = cell._replace(tree=merged(cell.tree, assigned("chaos", DEFAULT_MIX)))
             notes.append(f"the file has no chaos, so faults are drawn from the mix {DEFAULT_MIX}; chaos: [] means none")
         file, problems = validate(cell.tree, variant_names(tree))
         if file is None:
             raise InvalidFile(problems)
         space = _search_space(cell.tree, file, mutant)._replace(variant=cell.variant)
+        if space.system == PROGRAM:
+            space, differences = programs.for_programs(space, sets, has_chaos=has_chaos)
+            notes += differences
         if calm_ns := _missing_calm_ns(file):
             space = _with_calm(space, calm_ns)
             notes.append(f"the file has no hunt.calm, so each run goes on for {duration_text(calm_ns)} without faults")
@@ -164,7 +175,7 @@ def _swarm(tree: Tree, sets: Mapping[str, str], mutant: str | None, variant: str
         _check_values(cell.tree, spaces[-1])
         _check_themes(cell.tree, spaces[-1])
         notes += _not_drawn(cell.tree, file)
-    if not any(space.checkers or space.base.get("expect") for space in spaces):
+    if not any(space.checkers or space.base.get("expect") or space.system == PROGRAM for space in spaces):
         notes.append("the file has no check and no expectation of single runs, so only exceptions can be found")
     return Swarm(spaces[0].base["name"], tuple(spaces), tuple(dict.fromkeys(notes)))
 
@@ -345,7 +356,14 @@ def draw_document(swarm: Swarm, seed: int, *, calm: bool = True) -> dict[str, An
     if not calm and space.calm_ns:
         space = space._replace(duration_ns=space.duration_ns - space.calm_ns, calm_ns=0)
         document["duration"] = duration_text(space.duration_ns)
-    steps: Iterable[dict[str, Any]] = draw_chaos(space, seed, servers=server_names(document))
+    steps: Iterable[dict[str, Any]]
+    if space.system == PROGRAM:
+        space = space._replace(duration_ns=programs.draw_load(space, document, seed))
+    if space.system == PROGRAM and not (space.own or space.themes or space.outside):
+        safety_ns = space.duration_ns - space.calm_ns
+        steps = programs.draw_faults(space, seed, servers=len(server_names(document)), duration_ns=safety_ns)
+    else:
+        steps = draw_chaos(space, seed, servers=server_names(document))
     if all(party.servers < 3 for party in services_in(document)):
         steps = map(_without_minority, steps)
     systems = [party.system for party in services_in(document)] if space.is_bounded else []

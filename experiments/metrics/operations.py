@@ -2,6 +2,7 @@
 
 from collections.abc import Callable
 
+from splitbrain.actors.programs.lines import ProgramFailed
 from splitbrain.experiments.metrics.outages import measured
 from splitbrain.experiments.metrics.sample import MS, SECOND, Metric, Sample, in_ms
 
@@ -54,6 +55,11 @@ def _latency_ms(per_mille: int, at_least: int = 1) -> Callable[[Sample], float |
 def _availability(sample: Sample) -> float | None:
     intended = sample.counted.total + len(sample.unsent)
     return sample.counted.answered / intended if intended else None
+
+
+def _ok_fraction(sample: Sample) -> float | None:
+    is_of_programs = ProgramFailed in (sample.recording.system_events or ())
+    return sample.counted.count("ok") / sample.counted.total if is_of_programs and sample.counted.total else None
 
 
 def _uptime(sample: Sample) -> float | None:
@@ -178,6 +184,7 @@ OPERATIONS = (
         0.1,
         labels=BY,
     ),
+    Metric("ok_fraction", "share", "for programs: ok / operations that were sent", _ok_fraction, "higher", 0.005),
     Metric(
         "availability",
         "share",

@@ -190,9 +190,18 @@ Latency: TypeAlias = Annotated[
                     "additionalProperties": {"type": ["string", "number"]},
                     "required": ["file"],
                 },
+                {
+                    "type": "object",
+                    "properties": {
+                        "distribution": {"enum": ["constant", "uniform", "exponential"]},
+                        "mean": {"type": "string", "pattern": _DURATION},
+                    },
+                    "additionalProperties": False,
+                    "required": ["mean"],
+                },
             ],
             "examples": ["aws-2025"],
-            "description": "a latency profile, round trips such as {us: {eu: 80ms}}, or a CSV file of them",
+            "description": "a profile, round trips such as {us: {eu: 80ms}}, a CSV file of them, or a distribution",
         },
     ),
 ]

@@ -1,16 +1,19 @@
-"""Reads `cluster.latency`: a profile's name, round trips in the file itself, or a CSV file of them."""
+"""Reads `cluster.latency`: a profile's name, round trips in the file itself or in a CSV file, or a distribution."""
 
 from pathlib import Path
-from typing import Any
+from typing import Any, get_args
 
+from splitbrain.cluster.models.distributions import SHORTEST_NS, Distribution, Shape
 from splitbrain.cluster.models.latency import Profile
 from splitbrain.experiments.spec.quantities import duration_ns
 from splitbrain.experiments.spec.round_trips import Matrix, read_round_trips
+from splitbrain.experiments.spec.setting_text import duration_text
 
 TABLES = (".csv", ".tsv", ".txt")
 FILE = "file"  # the key that names a CSV file; other keys beside it select rows by column
 HERE = "the experiment file"
 WRITTEN = "written"  # the name of a profile that is not built in
+LONGEST_MEAN_NS = 3_600_000_000_000
 INSIDE_REGION_RTT_MS = 0.5  # the default if written round trips give none inside a region
 
 
@@ -21,6 +24,8 @@ def latency(value: Any) -> str | Profile:
     if isinstance(value, dict) and isinstance(value.get(FILE), str):
         where = {column: str(cell) for column, cell in value.items() if column != FILE}
         return _profile_of_file(value[FILE], where)
+    if isinstance(value, dict) and any(not isinstance(value.get(key, {}), dict) for key in ("distribution", "mean")):
+        return _profile_of_distribution(value)
     if not isinstance(value, dict) or not all(isinstance(row, dict) and row for row in value.values()) or not value:
         raise ValueError(f"{value!r} is neither a profile nor a matrix; write round trips as {{us: {{eu: 80ms}}}}")
     return written_profile(
@@ -37,6 +42,30 @@ def _profile_of_file(name: str, where: dict[str, str]) -> Profile:
     """The profile of a CSV file. It is stored in the plan."""
     path = Path(name)
     return written_profile(read_round_trips(path, where), path.name)
+
+
+def _profile_of_distribution(value: dict[str, Any]) -> Profile:
+    """The profile of `{distribution: exponential, mean: 100ms}`, which has one region."""
+    shape = value.get("distribution", "constant")
+    if shape not in get_args(Shape):
+        raise ValueError(f"there is no distribution {shape!r}; there are {', '.join(get_args(Shape))}")
+    if "mean" not in value or set(value) - {"distribution", "mean"}:
+        raise ValueError("write a distribution as {distribution: exponential, mean: 100ms}")
+    mean_ns = duration_ns(value["mean"])
+    if mean_ns > LONGEST_MEAN_NS:
+        raise ValueError(f"a mean latency is at most {duration_text(LONGEST_MEAN_NS)}")
+    return Profile(
+        name=WRITTEN,
+        description=f"One-way delays between servers are {shape}, with a mean of {duration_text(mean_ns)}.",
+        source=HERE,
+        date="",
+        statistic="mean",
+        inside_region_rtt_ms=2 * max(mean_ns, SHORTEST_NS) / 1e6,
+        jitter_ms=0.0,
+        jitter_inside_region_ms=0.0,
+        regions=("lan",),
+        distribution=Distribution(shape, mean_ns),
+    )
 
 
 def written_profile(rtt_ns: Matrix, source: str = HERE) -> Profile:

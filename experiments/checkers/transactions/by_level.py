@@ -19,6 +19,7 @@ _COMMITTED = ("no dirty reads", "atomicity")
 _UNCHANGED = (*_COMMITTED, "repeatable reads", "no lost updates")
 _SERIAL = (*_UNCHANGED, "snapshot isolation", "serializability")
 NAMED = {
+    "read-uncommitted": (),
     "read-committed": _COMMITTED,
     "cursor-stability": (*_COMMITTED, "no lost updates"),
     "repeatable-read": _UNCHANGED,
@@ -77,6 +78,7 @@ def _level(name: str) -> Checker:
 
 LEVEL_CHECKERS = tuple(map(_level, NAMED))
 (
+    READ_UNCOMMITTED,
     READ_COMMITTED,
     CURSOR_STABILITY,
     REPEATABLE_READ,

@@ -172,6 +172,8 @@ PASSES: dict[str, Callable[[Best], None]] = {
 }
 COARSE = ("ornaments", "kinds of faults", "length", "steps")
 """The passes that remove whole faults."""
+OF_PROGRAMS = ("kinds of faults", "nodes", "length", "steps", "clients, keys and operations", "ornaments", "order")
+"""The passes for programs. They keep the command, the clock, the topology, the time-outs and the final phase."""
 
 
 def _needs_its_times(best: Best) -> bool:

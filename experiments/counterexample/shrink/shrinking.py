@@ -8,9 +8,10 @@ import msgspec
 
 from splitbrain.experiments.checkers.violation import Violation
 from splitbrain.experiments.counterexample.shrink.best import Best
-from splitbrain.experiments.counterexample.shrink.passes import COARSE, PASSES
+from splitbrain.experiments.counterexample.shrink.passes import COARSE, OF_PROGRAMS, PASSES
 from splitbrain.experiments.counterexample.shrink.paths import Document, plain, text
 from splitbrain.experiments.counterexample.shrink.still_fails import (
+    SERVERS_UP,
     OutOfBudget,
     StillFails,
     TryDocument,
@@ -20,6 +21,7 @@ from splitbrain.experiments.counterexample.shrink.still_fails import (
 from splitbrain.experiments.run.trial import try_document
 
 BUDGET_RUNS = 2_000
+PROGRAM_BUDGET_RUNS = 120
 MORE_SEEDS = (0, 4, 16)
 """Extra seeds per candidate in each round. The next round starts when a round makes no more progress."""
 FIRST_MORE_SEEDS = (0, 4)
@@ -103,8 +105,7 @@ def shrink(
         raise DoesNotFail(f"the correct code fails with this file and seed too, so {violation} proves nothing")
     fixed = True
     try:
-        rounds = [(COARSE, seeds) for seeds in FIRST_MORE_SEEDS] + [(tuple(PASSES), seeds) for seeds in MORE_SEEDS]
-        for names, best.more_seeds in rounds:
+        for names, best.more_seeds in _rounds(original, violation):
             before = ""
             while before != (before := text(best.document)):
                 for doing in names:  # `watch` reads `doing`
@@ -127,6 +128,20 @@ def shrink(
         fixed=fixed,
         held_against_right_code=without_mutant(original) is not None,
     )
+
+
+def has_program(document: Mapping[str, Any]) -> bool:
+    """Whether a document's nodes are programs."""
+    return isinstance(system := document.get("system"), dict) and "program" in system
+
+
+def _rounds(document: Document, violation: str) -> list[tuple[tuple[str, ...], int]]:
+    """The passes of each round, and its number of extra seeds."""
+    if not has_program(document):
+        return [(COARSE, seeds) for seeds in FIRST_MORE_SEEDS] + [(tuple(PASSES), seeds) for seeds in MORE_SEEDS]
+    # With fewer servers than it was written for, a program may exit for another reason.
+    names = tuple(name for name in OF_PROGRAMS if name != "nodes" or violation != SERVERS_UP)
+    return [(names, seeds) for seeds in (0, 2, *MORE_SEEDS[1:])]
 
 
 def _normal(document: Document) -> Document:

@@ -10,6 +10,7 @@ from splitbrain.experiments.run.trial import CRASHED, SeveralRuns, Trial
 from splitbrain.experiments.spec import InvalidFile
 
 RAFT_SAFETY = "raft-safety"
+SERVERS_UP = "servers-up"
 LIKE: dict[str, tuple[str, ...]] = {RAFT_SAFETY: PROPERTIES}
 """Checker of several properties -> these properties."""
 
@@ -112,6 +113,8 @@ class StillFails:
         """Whether a run shows the same violation, without a new exception and without growing too large."""
         if self._violation not in trial.violated or (trial.error is not None and not self._may_fail):
             return False
+        if self._violation != SERVERS_UP and SERVERS_UP in (*trial.violated, *trial.unknown):
+            return False  # a program may need the servers that were removed
         if trial.entries > self._most_entries:
             return False
         return not self._like or bool(set(self._like) & set(properties(trial, self._violation)))

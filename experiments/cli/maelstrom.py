@@ -1,0 +1,184 @@
+"""`splitbrain maelstrom`: Maelstrom's command line. It makes an experiment, which is run or hunted like any other."""
+
+import signal
+import sys
+import tempfile
+import traceback
+from collections.abc import Iterator
+from contextlib import contextmanager
+from functools import wraps
+from pathlib import Path
+from typing import Any
+
+import click
+
+from splitbrain.cluster.failures import FabricError
+from splitbrain.cluster.whole_files import write_atomically
+from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.cli import maelstrom_view
+from splitbrain.experiments.cli.maelstrom_options import BAD_ARGUMENTS, MaelstromCommand, maelstrom_options, options_of
+from splitbrain.experiments.cli.output import (
+    FABRIC_FAILED,
+    OK,
+    Answer,
+    Command,
+    answering,
+    refusal,
+    resource_error,
+    store_option,
+    warn,
+)
+from splitbrain.experiments.cli.run import run_all
+from splitbrain.experiments.cli.whole_number import WholeNumber
+from splitbrain.experiments.counterexample.file import yaml_of
+from splitbrain.experiments.maelstrom.experiment import Options, experiment_of
+from splitbrain.experiments.maelstrom.results import results_of
+from splitbrain.experiments.maelstrom.store import write_results
+from splitbrain.experiments.run.execute import Finished, new_group
+from splitbrain.experiments.run.request import Changes, plans_of_mapping
+from splitbrain.experiments.spec import InvalidFile, Problem
+from splitbrain.experiments.store import StoreError
+from splitbrain.experiments.store.recorded import load_recording
+
+HARNESS_FAILED = 255
+EXIT_CODES = {True: 0, False: 1, "unknown": 2}
+OPTION_OF_KEY = {
+    "command": "--bin",
+    "clients": "--concurrency",
+    "nodes": "--node-count",
+    "duration": "--time-limit",
+    "chaos": "--nemesis",
+    **{key: f"--{key.replace('_', '-')}" for key in ("rate", "latency", "clock", "key_count", "max_txn_length")},
+    "max_writes_per_key": "--max-writes-per-key",
+}
+
+
+@click.group
+def maelstrom() -> None:
+    """Test a program that speaks Maelstrom's protocol, with Maelstrom's options.
+
+    \b
+    splitbrain maelstrom test -w broadcast --bin ./node --node-count 5 --time-limit 20 --nemesis partition
+    splitbrain maelstrom hunt -w broadcast --bin ./node --node-count 5
+
+    Exits 0 if the result is valid, 1 if it is invalid, 2 if it is unknown, 254 for bad arguments, and 255 for an error
+    of splitbrain or the machine.
+    """
+
+
+def with_exit_codes(command: Command) -> Command:
+    """Decorator that turns errors into Maelstrom's exit codes."""
+
+    @wraps(command)
+    def body(**given: Any) -> Answer:
+        try:
+            return command(**given)
+        except InvalidFile as error:
+            messages = list(dict.fromkeys(map(_about_option, error.problems)))
+            return refusal(messages, problems=error.problems, code=BAD_ARGUMENTS)
+        except BadRequest as error:
+            return refusal([str(error)], code=BAD_ARGUMENTS)
+        except (FabricError, StoreError) as error:
+            return refusal([str(error)], code=HARNESS_FAILED)
+        except Exception as error:  # Python's exit code would be 1, which means invalid
+            return refusal([resource_error(error) or traceback.format_exc()], code=HARNESS_FAILED)
+
+    return body
+
+
+def _about_option(problem: Problem) -> str:
+    """A problem of the experiment, with the option that causes it."""
+    keys = reversed(problem.path.replace("[", ".").split("."))
+    place = next((OPTION_OF_KEY[key] for key in keys if key in OPTION_OF_KEY), problem.path)
+    return f"{place}: {problem.message}" if place else problem.message
+
+
+@maelstrom.command("test", cls=MaelstromCommand)
+@maelstrom_options
+@store_option
+@answering
+@with_exit_codes
+def run_test(store: Path, **given: Any) -> Answer:
+    """Run a program against a workload, and check the result.
+
+    The results, the history and the servers' logs are written to store/latest. Jepsen's options for ssh are ignored.
+    """
+    options, group = options_of(given), new_group()
+    for number in (signal.SIGINT, signal.SIGTERM):  # even if the shell started us with interrupts ignored
+        signal.signal(number, signal.default_int_handler)
+    tests = []
+    for seed in range(given["seed"], given["seed"] + given["test_count"]):
+        done = _run(options, seed, store, group)
+        recording = done.recording or load_recording(done.path)
+        results = results_of(done.summary, recording)
+        folder = write_results(options.workload, results, recording, done.path)
+        maelstrom_view.print_logs(done, recording, given)
+        tests.append(maelstrom_view.TestRun(done.summary, results, folder))
+        if results["valid?"] is not True:
+            break
+    runs = [{**test.summary.contract(), "results": test.results, "store": str(test.folder)} for test in tests]
+    valid = tests[-1].results["valid?"]
+    return Answer({"valid": valid, "runs": runs}, lambda out: maelstrom_view.print_tests(out, tests), EXIT_CODES[valid])
+
+
+def _run(options: Options, seed: int, store: Path, group: str) -> Finished:
+    """Run the experiment of one seed to its end. Raises InvalidFile, FabricError or KeyboardInterrupt."""
+    document = experiment_of(options, seed)
+    request = plans_of_mapping(document, Changes())._replace(source=yaml_of(document).encode())
+    finished = run_all(request, store, group=group, address=None, quiet=not sys.stderr.isatty())
+    if finished and finished[0].summary.failed is not None:
+        raise FabricError(finished[0].summary.failed)
+    if not finished or finished[0].summary.interrupted:
+        raise KeyboardInterrupt
+    return finished[0]
+
+
+@maelstrom.command("file", cls=MaelstromCommand)
+@maelstrom_options
+@answering
+@with_exit_codes
+def print_file(**given: Any) -> Answer:
+    """Print the experiment that `test` runs with these options."""
+    document = experiment_of(options_of(given), given["seed"])
+    plans_of_mapping(document, Changes())
+    if given["test_count"] > 1:
+        warn("the file has the faults of the first seed; `splitbrain run --repeat` keeps their times")
+    return Answer(document, lambda _: click.echo(yaml_of(document), nl=False), OK)
+
+
+@maelstrom.command("hunt", cls=MaelstromCommand)
+@maelstrom_options
+@click.option("--budget", metavar="TIME", default="60s", show_default=True, help="Stop searching after this time.")
+@click.option("--runs", type=WholeNumber(1), default=1000, show_default=True, help="Maximum runs, one per seed.")
+@click.option("--shrink", "shrink_runs", type=WholeNumber(0), help="The most runs to spend on shrinking a failure.")
+@click.option("--jobs", type=WholeNumber(1), help="Processes; by default one per core.")
+@store_option
+@answering
+@with_exit_codes
+def run_hunt(store: Path, **given: Any) -> Answer:
+    """Search for a run in which a program fails, and shrink it.
+
+    Each run draws its clients, rate, length, latency and faults. The faults are partitions, unless --nemesis names
+    others or none.
+    """
+    from splitbrain.experiments.cli.hunt import NothingChecked, hunt_file  # lazy: `test` does not need the search
+
+    document = experiment_of(options_of(given), given["seed"])
+    if given["nemesis"] is not None:
+        document.setdefault("chaos", [])
+    own = {name: given[name] for name in ("budget", "runs", "shrink_runs", "jobs", "seed")}
+    unused = {"sets": (), "mutant": None, "variant": None, "address": None, "resume": False}
+    try:
+        with _file_of(document) as file:
+            answer = hunt_file(file, store, {**own, **unused, "until_found": True})
+    except NothingChecked as error:
+        return refusal([str(error)], code=EXIT_CODES["unknown"])
+    return answer._replace(code=HARNESS_FAILED) if answer.code == FABRIC_FAILED else answer
+
+
+@contextmanager
+def _file_of(document: dict[str, Any]) -> Iterator[Path]:
+    """A temporary experiment file."""
+    with tempfile.TemporaryDirectory() as folder:
+        write_atomically(file := Path(folder, f"{document['name']}.yaml"), yaml_of(document).encode())
+        yield file

@@ -1,0 +1,9 @@
+"""Maelstrom's command line and results, on top of ordinary experiments. Read `experiment.py` first.
+
+    experiment.py   the options of `maelstrom test`, and the experiment that they describe
+    nemesis.py      Maelstrom's faults as steps of a schedule
+    results.py      the contents of results.edn
+    store.py        the folder store/WORKLOAD/TIME
+
+Source of the options and the fields: github.com/jepsen-io/maelstrom, doc/results.md and `maelstrom test --help`.
+"""
