@@ -12,6 +12,7 @@ NICE = nice -n 19
 CATALOG = experiments/catalog
 PACKAGES = actors cluster chaos experiments benchmarks
 COMPILED = $(shell find actors cluster experiments -name '*.py[xd]' -o -name '*.pxi')
+STEPPER = cluster/processes/lockstep.c $(wildcard cluster/processes/stepper/*.h)
 
 # Where this is set, as in many containers, each process that a test starts would compile all modules anew.
 unexport PYTHONDONTWRITEBYTECODE
@@ -25,12 +26,13 @@ install: $(INSTALLED) ## .venv with splitbrain
 setup: $(TOOLS) ## the same, and all that its tests need
 
 # Bytecode is written here, by all cores: where Python may write none, each command would compile all that it imports.
-$(INSTALLED): setup.cfg setup.py constraints.txt $(COMPILED)
+$(INSTALLED): setup.cfg setup.py constraints.txt $(COMPILED) $(STEPPER)
 	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 11))' || \
 		{ echo "splitbrain needs Python 3.11 or later; name one with: make PYTHON=/path/to/python3.11 ..."; exit 1; }
 	@echo "installing into .venv and compiling the simulator: a minute or two"
 	@test -x $(BIN)/pip || $(PYTHON) -m venv .venv
-	@$(PIP) --editable .
+	@rm -f cluster/processes/lockstep
+	@SPLITBRAIN_WERROR=1 $(PIP) --editable .
 	@$(BIN)/python -m compileall -qq -j0 $(PACKAGES) splitbrain/*.py .venv/lib || true
 	@touch $@
 

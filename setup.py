@@ -1,10 +1,11 @@
-"""The hot paths that are compiled, and the commit that is built; all else about the package stands in setup.cfg.
+"""The hot paths and the stepper, which are compiled, and the commit that is built; all else stands in setup.cfg.
 
 What is compiled is optional: where there is no C compiler, splitbrain is installed without it, and is all Python.
 """
 
 import os
 import subprocess
+import sysconfig
 from pathlib import Path
 
 from setuptools import Extension, setup
@@ -23,6 +24,7 @@ COMPILED = (
     "splitbrain/experiments/checkers/internal/quick_replay",
     "splitbrain/experiments/store/quick_rows",
 )
+STEPPER = "splitbrain.cluster.processes.lockstep"
 STAMP = Path("splitbrain", "commit.txt")
 
 
@@ -55,16 +57,28 @@ class StampedSource(sdist):
 
 
 class ParallelBuild(build_ext):
-    """Compiles the extensions on all cores."""
+    """Compiles the extensions on all cores. The stepper is one of them, but becomes an executable."""
 
     def build_extensions(self) -> None:
         from Cython.Build import cythonize
 
         # Cython is not safe in threads, so all C is written before they start.
         for extension in self.extensions:
-            extension.sources = cythonize(extension, quiet=True)[0].sources
+            if extension.name != STEPPER:
+                extension.sources = cythonize(extension, quiet=True)[0].sources
         self.parallel = os.cpu_count()
         super().build_extensions()
+
+    def get_ext_filename(self, fullname: str) -> str:
+        is_stepper = fullname in (STEPPER, STEPPER.rpartition(".")[2])  # setuptools passes either
+        return fullname.replace(".", os.sep) if is_stepper else super().get_ext_filename(fullname)
+
+    def build_extension(self, ext: Extension) -> None:
+        if ext.name != STEPPER:
+            super().build_extension(ext)
+            return
+        objects = self.compiler.compile(ext.sources, self.build_temp, extra_postargs=ext.extra_compile_args)
+        self.compiler.link_executable(objects, self.get_ext_fullpath(ext.name))
 
 
 def extension(path: str) -> Extension:
@@ -72,9 +86,20 @@ def extension(path: str) -> Extension:
     return Extension(path.replace("/", "."), [f"{path}.pyx"], extra_compile_args=["-g0"], optional=True)
 
 
+def stepper() -> list[Extension]:
+    """The executable that runs programs in virtual time, on the one platform that it supports.
+
+    Warnings are errors only in the project's own builds: a newer compiler's warning must not cost a user virtual time.
+    """
+    if sysconfig.get_platform() != "linux-x86_64":
+        return []
+    flags = ["-g0", "-Wall", "-Wextra", *(["-Werror"] if os.environ.get("SPLITBRAIN_WERROR") else [])]
+    return [Extension(STEPPER, [STEPPER.replace(".", "/") + ".c"], extra_compile_args=flags, optional=True)]
+
+
 PURE = os.environ.get("SPLITBRAIN_PURE")
 
 setup(
-    ext_modules=[] if PURE else [extension(path) for path in COMPILED],
+    ext_modules=[] if PURE else [*map(extension, COMPILED), *stepper()],
     cmdclass={"build_ext": ParallelBuild, "build_py": StampedBuild, "sdist": StampedSource},
 )

@@ -104,6 +104,7 @@ nav:
       - internals/speed.md
       - Decisions:
           - internals/decisions/compiled-hot-paths.md
+          - internals/decisions/programs-in-lockstep.md
           - internals/decisions/copies-of-requests.md
           - internals/decisions/forked-workers.md
           - internals/decisions/hunts-have-adversaries.md
