@@ -19,19 +19,17 @@ duration: 16s
 final: {wait: 1s}
 chaos:
   - every: 3s
-    for: 2s
     one_of:
-      - partition: {isolate: leader}
-      - partition: {halves: random, clients: true}
-      - half_open: {nodes: leader}
-      - crash: {nodes: leader}
-      - crash: {nodes: random}
-      - pause: {nodes: leader}
-      - loss: {nodes: all, share: 20%}
-      - delay: {nodes: leader, time: 300ms}
-      - duplicate: {nodes: all, share: 30%}
-      - corrupt: {nodes: all, share: 5%}
-    allow_empty: true
+      - {partition: {isolate: leader}, for: 2s, allow_empty: true}
+      - {partition: {halves: random, clients: true}, for: 2s, allow_empty: true}
+      - {half_open: {nodes: leader}, for: 2s, allow_empty: true}
+      - {crash: {nodes: leader}, for: 2s, allow_empty: true}
+      - {crash: {nodes: random}, for: 2s, allow_empty: true}
+      - {pause: {nodes: leader}, for: 2s, allow_empty: true}
+      - {loss: {nodes: all, share: 20%}, for: 2s, allow_empty: true}
+      - {delay: {nodes: leader, time: 300ms}, for: 2s, allow_empty: true}
+      - {duplicate: {nodes: all, share: 30%}, for: 2s, allow_empty: true}
+      - {corrupt: {nodes: all, share: 5%}, for: 2s, allow_empty: true}
   - {every: 4s, jitter: 1s, transfer: {to: random}, allow_empty: true}
 check: [linearizable, election-safety]
 """

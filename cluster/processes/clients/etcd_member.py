@@ -43,9 +43,10 @@ class EtcdMember(Connection):
 
     def invoke(self, function: str, key: str, value: Any) -> None:
         """Execute a command. Raises Refused with the reason if it is not known to be done."""
+        methods: dict[str, Any] = {"join": self._join, "transfer": self._transfer, "change_members": self._change}
         try:
             with closing(self._gateway):
-                {"join": self._join, "transfer": self._transfer, "change_members": self._change}[function](value)
+                methods[function](value)
         except EtcdError as error:
             raise Refused(str(error)) from error
         except ERRORS as error:

@@ -121,8 +121,8 @@ class RedisConnection(Connection):
             raise
 
 
-def _connection(address: str, port: int, timeout_s: float) -> redis.Connection:
-    return redis.Connection(
+def _connection(address: str, port: int, timeout_s: float) -> Any:
+    return redis.Connection(  # type: ignore[no-untyped-call]
         address,
         port,
         socket_timeout=timeout_s,
