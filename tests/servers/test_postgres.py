@@ -30,15 +30,14 @@ workload: {set: {clients: 6, rate: 20/s, timeout: 1s}}
 duration: 30s
 chaos:
   - every: 4s
-    for: 2s
     one_of:
-      - partition: {isolate: primary}
-      - partition: {halves: random, clients: true}
-      - half_open: {nodes: primary}
-      - crash: {nodes: primary}
-      - crash: {nodes: random}
-      - pause: {nodes: primary}
-      - loss: {nodes: all, share: 20%}
+      - {partition: {isolate: primary}, for: 2s}
+      - {partition: {halves: random, clients: true}, for: 2s}
+      - {half_open: {nodes: primary}, for: 2s}
+      - {crash: {nodes: primary}, for: 2s}
+      - {crash: {nodes: random}, for: 2s}
+      - {pause: {nodes: primary}, for: 2s}
+      - {loss: {nodes: all, share: 20%}, for: 2s}
     allow_empty: true
 final: {wait: 5s}
 check: [set, election-safety]
