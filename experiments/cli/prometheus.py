@@ -69,9 +69,7 @@ def _written(all_series: list[openmetrics.Series], out: Path, document: dict[str
         into = f"promtool tsdb create-blocks-from openmetrics {shlex.quote(str(out))} DATA_FOLDER"
         console.print(f"backfill: {into}", soft_wrap=True)
         if safe_ns > time.time_ns():
-            console.print(
-                f"into the data of a Prometheus that scrapes only from {_utc(safe_ns)} UTC on", soft_wrap=True
-            )
+            console.print(f"if that Prometheus scrapes, wait until {_utc(safe_ns)} UTC", soft_wrap=True)
 
     about_file = {"file": str(out), "samples": samples.count, "start_ns": start_ns, "end_ns": end_ns}
     about_file["safe_from_ns"] = safe_ns

@@ -4,7 +4,9 @@ import msgspec
 from rich.console import Console
 
 from splitbrain.experiments.cli.output import Answer, plain_table
+from splitbrain.experiments.diagnosis.portions import WaitSite
 from splitbrain.experiments.diagnosis.why import Diagnosis, why
+from splitbrain.experiments.diagnosis.words import SPENT, spent_on
 from splitbrain.experiments.store import StoredRun
 
 
@@ -23,6 +25,15 @@ def _view(out: Console, diagnosis: Diagnosis) -> None:
     if diagnosis.spent:
         table = plain_table("where slow operations wait", "extra ms", right=1)
         for location, more_ms in diagnosis.spent.items():
-            table.add_row(location, f"{more_ms:,.1f}")
+            table.add_row(_phrase(location), f"{more_ms:,.1f}")
         out.print()
         out.print(table)
+
+
+def _phrase(location: str) -> str:
+    """A key of `Diagnosis.spent`, such as "lock db", in words. A wait with the user's own label stays as it is."""
+    for what in SPENT:
+        if location.startswith(f"{what} "):
+            service, _, detail = location.removeprefix(f"{what} ").partition(" ")
+            return spent_on(WaitSite(what, service, detail))
+    return location

@@ -79,14 +79,16 @@ def _lines(sheet: Sheet) -> Iterator[str]:
     yield f"To investigate, run these commands in this folder (with {sheet.written_by}):"
     yield ""
     commands = [
-        (f"replay {EXPERIMENT}", "repeats the failure: exit code 1"),
-        (f"replay {EXPERIMENT} --until {math.ceil(sheet.last_ms * 10) / 10:.1f}ms", "each server's state at that time"),
-        (f"run {EXPERIMENT}", "the whole run; then: splitbrain report @last --open"),
-        ("mystery . --hint 1", f"the first of {counted(len(sheet.hints), 'hint')}"),
+        (f"replay {EXPERIMENT}", "Repeat the failure (exit code 1)."),
+        (f"replay {EXPERIMENT} --until {math.ceil(sheet.last_ms * 10) / 10:.1f}ms", "Show each server's state."),
+        (f"run {EXPERIMENT}", "Record the whole run."),
+        ("report @last --open", "Open its report."),
+        ("mystery . --hint 1", f"Show the first of {counted(len(sheet.hints), 'hint')}."),
     ]
     if sheet.suspects:
-        commands.append(("mystery . --answer NAME", "checks your answer"))
-    yield from (f"    splitbrain {command:40} # {effect}" for command, effect in commands)
+        commands.append(("mystery . --answer NAME", "Check your answer."))
+    for command, effect in commands:
+        yield from (f"    # {effect}", f"    splitbrain {command}")
     if sheet.suspects:
         yield ""
         yield f"If you remove `mutant:` from {EXPERIMENT}, the correct code runs and the check passes."

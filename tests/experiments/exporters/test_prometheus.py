@@ -115,7 +115,7 @@ def test_the_last_3_hours_are_left_to_a_prometheus_that_scrapes(tmp_path: Path) 
     command = ("prometheus", "@last", "--out", tmp_path / "g.om")
     document = splitbrain(*command, "--json", store=tmp_path / "runs").document
     assert document["safe_from_ns"] - document["end_ns"] == 3 * 3600 * 10**9
-    assert "into the data of a Prometheus that scrapes only from" in splitbrain(*command, store=tmp_path / "runs").out
+    assert "if that Prometheus scrapes, wait until" in splitbrain(*command, store=tmp_path / "runs").out
 
 
 @pytest.mark.parametrize(
