@@ -128,6 +128,7 @@ class Fabric(Protocol):
 
 
 MAP_TASKS = "splitbrain.cluster.live.tasks:map_tasks"
+CLUSTER_CORES = "splitbrain.cluster.live.tasks:cluster_cores"
 # Programs for earlier releases read these two tables, or replace their entries.
 FABRICS = {name: row.run for name, row in FABRIC_TABLE.items()}
 SESSIONS = {name: row.session for name, row in FABRIC_TABLE.items() if row.session}
@@ -153,6 +154,12 @@ def map_function(
     """Apply a function to items over Ray's workers; see `splitbrain.cluster.live.tasks.map_tasks`."""
     tasks: Iterator[tuple[int, Any]] = _imported(MAP_TASKS)(function, items, address=address)
     return tasks
+
+
+def cluster_cores() -> int:
+    """The cores of the Ray cluster that this process has joined."""
+    count: int = _imported(CLUSTER_CORES)()
+    return count
 
 
 def _imported(path: str) -> Any:

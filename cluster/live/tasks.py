@@ -27,7 +27,7 @@ def map_tasks(
     """
     with ray_cluster(address):
         task = ray.remote(carry_out).options(num_cpus=1, max_retries=0)
-        window = AHEAD * max(1, int(ray.cluster_resources().get("CPU", 1)))
+        window = AHEAD * cluster_cores()
         waiting = iter(enumerate(items))
         running: dict[Any, int] = {}
         try:
@@ -43,6 +43,11 @@ def map_tasks(
         finally:
             for reference in running:
                 ray.cancel(reference, force=True)
+
+
+def cluster_cores() -> int:
+    """The cores that the Ray cluster offers; at least one."""
+    return max(1, int(ray.cluster_resources().get("CPU", 1)))
 
 
 def carry_out(parcel: Payload) -> Any:

@@ -32,7 +32,7 @@ from splitbrain.experiments.counterexample.shrink import Progress as Shrinking
 from splitbrain.experiments.counterexample.shrink.shrinking import BUDGET_RUNS
 from splitbrain.experiments.folding import print_to_stderr
 from splitbrain.experiments.hunt.hunting import HuntResult, hunt, idle_in, read_target
-from splitbrain.experiments.hunt.search import MAX_JOBS, Effort, Progress
+from splitbrain.experiments.hunt.search import MAX_JOBS, RERUNS, Effort, Progress
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.run.request import Changes, overrides
 from splitbrain.experiments.short_path import near
@@ -59,25 +59,37 @@ SHOWN = 5  # findings or lost runs that are listed
     show_default=True,
     help="The most runs to spend on shrinking a failure.",
 )
+@click.option(
+    "--reruns",
+    type=WholeNumber(0, 1000),
+    default=RERUNS,
+    show_default=True,
+    help="How often to run a failing schedule of real servers again.",
+)
 @click.option("--budget", metavar="TIME", help="Stop searching after this time, such as 60s.")
 @click.option("--set", "sets", multiple=True, metavar="PATH=VALUE", help="Set one value of the file.")
 @click.option("--variant", help="Search this variant only; by default each seed draws one.")
-@click.option("--jobs", type=WholeNumber(1), help=f"Processes, up to {MAX_JOBS}; by default one per core.")
+@click.option(
+    "--jobs",
+    type=WholeNumber(1),
+    help=f"Processes, up to {MAX_JOBS}; by default one per core. With real servers, runs at a time.",
+)
 @click.option("--address", help="Run as tasks of this Ray cluster; `local` starts Ray on this machine.")
 @click.option("--resume", is_flag=True, help="Continue an interrupted hunt with the same arguments.")
 @current_code_option
 @store_option
 @answering
 def hunt_command(file: Path, store: Path, **options: Any) -> Answer:
-    """Search seeds and schedules on the simulator for a run that violates a property.
+    """Search seeds and schedules for a run that violates a property.
 
     \b
     splitbrain hunt hunt-raft --runs 500
     splitbrain hunt hunt-raft --mutant local-read --until-found
 
     Each seed picks values for what the file leaves open: faults, their times, strengths and targets, and the settings
-    under `hunt: vary`. A file without `chaos:` gets the mix `standard`. Each finding is saved as a file that reproduces
-    it. Exits 1 if something was found, 2 if no run could be checked, 3 if nothing was found and runs were lost.
+    under `hunt: vary`. A file without `chaos:` gets the mix `standard`. Each finding is saved as a file, which on the
+    simulator reproduces it. Exits 1 if something was found, 2 if no run could be checked, 3 if nothing
+    was found and runs were lost.
     """
     use_kept_code(file, store)
     sets = overrides(Changes(sets=options["sets"]))
@@ -92,6 +104,7 @@ def hunt_command(file: Path, store: Path, **options: Any) -> Answer:
         budget_s=None if options["budget"] is None else seconds(options["budget"]),
         jobs=options["jobs"],
         address=options["address"],
+        reruns=options["reruns"],
     )
     for number in (signal.SIGINT, signal.SIGTERM):  # even if the shell started us with interrupts ignored
         signal.signal(number, signal.default_int_handler)
@@ -132,11 +145,13 @@ def _progress(stderr: Console, runs: int) -> Callable[[Progress], None]:
             return
         printed_s = now_s
         rate = (progress.done - began) / (now_s - began_s)
-        stderr.print(
-            f"{progress.done:,} of {runs:,} runs  {rate:.1f} runs/s  {len(progress.found)} found", soft_wrap=True
-        )
+        stderr.print(f"{progress.done:,} of {runs:,} runs  {_rate(rate)}  {len(progress.found)} found", soft_wrap=True)
 
     return report
+
+
+def _rate(runs_s: float) -> str:
+    return f"{1 / runs_s:.0f} s a run" if 0 < runs_s < 0.2 else f"{runs_s:.1f} runs/s"
 
 
 def _shrinking(stderr: Console) -> Callable[[Shrinking], None]:
@@ -162,7 +177,7 @@ def _view(out: Console, outcome: HuntResult) -> None:
     status = "interrupted; --resume continues" if outcome.interrupted else f"{len(outcome.found)} found"
     status += f", {len(outcome.lost):,} lost" if outcome.lost else ""
     runs, faults = counted(outcome.runs, "run"), counted(outcome.faults, "fault")
-    out.print(f"{runs}, {outcome.runs_s:.1f} runs/s, {faults}: {status}")
+    out.print(f"{runs}, {_rate(outcome.runs_s)}, {faults}: {status}")
     for finding in outcome.found[:SHOWN]:
         out.print()
         variant = f", variant {finding.variant}" if finding.variant else ""
@@ -175,6 +190,8 @@ def _view(out: Console, outcome: HuntResult) -> None:
             out.print(f"  {finding.note}", soft_wrap=True)
         if finding.shrink_runs:
             out.print(f"  explained at the top of {near(Path(finding.file))}", soft_wrap=True)
+        if finding.run:
+            out.print(f"  look:   splitbrain report {near(Path(finding.run))} --open", soft_wrap=True)
         again = "replay: splitbrain replay" if finding.is_repeatable else "rerun:  splitbrain run"
         out.print(f"  {again} {near(Path(finding.file))}", soft_wrap=True)
     if len(outcome.found) > SHOWN:

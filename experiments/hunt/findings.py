@@ -1,6 +1,6 @@
 """Stores a failing run as a counterexample file, shrunk if the budget allows."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Any
 
@@ -15,6 +15,7 @@ from splitbrain.experiments.counterexample.shrink.still_fails import OutOfBudget
 from splitbrain.experiments.hunt.adversaries.table import OF_ANSWERS
 from splitbrain.experiments.hunt.search import Attempt, HuntTarget, drawn_for, variant_for
 from splitbrain.experiments.plan.repeatable import why_not_repeatable
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.printable import one_line
 from splitbrain.experiments.run.trial import plan_of_drawn
 from splitbrain.experiments.spec.document import tree_of
@@ -22,6 +23,7 @@ from splitbrain.experiments.spec.relative_paths import resolve_paths
 from splitbrain.experiments.store import StoreError
 
 FOLDER = "found"
+NOT_REPEATABLE = "Real servers are not repeatable, so another run of this file may pass."
 
 
 class Finding(msgspec.Struct, frozen=True, kw_only=True):
@@ -38,6 +40,9 @@ class Finding(msgspec.Struct, frozen=True, kw_only=True):
     note: str = ""  # why its steps were not made explicit, or why it was not shrunk
     is_repeatable: bool = True  # whether its file gives the same run again
     variant: str | None = None  # the variant of the hunted file that the seed drew
+    run: str = ""  # with real servers: the folder of the run that failed
+    reruns: int = 0  # with real servers: how often its file was run again
+    failed_again: int = 0  # in how many of those runs the same check or expectation failed
 
 
 def keep(
@@ -48,6 +53,7 @@ def keep(
     store: Path,
     shrink_runs: int,
     told: Callable[[Progress], None] | None = None,
+    rerun: Callable[[dict[str, Any]], Iterable[Attempt]] = lambda _: (),
 ) -> Finding:
     """Save a failing run's document three times: as drawn, with its faults as explicit steps, and shrunk.
 
@@ -56,6 +62,7 @@ def keep(
     Args:
         runs: the number of runs that the hunt had made.
         shrink_runs: the budget of runs for shrinking; 0 skips it.
+        rerun: runs a document of real servers a few times. Such a document is never shrunk.
 
     Raises: StoreError if the store can't be written to.
     """
@@ -76,6 +83,8 @@ def keep(
         variant=variant,
     )
     try:
+        if attempt.run:
+            return _keep_real(replace(finding, run=attempt.run, is_repeatable=False), document, origin, rerun)
         if (reason := why_not_repeatable(plan_of_drawn(document))) is not None:
             note = f"Not shrunk: {reason}, so another run of this file may pass."
             return _write(replace(finding, note=note, is_repeatable=False), document, f"{origin} {note}")
@@ -104,6 +113,23 @@ def _document_of(target: HuntTarget, seed: int) -> dict[str, Any]:
     named = {**drawn_for(target, seed), "name": name_of(target, seed)}
     document: dict[str, Any] = resolve_paths(tree_of(named, "<finding>"), Path()).plain()
     return document
+
+
+def _keep_real(
+    finding: Finding, document: dict[str, Any], origin: str, rerun: Callable[[dict[str, Any]], Iterable[Attempt]]
+) -> Finding:
+    """Write a document of real servers, and after each rerun how often it has failed again. Raises OSError."""
+
+    def write(counts: Finding) -> Finding:
+        again = f"It failed again in {counts.failed_again} of {counted(counts.reruns, 'rerun')}."
+        note = f"{again if counts.reruns else 'It was not rerun.'} {NOT_REPEATABLE}"
+        return _write(replace(counts, note=note), document, f"{origin} {note}")
+
+    finding = write(finding)
+    for attempt in rerun(document):
+        failed_again = finding.failed_again + (finding.violation in attempt.violated)
+        finding = write(replace(finding, reruns=finding.reruns + 1, failed_again=failed_again))
+    return finding
 
 
 def _write(finding: Finding, document: dict[str, Any], origin: str) -> Finding:

@@ -1,8 +1,9 @@
 """A whole hunt: read the file, search, store the failing runs, and save the progress."""
 
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
+from typing import Any
 
 import msgspec
 
@@ -16,6 +17,7 @@ from splitbrain.experiments.counterexample.shrink.shrinking import BUDGET_RUNS
 from splitbrain.experiments.hunt import saved_progress
 from splitbrain.experiments.hunt.findings import Finding, keep
 from splitbrain.experiments.hunt.properties import judges_of
+from splitbrain.experiments.hunt.real_runs import real_runs
 from splitbrain.experiments.hunt.search import Attempt, Effort, HuntTarget, Progress, has_calm, search
 from splitbrain.experiments.hunt.swarm import Swarm, draw_document, judged_by, swarm_of, with_mutant
 from splitbrain.experiments.near_words import did_you_mean
@@ -153,7 +155,8 @@ def hunt(
     Args:
         first: the first seed.
         resume: continue where an earlier hunt of the same file, mutant and first seed stopped.
-        shrink_runs: the budget of runs for shrinking; only the first run that breaks each property is shrunk.
+        shrink_runs: the budget of runs for shrinking; only the first run that breaks each property is shrunk, or
+            with real servers rerun.
 
     Raises: StoreError; splitbrain.cluster.fabric.FabricError if the Ray cluster is unavailable.
     """
@@ -169,26 +172,39 @@ def hunt(
             written_s = time.monotonic()
             saved_progress.save(path, now)
 
-    interrupted = False
-    if not (progress.found and effort.until_found):
+    def rerun(document: dict[str, Any]) -> Iterator[Attempt]:
+        nonlocal interrupted
         try:
-            search(target, progress, effort, noted)
+            yield from real.rerun(document, effort.reruns) if real and is_new else ()
         except KeyboardInterrupt:
             interrupted = True
-    saved_progress.save(path, progress)
-    took_s = time.monotonic() - began_s
-    attempts = progress.found[:1] if effort.until_found else progress.found
-    kept: list[Finding] = []
-    for attempt in attempts:
-        is_new = not interrupted and not any(set(attempt.violated) & {finding.violation} for finding in kept)
-        runs = attempt.seed - first + 1
-        budget = shrink_runs if is_new else 0
-        kept.append(keep(target, attempt, runs=runs, store=store, shrink_runs=budget, told=told_of_shrinking))
+
+    interrupted, kept = False, list[Finding]()
+    with real_runs(target, effort, store) as real:
+        try:
+            if not (progress.found and effort.until_found):
+                search(target, progress, effort, noted, real.try_batches if real else None)
+        except KeyboardInterrupt:
+            interrupted = True
+        saved_progress.save(path, progress)
+        took_s = max(time.monotonic() - began_s, 1e-9)
+        for attempt in progress.found[:1] if effort.until_found else progress.found:
+            is_new = not interrupted and not any(set(attempt.violated) & {finding.violation} for finding in kept)
+            runs, budget = attempt.seed - first + 1, shrink_runs if is_new else 0
+            kept.append(
+                keep(target, attempt, runs=runs, store=store, shrink_runs=budget, told=told_of_shrinking, rerun=rerun)
+            )
+    return _result(target, progress, kept, runs_s=(progress.done - before) / took_s, interrupted=interrupted)
+
+
+def _result(
+    target: HuntTarget, progress: Progress, kept: list[Finding], *, runs_s: float, interrupted: bool
+) -> HuntResult:
     return HuntResult(
         found=kept,
         runs=progress.done,
         never_seen=[line for line in target.swarm.sometimes if line not in progress.seen],
-        runs_s=(progress.done - before) / took_s if took_s > 0 else 0.0,
+        runs_s=runs_s,
         faults=progress.faults,
         accused=progress.accused,
         lost=progress.lost,

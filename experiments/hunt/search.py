@@ -7,7 +7,8 @@ change what a hunt finds: it always reports the lowest failing seed.
 import time
 from collections.abc import Callable, Generator, Iterator
 from contextlib import closing
-from typing import Any, NamedTuple
+from functools import partial
+from typing import Any, NamedTuple, TypeAlias
 
 import msgspec
 
@@ -28,6 +29,7 @@ AT_ONCE = frozenset(("raft-safety", "linearizable", "invariants", "cursor-stabil
 
 DRAWN_ANEW = 20  # maximum; some mutants need a value that is seldom drawn, such as a kind of reads
 CHUNK = 8  # seeds per batch of a worker process
+RERUNS = 3
 MAX_JOBS = 1_024  # processes; more would change no result
 CLUSTER_CHUNK = 64  # seeds per batch of a Ray task
 
@@ -46,6 +48,7 @@ class Attempt(msgspec.Struct, frozen=True, kw_only=True):
     is_cut_off: bool = False  # it took too many steps to be judged
     unknown: dict[str, str] = {}  # checker -> why it could not judge the run
     decided: tuple[str, ...] = ()  # the checkers that found it valid or invalid
+    run: str = ""  # the folder of a failing run of real servers
 
     @property
     def is_found(self) -> bool:
@@ -197,20 +200,32 @@ class Effort(NamedTuple):
     budget_s: float | None = None
     jobs: int | None = None  # processes; None: one per core
     address: str | None = None  # of a Ray cluster
+    reruns: int = RERUNS  # of a failing schedule of real servers
 
 
-def search(target: HuntTarget, progress: Progress, effort: Effort, told: Callable[[Progress], None]) -> None:
+Outcomes: TypeAlias = Callable[[Iterator[SeedBatch]], Iterator[tuple[int, Any]]]
+"""Tries batches, and yields the index of each with its attempts, or with the exception that lost them."""
+
+
+def search(
+    target: HuntTarget,
+    progress: Progress,
+    effort: Effort,
+    told: Callable[[Progress], None],
+    real: Outcomes | None = None,
+) -> None:
     """Continue a hunt until its budget is spent or, with `effort.until_found`, until a run fails.
 
     Args:
         progress: updated in place after each seed, in order, so it is valid after an interrupt.
         told: progress callback, called after each seed.
+        real: runs real servers, one seed in a batch. The search ends if its first run is lost, as all others would be.
 
     Raises: KeyboardInterrupt; splitbrain.cluster.fabric.FabricError if the Ray cluster is unavailable.
     """
     deadline_s = None if effort.budget_s is None else time.monotonic() + effort.budget_s
     last = progress.first + effort.runs
-    chunk = CHUNK if effort.address is None else CLUSTER_CHUNK
+    chunk = 1 if real else CHUNK if effort.address is None else CLUSTER_CHUNK
 
     def tasks() -> Iterator[SeedBatch]:
         for start in range(progress.first + progress.done, last, chunk):
@@ -219,17 +234,17 @@ def search(target: HuntTarget, progress: Progress, effort: Effort, told: Callabl
             unseen = tuple(line for line in target.swarm.sometimes if line not in progress.seen)
             yield SeedBatch(target, range(start, min(start + chunk, last)), unseen, effort.until_found)
 
-    with closing(_in_order(tasks(), effort)) as attempts:
+    with closing(_in_order(tasks(), real or partial(_outcomes, effort=effort))) as attempts:
         for attempt in attempts:
             progress.take(attempt)
             told(progress)
-            if progress.found and effort.until_found:
+            if (progress.found and effort.until_found) or (real and len(progress.lost) == progress.done):
                 return
             if deadline_s is not None and time.monotonic() >= deadline_s:
                 return
 
 
-def _in_order(tasks: Iterator[SeedBatch], effort: Effort) -> Generator[Attempt, None, None]:
+def _in_order(tasks: Iterator[SeedBatch], outcomes: Outcomes) -> Generator[Attempt, None, None]:
     """The attempts in seed order, whichever worker finishes first."""
     submitted: dict[int, SeedBatch] = {}
     waiting: dict[int, list[Attempt]] = {}
@@ -240,7 +255,7 @@ def _in_order(tasks: Iterator[SeedBatch], effort: Effort) -> Generator[Attempt, 
             submitted[index] = batch
             yield batch
 
-    for index, outcome in _outcomes(noted(), effort):
+    for index, outcome in outcomes(noted()):
         seeds = submitted.pop(index).seeds
         lost = isinstance(outcome, Exception)
         waiting[index] = [Attempt(seed=seed, violated={}, lost=str(outcome)) for seed in seeds] if lost else outcome

@@ -41,6 +41,7 @@ class SearchSpace(NamedTuple):
     themes: tuple[tuple[str, ...], ...] = ()  # names of adversaries, if the file chooses them
     restricts_faults: bool = False  # whether a system declares faults that it does not support
     variant: str | None = None
+    is_real: bool = False  # whether its servers are real, and so run in real time
 
     @property
     def safe(self) -> tuple[Kind, ...]:

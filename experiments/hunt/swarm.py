@@ -29,6 +29,7 @@ from splitbrain.experiments.hunt import strength
 from splitbrain.experiments.hunt.adversaries.noise import noise_of, own_faults_of
 from splitbrain.experiments.hunt.adversaries.table import adversaries_of, is_of_outages
 from splitbrain.experiments.hunt.fault_limits import bounds_of, clamped
+from splitbrain.experiments.hunt.real_faults import real_faults
 from splitbrain.experiments.hunt.search_space import Kind, SearchSpace
 from splitbrain.experiments.hunt.themes import names_in, problem_of
 from splitbrain.experiments.near_words import did_you_mean
@@ -44,6 +45,7 @@ from splitbrain.experiments.spec.parts import system_of, systems_of, topology_of
 from splitbrain.experiments.spec.points import combinations, variant_names
 from splitbrain.experiments.spec.problem import InvalidFile, Problem
 from splitbrain.experiments.spec.quantities import duration_ns
+from splitbrain.experiments.spec.real_checks import is_real
 from splitbrain.experiments.spec.setting_text import duration_text
 from splitbrain.experiments.spec.systems import short_name
 
@@ -227,6 +229,7 @@ def _search_space(tree: Tree, file: Any, mutant: str | None) -> SearchSpace:
         answers=tuple(file.hunt.answers) or (ANSWERS if elects else ANSWERS[:1]),
         themes=tuple(map(names_in, file.hunt.themes)),
         restricts_faults=any(restricts_faults(system.kind) for system in systems),
+        is_real=any(map(is_real, systems)),
     )
 
 
@@ -389,10 +392,12 @@ def draw_chaos(space: SearchSpace, seed: int, *, servers: tuple[str, ...]) -> It
     rng = stream(seed, "hunt", "faults")
     is_quiet = rng.random() < (QUIET if space.elects else QUIET_ANYWAY)
     is_quiet = is_quiet or space.has_unsafe  # only an adversary takes the steps that are unsafe
-    is_quiet = is_quiet or is_of_outages(space) or bool(space.themes)
+    is_quiet = ((is_quiet or is_of_outages(space)) and not space.is_real) or bool(space.themes)
     yield from own_faults_of(space, seed, safety_ns)
     steps = [*adversaries_of(space, seed, safety_ns, servers, is_quiet=True)] if is_quiet else []
-    if not steps and not space.themes:  # or the file has no faults for such a theme
+    if space.is_real and not space.themes:
+        steps = [*real_faults(space, rng, safety_ns, servers)]
+    elif not steps and not space.themes:  # or the file has no faults for such a theme
         yield from noise_of(space, rng, safety_ns, servers)
         steps = [*adversaries_of(space, seed, safety_ns, servers, is_quiet=False)]
     yield from steps

@@ -1,6 +1,7 @@
 """Runs the plans of one command: in a process pool or as Ray tasks on the simulator, in turn on the Ray fabric.
 
-Starting Ray takes seconds and a simulated run often less than one, so a single machine uses a process pool.
+Starting Ray takes seconds and a simulated run often less than one, so a single machine uses a process pool. Runs
+of real servers share a Ray cluster, if one is given.
 """
 
 import contextlib
@@ -14,9 +15,9 @@ import msgspec
 
 from splitbrain.cluster.available_cores import cores
 from splitbrain.cluster.fabric import Progress, fabric_session, map_function, unwatched
-from splitbrain.cluster.fabric_table import FABRIC_TABLE
+from splitbrain.cluster.fabric_table import FABRIC_TABLE, RAY
 from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.real_servers import check_machine
+from splitbrain.experiments.plan.real_servers import check_machine, has_real_servers
 from splitbrain.experiments.run.execute import Finished, execute
 from splitbrain.experiments.store.archive import pack, unpack
 
@@ -77,7 +78,19 @@ def _all(batch: Batch, watch: Callable[[int, Progress], None]) -> Iterator[Ended
         return _as_tasks(batch)
     if simulated and workers > 1:
         return _in_pools(batch, workers)
+    if batch.address is not None and len(batch.plans) > 1 and all(map(has_real_servers, batch.plans)):
+        return _side_by_side(batch, watch)
     return _one_by_one(batch, watch)
+
+
+def _side_by_side(batch: Batch, watch: Callable[[int, Progress], None]) -> Iterator[Ended]:
+    from splitbrain.experiments.run.side_by_side import runs_that_fit, side_by_side  # imported here: it is rarely used
+
+    def run(plan: Plan, watch_this: Callable[[Progress], None]) -> Finished | Exception:
+        return _outcome(batch, lambda: _run_one(batch, plan, watch_this))
+
+    with fabric_session(RAY, batch.address):
+        yield from side_by_side(run, batch.plans, batch.workers or runs_that_fit(batch.plans), watch)
 
 
 def _one_by_one(batch: Batch, watch: Callable[[int, Progress], None]) -> Iterator[Ended]:

@@ -33,11 +33,13 @@ def servers_up(run: Recording) -> Verdict:
 
 
 def _violations(run: Recording) -> Iterator[Violation]:
+    whole = run.whole or run
     calm_ns = max(map(run.fault_end_ns, (fault for fault in run.faults if not fault.traits.is_momentary)), default=0)
+    has_begun = any(start.node in whole.topology.clients for start in of_kinds(whole.events, NodeStarted))
     for observed in of_kinds(run.events, ProcessExited, ServerNotReady):
         name, event = run.topology.name(observed.node), observed.event
         if isinstance(event, ProcessExited):
-            broken, text = "servers keep running", _exit_text(event, observed.time_ns)
+            broken, text = "servers keep running", _exit_text(event, observed.time_ns if has_begun else None)
         elif isinstance(event, ServerNotReady) and (
             not event.is_restart or observed.time_ns - calm_ns >= event.limit_ns
         ):
@@ -50,13 +52,14 @@ def _violations(run: Recording) -> Iterator[Violation]:
         )
 
 
-def _exit_text(event: ProcessExited, time_ns: int) -> str:
+def _exit_text(event: ProcessExited, time_ns: int | None) -> str:
     command = " ".join(event.command.split())
     command = command if len(command) <= COMMAND_CHARACTERS else f"{command[:COMMAND_CHARACTERS]}..."
     how = f"exited with status {event.status}"
     with suppress(ValueError):
         how = f"was killed by {signal.Signals(-event.status).name}"
-    return f"ended at {time_ns / 1e9:.1f} s: `{command}` {how}.{'' if event.status else FOREGROUND}"
+    when = "before the run" if time_ns is None else f"at {time_ns / 1e9:.1f} s"
+    return f"ended {when}: `{command}` {how}.{'' if event.status else FOREGROUND}"
 
 
 def _not_ready_text(event: ServerNotReady) -> str:
