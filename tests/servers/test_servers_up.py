@@ -43,7 +43,7 @@ def runs(tmp_path_factory):
     ("variant", "parts"),
     [
         ("exits", ["exited with status 7", "out of \\x1b[31mdisk"]),
-        ("daemon", ["`sleep 1000 &` exited with status 0", "foreground"]),
+        ("daemon", ["before the run: `sleep 1000 &` exited with status 0", "foreground"]),
         ("setup", ["exited with status 1", "no such role"]),
         ("silent", ["not ready within 10 s", "FileNotFoundError", "listening elsewhere"]),
         ("stuck", ["n1 was not ready after its restart", "waiting for a lock"]),

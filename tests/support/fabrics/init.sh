@@ -11,12 +11,13 @@ hostname "h$number"
 # Its disk: what a program writes, or finds beside it, is this host's alone.
 mount -t tmpfs tmpfs /mnt
 mkdir /mnt/checkout /mnt/venv
-tar -C "$checkout" -c --exclude=./.venv --exclude=./.git --exclude=./runs . | tar -C /mnt/checkout -x
-mkdir /mnt/checkout/.venv
+tar -C "$checkout" -c --exclude=./.venv --exclude=./.git --exclude=./runs --exclude=./.ci . | tar -C /mnt/checkout -x
+mkdir /mnt/checkout/.venv /mnt/checkout/.ci
+mount --bind "$checkout/.ci" /mnt/checkout/.ci # the servers that CI has unpacked
 mount --bind "$checkout/.venv" /mnt/venv
 for folder in /tmp /home /dev/shm; do mount -t tmpfs -o mode=1777 tmpfs "$folder"; done
 mkdir -p "$checkout" # it may have been in one of them
-mount --bind /mnt/checkout "$checkout"
+mount --rbind /mnt/checkout "$checkout"
 mount --bind /mnt/venv "$checkout/.venv"
 
 echo "$process"

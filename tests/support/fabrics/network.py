@@ -44,6 +44,7 @@ class Host:
             "HOME": "/home",
             "LANG": "C.UTF-8",
             "PATH": f"{CHECKOUT}/.venv/bin:{os.environ['PATH']}",
+            "LD_LIBRARY_PATH": os.environ.get("LD_LIBRARY_PATH", ""),
             "RAY_USAGE_STATS_ENABLED": "0",
             **variables,
         }
