@@ -1,5 +1,6 @@
 """The variables that a container's commands and its connection get, besides the user's own environment."""
 
+import os
 import re
 import sys
 from pathlib import Path
@@ -9,6 +10,15 @@ from splitbrain.actors.real.addresses import address_of
 from splitbrain.actors.real.server import RealServer, RealSettings
 from splitbrain.cluster.processes.preflight import search_path
 from splitbrain.cluster.topology import Topology
+from splitbrain.cluster.user_class import loaded_sources, text_in
+from splitbrain.cluster.user_modules import imported_beside
+
+OF_THE_MACHINE = re.compile(r"RAY_.*|TMPDIR|XDG_RUNTIME_DIR|NOTIFY_SOCKET|(?i:(https?|all)_proxy)")
+
+
+def inherited() -> dict[str, str]:
+    """The user's environment, without the variables that name folders and services outside a container."""
+    return {name: value for name, value in os.environ.items() if not OF_THE_MACHINE.fullmatch(name)}
 
 
 def variables_of(node: NodeId, topology: Topology, kind: type[RealServer], settings: RealSettings) -> dict[str, str]:
@@ -26,3 +36,21 @@ def variables_of(node: NodeId, topology: Topology, kind: type[RealServer], setti
     if (client_file := kind.connection(settings).rpartition(":")[0]).endswith(".py"):
         variables["CLIENT_DIR"] = str(Path(client_file).absolute().parent)
     return variables | settings.environment() | {"PATH": search_path(kind, settings)}
+
+
+def with_client_files(variables: dict[str, str], copies: Path) -> dict[str, str]:
+    """On another machine: unless $CLIENT_DIR has the client's file and its imports, it names a folder of copies."""
+    if (folder := variables.get("CLIENT_DIR")) is None:
+        return variables
+    sent = [
+        source
+        for source in (*loaded_sources(), *imported_beside().values())
+        if Path(source.path).is_relative_to(folder)
+    ]
+    if all(text_in(source.path) == source.text for source in sent):
+        return variables
+    for source in sent:
+        if not (copy := copies / Path(source.path).relative_to(folder)).exists():
+            copy.parent.mkdir(parents=True, exist_ok=True)
+            copy.write_text(source.text, "utf-8")
+    return variables | {"CLIENT_DIR": str(copies)}

@@ -36,10 +36,11 @@ def daemons(mark):
 
 def host_of(mark):
     """The process that has started the containers."""
-    inits = [pid for pid, command in processes_marked(mark).items() if "processes.init" in command]
-    parents = {int(status_of(pid, "PPid")) for pid in inits} - set(inits)
-    assert len(parents) == 1, {pid: Path(f"/proc/{pid}/cmdline").read_text()[:200] for pid in parents}
-    return parents.pop()
+    inits = [
+        pid for pid, command in processes_marked(mark).items() if "-Pm splitbrain.cluster.processes.init" in command
+    ]
+    (host,) = {int(status_of(pid, "PPid")) for pid in inits} - set(inits)
+    return host
 
 
 @pytest.mark.parametrize(

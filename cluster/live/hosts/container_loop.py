@@ -5,7 +5,6 @@ servers can form a cluster.
 """
 
 import os
-import re
 import select
 import signal
 import socket
@@ -26,14 +25,12 @@ from splitbrain.cluster.live.payload import pack
 from splitbrain.cluster.processes import data_folder, logs
 from splitbrain.cluster.processes.agent import AgentSpec
 from splitbrain.cluster.processes.container import LinuxContainer, load_connection
-from splitbrain.cluster.processes.environment import variables_of
+from splitbrain.cluster.processes.environment import inherited, variables_of, with_client_files
 from splitbrain.cluster.processes.init import ContainerSpec
 from splitbrain.cluster.processes.preflight import problems
 
 BOOT_POLL_S = 0.002  # how soon the relay of the boot notices that the run begins
 BOOT_WAIT_S = 0.1
-OF_THE_MACHINE = re.compile(r"RAY_.*|TMPDIR|XDG_RUNTIME_DIR|NOTIFY_SOCKET|(?i:(https?|all)_proxy)")
-"""Variables that containers don't inherit: they name the machine's folders and services."""
 
 
 class ContainerLoop(HostLoop):
@@ -43,6 +40,7 @@ class ContainerLoop(HostLoop):
         super().__init__(*arguments, **options)
         self._containers: dict[NodeId, LinuxContainer] = {}
         self._boot_reports: dict[NodeId, list[Report]] = {}  # the latest role and the exits of each server
+        self._late: set[NodeId] = set()  # before the run; it has failed even if they become ready now
         self._boot_error: Exception | None = None
         self._relay: threading.Thread | None = None
         self._is_booting = True
@@ -72,6 +70,7 @@ class ContainerLoop(HostLoop):
         if late and min(late) not in self.setup.topology.servers:
             client = self._containers[min(late)]
             raise FabricError(f"{client.name} did not start within ready_within: {client.last_output()}")
+        self._late.update(late)
         if late or any(container.has_exited for container in self._containers.values()):
             return "failed"
         return "ready" if all(container.is_ready for container in self._containers.values()) else "starting"
@@ -89,9 +88,8 @@ class ContainerLoop(HostLoop):
 
     def _is_late(self, node: NodeId, limit_ns: int) -> bool:
         container = self._containers[node]
-        return (
-            not (container.is_ready or container.has_exited) and time.monotonic_ns() > container.started_ns + limit_ns
-        )
+        is_starting = not (container.is_ready or container.has_exited)
+        return is_starting and time.monotonic_ns() > container.started_ns + limit_ns
 
     def _relay_without_delay(self) -> None:
         try:
@@ -152,8 +150,8 @@ class ContainerLoop(HostLoop):
             is_wiped=self.damages.get(node) == "wiped",
             setup=commands.setup,
             run=commands.run,
-            environment={key: value for key, value in os.environ.items() if not OF_THE_MACHINE.fullmatch(key)}
-            | variables,
+            environment=inherited()
+            | (with_client_files(variables, self._data / ".client") if self._far else variables),
             version=kind.version_command(settings) if is_server and is_first else "",
             needed=tuple(sys.path),
         )
@@ -209,7 +207,7 @@ class ContainerLoop(HostLoop):
     def _record_if_not_ready(self, node_id: NodeId, container: LinuxContainer) -> None:
         settings, is_restart = self._system_of(node_id)[1], self.nodes[node_id].incarnation > 0
         limit_ns = settings.restart_within_ns if is_restart else settings.ready_within_ns
-        if self._is_late(node_id, limit_ns):
+        if node_id in self._late or self._is_late(node_id, limit_ns):
             event = ServerNotReady(limit_ns, is_restart, container.output.last_lines(), container.probe_error)
             self.publish(node_id, event)
 
