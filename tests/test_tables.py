@@ -74,7 +74,8 @@ LISTED = {
     | files_named(COMMANDS.values())
     | {"experiments/checkers/internal/released.py"},  # only `moved_names.py` leads to it
     "experiments/workloads": files_of(WORKLOADS.values()) | files_named(COMMANDS.values()),
-    "experiments/cli": files_named(COMMANDS.values()) | {"experiments/cli/manual_pages.py"},  # `make docs` uses it
+    "experiments/cli": files_named(COMMANDS.values())
+    | {"experiments/cli/manual_pages.py", "experiments/cli/formats_page.py"},  # `make docs` uses them
     "benchmarks": files_named(BENCHES.values()),
 }
 """folder -> the files that its table lists, and those that lead to the rest."""
