@@ -27,7 +27,7 @@ def make_private(storage: Path, needed: Iterable[str]) -> None:
         storage: the folder that holds the container's own /tmp and /var/tmp.
         needed: paths that must stay visible, even in /run and /dev/shm.
     """
-    paths = [Path(path) for path in (storage, *USERS_FILES, *needed) if os.path.isabs(path)]
+    paths = [Path(path) for path in (str(storage), *USERS_FILES, *needed) if os.path.isabs(path)]
     on_the_way = {way for path in paths for form in (path, path.resolve()) for way in (form, *form.parents)}
     for folder in _existing(ON_DISK):
         entries = [entry for entry in folder.iterdir() if entry in on_the_way or entry.suffix not in OF_PROCESSES]
