@@ -13,7 +13,6 @@ from collections import defaultdict
 from collections.abc import Collection, Iterator
 from pathlib import Path
 
-from splitbrain.actors.real.faults import CLOCK_FUNCTIONS
 from splitbrain.actors.settings import SECOND
 from splitbrain.cluster.processes.init import AGENT
 from splitbrain.cluster.whole_files import draft_of
@@ -30,9 +29,14 @@ OPTIONS = {
     "FAKETIME_FMT": "%s",
     "NO_FAKE_STAT": "1",
 }
-BROKEN = ("clock_nanosleep",)  # version 0.9.10 converts monotonic deadlines too, so that Python's `sleep` fails
-DEADLINE_FUNCTIONS = ("pthread_cond_timedwait", "sem_timedwait", "sem_clockwait", "timer_settime", "timerfd_settime")
-"""They convert a deadline that was computed from the faked `clock_gettime`."""
+DEADLINE_FUNCTIONS = (
+    *("pthread_cond_init", "pthread_cond_destroy", "pthread_cond_timedwait"),
+    *("sem_timedwait", "sem_clockwait", "timer_settime", "timerfd_settime"),
+)
+"""They convert a deadline that was computed from the faked `clock_gettime`.
+
+`clock_nanosleep` is left out: version 0.9.10 converts its monotonic deadlines too, so that Python's `sleep` fails.
+"""
 GO_MARKER = b"\xff Go buildinf:"
 EXEC_S = 0.1  # a process that has just started needs this long at most to load its libraries
 
@@ -59,11 +63,10 @@ class WallClock:
         self._setting = ""
         self._offset_ns = 0
         self._frozen_at_ns: int | None = None
-        kept_true = [function for function in CLOCK_FUNCTIONS if function not in functions]
-        hidden = {*BROKEN, *kept_true, *(DEADLINE_FUNCTIONS if "clock_gettime" in kept_true else ())}
+        exported = {*functions, *(DEADLINE_FUNCTIONS if "clock_gettime" in functions else ())}
         folder.mkdir(parents=True, exist_ok=True)
         with draft_of(folder / LIBRARY, durable=False) as draft:
-            draft.write_bytes(_with_hidden(library.read_bytes(), hidden))
+            draft.write_bytes(_exporting(library.read_bytes(), exported))
         self.set(0, is_frozen=False)
 
     def variables(self, environment: dict[str, str]) -> dict[str, str]:
@@ -91,8 +94,8 @@ class WallClock:
                 draft.write_text(f"{setting}\n")
 
 
-def _with_hidden(library: bytes, functions: Collection[str]) -> bytearray:
-    """A 64-bit ELF library that no longer exports these functions, so that programs call those of libc."""
+def _exporting(library: bytes, functions: Collection[str]) -> bytearray:
+    """A 64-bit ELF library that exports only these of its functions, so that programs call libc for the others."""
     (table,), (count,) = struct.unpack_from("=Q", library, 0x28), struct.unpack_from("=H", library, 0x3C)
     sections = list(SECTION.iter_unpack(library[table : table + count * SECTION.size]))
     _, start, size, link = next(section for section in sections if section[0] == SHT_DYNSYM)
@@ -100,7 +103,7 @@ def _with_hidden(library: bytes, functions: Collection[str]) -> bytearray:
     for offset in range(start, start + size, SYMBOL.size):
         name_offset, section = SYMBOL.unpack_from(library, offset)
         name = library[names + name_offset : library.index(0, names + name_offset)].decode()
-        if section and name.lstrip("_") in functions:
+        if section and name.lstrip("_") not in functions:
             copy[offset + VISIBILITY_OFFSET] = STV_HIDDEN
     return copy
 

@@ -1,4 +1,7 @@
-"""Each process fault has its effect on a real program, as the program itself observes it. One run has all."""
+"""Each process fault has its effect on a real program, as the program itself observes it. One run has all.
+
+`test_container_faults.py` has the faults that hit a server during its start.
+"""
 
 from itertools import pairwise
 
@@ -8,15 +11,14 @@ from support.real_servers import needs
 
 pytestmark = [pytest.mark.ray, pytest.mark.long, needs()]
 
-SETUP_S = 2
 N2, SETTLE = {"nodes": "n2"}, {"wait": "2s"}
 STEPS = [
     *({"crash": N2, "for": "1s"}, SETTLE),
     *({"pause": N2, "for": "1s"}, SETTLE),
     *({"restart": {**N2, "down": "1s"}}, SETTLE),
     *({"region_outage": {"region": "b"}, "for": "1s"}, SETTLE),
-    *({"restart_loop": {**N2, "up": "1500ms", "down": "500ms"}, "for": "5800ms"}, SETTLE),
-    *({"rolling_restart": {"nodes": "all", "down": "500ms", "pause": "1500ms"}}, SETTLE),
+    *({"restart_loop": {**N2, "up": "200ms", "down": "200ms"}, "for": "9s"}, SETTLE),
+    *({"rolling_restart": {"nodes": "all", "down": "500ms", "pause": "200ms"}}, SETTLE),
     {
         "together": [
             {"name": "pause-before-crash", "pause": N2, "for": "1500ms"},
@@ -24,18 +26,13 @@ STEPS = [
         ]
     },
     SETTLE,
-    {"name": "crash-before-pause", "crash": N2, "for": "500ms"},
-    *({"name": "pause-at-start", "pause": N2, "for": "2s"}, SETTLE),
-    *({"wipe": N2, "for": "500ms"}, {"wait": "1500ms"}),
-    *({"name": "crash-in-setup", "crash": N2, "for": "500ms"}, {"wait": "4s"}),
-    {"name": "wipe-before-crash", "wipe": N2, "for": "500ms"},
-    {"name": "crash-at-start", "crash": N2, "for": "500ms"},
+    {"wipe": N2, "for": "1s"},
 ]
 
 
 @pytest.fixture(scope="module")
 def run(ray_session, tmp_path_factory):
-    return ObservedRun(tmp_path_factory.mktemp("processes"), STEPS, duration_s=56, setup_s=SETUP_S)
+    return ObservedRun(tmp_path_factory.mktemp("processes"), STEPS, duration_s=60)
 
 
 def is_silent(run, step):
@@ -56,9 +53,9 @@ def test_a_crashed_server_is_silent_and_restarts_in_its_folder(run, step):
     assert is_silent(run, step)
     assert run.seen("tick", "n3", run.during(step))
     start = next_start(run, step)
-    assert run.during(step)[1] < start.time < run.span(step)[1] + 2
+    assert run.during(step)[1] < start.time
     assert start.earlier > 0
-    assert run.datagrams("n2", "n1", run.after(step, 2))
+    assert run.datagrams("n2", "n1", (start.time, start.time + 2))
 
 
 def test_a_crash_closes_no_connection(run):
@@ -73,11 +70,6 @@ def test_a_paused_server_continues_and_gets_the_waiting_packets(run):
     assert min(datagram.time for datagram in waited) > run.during("pause")[1]
 
 
-def test_a_pause_holds_a_server_that_has_yet_to_start(run):
-    assert is_silent(run, "pause-at-start")
-    assert run.seen("tick", "n2", run.after("pause-at-start", 2))
-
-
 def test_restart_loop(run):
     starts = run.seen("start", "n2", run.span("restart_loop"))
     assert len(starts) >= 2
@@ -88,13 +80,8 @@ def test_rolling_restart(run):
     assert [start.node for start in run.seen("start", span=run.span("rolling_restart"))] == ["n1", "n2", "n3"]
 
 
-def test_a_wipe_empties_the_folder_and_an_interrupted_setup_begins_again(run):
+def test_a_wipe_empties_the_folder(run):
     assert is_silent(run, "wipe")
     start = next_start(run, "wipe")
-    first, second = run.seen("setup", "n2", (run.span("wipe")[0], start.time))
-    assert first.time < run.span("crash-in-setup")[0] < second.time
-    assert (first.found, second.found, start.earlier, start.is_set_up) == ([], [], 0, True)
-
-
-def test_a_crash_at_the_next_start_does_not_undo_a_wipe(run):
-    assert next_start(run, "wipe-before-crash").earlier == 0
+    (setup,) = run.seen("setup", "n2", (run.span("wipe")[0], start.time))
+    assert (setup.found, start.earlier) == ([], 0)

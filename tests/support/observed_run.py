@@ -12,14 +12,14 @@ SERVER = Path(__file__).with_name("observer_server.py")
 MARGIN_S = 0.15  # observations this close to an injection or a heal belong to neither side
 
 
-def experiment(folder, steps, *, duration_s, setup_s=0, **keys):
+def experiment(folder, steps, *, duration_s, **keys):
     """An experiment with these steps, by name, in a sequence that begins after two seconds."""
     command = f"exec {shlex.join([sys.executable, '-I', str(SERVER)])}"
     server = {
         "setup": f"{command} set-up",
         "run": [f"{command} serve"],
         "client": f"{SERVER}:Client",
-        "variables": [f"OBSERVATIONS={folder / 'observations'}", f"SETUP_S={setup_s}"],
+        "variables": [f"OBSERVATIONS={folder / 'observations'}"],
         "probe_every": "100ms",
     }
     return {

@@ -89,7 +89,7 @@ def sync():
 
 def serve():
     with open("starts", "a") as starts:
-        observe("start", earlier=starts.tell(), is_set_up=Path("set-up").exists(), preload=os.getenv("LD_PRELOAD"))
+        observe("start", earlier=starts.tell(), preload=os.getenv("LD_PRELOAD"))
         starts.write(".")
     observe("seccomp", filters=Path("/proc/self/status").read_text().partition("Seccomp_filters:")[2].split()[0])
     udp = socket.socket(type=socket.SOCK_DGRAM)
@@ -106,9 +106,6 @@ def serve():
 
 def set_up():
     observe("setup", found=os.listdir())
-    Path("half").touch()
-    time.sleep(float(os.getenv("SETUP_S", "0")))
-    Path("set-up").touch()
 
 
 if __name__ == "__main__":

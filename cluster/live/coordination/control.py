@@ -7,13 +7,13 @@ from splitbrain.actors.real.events import Answering, ProcessExited
 from splitbrain.actors.real.server import RealSettings
 from splitbrain.cluster.control import Control, LinkRule
 from splitbrain.cluster.fabric import Setup
-from splitbrain.cluster.journal import NodeStopped
+from splitbrain.cluster.journal import DiskFailed, NodeStopped
 from splitbrain.cluster.live.coordination.fleet import Fleet
 from splitbrain.cluster.live.coordination.host_slot import HostSlot
 from splitbrain.cluster.models.disk import Damage
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 
-START_EVENTS = (Answering, ProcessExited)  # either ends the start of a real server
+START_EVENTS = (Answering, ProcessExited, DiskFailed)  # each ends the start of a real server
 
 
 class LiveControl(Control):
