@@ -7,6 +7,16 @@ from splitbrain.actors.settings import MS, SECOND
 
 FIRST_RTO_NS, MIN_RTO_NS, MAX_RTO_NS = SECOND, 200 * MS, 120 * SECOND
 PROBE_SLACK_NS = 2 * MS
+JIFFY_NS = 4 * MS  # of a kernel with HZ=250, such as Debian's
+WHEEL_SLOTS, WHEEL_FACTOR = 63, 8  # each level of the timer wheel has this many slots, and is this much coarser
+
+
+def expiry_ns(now_ns: int, wanted_ns: int) -> int:
+    """When a kernel timer fires: at the end of its slot of Linux's timer wheel, up to an eighth of its time late."""
+    slot_ns = JIFFY_NS
+    while wanted_ns - now_ns >= WHEEL_SLOTS * slot_ns:
+        slot_ns *= WHEEL_FACTOR
+    return (max(now_ns, wanted_ns) // slot_ns + 1) * slot_ns
 
 
 class Timeouts:
@@ -25,7 +35,8 @@ class Timeouts:
             self._variation_ns += (abs(self._smoothed_ns - round_trip_ns) - self._variation_ns) // 4
             self._smoothed_ns += (round_trip_ns - self._smoothed_ns) // 8
         # Linux applies the minimum to the variation's part, not to the sum.
-        self.rto_ns = min(self._smoothed_ns + max(MIN_RTO_NS, 4 * self._variation_ns), MAX_RTO_NS)
+        rto_ns = self._smoothed_ns + max(MIN_RTO_NS, 4 * self._variation_ns)
+        self.rto_ns = min(rto_ns + -rto_ns % JIFFY_NS, MAX_RTO_NS)
 
     def back_off(self) -> None:
         self.rto_ns = min(2 * self.rto_ns, MAX_RTO_NS)

@@ -18,7 +18,7 @@ from typing import Any, NamedTuple
 from splitbrain.actors.message import Message
 from splitbrain.cluster.models.codec import size_bytes
 from splitbrain.cluster.models.network import Link
-from splitbrain.cluster.models.rto import Timeouts
+from splitbrain.cluster.models.rto import Timeouts, expiry_ns
 
 MSS_BYTES = 1448  # small messages that wait share a packet up to this size
 SEND_BUFFER_BYTES = 4 << 20  # Linux's default limit
@@ -148,8 +148,8 @@ class TcpConnection:
                 self._window += 1 / self._window
         while self._lost and self._lost[0].arrives_ns is not None:  # a timeout took them for lost
             self._lost.popleft()
-        self._timer_ns, self._is_probe_timer = at_ns + self._timeouts.rto_ns, False
-        self._plan_probe(at_ns, self._timer_ns)
+        self._set_timer(at_ns, at_ns + self._timeouts.rto_ns)
+        self._plan_probe(at_ns, at_ns + self._timeouts.rto_ns)
 
     def _shrink_window(self, lost: Packet) -> None:
         if lost.number >= self._recovers_until:
@@ -158,20 +158,22 @@ class TcpConnection:
 
     # timers
 
+    def _set_timer(self, now_ns: int, at_ns: int, *, is_probe: bool = False) -> None:
+        self._timer_ns, self._is_probe_timer = expiry_ns(now_ns, at_ns), is_probe
+
     def _plan_probe(self, now_ns: int, rto_at_ns: int) -> None:
         """Replace the timer by that of a tail loss probe, unless the connection is recovering from a loss."""
         if self._flight and self._flight[0].number >= self._recovers_until:
             probe_at_ns = now_ns + self._timeouts.probe_ns(len(self._flight))
-            self._timer_ns = min(probe_at_ns, rto_at_ns) if rto_at_ns > now_ns else probe_at_ns
-            self._is_probe_timer = True
+            self._set_timer(now_ns, min(probe_at_ns, rto_at_ns) if rto_at_ns > now_ns else probe_at_ns, is_probe=True)
 
     def _probe(self, now_ns: int) -> None:
         """Send one packet beyond the window, whose acknowledgement shows what was lost; only one until then."""
-        self._is_probe_timer = False
         if self._has_probed:
-            self._timer_ns = max(now_ns, self._flight[0].sent_ns + self._timeouts.rto_ns)
+            self._set_timer(now_ns, self._flight[0].sent_ns + self._timeouts.rto_ns)
             return
-        self._has_probed, self._timer_ns = True, now_ns + self._timeouts.rto_ns
+        self._has_probed = True
+        self._set_timer(now_ns, now_ns + self._timeouts.rto_ns)
         self._transmit(_take_packet(self._unsent) or self._flight[-1].segments, now_ns)
 
     def _time_out(self, now_ns: int) -> None:
@@ -194,7 +196,7 @@ class TcpConnection:
             is_new = self._is_established and not self._lost
             packet = self._transmit(_take_packet(self._unsent if is_new else self._lost), now_ns)
             if len(self._flight) == 1:
-                self._timer_ns, self._is_probe_timer = packet.sent_ns + self._timeouts.rto_ns, False
+                self._set_timer(packet.sent_ns, packet.sent_ns + self._timeouts.rto_ns)
             if is_new:
                 self._plan_probe(packet.sent_ns, self._flight[0].sent_ns + self._timeouts.rto_ns)
 

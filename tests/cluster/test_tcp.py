@@ -117,8 +117,8 @@ def test_the_fast_loop_and_the_plain_one_agree():
 @pytest.mark.parametrize(("cut_ms", "timeouts"), [(100, 1), (400, 2), (1000, 3), (2000, 4), (4000, 5)])
 def test_held_messages_arrive_at_the_first_retransmission_after_the_heal(cut_ms, timeouts):
     run = talk(*rules_during((CUT, 1000, 1000 + cut_ms)), for_s=8)
-    rto_ms = 2 + 200
-    assert arrival_ms(run, 101) - 1000 == pytest.approx(rto_ms * (2**timeouts - 1), rel=0.1)
+    earliest_ms = (2 + 200) * (2**timeouts - 1)
+    assert earliest_ms <= arrival_ms(run, 101) - 1000 <= 1.2 * earliest_ms, "the kernel's timers are coarse"
 
 
 def test_a_single_loss_is_repaired_by_the_next_acknowledgement():

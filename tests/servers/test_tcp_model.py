@@ -71,5 +71,5 @@ def test_a_cut_stalls_both_directions_as_long_as_on_linux(linux_gaps_ms, index):
     run = simulate(replace(setup, transport="tcp", inside_region_rtt_ns=None), Script([cut, heal]))
     for target in (0, 1):
         modelled_ms = longest_gap_ms(time_ns for time_ns, _ in got(run, 1 - target, target))
-        # Linux's timers fire up to an eighth late, and the program writes on a busy machine.
+        # The kernel may have another HZ, and a busy machine lengthens the round trips.
         assert modelled_ms == pytest.approx(linux_gaps_ms[f"n{index + 1 + target * len(CUTS)}"], rel=0.2)
