@@ -34,6 +34,6 @@ class ClusterSettings(msgspec.Struct, frozen=True, kw_only=True):
     capacity: Capacity | None = None  # measured capacity of the machine to simulate
     bandwidth_bits_s: int | None = None  # None: sending takes no time
     transport: Transport = "datagram"  # tcp: lost messages are sent again, and all arrive in order
-    tcp_timeout_ns: DurationNs = TCP_TIMEOUT_NS  # with tcp: a connection that is silent this long drops its messages
+    tcp_timeout_ns: DurationNs = TCP_TIMEOUT_NS  # with tcp: drop messages after this silence, 200ms at least
     host_loss: HostLoss = "fail"  # on Ray: what to do if a host is lost without a fault
     density: int = 1  # on Ray: nodes per actor

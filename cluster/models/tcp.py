@@ -18,7 +18,7 @@ from typing import Any, NamedTuple
 from splitbrain.actors.message import Message
 from splitbrain.cluster.models.codec import size_bytes
 from splitbrain.cluster.models.network import Link
-from splitbrain.cluster.models.rto import Timeouts, expiry_ns
+from splitbrain.cluster.models.rto import MIN_RTO_NS, Timeouts, expiry_ns
 
 MSS_BYTES = 1448  # small messages that wait share a packet up to this size
 SEND_BUFFER_BYTES = 4 << 20  # Linux's default limit
@@ -58,11 +58,11 @@ class TcpConnection:
         self, link: Link, ack_link: Link, *, timeout_ns: int, resolve: Callable[[Segment, int | None], None]
     ) -> None:
         """Args:
-        timeout_ns: the connection is closed when it has waited this long for any acknowledgement.
+        timeout_ns: after this long without an acknowledgement, it discards its messages and reconnects at once.
         resolve: called once for each segment, with the time of its delivery, or None if it is discarded.
         """
         self._link, self._ack_link = link, ack_link
-        self._timeout_ns = timeout_ns
+        self._timeout_ns = max(timeout_ns, MIN_RTO_NS)
         self._resolve = resolve
         self._segments = self._packets = 0  # counts, which number them
         self._last_due_ns = 0
@@ -120,12 +120,12 @@ class TcpConnection:
         """Take the acknowledgements that have arrived, handle the timers, and send what that allows."""
         while self._acks and self._acks[0][0] <= now_ns:
             self._acknowledge(*self._acks.popleft())
-        self._fill_window(now_ns)
-        if self.due_ns() is None:
-            return
-        if now_ns >= self._progress_ns + self._timeout_ns:
+        if self.due_ns() is not None and now_ns >= self._progress_ns + self._timeout_ns:
             self.close()
-        elif now_ns >= self._timer_ns:
+        if not self._flight:
+            self._progress_ns = now_ns
+        self._fill_window(now_ns)
+        if self.due_ns() is not None and now_ns >= self._timer_ns:
             (self._probe if self._is_probe_timer else self._time_out)(now_ns)
 
     # acknowledgements
@@ -192,8 +192,11 @@ class TcpConnection:
 
     def _fill_window(self, now_ns: int) -> None:
         """Send lost segments, and then new ones; before the connection is established only a SYN."""
-        while (self._lost or self._unsent) and len(self._flight) < (int(self._window) if self._is_established else 1):
-            is_new = self._is_established and not self._lost
+        if not (self._is_established or self._flight):
+            self._transmit([], now_ns)
+            self._set_timer(now_ns, now_ns + self._timeouts.rto_ns)
+        while self._is_established and (self._lost or self._unsent) and len(self._flight) < int(self._window):
+            is_new = not self._lost
             packet = self._transmit(_take_packet(self._unsent if is_new else self._lost), now_ns)
             if len(self._flight) == 1:
                 self._set_timer(packet.sent_ns, packet.sent_ns + self._timeouts.rto_ns)

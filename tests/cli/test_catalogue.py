@@ -7,12 +7,13 @@ from pathlib import Path
 
 import pytest
 from support.command import SMALL, splitbrain, write
+from support.real_servers import starts_real_servers
 
 from splitbrain.experiments.spec.catalogue import CATALOG
 
 ROOT = Path(__file__).parents[2]
 PROGRAM = ROOT / "tests/support/plans/catalogue_digests.py"
-FILES = [path for path in sorted(CATALOG.glob("*.yaml")) if not path.stem.startswith("real-")]
+FILES = [path for path in sorted(CATALOG.glob("*.yaml")) if not starts_real_servers(path)]
 QUICK = [path for path in FILES if path.stem in ("leader-election", "raft-broken-quorum")]
 
 

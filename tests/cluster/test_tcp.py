@@ -7,12 +7,13 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 from support.fabrics.scenario import CheckedLoop, Script, raft_setup, simulate, simulate_plainly, small_setup
-from support.fabrics.talkers import TALKER, Number, got
+from support.fabrics.talkers import TALKER, Number, Talker, TalkerSettings, got
 
 from splitbrain.actors.protocols.raft.raft import Raft
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.cluster.control import LinkRule
 from splitbrain.cluster.engine.message_recorder import MessageRecorder
+from splitbrain.cluster.fabric import ActorSpec
 from splitbrain.cluster.journal import Journal, MessageRefused, MessageSent
 from splitbrain.cluster.models import tcp
 from splitbrain.cluster.models.capacity import Cost, MachineModel
@@ -158,6 +159,13 @@ def test_a_silent_connection_is_closed_and_the_next_one_takes_a_handshake():
     assert (first - 1) * 10 == pytest.approx(1090 + 1095, abs=15), "the last acknowledgement came at 1,090 ms"
     assert arrival_ms(run, first) - (first - 1) * 10 == pytest.approx(150, rel=0.1)
     assert run.loop.dropped == 2 * (first - 101)
+
+
+def test_a_connection_that_timed_out_reconnects_before_the_next_message():
+    slow = [ActorSpec(Talker, TalkerSettings(every_ns=5 * SECOND))] * 2
+    run = talk(*rules_during((CUT, 4900, 7000)), for_s=11, tcp_timeout_ns=SECOND, rtt_ns=100 * MS, actors=tuple(slow))
+    assert numbers(run) == [1, 3]
+    assert arrival_ms(run, 3) - 10_000 == pytest.approx(50, rel=0.1)
 
 
 def test_a_full_send_buffer_drops_new_messages(monkeypatch):

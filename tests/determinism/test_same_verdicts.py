@@ -9,6 +9,7 @@ from unittest.mock import patch
 import pytest
 from msgspec.structs import replace
 from support.command import ROOT, splitbrain, write
+from support.real_servers import starts_real_servers
 
 from splitbrain.chaos.zoo import MUTANTS
 from splitbrain.cluster.sim.fast_loop import FastLoop
@@ -26,7 +27,7 @@ from splitbrain.experiments.store import load_recording
 CATALOG = sorted((ROOT / "experiments" / "catalog").glob("*.yaml"))
 swarm = cache(swarm_of)
 HUNTS = [path for path in CATALOG if path.stem.startswith("hunt-")]
-OTHERS = [path for path in CATALOG if path not in HUNTS and not path.stem.startswith("real-")]
+OTHERS = [path for path in CATALOG if path not in HUNTS and not starts_real_servers(path)]
 
 NEVER = '''
 from splitbrain.actors.service import Service

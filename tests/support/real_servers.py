@@ -56,3 +56,8 @@ def _lacks_libfaketime():
 
 
 needs_libfaketime = pytest.mark.skipif(sys.platform != "linux" or _lacks_libfaketime(), reason="no libfaketime")
+
+
+def starts_real_servers(path):
+    """Whether a file of the catalogue has a real system in any variant, by its name."""
+    return path.stem.startswith("real-") or path.stem.endswith(("-vs-etcd", "-vs-postgres"))

@@ -1,0 +1,31 @@
+# Needs etcd on the PATH. The leader is cut off twelve times during the warm-up, which metrics of elections include.
+# Then n1 takes over, so that latencies are measured with the leader in the same region in both variants.
+name: raft-vs-etcd
+description: The emulated Raft with etcd's timers and TCP, beside real etcd. It compares write latency by region, and
+  how long a leader that is cut off takes to be replaced, to step down and to rejoin.
+cluster:
+  regions: {us-east-1: 1, eu-west-1: 1, ap-southeast-1: 1}
+  latency: aws-2025
+workload:
+  register: {clients: 36, rate: 24/s, keys: 16, read_at: near, mix: {read: 25%, write: 75%}}
+duration: 102s
+warm_up: 92s
+chaos: # without the jitter, cuts would be in step with the timers of the last election
+  - {every: 7s, jitter: 1s, count: 12, partition: {isolate: leader}, for: 4s, allow_empty: true}
+  - {at: 91s, transfer: {to: n1}}
+variants:
+  raft:
+    cluster.transport: tcp
+    cluster.tcp_timeout: 5s # etcd closes a stream to a peer that is silent for this long
+    system:
+      raft: {election_timeout: 1s..2s, heartbeat: 100ms, pre_vote: true, check_quorum: shortest, forward: true,
+             reads: follower, parallel_write: true}
+  etcd:
+    system: {etcd: {election_timeout: 1s, heartbeat: 100ms, pre_vote: true}}
+check: [linearizable, election-safety]
+expect: # wide enough for a busy machine
+  - "latency_p50_ms[region=us-east-1,op=write] < latency_p50_ms[region=ap-southeast-1,op=write]"
+  - "latency_p50_ms[region=eu-west-1,op=write] > 130ms" # two round trips across the Atlantic
+  - "reelection_p50_ms < 5s"
+  - "step_down_p50_ms < 2.5s"
+  - "rejoin_p50_ms > 200ms" # TCP has backed off during the cut
