@@ -19,7 +19,7 @@ def _missing(sample: Sample) -> float | None:
     return total([_missing_in(system) for system in sample.systems])
 
 
-def _missing_in(sample: Sample) -> int | None:
+def _missing_in(sample: Sample) -> float | None:
     """The count of one system; None unless each key that was changed is a register, set or list with a final read."""
     run = sample.recording
     reads, changes = defaultdict(list), defaultdict(list)
@@ -39,7 +39,7 @@ def _missing_of_key(changes: Sequence[Operation], reads: Sequence[Operation]) ->
     if not reads or len(by_value) < len(changes) or not (functions <= {*WRITES} or functions <= {*ADDS}):
         return None
     acknowledged = {value: change for value, change in by_value.items() if change.outcome == "ok"}
-    missing = set()
+    missing = set[object]()
     for shown in {read.result for read in reads}:
         if shown is None and None not in by_value:
             missing |= acknowledged.keys()
