@@ -4,6 +4,7 @@ import pytest
 from support.real_servers import needs, needs_libfaketime
 
 import splitbrain
+from splitbrain.cluster.failures import FabricError
 from splitbrain.cluster.journal import DiskFailed
 
 pytestmark = [pytest.mark.ray, pytest.mark.long]
@@ -40,3 +41,13 @@ def test_a_sentinel_notices_that_its_clock_jumps(ray_session, tmp_path):
     run = run_of(tmp_path, "redis", [{"at": "1s", "clock_jump": {"nodes": "n2", "by": "1h"}}], duration="3s")
     assert "+tilt" in (run.stored.path / "logs" / "n2.log").read_text()
     assert run.ok
+
+
+@needs("etcd")
+@needs_libfaketime
+def test_a_run_fails_before_its_start_if_a_clock_fault_would_miss_a_users_server(ray_session, tmp_path):
+    client = "from splitbrain.servers import Connection\nclass C(Connection):\n    def invoke(self, *operation): ...\n"
+    (tmp_path / "client.py").write_text(client)
+    server = {"run": "exec etcd", "client": f"{tmp_path / 'client.py'}:C"}
+    with pytest.raises(FabricError, match=r"clock faults don't reach n., because etcd is written in Go"):
+        run_of(tmp_path, {"server": server}, [{"at": "1s", "clock_freeze": {"nodes": "n2"}}], duration="2s")
