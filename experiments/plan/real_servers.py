@@ -6,6 +6,7 @@ from splitbrain.actors.real.container import ContainerActor
 from splitbrain.actors.settings import settings_from
 from splitbrain.chaos.schedule import every_step
 from splitbrain.cluster.failures import FabricError
+from splitbrain.cluster.user_class import NoSuchClass, load_class
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.plan.actors import class_of, system_in_plan
 from splitbrain.experiments.plan.plan import Plan
@@ -25,6 +26,26 @@ def require_emulated(plan: Plan, what: str, remedy: str = "use `splitbrain run`"
     """Raise BadRequest for a plan of real servers. `what` names the command or function that would simulate it."""
     if has_real_servers(plan):
         raise BadRequest(f"{what} needs the simulator, and {plan.title} runs real servers; {remedy}")
+
+
+def load_clients(plan: Plan) -> None:
+    """Load the user's clients of real servers, so that the run's folder and its hosts get them. Raises BadRequest.
+
+    Reading a file has done that already, but reading a stored plan has not.
+    """
+    if not has_real_servers(plan):
+        return
+    from splitbrain.actors.real.server import RealServer  # imported late: few plans have real servers
+
+    for part in plan.parts:
+        kind = class_of(part.system)
+        assert issubclass(kind, RealServer)
+        path = kind.connection(settings_from(part.system.settings, kind.settings_type))
+        try:
+            if path.rpartition(":")[0].endswith(".py"):
+                load_class(path)
+        except NoSuchClass as error:
+            raise BadRequest(f"the client of {plan.title} can't be loaded: {error}") from error
 
 
 def check_machine(plans: Iterable[Plan], address: str | None = None) -> None:

@@ -14,6 +14,7 @@ from splitbrain.cluster.journal import Follow
 from splitbrain.experiments.exporters.about import about
 from splitbrain.experiments.judge import Judged, judge_run
 from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan.real_servers import load_clients
 from splitbrain.experiments.plan.stored import to_run
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.run import runner
@@ -75,6 +76,7 @@ def execute(
     Raises: StoreError if the store can't be written to; InvalidFile for an error in the user's code.
     """
     plan = to_run(plan)
+    load_clients(plan)
     with (
         seldom_collected(),
         create(store, plan, group=group, source=source, group_size=group_size) as folder,

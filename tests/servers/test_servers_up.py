@@ -80,3 +80,11 @@ def test_the_page_has_versions_logs_and_the_client(runs, tmp_path):
 def test_a_stored_run_is_judged_again_alike(runs):
     said = splitbrain("check", runs["exits"]["dir"], "--json")
     assert (said.code, said.document["verdicts"]["servers-up"]) == (1, runs["exits"]["verdicts"]["servers-up"])
+
+
+def test_a_stored_run_is_run_again_with_its_copy_of_the_client(tmp_path):
+    assert run_unprivileged("run", write_experiment(tmp_path), folder=tmp_path).code == 0
+    (tmp_path / "client.py").unlink()
+    said = run_unprivileged("run", "@last", folder=tmp_path)
+    assert said.code == 0, said.out + said.err
+    assert len(list(tmp_path.glob("runs/*/code.json"))) == 2
