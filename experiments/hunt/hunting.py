@@ -163,7 +163,7 @@ def hunt(
     path = saved_progress.path_of(store, target, first)
     progress = saved_progress.load(path, first) if resume else Progress(first=first)
     before, began_s = progress.done, time.monotonic()
-    written_s = began_s
+    written_s, interrupted, is_new, kept = began_s, False, False, list[Finding]()
 
     def noted(now: Progress) -> None:
         nonlocal written_s
@@ -179,7 +179,6 @@ def hunt(
         except KeyboardInterrupt:
             interrupted = True
 
-    interrupted, kept = False, list[Finding]()
     with real_runs(target, effort, store) as real:
         try:
             if not (progress.found and effort.until_found):

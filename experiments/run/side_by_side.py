@@ -9,7 +9,8 @@ from typing import TypeVar
 from splitbrain.cluster.fabric import Progress, cluster_cores
 from splitbrain.experiments.plan import Plan
 
-T, R = TypeVar("T"), TypeVar("R")
+T = TypeVar("T")
+R = TypeVar("R")
 SERVERS_PER_CORE = 3  # three etcd members at 60 operations a second, with their relay, take two thirds of a core
 
 

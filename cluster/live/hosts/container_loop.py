@@ -215,7 +215,7 @@ class ContainerLoop(HostLoop):
 
     def _descriptors(self) -> dict[int, tuple[NodeId, str]]:
         """The descriptors of all containers that are not paused, each with its node and the timer that reads it."""
-        timers = {}
+        timers: dict[int, tuple[NodeId, str]] = {}
         for node_id, container in self._containers.items():
             if node_id not in self.nodes or not self.nodes[node_id].paused:
                 timers |= {
