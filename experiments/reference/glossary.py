@@ -91,7 +91,7 @@ def model_functions(name: str) -> str:
     """A model's functions, each with its aliases in brackets."""
     from splitbrain.experiments.checkers.linearizable.models import MODELS
 
-    model, texts = MODELS[name], []
+    model, texts = MODELS[name](), []
     for function in sorted(model.functions):
         aliases = ", ".join(f"`{alias}`" for alias, meant in model.aliases.items() if meant == function)
         texts.append(f"`{function}` ({aliases})" if aliases else f"`{function}`")

@@ -37,7 +37,7 @@ def test_the_list_for_a_later_release_has_the_public_names_and_no_others(tmp_pat
     (tmp_path / "names.txt").write_text(listed + "    Gone\n")
     command = [sys.executable, HERE / "missing.py", tmp_path / "names.txt"]
     missing = subprocess.run(command, capture_output=True, text=True, check=True).stdout
-    assert missing.split()[1:] == ["splitbrain.checks:Gone"]
+    assert missing.split()[1:] == [f"{MODULES[-1]}:Gone"]
 
 
 def test_an_old_name_in_a_class_follows_the_current_one():

@@ -140,7 +140,8 @@ class Machines:
 
     def left(self) -> list[str]:
         """What runs have left on the machines, but for their record: folders and processes."""
-        look = "ls -d /tmp/splitbrain-[0-9]*; ps -eo args | grep -E '^ray::(Host|RunCoordinator)|Pm splitbrain[.]cluster|^sleep 1000'"
+        processes = "^ray::(Host|RunCoordinator)|Pm splitbrain[.]cluster|^sleep 1000"
+        look = f"ls -d /tmp/splitbrain-[0-9]*; ps -eo args | grep -E '{processes}'"
         return [line for host in self.hosts for line in host.run(look).stdout.splitlines()]
 
     def wait_until_nothing_is_left(self) -> None:
