@@ -4,7 +4,7 @@ EXPERIMENT = """\
 # Run it:      splitbrain run {file}
 # Look it up:  splitbrain explain server; guides/real-servers.md in the manual
 name: {name}
-description: A real server is killed and cut off from its clients, and loses no acknowledged write.
+description: A real server keeps every acknowledged write through a crash and packet loss.
 
 cluster: {{nodes: 1}} # each node has its own address, name (n1, n2, ...) and folder
 

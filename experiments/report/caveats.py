@@ -43,9 +43,15 @@ def of_latencies(metrics: Mapping[str, float | None], effects: Effects | None = 
     )
     if not errors:
         return f"{note}, which got no answer{' or an error' if errors is None else ''}"
-    parts = [f"{count:,} ended with {error}" for error, count in errors.items()]
+    parts = [f"{count:,} ended with {_error_words(error)}" for error, count in errors.items()]
     silent = unanswered - sum(errors.values())
     return f"{note}: {', '.join(parts)}" + (f", {silent:,.0f} got no answer" if silent > 0 else "")
+
+
+def _error_words(error: str) -> str:
+    """An error without the prefix `failed`: the table above counts such operations as unknown, not as failed."""
+    kind, _, reason = error.partition(": ")
+    return f"{reason} (outcome unknown)" if kind == "failed" else error
 
 
 def of_missing_values(no_value: Mapping[str, str], *, labelled: bool = False) -> list[str]:

@@ -40,6 +40,8 @@ def test_latencies_say_how_many_operations_had_none() -> None:
     assert of_latencies(metrics) == f"{note}, which got no answer or an error"
     assert of_latencies(metrics, Effects(errors={})) == f"{note}, which got no answer"
     assert of_latencies(metrics, Effects(errors={"no-leader": 1})) == f"{note}: 1 ended with no-leader"
+    raised = Effects(errors={"failed: KeyError": 1})
+    assert of_latencies(metrics, raised) == f"{note}: 1 ended with KeyError (outcome unknown)"
     assert of_latencies(measure(recording(history[:1]))) == ""
 
 
