@@ -358,7 +358,7 @@ cdef class PassBy(Quick):
         return True
 
 
-ASKS = ("choose", "awake", "request_for")
+ASKS = ("choose", "awake", "request_for", "_send_request")
 BEGINS = ("begin", "next_call", "value_for", "reads_near", "near_server", "launch", "limit", "plan_retry", *ASKS)
 GIVES_UP = ("due", "slot_of")
 
@@ -367,6 +367,6 @@ QUICK = {
     Reply: Hear("on_reply", "slot_of", "told", "end", "budget_of", "go_on", "abandon", *BEGINS),
     "deadline": PassBy("on_deadline", *GIVES_UP),
     "retry": AskAgain("on_retry", "budget_of", "asked_again", "ask_next", "ask", *BEGINS, *GIVES_UP),
-    Redirect: FollowRedirect("on_redirect", "slot_of", "ask", "request_for"),
+    Redirect: FollowRedirect("on_redirect", "slot_of", "ask", "request_for", "_send_request"),
     "pause": AskAfterPause("on_pause", "ask_next", "ask", *ASKS, *GIVES_UP),
 }

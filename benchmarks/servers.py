@@ -14,6 +14,7 @@ from typing import Any
 
 from splitbrain.benchmarks import socket_loads
 from splitbrain.benchmarks.socket_loads import ETCD_CLIENTS, ETCD_KEYS, ETCD_S, ETCD_WARM_UP_S
+from splitbrain.cluster.failures import FabricError
 from splitbrain.library import run
 from splitbrain.results import Run
 
@@ -61,4 +62,8 @@ def _measure_echo(folder: Path) -> tuple[dict[str, float], dict[str, float]]:
 
 def _run(folder: Path, *, nodes: int, **keys: Any) -> Run:
     cluster = {"nodes": nodes, "inside_region": "0ms"}
-    return run({"name": "bench", "cluster": cluster, **keys}, store=folder).runs[0]
+    (result,) = run({"name": "bench", "cluster": cluster, **keys}, store=folder).runs
+    if not result.ok:
+        reasons = (verdict.reason for verdict in result.verdicts.values() if not verdict.valid)
+        raise FabricError(f"a run of the benchmark has failed: {'; '.join(reasons)}")
+    return result

@@ -78,12 +78,12 @@ def measure_network(address: str) -> dict[str, float]:
 def measure_etcd() -> float:
     """Writes a second to three members on loopback, with the commands and the client of `system: etcd`."""
     settings, servers = EtcdSettings(), {f"n{number}": f"127.0.0.{number}" for number in (1, 2, 3)}
-    (command,) = Etcd.commands(settings, servers).run
+    setup, (command,) = Etcd.commands(settings, servers)
     members = []
     for name, address in servers.items():
         Path(name).mkdir()
         variables = os.environ | {"NAME": name, "ADDRESS": address}
-        members.append(subprocess.Popen(["sh", "-ec", command], cwd=name, env=variables))
+        members.append(subprocess.Popen(["sh", "-ec", f"{setup}\n{command}"], cwd=name, env=variables))
     try:
         addresses = list(servers.values())
         connections = [_ready_connection(addresses[client % 3], settings) for client in range(ETCD_CLIENTS)]

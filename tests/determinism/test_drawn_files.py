@@ -25,7 +25,8 @@ FIRST = 3_000
 def outcomes(first: int, count: int, *, hash_seed: int, order: str = "", pure: str = "") -> "subprocess.Popen[str]":
     """A fresh process that runs these files; all in Python if `pure` is not empty."""
     command = [sys.executable, random_files.__file__, str(first), str(count), *([order] if order else [])]
-    env = {**os.environ, "PYTHONHASHSEED": str(hash_seed), "PYTHONPATH": str(ROOT), "SPLITBRAIN_PURE": pure}
+    path = f"{ROOT}{os.pathsep}{ROOT / 'tests'}"
+    env = {**os.environ, "PYTHONHASHSEED": str(hash_seed), "PYTHONPATH": path, "SPLITBRAIN_PURE": pure}
     return subprocess.Popen(command, env=env, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
 
 

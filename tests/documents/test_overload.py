@@ -22,5 +22,5 @@ def test_the_example_has_a_trigger_and_a_case_for_each_value(tmp_path):
     file.write_text(re.search(r"```yaml\n# shop.yaml\n(.*?)```", PAGE, flags=re.S)[1])
     tree = read_extended(file)
     assert trigger_of(tree, None).path == "chaos.0.for"
-    changes = ["attempts=1", "attempts=2", "shop.queue=40", "shop.deadlines=true"]
+    changes = ["attempts=1", "shop.queue=8", "shop.deadlines=true"]
     assert [case.name for case in cases_of(tree, file, {})][1:] == changes

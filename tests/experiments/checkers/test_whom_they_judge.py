@@ -12,6 +12,7 @@ from splitbrain.experiments.workloads import WORKLOADS
 SYSTEMS = {
     "append": "raft",
     "register": "raft",
+    "set": "etcd",
     "siblings": "dynamo",
     "words": "dynamo",
     "bank": "transactions",
@@ -63,7 +64,7 @@ def file_of(workload: str, *checkers: str) -> dict[str, object]:
     }
 
 
-@pytest.mark.parametrize("workload", MEANT)
+@pytest.mark.parametrize("workload", [name for name in MEANT if name != "set"])  # only real servers have sets
 def test_none_that_a_workload_may_name_accuses_a_right_system(workload: str, tmp_path: Path) -> None:
     checkers = [name for name, row in CHECKERS.items() if row.models and row.understands(WORKLOADS[workload])]
     run = splitbrain.run(file_of(workload, *checkers), store=tmp_path).runs[0]

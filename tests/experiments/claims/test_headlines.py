@@ -43,8 +43,9 @@ def printed(row, width=80):
 def test_a_side_statement_does_not_decide_the_headline(marked, side, headline, overall):
     row = row_of(statement(side), statement(marked, headline=True))
     assert (document_of(row)["headline_verdict"], document_of(row)["verdict"]) == (headline, overall)
-    assert f"a headline: {headline}" in printed(row)
-    assert f"</span> {headline}</span>" in index_page([row]).html()
+    shown = "untested" if headline == "unjudged" else headline
+    assert f"a headline: {shown}" in printed(row)
+    assert f"</span> {shown}</span>" in index_page([row]).html()
 
 
 def test_all_statements_decide_if_none_is_marked():
