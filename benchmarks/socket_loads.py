@@ -6,6 +6,7 @@ python -m splitbrain.benchmarks.socket_loads bare FILE     writes the results on
 
 import json
 import os
+import signal
 import socket
 import statistics
 import subprocess
@@ -83,7 +84,7 @@ def measure_etcd() -> float:
     for name, address in servers.items():
         Path(name).mkdir()
         variables = os.environ | {"NAME": name, "ADDRESS": address}
-        members.append(subprocess.Popen(["sh", "-ec", f"{setup}\n{command}"], cwd=name, env=variables))
+        members.append(subprocess.Popen(["sh", "-ec", f"{setup}\n{command}"], cwd=name, env=variables, process_group=0))
     try:
         addresses = list(servers.values())
         connections = [_ready_connection(addresses[client % 3], settings) for client in range(ETCD_CLIENTS)]
@@ -91,7 +92,7 @@ def measure_etcd() -> float:
             return sum(threads.map(_count_writes, connections)) / ETCD_S
     finally:
         for member in members:
-            member.kill()
+            os.killpg(member.pid, signal.SIGKILL)
             member.wait()
 
 
