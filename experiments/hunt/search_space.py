@@ -42,6 +42,7 @@ class SearchSpace(NamedTuple):
     restricts_faults: bool = False  # whether a system declares faults that it does not support
     variant: str | None = None
     fixed: tuple[str, ...] = ()  # for a program: the paths whose values `programs.draw_load` must keep
+    is_real: bool = False  # whether its servers are real, and so run in real time
 
     @property
     def safe(self) -> tuple[Kind, ...]:

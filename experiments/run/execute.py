@@ -17,6 +17,7 @@ from splitbrain.experiments.exporters.about import about
 from splitbrain.experiments.judge import Judged, judge_run
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.programs import clock_of, has_programs, on_best_clock
+from splitbrain.experiments.plan.real_servers import load_clients
 from splitbrain.experiments.plan.stored import to_run
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.run import runner
@@ -78,6 +79,8 @@ def execute(
 
     Raises: StoreError if the store can't be written to; InvalidFile for an error in the user's code.
     """
+    plan = to_run(plan)
+    load_clients(plan)
     may_fall_back = clock_of(plan) == "auto"
 
     def run_on_fabric(plan: Plan, folder: OpenRun, follow: Follow) -> FabricResult:
@@ -108,7 +111,7 @@ def execute(
                     raise
             return _close(folder, plan, result, recorder, failed=failed, watch=watch)
 
-    return on_best_clock(to_run(plan), attempt) if may_fall_back else attempt(to_run(plan))
+    return on_best_clock(plan, attempt) if may_fall_back else attempt(plan)
 
 
 @contextmanager
