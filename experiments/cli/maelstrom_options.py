@@ -13,7 +13,8 @@ import click
 from splitbrain.actors.programs.topologies import Shape as TopologyShape
 from splitbrain.cluster.models.distributions import Shape
 from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.checkers.transactions.by_level import NAMED
+from splitbrain.experiments.checkers.linearizable.models import UnusableModel
+from splitbrain.experiments.checkers.transactions.levels import level_named
 from splitbrain.experiments.cli.output import warn
 from splitbrain.experiments.cli.whole_number import WholeNumber
 from splitbrain.experiments.maelstrom.experiment import KEY_SETTINGS, WORKLOADS, Options
@@ -123,7 +124,7 @@ def options_of(given: dict[str, Any]) -> Options:
         nemeses=tuple(name for name in nemeses if name != "none"),
         nemesis_interval_s=given["nemesis_interval"],
         availability=_availability(given["availability"]),
-        consistency_models=_names("--consistency-models", given["consistency_models"], tuple(NAMED)),
+        consistency_models=_levels(given["consistency_models"]),
         **{name: given[name] for name in ("latency_dist", "topology", "clock", *KEY_SETTINGS)},
     )
 
@@ -154,6 +155,14 @@ def _availability(text: str | None) -> float | None:
     if not re.fullmatch(r"0|0?\.[0-9]+|1(\.0*)?", text):
         raise BadRequest(f"--availability {text}: write total, or a share from 0 to 1 such as 0.9")
     return float(text)
+
+
+def _levels(text: str) -> tuple[str, ...]:
+    """The isolation levels in a list of Elle's names. Raises BadRequest for an unknown one."""
+    try:
+        return tuple(dict.fromkeys(map(level_named, text.split(","))))
+    except UnusableModel as error:
+        raise BadRequest(f"--consistency-models: {error}") from None
 
 
 def _names(option: str, text: str, known: Sequence[str]) -> tuple[str, ...]:

@@ -55,7 +55,8 @@ def verdicts_of(
         checker, service = split_check_name(name)
         if service is not None:
             bound = {checker: run.within_ns[name]} if name in run.within_ns else {}
-            view = replace(views.get(service, run), within_ns=run.within_ns | bound)
+            levels = {checker: run.levels.get(name, ())}
+            view = replace(views.get(service, run), within_ns=run.within_ns | bound, levels=levels)
             groups = _groups(checker, {service: view})
             is_whole = len(groups) <= 1
             verdicts[name] = (

@@ -5,6 +5,7 @@ from typing import Any, NamedTuple
 import msgspec
 
 from splitbrain.actors.settings import MS, SECOND
+from splitbrain.experiments.checkers.transactions.by_level import NAMED
 from splitbrain.experiments.maelstrom.nemesis import nemesis_steps
 from splitbrain.experiments.spec.setting_text import duration_text
 
@@ -64,7 +65,7 @@ def experiment_of(options: Options, seed: int) -> dict[str, Any]:
     steps = nemesis_steps(
         options.nemeses, seed=seed, servers=options.servers, duration_ns=duration_ns, interval_ns=interval_ns
     )
-    checks = options.consistency_models if workload.checks is None else workload.checks
+    checks = _level_checks(options) if workload.checks is None else workload.checks
     document = {
         "name": options.workload,
         "seed": seed,
@@ -78,6 +79,13 @@ def experiment_of(options: Options, seed: int) -> dict[str, Any]:
         "expect": None if options.availability is None else [f"ok_fraction >= {_decimal(options.availability)}"],
     }
     return {key: value for key, value in document.items() if value is not None}
+
+
+def _level_checks(options: Options) -> list[Any]:
+    """The checks of the consistency models. Only the common ones have a checker of their name."""
+    others = [level for level in options.consistency_models if level not in NAMED]
+    checks: list[Any] = [level for level in options.consistency_models if level not in others]
+    return checks + ([{options.workload.removeprefix("txn-"): {"consistency": others}}] if others else [])
 
 
 def _workload_settings(options: Options) -> dict[str, Any]:

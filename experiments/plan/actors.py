@@ -139,6 +139,7 @@ def with_plan(recording: Recording, plan: Plan) -> Recording:
         faults=with_traits(recording.faults, plan),
         models=models_of(plan),
         within_ns=within_ns,
+        levels={name: options.get("consistency", ()) for name, options in plan.check_options.items()},
         unrecorded=unrecorded_events(plan),
         looked=looked,
         deciders=tuple(node for service in known_of.values() for node in service.deciders),
@@ -291,5 +292,6 @@ def client_pools(plan: Plan) -> tuple[ActorSpec, ...]:
             prefix=f"{plan.workloads[index].called}/" if sharing[targets[index]] > 1 else "",
             any_server=kinds[targets[index]].any_server,
         )
-        specs.append(ActorSpec(_on_fabric(client_of(kinds[targets[index]]), plan), client))
+        of_workload = getattr(workloads[index], "client_type", None) if has_programs(plan) else None
+        specs.append(ActorSpec(_on_fabric(of_workload or client_of(kinds[targets[index]]), plan), client))
     return tuple(specs)

@@ -129,6 +129,7 @@ class Recording(msgspec.Struct, frozen=True, kw_only=True):
     models: dict[str, str] = {}  # workload -> its model for linearizability
     clock_bound_ns: int = 0  # how far two hosts' clocks may be apart
     within_ns: dict[str, int] = {}  # checker -> the bound that the file sets instead of the default
+    levels: dict[str, Sequence[str]] = {}  # checker -> the isolation levels that the file sets instead of the default
     deciders: tuple[NodeId, ...] | None = None  # the servers that vote at first; None: all servers
     system_events: tuple[type[Event], ...] | None = None  # the kinds that its servers emit and it records; None: any
     unrecorded: frozenset[type[Event]] = frozenset()  # kinds that its nodes may emit, and its level leaves out

@@ -15,6 +15,7 @@ from splitbrain.experiments import expect
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.checkers.checker import split_check_name
 from splitbrain.experiments.checkers.linearizable.models import MODELS, UnusableModel, model_named
+from splitbrain.experiments.checkers.transactions.levels import level_named
 from splitbrain.experiments.expect.grammar import Number
 from splitbrain.experiments.metrics import METRICS
 from splitbrain.experiments.near_words import did_you_mean
@@ -178,6 +179,12 @@ def _checker(path: Path, line: CheckFile) -> Iterator[Finding]:
     given = line.model_dump(exclude_none=True)
     if len(given) != 1:
         yield path, "name one checker with its options, such as {linearizable: {model: register}}"
+    for name, options in given.items():
+        for number, level in enumerate(options.get("consistency", ())):
+            try:
+                level_named(level)
+            except UnusableModel as error:
+                yield (*path, name, "consistency", number), str(error)
     model = given.get("linearizable", {}).get("model")
     if ".py:" in (model or ""):
         try:

@@ -183,6 +183,14 @@ class LinearizableFile(OptionsFile):
     model: str | None = key(default=None, description="the model to check against; else the workload's model")
 
 
+class ConsistencyFile(OptionsFile):
+    """The options of a checker of transactions."""
+
+    consistency: list[str] | None = key(
+        default=None, description="the isolation levels that must hold, by Elle's names; else strict-serializable"
+    )
+
+
 class WithinFile(OptionsFile):
     """The options of a checker that allows some time."""
 
@@ -277,6 +285,7 @@ def check_model() -> type[FileModel]:
     timed = [name for name, checker in CHECKERS.items() if checker.within_ns is not None]
     within = choice(lambda: WithinFile)
     options = {"linearizable": choice(lambda: LinearizableFile), **dict.fromkeys(timed, within)}
+    options |= dict.fromkeys(("list-append", "rw-register"), choice(lambda: ConsistencyFile))
     return _one_of("Check", options, base=CheckFile)
 
 

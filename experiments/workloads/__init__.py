@@ -17,7 +17,9 @@ WORKLOADS: LazyTable[type[Workload]] = LazyTable(
         "echo": "programs.echo:Echo",
         "flash-sale": "flash_sale:FlashSale",
         "kafka": "kafka:Kafka",
+        "kafka-log": "programs.kafka_log:KafkaLog",
         "ledger": "ledger:Ledger",
+        "lin-kv": "programs.lin_kv:LinKv",
         "list-append": "transactions:ListAppend",
         "messages": "messages:Messages",
         "orders": "orders:Orders",
@@ -29,6 +31,8 @@ WORKLOADS: LazyTable[type[Workload]] = LazyTable(
         "shop": "shop:Shop",
         "siblings": "siblings:Siblings",
         "transfers": "transfers:Transfers",
+        "txn-list-append": "programs.transactions:TxnListAppend",
+        "txn-rw-register": "programs.transactions:TxnRwRegister",
         "words": "words:Words",
     },
 )

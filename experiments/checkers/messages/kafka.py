@@ -27,6 +27,7 @@ from splitbrain.experiments.checkers.messages.polls import (
     taken_by,
     traffic_of,
 )
+from splitbrain.experiments.checkers.messages.program_logs import program_logs
 from splitbrain.experiments.checkers.messages.shapes import refuse_misshapen
 from splitbrain.experiments.checkers.messages.traffic import Read, Traffic, policy_in, removes_records
 from splitbrain.experiments.checkers.messages.unpolled import unpolled
@@ -59,6 +60,10 @@ def kafka(history: Sequence[Operation], *, initial: Any = None, policy: Policy |
     file, a rebalance moves it within a transaction only if `:rebalance-log` names the partition. Unlike in Jepsen's
     checker, unseen records are no error, sends must keep their order across `assign` and `subscribe`, and write cycles
     (`G0`) are not listed.
+
+    The workload `kafka-log` is judged by Maelstrom's protocol: a poll must begin at the offset that it requests, and a
+    committed offset may be listed too low, but must not pass a record that was not committed. With a final phase, a
+    record that no poll returns is an error (`unseen`).
 
     Args:
         policy: what the log may remove; None if that is not known.
@@ -115,6 +120,8 @@ def _never_polled(gap: Read) -> str:
 
 def _of_run(run: Recording) -> Verdict:
     """The verdict on a run, whose brokers name their policy in each answer to `leads`."""
+    if "kafka-log" in run.models.values():
+        return program_logs(run)
     processes = set[int]()
     for entry in of_kinds((run.whole or run).events, CallBegan, CallEnded):
         match entry.event:
@@ -168,4 +175,4 @@ def own_reads(history: Sequence[Operation]) -> Iterator[tuple[str, dict[str, Any
 
 FOUND = ("lost-write", "phantom-element", "duplicate-delivery", "non-monotonic-read", "writes-reordered", "G1a", "G1c")
 
-KAFKA = Checker("kafka", kafka, _of_run, models=("kafka",), bytes_an_operation=5_000, reads_files=True, finds=FOUND)
+KAFKA = Checker("kafka", kafka, _of_run, models=("kafka", "kafka-log"), reads_files=True, finds=FOUND)

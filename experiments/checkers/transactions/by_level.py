@@ -11,6 +11,7 @@ from splitbrain.experiments.checkers.transactions.initial import INFERRED
 from splitbrain.experiments.checkers.transactions.levels import LEVELS
 from splitbrain.experiments.checkers.transactions.list_append import LIST_APPEND
 from splitbrain.experiments.checkers.transactions.predicate import PREDICATE
+from splitbrain.experiments.checkers.transactions.runs import PROGRAM_MODELS, at_level
 from splitbrain.experiments.checkers.transactions.rw_register import RW_REGISTER
 from splitbrain.experiments.checkers.verdict import Verdict, worst_of
 from splitbrain.experiments.recording import Recording
@@ -58,7 +59,7 @@ def _level(name: str) -> Checker:
         parts: dict[str, list[Operation]] = {}
         for operation in run.history:
             parts.setdefault(run.models.get(operation.workload, ""), []).append(operation)
-        verdicts = [keeps(part, clock_bound_ns=run.clock_bound_ns) for part in parts.values() or [[]]]
+        verdicts = [at_level(checker_of(part), part, run, name) for part in parts.values() or [[]]]
         return msgspec.structs.replace(worst_of(verdicts), checked=sum(verdict.checked for verdict in verdicts))
 
     keeps.__doc__ = f"""Transactions keep the level {name}: {LEVELS[name].meaning}.
@@ -69,7 +70,7 @@ def _level(name: str) -> Checker:
         name,
         keeps,
         of_run,
-        models=("list-append", "rw-register", "predicate"),
+        models=("list-append", "rw-register", "predicate", *PROGRAM_MODELS),
         reads_files=True,
         bytes_an_operation=8_000,
         properties=NAMED[name],

@@ -21,12 +21,12 @@ if TYPE_CHECKING:
 MOST = 10_000  # suspects checked at most
 
 
-def contradictions(lists: Lists) -> Iterator[tuple[str, Case]]:
+def contradictions(lists: Lists, *, dirty_writes: bool = False) -> Iterator[tuple[str, Case]]:
     """Yield (anomaly, case) for each transaction that contradicts itself.
 
     `internal`: a read differs from the list that the transaction's earlier steps imply. `future-read`: it has an
     element that the transaction appends only later. `own-write-unseen`: the case of `internal` that no level allows
-    (Adya 1999).
+    (Adya 1999). With `dirty_writes`, appends of others may follow its own.
     """
     suspects = _suspects(lists)[:MOST].tolist()
     repeated = {lists.acts.step(row)[1:] for row in lists.appends.row[lists.appends.twice].tolist() if suspects}
@@ -35,19 +35,19 @@ def contradictions(lists: Lists) -> Iterator[tuple[str, Case]]:
         if problem is not None:
             kind, description = problem
             yield kind, case(f"txn {node} {description}", node)
-            unseen = _own_write_unseen(lists.acts.of(node))
+            unseen = _own_write_unseen(lists.acts.of(node), dirty_writes)
             if unseen is not None:
                 yield "own-write-unseen", case(f"txn {node} {unseen}", node)
 
 
-def _own_write_unseen(steps: Sequence[tuple[str, Any, Any]]) -> str | None:
+def _own_write_unseen(steps: Sequence[tuple[str, Any, Any]], dirty_writes: bool) -> str | None:
     """Describe a read that lacks an earlier append of its transaction or does not end with the last one, if any."""
     added: dict[Any, tuple[Any, ...]] = {}
     for function, key, value in steps:
         own = added.get(key, ())
         if function == "append":
             added[key] = (*own, value)
-        elif own and not (set(own) <= set(value or ()) and value[-1] == own[-1]):
+        elif own and not (set(own) <= set(value or ()) and (dirty_writes or value[-1] == own[-1])):
             return f"read {show(value or ())} in {show(key)} after it had appended {show(own)}"
     return None
 

@@ -18,13 +18,19 @@ from splitbrain.experiments.checkers.transactions.list_edges import list_edges
 from splitbrain.experiments.checkers.transactions.lists import Lists, lists_of
 from splitbrain.experiments.checkers.transactions.micro_ops import micro_ops_of
 from splitbrain.experiments.checkers.transactions.observed import of_lists
+from splitbrain.experiments.checkers.transactions.runs import at_planned_levels
 from splitbrain.experiments.checkers.verdict import Verdict
 
 METHOD = "cycles of transactions, by the order of appends"
 
 
 def list_append(
-    history: Sequence[Operation], *, consistency: str = DEFAULT, clock_bound_ns: int = 0, initial: Any = INFERRED
+    history: Sequence[Operation],
+    *,
+    consistency: str = DEFAULT,
+    clock_bound_ns: int = 0,
+    initial: Any = INFERRED,
+    dirty_writes: bool = False,
 ) -> Verdict:
     """Transactions of `append` and `r` on lists satisfy an isolation level, by default strict serializability.
 
@@ -43,10 +49,11 @@ def list_append(
         clock_bound_ns: how far each clock may be off.
         initial: the initial value of all lists, or a map from key to list; None: empty. Without it, elements that
             nobody appended are initial ones if they begin every read of their list.
+        dirty_writes: whether reading another transaction's append after one's own is only `internal`, as in Elle.
     """
     lists = lists_of(micro_ops_of(history, ("append", "r"), "list-append"))
     internal: dict[str, list[Case]] = {"internal": [], "own-write-unseen": [], "future-read": []}
-    for kind, example in contradictions(lists):
+    for kind, example in contradictions(lists, dirty_writes=dirty_writes):
         internal[kind].append(example)
     anomalies = {
         "duplicate-elements": list(wrong.duplicates(lists)),
@@ -93,8 +100,8 @@ def _assumed(lists: Lists, has_unwritten: bool) -> list[str]:
 LIST_APPEND = Checker(
     "list-append",
     list_append,
-    lambda run: list_append(run.history, clock_bound_ns=run.clock_bound_ns),
-    models=("list-append",),
+    partial(at_planned_levels, "list-append", list_append),
+    models=("list-append", "txn-list-append"),
     reads_files=True,
     bytes_an_operation=2_000,
     finds=(

@@ -85,15 +85,21 @@ class _Step(NamedTuple):
 
 
 def registers_of(
-    acts: MicroOps, initial: Any = INFERRED, *, clock_bound_ns: int = 0, lacked: Container[int] | None = None
+    acts: MicroOps,
+    initial: Any = INFERRED,
+    *,
+    clock_bound_ns: int = 0,
+    lacked: Container[int] | None = None,
+    dirty_writes: bool = False,
 ) -> Registers:
     """The registers of a history. Raises BadOperation if one holds a list.
 
     Args:
         initial: the initial value of all registers, or a map from key to value; None: they start empty.
         lacked: the rows that represent a key that a range did not return; None if the model has no ranges.
+        dirty_writes: whether another transaction's write may hide one's own, which is then no `own-write-unseen`.
     """
-    return _RegistersBuilder(acts, clock_bound_ns, lacked).registers(initial)
+    return _RegistersBuilder(acts, clock_bound_ns, lacked).registers(initial, dirty_writes)
 
 
 def _steps(acts: MicroOps) -> list[_Step]:
@@ -199,7 +205,7 @@ class _RegistersBuilder:
             }
         return {key: value for key, (value, _) in alone.items()}
 
-    def registers(self, initial: Any) -> Registers:
+    def registers(self, initial: Any, dirty_writes: bool) -> Registers:
         """Resolve the writer of every read, and collect the anomalies found on the way."""
         self.at_first = self._inferred() if initial is INFERRED else self._given(initial)
         reads: list[Read] = []
@@ -219,7 +225,9 @@ class _RegistersBuilder:
             elif step.key not in own:
                 reads += self._read(step)
             elif own[step.key] != step.value:
-                self._add("own-write-unseen", step, f"after it had written {self._shown(own[step.key])}")
+                writers = self.writers.get((step.key, step.value), ())
+                if not (dirty_writes and any(writer.node != node for writer in writers)):
+                    self._add("own-write-unseen", step, f"after it had written {self._shown(own[step.key])}")
                 reads += self._read(step)
         writes, ambiguous = list(self.writes.values()), list(self.ambiguous.values())
         return Registers(

@@ -1,6 +1,7 @@
 """Transactions that read and write registers, after Elle (Kingsbury and Alvaro, VLDB 2020)."""
 
 from collections.abc import Sequence
+from functools import partial
 from typing import Any
 
 from splitbrain.actors.history import Operation
@@ -12,13 +13,19 @@ from splitbrain.experiments.checkers.transactions.levels import DEFAULT
 from splitbrain.experiments.checkers.transactions.micro_ops import micro_ops_of
 from splitbrain.experiments.checkers.transactions.register_judging import RegisterModel, judge_registers
 from splitbrain.experiments.checkers.transactions.registers import Registers, registers_of
+from splitbrain.experiments.checkers.transactions.runs import at_planned_levels
 from splitbrain.experiments.checkers.verdict import Verdict
 
 METHOD = "cycles of transactions, by who read whose writes"
 
 
 def rw_register(
-    history: Sequence[Operation], *, consistency: str = DEFAULT, clock_bound_ns: int = 0, initial: Any = INFERRED
+    history: Sequence[Operation],
+    *,
+    consistency: str = DEFAULT,
+    clock_bound_ns: int = 0,
+    initial: Any = INFERRED,
+    dirty_writes: bool = False,
 ) -> Verdict:
     """Transactions of `r` and `w` on registers satisfy an isolation level, by default strict serializability.
 
@@ -36,8 +43,10 @@ def rw_register(
         clock_bound_ns: how far each clock may be off.
         initial: the initial value of all registers, or a map from key to value; None: they start empty. Without it, the
             one value of a register that is read and never written is its initial one.
+        dirty_writes: whether reading another transaction's write after one's own is only `internal`, as in Elle.
     """
-    registers = registers_of(micro_ops_of(history, ("r", "w"), "rw-register"), initial, clock_bound_ns=clock_bound_ns)
+    acts = micro_ops_of(history, ("r", "w"), "rw-register")
+    registers = registers_of(acts, initial, clock_bound_ns=clock_bound_ns, dirty_writes=dirty_writes)
     model = RegisterModel(METHOD, _anomalies, clock_bound_ns)
     return judge_registers(registers, model, level=consistency, inferred=initial is INFERRED)
 
@@ -54,8 +63,8 @@ def _anomalies(registers: Registers) -> dict[str, list[Case]]:
 RW_REGISTER = Checker(
     "rw-register",
     rw_register,
-    lambda run: rw_register(run.history, clock_bound_ns=run.clock_bound_ns),
-    models=("rw-register",),
+    partial(at_planned_levels, "rw-register", rw_register),
+    models=("rw-register", "txn-rw-register"),
     reads_files=True,
     bytes_an_operation=4_000,
     finds=(

@@ -1,0 +1,22 @@
+"""Applies a checker of transactions to a run."""
+
+from collections.abc import Callable, Sequence
+
+from splitbrain.actors.history import Operation
+from splitbrain.experiments.checkers.transactions.levels import DEFAULT
+from splitbrain.experiments.checkers.verdict import Verdict, worst_of
+from splitbrain.experiments.recording import Recording
+
+PROGRAM_MODELS = ("txn-list-append", "txn-rw-register")
+
+
+def at_level(check: Callable[..., Verdict], history: Sequence[Operation], run: Recording, level: str) -> Verdict:
+    """The verdict on some of a run's transactions. Programs follow Maelstrom's protocol, and Elle's levels."""
+    is_of_programs = any(model in PROGRAM_MODELS for model in run.models.values())
+    rules = {"initial": None, "dirty_writes": True} if is_of_programs else {}
+    return check(history, consistency=level, clock_bound_ns=run.clock_bound_ns, **rules)
+
+
+def at_planned_levels(name: str, check: Callable[..., Verdict], run: Recording) -> Verdict:
+    """The worst verdict on the levels that the experiment gives for the checker of this name."""
+    return worst_of([at_level(check, run.history, run, level) for level in run.levels.get(name) or (DEFAULT,)])

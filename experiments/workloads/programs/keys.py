@@ -1,0 +1,56 @@
+"""The keys and values of the workloads that write to keys."""
+
+import random
+from typing import Annotated, Any, TypeAlias
+
+import msgspec
+
+from splitbrain.actors.programs.workload import ProgramWorkload
+from splitbrain.actors.settings import MAX_INT64, Most
+
+MAX_KEYS = 1_000
+_MAX_STEPS = 1_000
+
+Whole: TypeAlias = Annotated[int, msgspec.Meta(ge=-MAX_INT64, le=MAX_INT64)]
+Scalar: TypeAlias = Whole | float | str | None
+
+
+class KeyedWorkload(ProgramWorkload, frozen=True):
+    """A workload whose keys are whole numbers, each of which is used for a while and then replaced by a new one."""
+
+    key_count: Annotated[int, Most(MAX_KEYS)] = 10  # keys in use at a time, each twice as likely as the next
+    max_writes_per_key: int = 16  # the writes that a key gets on average until a new one replaces it
+
+    def key(self, rng: random.Random, writes: float) -> int:
+        """Draw one of the keys that are in use after this many writes to all keys."""
+        rank = 0
+        while rng.random() < 0.5:
+            rank += 1
+        rank %= self.key_count
+        share = (1 << self.key_count - rank - 1) / ((1 << self.key_count) - 1)
+        return int(writes * share) // self.max_writes_per_key * self.key_count + rank
+
+    def problems(self) -> list[tuple[str, str]]:
+        too_low = [name for name in ("key_count", "max_writes_per_key") if getattr(self, name) < 1]
+        return super().problems() + [(name, "it must be at least 1") for name in too_low]
+
+
+class MultiKeyWorkload(KeyedWorkload, frozen=True):
+    """A workload whose requests name several keys."""
+
+    max_txn_length: Annotated[int, Most(_MAX_STEPS)] = 4  # the most steps of a transaction, or keys of a poll
+
+    def keys(self, rng: random.Random, writes: float) -> list[int]:
+        """Draw the keys of one request. They need not differ."""
+        return [self.key(rng, writes) for _ in range(rng.randrange(self.max_txn_length) + 1)]
+
+    def problems(self) -> list[tuple[str, str]]:
+        return super().problems() + ([("max_txn_length", "it must be at least 1")] if self.max_txn_length < 1 else [])
+
+
+def converted(value: Any, kind: Any, rule: str) -> Any:
+    """A part of an answer as this type. Raises ValueError with `rule` if it has another."""
+    try:
+        return msgspec.convert(value, kind)
+    except msgspec.ValidationError:
+        raise ValueError(rule) from None
