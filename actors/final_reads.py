@@ -21,6 +21,10 @@ class StartFinalReads(Message, frozen=True):
     servers: tuple[NodeId, ...]
 
 
+class OperationsEnded(Event, frozen=True):
+    """A client pool has no open operation after `StopOperations`. Pools that don't emit it get their whole time-out."""
+
+
 class FinalReadSent(Event, frozen=True):
     """The only operation of this client process is a final read, which it sends to `server`."""
 

@@ -11,7 +11,7 @@ from collections.abc import Callable, Mapping, Sequence
 
 import msgspec
 
-from splitbrain.actors.final_reads import FinalReadsLeft, StartFinalReads, StopOperations
+from splitbrain.actors.final_reads import FinalReadsLeft, OperationsEnded, StartFinalReads, StopOperations
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.chaos.agenda import At, TaskSteps, Until
 from splitbrain.chaos.heals import until_up
@@ -35,7 +35,7 @@ class FinalSettings(msgspec.Struct, frozen=True, kw_only=True):
 class FinalPhase:
     """Runs the final phase on behalf of the controller."""
 
-    watches = (FinalPhaseEntered, FinalReadsLeft)
+    watches = (FinalPhaseEntered, FinalReadsLeft, OperationsEnded)
 
     def __init__(self, settings: FinalSettings, *, drain_ns: int, readers: Mapping[NodeId, Sequence[NodeId]]) -> None:
         """Prepare the phase of one run.
@@ -47,10 +47,13 @@ class FinalPhase:
         self._settings = settings
         self._drain_ns = drain_ns
         self._readers = readers
+        self._drained: set[NodeId] = set()
         self._finished: set[NodeId] = set()
 
     def observe(self, node: NodeId, event: Event) -> None:
-        """Note the client nodes whose reads have all succeeded."""
+        """Note the client nodes whose operations have ended, and those whose reads have all succeeded."""
+        if isinstance(event, OperationsEnded):
+            self._drained.add(node)
         if isinstance(event, FinalReadsLeft) and not event.reads:
             self._finished.add(node)
 
@@ -60,11 +63,15 @@ class FinalPhase:
         control.deliver(tuple(self._readers), StopOperations())
         record(FinalPhaseEntered("heal"))
 
+    def _is_drained(self) -> bool:
+        return 0 < len(self._drained) == len(self._readers)
+
     def steps(self, control: Control, record: Callable[[Event], None]) -> TaskSteps:
         """The rest of the phase, as a task that ends when all reads have succeeded."""
         for after_ns in until_up(control, tuple(control.topology.servers)):
             yield At(control.now_ns + after_ns)
-        yield At(control.now_ns + self._drain_ns)
+        if not self._is_drained():
+            yield Until(lambda _: self._is_drained(), control.now_ns + self._drain_ns)
         record(FinalPhaseEntered("wait", control.traffic()))
         yield At(control.now_ns + self._settings.wait_ns)
         record(FinalPhaseEntered("read"))

@@ -24,6 +24,7 @@ from splitbrain.actors.final_reads import FinalReadSent, FinalReadsLeft
 from splitbrain.actors.history import Abandoned, Invoke, Retried, Return
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.operator import CommandDone, CommandRefused, CommandSaved
+from splitbrain.actors.programs.client_events import AnswerIgnored, ProcessBound
 from splitbrain.actors.programs.lines import ProgramFailed
 from splitbrain.actors.real.events import ProcessExited, ServerNotReady
 
@@ -295,9 +296,10 @@ OF_COMMANDS = (CommandSaved, CommandDone, CommandRefused, MembersChanged, Quorum
 """The events that show whether an operator's commands were carried out. They are rare, so every level keeps them."""
 
 OF_SERVERS = (RoleChanged, RoleInGroup, ProcessExited, ServerNotReady, ProgramFailed)
+OF_CLIENTS = (Invoke, Return, Abandoned, Retried, ProcessBound, AnswerIgnored)
 
 KEPT: dict[str, frozenset[type[Event]] | None] = {
-    "history": frozenset((Invoke, Return, Abandoned, Retried, *OF_SERVERS, *OF_COMMANDS, *FABRIC_EVENTS)),
+    "history": frozenset((*OF_CLIENTS, *OF_SERVERS, *OF_COMMANDS, *FABRIC_EVENTS)),
     "events": None,
     "messages": None,  # and a journal of messages beside it
     "inputs": None,  # messages too, and on Ray the flight recorder; the simulator replays from the plan

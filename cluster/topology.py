@@ -22,6 +22,7 @@ class Topology(msgspec.Struct, frozen=True):
     asked: tuple[str, ...] = ()  # the service that each client node calls; by default the first
     focus: str = ""  # the only service that a checker or a target considers; by default all
     first_number: int = 1  # in the name of a service's first server; programs count from n0
+    spares_clients: bool = False  # whether network faults leave the links of client nodes alone, as for programs
 
     def __post_init__(self) -> None:
         if not self.services:

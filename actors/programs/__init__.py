@@ -8,8 +8,9 @@ This package has the part without processes; `cluster/processes` starts them. Re
     lines.py        messages, and the names of nodes in them
     topologies.py   the neighbours that `broadcast` suggests
     client.py       the client node, which also hosts the services
+    client_events.py  its events
     workload.py     the base class of the workloads for programs
-    services.py     the key-value stores that programs may call
+    services.py     the stores and the timestamp oracle that programs may call
 
 Source of the protocol: github.com/jepsen-io/maelstrom, doc/protocol.md.
 """

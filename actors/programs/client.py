@@ -1,12 +1,17 @@
-"""The client node of programs. The first one also hosts the services, so that partitions of servers spare them."""
+"""The client node of programs. The first one also hosts the services, so that faults of servers spare them."""
 
+from collections.abc import Mapping
 from heapq import heapify
-from typing import ClassVar
+from typing import Any, ClassVar
+
+import msgspec
 
 from splitbrain.actors.caller import Slot
 from splitbrain.actors.client import Client, ClientSettings
+from splitbrain.actors.final_reads import OperationsEnded, StopOperations
 from splitbrain.actors.message import Message, NodeId, Value
 from splitbrain.actors.node import Node
+from splitbrain.actors.programs.client_events import AnswerIgnored, ProcessBound
 from splitbrain.actors.programs.lines import (
     BODY,
     ENVELOPE,
@@ -18,11 +23,12 @@ from splitbrain.actors.programs.lines import (
     line_of,
     server_name,
 )
-from splitbrain.actors.programs.services import SERVICES, Store
+from splitbrain.actors.programs.services import SERVICES
 from splitbrain.actors.programs.workload import ProgramWorkload
 from splitbrain.actors.request import Command
 
-SHOWN_CHARACTERS = 200  # of a malformed answer
+SHOWN_CHARACTERS = 200  # of a request, and of its malformed answer
+COMMON_FIELDS = ("type", "in_reply_to", "msg_id")
 
 
 class ProgramClient(Client):
@@ -32,7 +38,8 @@ class ProgramClient(Client):
         super().__init__(node, settings)
         assert isinstance(settings.workload, ProgramWorkload)
         self.workload = settings.workload
-        self.services = {name: Store(kept, node.random(name)) for name, kept in SERVICES.items()}
+        self.services = {name: make(node.random(name)) for name, make in SERVICES.items()}
+        self.is_draining = False  # whether the final phase waits for its open operations
 
     def take_idle(self) -> int:
         """A random idle slot: the lowest would get nearly all operations, and so would its server."""
@@ -44,6 +51,8 @@ class ProgramClient(Client):
         if self.final_reads is None:
             near = self.routes[""].near
             target = near[self.places[slot.process] % len(near)]
+        if slot.serial == 1:
+            self.node.emit(ProcessBound(slot.process, target))
         super().launch(slot, target, now_ns)
 
     def request_for(self, slot: Slot, now_ns: int) -> Message:
@@ -51,33 +60,72 @@ class ProgramClient(Client):
         body = {**self.workload.request(slot.open), "msg_id": slot.serial}
         return Line(line_of(client_name(self.node, slot.process), server_name(slot.target), body))
 
+    def end(self, slot: Slot, error: str | None, value: Value) -> None:
+        super().end(slot, error, value)
+        self._end_drain()
+
+    def on_stop_operations(self, sender: NodeId, stop: StopOperations) -> None:
+        super().on_stop_operations(sender, stop)
+        self.is_draining = True
+        self._end_drain()
+
+    def _end_drain(self) -> None:
+        if self.is_draining and all(slot.open is None for slot in self.slots):
+            self.is_draining = False
+            self.node.emit(OperationsEnded())
+
     def on_line(self, server: NodeId, line: Line) -> None:
         envelope = ENVELOPE.decode(line.text)
         body = BODY.decode(envelope.body)
         if service := self.services.get(envelope.dest):
-            self.node.send(server, Line(line_of(envelope.dest, envelope.src, service.answer(envelope.src, body))))
+            if (answer := service.answer(envelope.src, body)) is not None:
+                answer["in_reply_to"] = body.get("msg_id")
+                self.node.send(server, Line(line_of(envelope.dest, envelope.src, answer)))
             return
         slot = self.slot_of(client_of_name(self.node, envelope.dest)[1], body.get("in_reply_to", -1))
         if slot is None or slot.open is None:
+            self.node.emit(AnswerIgnored())
             return
         try:
             outcome = self._outcome(slot.open, body)
         except (KeyError, ValueError) as error:
-            why = f"it lacks {error}" if isinstance(error, KeyError) else error
-            answered = f"answered {self.workload.request(slot.open)} with {str(body)[:SHOWN_CHARACTERS]}"
+            why = f"it lacks the field {error}" if isinstance(error, KeyError) else error
+            answered = f"answered {_shown(self.workload.request(slot.open))} with {_shown(body)}"
             self.node.emit(ProgramFailed(server, f"{answered}: {why}"))
             outcome = "failed: malformed answer", None
         self.end(slot, *outcome)
 
     def _outcome(self, command: Command, answer: Body) -> tuple[str | None, Value]:
         """The error and the result in an answer. Raises KeyError or ValueError if it is malformed."""
-        wanted = f"{self.workload.request(command)['type']}_ok"
-        if answer["type"] == wanted:
-            return None, self.workload.result(command, answer)
-        if answer["type"] != "error":
-            raise ValueError(f"its type must be {wanted} or error")
-        return self.workload.error(command, answer.get("code", 0))  # Go's library omits a code of 0
+        if answer["type"] == "error":
+            code = answer.get("code")  # Go's library omits a code of 0
+            return self.workload.error(command, code if type(code) is int else 0)
+        kind = self.workload.request(command)["type"]
+        if answer["type"] != f"{kind}_ok":
+            raise ValueError(f"its type must be {kind}_ok or error")
+        if kind in self.workload.answers:
+            _check_fields(answer, self.workload.answers[kind])
+        return None, self.workload.result(command, answer)
 
     quick: ClassVar = {}
-    handlers: ClassVar = {**Client.handlers, Line: on_line}
-    events: ClassVar = (*Client.events, ProgramFailed)
+    handlers: ClassVar = {**Client.handlers, Line: on_line, StopOperations: on_stop_operations}
+    events: ClassVar = (*Client.events, ProgramFailed, ProcessBound, AnswerIgnored, OperationsEnded)
+
+
+def _check_fields(answer: Body, fields: Mapping[str, Any]) -> None:
+    """Raises KeyError for a missing field, and ValueError for one of another type or one too many."""
+    for name, kind in fields.items():
+        try:
+            msgspec.convert(answer[name], kind)
+        except msgspec.ValidationError as error:
+            detail = str(error).replace("`$", f"`{name}").replace("`", "").replace(" - at ", " at ")
+            raise ValueError(f"its field {name!r} is wrong ({detail[0].lower()}{detail[1:]})") from None
+    for name in answer:
+        if name not in fields and name not in COMMON_FIELDS:
+            allowed = ", ".join((*COMMON_FIELDS, *fields))
+            raise ValueError(f"it must not have the field {name[:SHOWN_CHARACTERS]!r}, but only {allowed}")
+
+
+def _shown(body: Body) -> str:
+    text = msgspec.json.encode(body).decode()
+    return text if len(text) <= SHOWN_CHARACTERS else f"{text[:SHOWN_CHARACTERS]}..."

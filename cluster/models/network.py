@@ -310,4 +310,6 @@ class Network:
 
     def _rules_over(self, source: NodeId, target: NodeId) -> tuple[LinkRule, ...]:
         """The rules on one link, in their order."""
+        if self._topology.spares_clients and max(source, target) >= self._topology.server_count:
+            return ()
         return tuple([rule for sources, targets, rule in self._rules if source in sources and target in targets])

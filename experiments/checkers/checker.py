@@ -49,11 +49,12 @@ class Checker(NamedTuple):
     fits_bound: bool = False  # whether it derives its bound from the run, if the file gives none
     applies: Callable[[Recording], bool] | None = None  # whether it can judge a service; None: if that emits `events`
     bounds_convergence: bool = False  # whether `within_ns` is the time to converge; a shorter final wait replaces it
+    compares_servers: bool = False  # whether it judges the final reads of all servers itself, not each as the last
 
     def __call__(self, run: Recording) -> Verdict:
         """The verdict on a run."""
         run = with_forgotten_refusals(run)
-        if run.final is None or not self.reads_the_end:
+        if run.final is None or not self.reads_the_end or self.compares_servers:
             return self._verdict(run)
         from splitbrain.experiments.checkers.final_reads import by_final_reads  # here: few runs have the phase
 

@@ -32,7 +32,7 @@ def by_final_reads(check: Callable[[Recording], Verdict], run: Recording) -> Ver
             break
         other = check(replace(run, history=_without(run.history, later)))
         verdict = other if other.valid is False or (other.valid == "unknown" and verdict.valid is True) else verdict
-    reason = _why_unfinished(run, reads)
+    reason = why_unfinished(run, reads)
     if not reason or (verdict.valid is False and run.is_settled):
         return verdict
     return Verdict(valid="unknown", checked=verdict.checked, method=verdict.method, reason=reason)
@@ -82,7 +82,7 @@ def _without(history: Sequence[Operation], indexes: set[int]) -> Sequence[Operat
     ]
 
 
-def _why_unfinished(run: Recording, reads: Sequence[Placed]) -> str:
+def why_unfinished(run: Recording, reads: Sequence[Placed]) -> str:
     """Why the final reads of this history are incomplete; empty if all have succeeded."""
     whole, planned = run.whole or run, Counter[int]()
     for observed in of_kinds(whole.events, FinalReadsLeft):

@@ -32,6 +32,7 @@ from splitbrain.experiments.metrics.leaders import LEADERS
 from splitbrain.experiments.metrics.logs import LOGS
 from splitbrain.experiments.metrics.messages import MESSAGES, lags
 from splitbrain.experiments.metrics.operations import OPERATIONS
+from splitbrain.experiments.metrics.programs import PROGRAMS
 from splitbrain.experiments.metrics.recovery import Recovery, recoveries
 from splitbrain.experiments.metrics.regions import REGIONS
 from splitbrain.experiments.metrics.replicas import REPLICAS
@@ -70,7 +71,7 @@ METRICS: dict[str, Metric] = {
     for row in (
         *(*OPERATIONS, *FAULTS, *LEADERS, *LOGS, *TRAFFIC, *SERVICES, *REPLICAS, *STALENESS, *CACHES),
         *(*TRANSACTIONS, *DISTRIBUTED, *MESSAGES, *REGIONS, *HOT_KEYS, *CLOCKS),
-        *(*STANDBYS, *STORAGE, *EVENT_STORES, *FINAL_READS),
+        *(*STANDBYS, *STORAGE, *EVENT_STORES, *FINAL_READS, *PROGRAMS),
     )
 }
 

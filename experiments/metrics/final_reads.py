@@ -8,7 +8,7 @@ from splitbrain.experiments.checkers.checker import VALUES
 from splitbrain.experiments.metrics.sample import Metric, Sample, total
 from splitbrain.experiments.recording.final_phase import final_reads
 
-WRITES, ADDS = ("write", "cas"), ("add", "append")
+WRITES, ADDS = ("write", "cas"), ("add", "append", "broadcast")
 MODELS = {*VALUES, "linearizable-set"}  # under others, the same functions mean something else
 
 

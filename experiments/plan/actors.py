@@ -243,7 +243,8 @@ def topology_of(plan: Plan) -> Topology:
         services[part.name] = tuple(islice(regions, part.servers))
     targets = _target_services(plan)
     clients = [(region, targets[workload]) for workload, region in _pools(plan)]
-    return Topology.of(services, clients, first_number=0 if has_programs(plan) else 1)
+    topology = Topology.of(services, clients)
+    return msgspec.structs.replace(topology, first_number=0, spares_clients=True) if has_programs(plan) else topology
 
 
 def _pools(plan: Plan) -> list[tuple[int, str]]:
@@ -268,6 +269,14 @@ def final_readers(plan: Plan) -> dict[NodeId, tuple[NodeId, ...]]:
     return {client: tuple(servers) for client, servers in readers.items()}
 
 
+def _turns(plan: Plan, pools: int) -> Sequence[int]:
+    """The order in which a workload's pools get its processes. For programs, a pool has a turn for each near server."""
+    if not has_programs(plan):
+        return range(pools)
+    servers = list(Counter(plan.cluster.regions).values())[:pools]
+    return [pool for turn in range(max(servers)) for pool in range(pools) if turn < servers[pool]]
+
+
 def client_pools(plan: Plan) -> tuple[ActorSpec, ...]:
     """Distribute each workload's client processes round-robin over its client nodes, numbered across workloads."""
     workloads = workloads_of(to_run(plan))
@@ -280,7 +289,9 @@ def client_pools(plan: Plan) -> tuple[ActorSpec, ...]:
     specs = []
     for number, (index, _) in enumerate(pools):
         workload_pools = [pool for pool, (owner, _) in enumerate(pools) if owner == index]
-        processes = range(workload_pools.index(number), workloads[index].clients, len(workload_pools))
+        turns = _turns(plan, len(workload_pools))
+        own = workload_pools.index(number)
+        processes = [process for process in range(workloads[index].clients) if turns[process % len(turns)] == own]
         client = ClientSettings(
             name=plan.workloads[index].called,
             workload=workloads[index],

@@ -11,10 +11,11 @@ from splitbrain.actors.real.container import ContainerActor
 from splitbrain.actors.settings import planned_values
 from splitbrain.chaos.final_phase import FinalSettings
 from splitbrain.experiments import expect
+from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.plan import ClaimPlan, ClusterSettings, PartPlan, Plan, ServicePlan, WorkloadPlan, schedule
 from splitbrain.experiments.spec import Point, Spec
 from splitbrain.experiments.spec.fields import values_of_keys
-from splitbrain.experiments.spec.models import CLUSTER_OTHERWISE, ExperimentFile, checks_of
+from splitbrain.experiments.spec.models import CLUSTER_OTHERWISE, ExperimentFile, FinalFile, checks_of
 from splitbrain.experiments.spec.parts import (
     ChosenSystem,
     NamedWorkload,
@@ -53,7 +54,7 @@ def _plans(point: Point, fabric: str) -> Iterator[Plan]:
         seed=0,
         duration_ns=file.duration,
         warm_up_ns=file.warm_up,
-        final=None if file.final is None else FinalSettings(wait_ns=file.final.wait, timeout_ns=file.final.timeout),
+        final=_final(file),
         cluster=cluster_plan(file),
         system=system_plan(system_of(file)),
         services=service_plans(file),
@@ -69,6 +70,16 @@ def _plans(point: Point, fabric: str) -> Iterator[Plan]:
     chaos = schedule.planned(file, len(regions_of(file)), seeds(file), fabric)
     for seed, fields in zip(seeds(file), chaos, strict=True):
         yield msgspec.structs.replace(plan, seed=seed, **fields)
+
+
+def _final(file: ExperimentFile) -> FinalSettings | None:
+    """The final phase. Programs get the default one if a check needs it, since their workloads have no other."""
+    final = file.final
+    if final is None and issubclass(system_of(file).kind, ProcessActor):
+        final = (
+            FinalFile() if any(CHECKERS[name].reads_the_end for name in checks_of(file) if name in CHECKERS) else None
+        )
+    return None if final is None else FinalSettings(wait_ns=final.wait, timeout_ns=final.timeout)
 
 
 def seeds(file: ExperimentFile) -> tuple[int, ...]:

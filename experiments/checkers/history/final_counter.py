@@ -4,8 +4,9 @@ Source: the workloads `g-counter` and `pn-counter` of Maelstrom (github.com/jeps
 """
 
 from collections import Counter, defaultdict
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from functools import partial
+from itertools import groupby
 from typing import Any
 
 from splitbrain.actors.history import Operation
@@ -18,9 +19,11 @@ from splitbrain.experiments.checkers.linearizable.models import BadOperation, Un
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.recording.final_phase import final_reads
+from splitbrain.experiments.recording.programs import server_names
 
 MOST_BITS = 1 << 27  # of a bit set of sums: 16 MB
 MOST_SUMS = 1 << 20  # sums kept in a plain set, where a bit set would be too large
+WIDEST_RANGES = 20_000  # values between the least and the largest sum, for the evidence to list the possible ones
 METHOD = "possible sums of the additions, for each final read"
 NOT_MARKED = "no read is marked as final (`:final? true`, or `final` in JSON and CSV), and earlier reads may be stale"
 
@@ -37,6 +40,13 @@ def pn_counter(history: Sequence[Operation], *, initial: Any = 0, final: Collect
     Returns: unknown if a counter has no final read that was answered.
     Raises: BadOperation if an amount is no integer; UnusableModel if the initial value is no integer.
     """
+    return _verdict(history, initial, final, {})
+
+
+def _verdict(
+    history: Sequence[Operation], initial: Any, final: Collection[int] | None, servers: Mapping[int, str]
+) -> Verdict:
+    """The verdict of `pn_counter`. `servers` has the server's name for the process of each final read, if known."""
     refuse_unknown(history, (INCREMENTS, DECREMENTS, READS), "this counter")
     if initial is not None and type(initial) is not int:
         raise UnusableModel(f"a counter can't begin with {initial!r}, which is not an integer")
@@ -48,19 +58,20 @@ def pn_counter(history: Sequence[Operation], *, initial: Any = 0, final: Collect
         if operation.function in SIGNS or (index in final and operation.outcome == "ok"):
             by_key[operation.key].append((index, operation))
     wrong, unknown, checked = [], [], 0
+    evidence: dict[str, Any] = {"keys": len(by_key)}
     for key, operations in by_key.items():
         reads = [(index, operation) for index, operation in operations if operation.function in READS]
         sums = Sums(operations, initial or 0)
         checked += len(reads)
-        wrong += [sums.case(index, operation) for index, operation in reads if sums.has(operation.result) is False]
+        wrong += [sums.case(index, read, servers) for index, read in reads if sums.has(read.result) is False]
+        if servers and len(by_key) == 1:
+            evidence |= {"final_reads": [read.result for _, read in reads], "acceptable": sums.ranges()}
         if not reads:
             unknown.append(f"no final read{f' of {key}' if key else ''} was answered")
         elif any(sums.has(operation.result) is None for _, operation in reads):
             unknown.append(f"the additions of unknown outcome have more than {MOST_SUMS:,} possible sums")
     why = unknown[0] if unknown else "" if checked else "no final read was answered"
-    return verdict_of(
-        {"wrong-sum": wrong}, history=history, checked=checked, method=METHOD, unknown=why, keys=len(by_key)
-    )
+    return verdict_of({"wrong-sum": wrong}, history=history, checked=checked, method=METHOD, unknown=why, **evidence)
 
 
 def g_counter(history: Sequence[Operation], *, initial: Any = 0, final: Collection[int] | None = None) -> Verdict:
@@ -90,6 +101,7 @@ class Sums:
         # Leaving a subtraction out adds its size to the least sum, so only sizes matter from here on.
         self.least = certain + sum(amount for amount in uncertain if amount < 0)
         self.most = certain + sum(amount for amount in uncertain if amount > 0)
+        self._refused = sum(outcome == "fail" for outcome, _ in added)
         self._is_sum = _subset_sums([abs(amount) for amount in uncertain])
 
     def has(self, value: Any) -> bool | None:
@@ -98,14 +110,26 @@ class Sums:
             return False
         return None if self._is_sum is None else self._is_sum(int(value) - self.least)
 
-    def case(self, index: int, read: Operation) -> dict[str, Any]:
+    def ranges(self) -> list[list[int]] | None:
+        """The possible values as ranges with both ends included; None if they span more than `WIDEST_RANGES`."""
+        if self.most - self.least > WIDEST_RANGES:
+            return None
+        runs = (list(values) for has, values in groupby(range(self.least, self.most + 1), self.has) if has)
+        return [[values[0], values[-1]] for values in runs]
+
+    def case(self, index: int, read: Operation, servers: Mapping[int, str]) -> dict[str, Any]:
         """The evidence for a read of an impossible value."""
         if self.least == self.most:
-            why = f"the additions add up to {self.least}"
+            why = f"the {'acknowledged ' if read.process in servers else ''}additions add up to {self.least}"
         else:
             why = f"no choice of the unanswered additions gives that; the sums lie between {self.least} and {self.most}"
         what = f"{named(read, index, what='final read')} returned {read.result!r}, but {why}"
-        return {"operation": index, "value": read.result, "least": self.least, "most": self.most, "what": what}
+        case = {"operation": index, "value": read.result, "least": self.least, "most": self.most, "what": what}
+        if (server := servers.get(read.process)) is None:
+            return case
+        what = f"{server} at {read.invoke_ns / 1e9:.3f} s reads {read.result!r}{f' in {read.key}' if read.key else ''}"
+        refused = f"; {self._refused:,} got a definite error, and must have no effect" if self._refused else ""
+        return case | {"what": f"{what}, but {why}{refused}", "about": {"nodes": (server,)}}
 
 
 def _amount(index: int, operation: Operation) -> int:
@@ -141,7 +165,7 @@ def _of_run(run: Recording) -> Verdict:
     reads = [index for index, _ in final_reads(run)]
     if not reads:
         return verdict_of({}, checked=0, method=METHOD, unknown="the workload has no final calls")
-    return pn_counter(run.history, final=reads)
+    return _verdict(run.history, 0, reads, server_names(run))
 
 
 _counter = partial(Checker, of_run=_of_run, bytes_an_operation=200, reads_files=True, reads_the_end=True)

@@ -45,7 +45,7 @@ def final_set(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
     Each key is a separate set. `remove` is not supported; the model `linearizable-set` has it. Of a history file only
     the last read counts, even if several are marked as final.
     """
-    sets, unknown = _sets(history, initial, "set")
+    sets, unknown = sets_in(history, initial, "set")
     anomalies: Found = {kind: [] for kind in ("lost", "unexpected", "duplicated", "recovered")}
     tested = False
     for key_set in sets:
@@ -53,7 +53,7 @@ def final_set(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
             unknown = unknown or f"nobody read the set {key_set.key}".strip()
             continue
         index, last = key_set.reads[-1]
-        present = set(_items(last))
+        present = set(items_of(last))
         certain = dict.fromkeys((*key_set.initial, *(add.value for add in key_set.adds if _precedes(add, last))))
         tested = tested or bool(certain or present)
         lost = [item for item in certain if item not in present]
@@ -86,7 +86,7 @@ def set_full(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
     answered and a read has it. Lost, unexpected and duplicated ones make the history invalid; stale ones are reported
     with the time for which they were missed. Sound and complete in that sense. (Jepsen's set-full checker.)
     """
-    sets, unknown = _sets(history, initial, "set-full")
+    sets, unknown = sets_in(history, initial, "set-full")
     anomalies: Found = {kind: [] for kind in KINDS}
     latencies: list[float] = []
     known = 0
@@ -95,7 +95,9 @@ def set_full(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
         known_ns = _known(key_set)
         known += len(known_ns)
         latencies += _follow(key_set, known_ns, anomalies)
-    tested = known > len(anomalies["never-read"]) or any(_items(read) for key_set in sets for _, read in key_set.reads)
+    tested = known > len(anomalies["never-read"]) or any(
+        items_of(read) for key_set in sets for _, read in key_set.reads
+    )
     return verdict_of(
         anomalies,
         history=history,
@@ -108,7 +110,7 @@ def set_full(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
     )
 
 
-def _sets(history: Sequence[Operation], initial: Any, checker: str) -> tuple[list[OneSet], str]:
+def sets_in(history: Sequence[Operation], initial: Any, checker: str) -> tuple[list[OneSet], str]:
     """Split the history by key. Also returns a reason for unknown if a read returned no list. Raises UnusableModel."""
     refuse_unknown(history, (ADDS, READS), checker, instead="linearizable-set")
     first, unknown = list(elements_of(initial, checker)), ""
@@ -129,7 +131,8 @@ def _sets(history: Sequence[Operation], initial: Any, checker: str) -> tuple[lis
     return list(sets.values()), unknown
 
 
-def _items(read: Operation) -> tuple[Any, ...]:
+def items_of(read: Operation) -> tuple[Any, ...]:
+    """The elements that a read returned."""
     return read.result if isinstance(read.result, tuple) else ()
 
 
@@ -145,8 +148,8 @@ def _judge_items(key_set: OneSet, reads: Iterable[tuple[int, Operation]], anomal
     failed = {add.value for add in key_set.adds if add.outcome == "fail"}
     seen = set[Any]()
     for index, read in reads:
-        seen.update(_items(read))
-        for item, count in Counter(_items(read)).items():
+        seen.update(items_of(read))
+        for item, count in Counter(items_of(read)).items():
             if count > 1:
                 anomalies["duplicated"].append(
                     key_set.case(item, f"operation {index} read {item!r} {count} times", index)
@@ -168,7 +171,7 @@ def _known(key_set: OneSet) -> dict[Any, int]:
     """When each element was first known to be in the set: by an acknowledged add, or by a read."""
     seen_ns: dict[Any, int] = {}
     for _, read in sorted(key_set.reads, key=lambda pair: pair[1].return_ns or 0, reverse=True):
-        seen_ns |= dict.fromkeys(_items(read), read.return_ns or 0)
+        seen_ns |= dict.fromkeys(items_of(read), read.return_ns or 0)
     times_ns: dict[Any, list[int]] = defaultdict(list)
     for add in key_set.adds:
         if add.value in seen_ns and add.outcome != "fail":
@@ -188,7 +191,7 @@ def _follow(key_set: OneSet, known_ns: dict[Any, int], anomalies: Found) -> list
     for index, read in key_set.reads:
         while waiting and known_ns[waiting[-1]] < read.invoke_ns:
             judged.add(waiting.pop())
-        missed = dict.fromkeys(judged.difference(_items(read)), index)
+        missed = dict.fromkeys(judged.difference(items_of(read)), index)
         missing |= dict.fromkeys(missed, read.invoke_ns)
     for item, index in sorted(missed.items(), key=lambda pair: repr(pair[0])):
         anomalies["lost"].append(

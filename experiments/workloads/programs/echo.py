@@ -2,7 +2,7 @@
 
 import random
 from collections.abc import Mapping
-from typing import ClassVar
+from typing import Any, ClassVar
 
 from splitbrain.actors.message import Value
 from splitbrain.actors.programs.lines import Body
@@ -12,10 +12,11 @@ from splitbrain.actors.workload import Call
 
 
 class Echo(ProgramWorkload, frozen=True):
-    """Send a program texts that it must return."""
+    """Send a program texts that it must return. A wrong echo fails the check `servers-up`."""
 
     functions: ClassVar = ("echo",)
     model: ClassVar = "echo"
+    answers: ClassVar = {"echo": {"echo": Any}}
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
         return Call("echo", "", f"Please echo {rng.randrange(128)}")
@@ -25,5 +26,5 @@ class Echo(ProgramWorkload, frozen=True):
 
     def result(self, command: Command, answer: Body) -> Value:
         if answer["echo"] != command.value:
-            raise ValueError("that is another text")
+            raise ValueError("its field 'echo' must be the request's")
         return command.value

@@ -1,0 +1,20 @@
+"""What a recorded run of programs says about its clients: their servers, and their share of the messages."""
+
+from splitbrain.actors.programs.client_events import AnswerIgnored, ProcessBound
+from splitbrain.experiments.recording.final_phase import final_servers
+from splitbrain.experiments.recording.recording import Recording, of_kinds
+
+UNANSWERED = ("timed-out", "no-answer")
+
+
+def server_names(run: Recording) -> dict[int, str]:
+    """Maps each client process that uses only one server to its name: those of programs, and those of final reads."""
+    events = (observed.event for observed in of_kinds((run.whole or run).events, ProcessBound))
+    servers = {event.process: event.server for event in events if isinstance(event, ProcessBound)}
+    return {process: run.topology.name(server) for process, server in (servers | final_servers(run)).items()}
+
+
+def client_messages(run: Recording) -> int:
+    """The number of requests of clients, and of answers to them. Handshakes don't cross the network."""
+    ignored = sum(1 for _ in of_kinds(run.events, AnswerIgnored))
+    return ignored + sum(1 + (operation.error not in UNANSWERED) for operation in run.history)

@@ -1,0 +1,91 @@
+"""Echoes, ids, sets and counters: right programs pass, and the verdict on a wrong one names the wrong answer."""
+
+import re
+import shlex
+import sys
+from collections import Counter
+from pathlib import Path
+
+import pytest
+
+import splitbrain
+from splitbrain.experiments.recording.programs import server_names
+
+NODE = Path(__file__).with_name("workload_node.py")
+CHECKS = {"echo": "servers-up", "broadcast": "final-reads", "g-set": "final-reads"}
+TIME = r"at \d+\.\d{3} s"
+
+
+def run(workload, mistake, store, clients=3, **more):
+    command = shlex.join([sys.executable, "-S", str(NODE), workload, mistake])
+    experiment = {
+        "name": "workload",
+        "cluster": {"nodes": 3},
+        "system": {"program": {"command": command}},
+        "workload": {workload: {"clients": clients, "rate": "60/s"}},
+        "duration": "1s",
+        "check": [CHECKS.get(workload, workload)],
+    }
+    return splitbrain.run(experiment | more, store=store).runs[0]
+
+
+@pytest.mark.parametrize("workload", ["echo", "unique-ids", "broadcast", "g-set", "g-counter", "pn-counter"])
+def test_a_right_program_passes(workload, tmp_path):
+    done = run(workload, "none", tmp_path)
+    assert {verdict.valid for verdict in done.verdicts.values()} == {True}
+    history = done.stored.recording().history
+    assert len(history) > 30
+    assert {operation.outcome for operation in history} == {"ok"}
+    adds = sum(operation.function in ("add", "broadcast") for operation in history)
+    assert done.metrics["messages_per_op"] == 2 * adds / len(history)
+    assert done.metrics["stable_latency_max_ms"] == (0 if workload in ("broadcast", "g-set") else None)
+
+
+@pytest.mark.parametrize(
+    ("workload", "mistake", "reason"),
+    [
+        ("echo", "shouts", r"n\d answered .*Please echo.* with .*PLEASE ECHO.*: its field 'echo' must be"),
+        ("echo", "signs", r"n\d answered .*: it must not have the field 'node'"),
+        ("g-counter", "empty", r"n\d answered .*: it lacks the field 'value'"),
+        ("g-set", "texts", r"n\d answered .*: its field 'value' is wrong \(expected int, got str at value\[0\]\)"),
+        ("unique-ids", "local", rf"duplicated: n\d {TIME} and n\d {TIME} both returned 1 "),
+        ("g-set", "twice", rf"duplicated: n\d {TIME} reads 0 2 times"),
+        ("g-set", "invents", rf"unexpected: n\d {TIME} reads -7, which no client had sent"),
+        ("broadcast", "error-11", r"which n\d refused with a definite error"),
+        ("g-counter", "skips-n0", rf"wrong sum: n0 {TIME} reads \d+, but the acknowledged additions add up to \d+$"),
+        ("g-counter", "error-11", r"wrong sum: .* got a definite error"),
+    ],
+)
+def test_a_verdict_names_the_wrong_answer(workload, mistake, reason, tmp_path):
+    verdicts = run(workload, mistake, tmp_path).verdicts.values()
+    [invalid] = [verdict for verdict in verdicts if verdict.valid is False]
+    assert re.search(reason, invalid.reason), invalid.reason
+    assert invalid.violations[0].nodes
+
+
+@pytest.mark.parametrize(("workload", "code"), [("broadcast", 13), ("pn-counter", 1000)])
+def test_an_add_may_take_effect_after_an_indefinite_error(workload, code, tmp_path):
+    done = run(workload, f"error-{code}", tmp_path)
+    assert {verdict.valid for verdict in done.verdicts.values()} == {True}
+    assert f"failed: error {code}" in {operation.error for operation in done.stored.recording().history}
+
+
+@pytest.mark.parametrize("workload", ["g-set", "g-counter"])
+def test_an_unanswered_final_read_is_unknown(workload, tmp_path):
+    verdict = run(workload, "mute", tmp_path).verdicts[CHECKS.get(workload, workload)]
+    assert verdict.valid == "unknown"
+    assert "read at n1 (" in verdict.reason
+
+
+def test_the_wait_begins_when_the_open_operations_have_ended(tmp_path):
+    final = run("g-set", "none", tmp_path).stored.recording().final
+    assert 11 <= final.reads_from_ns / 1e9 < 11.01
+
+
+def test_each_server_of_uneven_regions_has_a_client_that_faults_spare(tmp_path):
+    chaos = [{"at": "0s", "region_cut": {"region": "eu-west-1"}}, {"at": "0s", "loss": {"nodes": "all", "share": 0.9}}]
+    cluster = {"regions": {"us-east-1": 1, "eu-west-1": 3}}
+    recording = run("echo", "none", tmp_path, clients=4, cluster=cluster, chaos=chaos).stored.recording()
+    assert len(recording.faults) == 2
+    assert {operation.outcome for operation in recording.history} == {"ok"}
+    assert Counter(server_names(recording).values()) == {"n0": 1, "n1": 1, "n2": 1, "n3": 1}
