@@ -4,10 +4,12 @@ from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 
 from splitbrain.actors.node import Actor
+from splitbrain.actors.programs.process import ProcessActor
 from splitbrain.actors.settings import targets_in
 from splitbrain.chaos.fault import Fault
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.faults.crash import Crash
+from splitbrain.chaos.faults.partition import Partition
 from splitbrain.chaos.targets import service_named
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.cluster.topology import Topology
@@ -32,6 +34,9 @@ class FaultSupport(NamedTuple):
         fabric = FABRIC_TABLE[self.fabric]
         if (reason := fabric.why_unsupported(name)) is not None:
             return f"{name} can't be injected on {fabric.title}: {reason}"
+        has_programs = any(issubclass(system.kind, ProcessActor) for system in self.systems.values())
+        if isinstance(fault, Partition) and fault.clients and has_programs:
+            return "network faults spare the clients and services of programs; leave `clients: true` out"
         named = {service_named(word, self.topology) for _, word in targets_in(fault)}
         for service, system in self.systems.items():
             may_hit = not named or None in named or service in named

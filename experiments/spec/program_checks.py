@@ -14,6 +14,7 @@ from splitbrain.experiments.workloads import WORKLOADS
 def check_programs(file: ExperimentFile) -> Iterator[Finding]:
     """All errors that only a file with programs or their workloads can have."""
     programs = [system for system in systems_of(file).values() if issubclass(system.kind, ProcessActor)]
+    called: set[str] = set()
     for workload in workloads_of(file):
         is_for_programs = issubclass(workload.kind, ProgramWorkload)
         if is_for_programs and not programs:
@@ -23,6 +24,10 @@ def check_programs(file: ExperimentFile) -> Iterator[Finding]:
             yield workload.path, f"a program can't run {workload.name}; the workloads for programs are {able}"
         elif programs and workload.settings.retry.attempts > 1:
             yield (*workload.path, "retry"), "a program would apply a repeated request twice; leave retry out"
+        elif programs and (shared := sorted(called.intersection(workload.kind.functions))):
+            why = "a program can't distinguish them, so each would see the other's values"
+            yield workload.path, f"two workloads call {shared[0]}, and {why}; use only one"
+        called.update(workload.kind.functions)
     for program in programs:
         if file.services is not None:
             yield program.path, "a program can't be a service, since it calls only its own nodes; use `system:`"

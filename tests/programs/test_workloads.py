@@ -33,12 +33,12 @@ def run(workload, mistake, store, clients=3, **more):
 def test_a_right_program_passes(workload, tmp_path):
     done = run(workload, "none", tmp_path)
     assert {verdict.valid for verdict in done.verdicts.values()} == {True}
-    history = done.stored.recording().history
+    history = done.recording().history
     assert len(history) > 30
     assert {operation.outcome for operation in history} == {"ok"}
     adds = sum(operation.function in ("add", "broadcast") for operation in history)
     assert done.metrics["messages_per_op"] == 2 * adds / len(history)
-    assert done.metrics["stable_latency_max_ms"] == (0 if workload in ("broadcast", "g-set") else None)
+    assert done.metrics.get("stable_latency_max_ms") == (0 if workload in ("broadcast", "g-set") else None)
 
 
 @pytest.mark.parametrize(
@@ -67,7 +67,7 @@ def test_a_verdict_names_the_wrong_answer(workload, mistake, reason, tmp_path):
 def test_an_add_may_take_effect_after_an_indefinite_error(workload, code, tmp_path):
     done = run(workload, f"error-{code}", tmp_path)
     assert {verdict.valid for verdict in done.verdicts.values()} == {True}
-    assert f"failed: error {code}" in {operation.error for operation in done.stored.recording().history}
+    assert f"failed: error {code}" in {operation.error for operation in done.recording().history}
 
 
 @pytest.mark.parametrize("workload", ["g-set", "g-counter"])
@@ -78,14 +78,14 @@ def test_an_unanswered_final_read_is_unknown(workload, tmp_path):
 
 
 def test_the_wait_begins_when_the_open_operations_have_ended(tmp_path):
-    final = run("g-set", "none", tmp_path).stored.recording().final
+    final = run("g-set", "none", tmp_path).recording().final
     assert 11 <= final.reads_from_ns / 1e9 < 11.01
 
 
 def test_each_server_of_uneven_regions_has_a_client_that_faults_spare(tmp_path):
     chaos = [{"at": "0s", "region_cut": {"region": "eu-west-1"}}, {"at": "0s", "loss": {"nodes": "all", "share": 0.9}}]
     cluster = {"regions": {"us-east-1": 1, "eu-west-1": 3}}
-    recording = run("echo", "none", tmp_path, clients=4, cluster=cluster, chaos=chaos).stored.recording()
+    recording = run("echo", "none", tmp_path, clients=4, cluster=cluster, chaos=chaos).recording()
     assert len(recording.faults) == 2
     assert {operation.outcome for operation in recording.history} == {"ok"}
     assert Counter(server_names(recording).values()) == {"n0": 1, "n1": 1, "n2": 1, "n3": 1}
