@@ -47,8 +47,6 @@ def txn(txn):
             step[2] = (before if "buffered" in WAYS else data).get(key, 0 if "zero" in WAYS else None)
         else:
             data[key] = [*data.get(key, ()), value] if function == "append" else value
-            if "overwritten" in WAYS and key in before:  # as if another transaction had come in between
-                data[key] = before[key]
     writes = [step[1:] for step in txn if step[0] == "w"]
     for peer in peers if "gossip" in WAYS else ():
         send(peer, {"type": "apply", "writes": writes[:1] if "first-write" in WAYS else writes})

@@ -36,6 +36,8 @@ def program_logs(run: Recording) -> Verdict:
             found["unseen"], harmless = unseen, []
         else:
             unknown = "the final polls did not reach all records; if the program is only slow, raise final.timeout"
+    for case in chain.from_iterable(found.values()):  # for Maelstrom's users, a partition is a fault
+        case["what"] = case["what"].replace(" partition ", " key ")
     return judge(traffic, found, harmless=harmless, unknown=unknown, history=history)
 
 

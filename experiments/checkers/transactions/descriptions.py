@@ -20,6 +20,11 @@ def case(what: str, *operations: int, keys: Iterable[Any] = (), **facts: Any) ->
     return {"what": what, "operations": sorted(set(operations)), **facts, "about": about}
 
 
+def show_key(key: Any) -> str:
+    """A key in a sentence. A bare number would look like a value."""
+    return f"key {key}" if type(key) is int else show(key)
+
+
 def txn(node: int, acts: MicroOps) -> str:
     """A transaction's name in a sentence. Writers that are not in the history have no number."""
     return f"txn {node}" if node < len(acts.history) else "an unknown txn"
@@ -53,14 +58,14 @@ def _hop(hop: Hop, acts: MicroOps) -> str:
     function, key, value = acts.step(hop.row)
     if hop.kind == WR:
         last = _last_of(acts.of(hop.source), key, value) if isinstance(value, tuple) else value
-        return f"{target} read {show(last)} in {show(key)} from {source}"
+        return f"{target} read {show(last)} in {show_key(key)} from {source}"
     if _is_shown_by_read(hop, acts):
-        return f"{source} wrote {show(key)} before {target} did (txn {acts.node[hop.row]} later read its {show(value)})"
+        return f"{source} wrote {show_key(key)} before {target} did (txn {acts.node[hop.row]} later read its {show(value)})"
     if hop.kind in (RW, FORCED):
-        return f"{source} read {show(key)} and missed the {show(value)} that {target} wrote"
+        return f"{source} read {show_key(key)} and missed the {show(value)} that {target} wrote"
     if function == "append":
-        return f"{target} appended {show(value)} to {show(key)} after what {source} had appended"
-    return f"{target} overwrote {source}'s value of {show(key)} with {show(value)}"
+        return f"{target} appended {show(value)} to {show_key(key)} after what {source} had appended"
+    return f"{target} overwrote {source}'s value of {show_key(key)} with {show(value)}"
 
 
 def _last_of(steps: Sequence[tuple[str, Any, Any]], key: Any, value: Sequence[Any]) -> Any:

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 from splitbrain.experiments import numpy_later as np
 from splitbrain.experiments.checkers.columns import OK
 from splitbrain.experiments.checkers.linearizable.explanation import show
-from splitbrain.experiments.checkers.transactions.descriptions import Case, case
+from splitbrain.experiments.checkers.transactions.descriptions import Case, case, show_key
 from splitbrain.experiments.checkers.transactions.lists import Lists
 from splitbrain.experiments.checkers.transactions.store import READ, Ints
 
@@ -48,7 +48,7 @@ def _own_write_unseen(steps: Sequence[tuple[str, Any, Any]], dirty_writes: bool)
         if function == "append":
             added[key] = (*own, value)
         elif own and not (set(own) <= set(value or ()) and (dirty_writes or value[-1] == own[-1])):
-            return f"read {show(value or ())} in {show(key)} after it had appended {show(own)}"
+            return f"read {show(value or ())} in {show_key(key)} after it had appended {show(own)}"
     return None
 
 
@@ -68,11 +68,11 @@ def problem_with(steps: Sequence[tuple[str, Any, Any]], repeated: Container[tupl
         later = [element for kind, step_key, element in steps[index:] if (kind, step_key) == ("append", key)]
         early = [element for element in later if element in returned and (key, element) not in repeated]
         if early:
-            return "future-read", f"read {show(early[0])} in {show(key)} before it appended that"
+            return "future-read", f"read {show(early[0])} in {show_key(key)} before it appended that"
         if key in last_read and returned != last_read[key] + own:
-            return "internal", f"read {show(returned)} in {show(key)} instead of {show(last_read[key] + own)}"
+            return "internal", f"read {show(returned)} in {show_key(key)} instead of {show(last_read[key] + own)}"
         if own and returned[-len(own) :] != own:
-            return "internal", f"read {show(returned)} in {show(key)} after it had appended {show(own)}"
+            return "internal", f"read {show(returned)} in {show_key(key)} after it had appended {show(own)}"
         last_read[key], added[key] = returned, ()
     return None
 

@@ -13,7 +13,7 @@ from splitbrain.experiments import numpy_later as np
 from splitbrain.experiments.checkers.columns import NEVER_NS, OK
 from splitbrain.experiments.checkers.linearizable.explanation import show
 from splitbrain.experiments.checkers.linearizable.models import UnusableModel
-from splitbrain.experiments.checkers.transactions.descriptions import Case, case
+from splitbrain.experiments.checkers.transactions.descriptions import Case, case, show_key
 from splitbrain.experiments.checkers.transactions.initial import INFERRED, by_key
 from splitbrain.experiments.checkers.transactions.lists import Lists
 from splitbrain.experiments.checkers.transactions.store import Ints, ranges
@@ -41,7 +41,7 @@ def duplicates(lists: Lists) -> Iterator[Case]:
     for code, index in list(per_key.values())[:MOST]:
         node, (_, key, value) = int(reads.node[index]), acts.step(reads.row[index])
         shown = show(acts.store.values.decode_one(code))
-        yield case(f"txn {node} read {show(value)} in {show(key)}, with {shown} twice", node, keys=[key])
+        yield case(f"txn {node} read {show(value)} in {show_key(key)}, with {shown} twice", node, keys=[key])
 
 
 def incompatible_orders(lists: Lists) -> Iterator[Case]:
@@ -53,7 +53,7 @@ def incompatible_orders(lists: Lists) -> Iterator[Case]:
         reader, other_reader = int(reads.node[read]), int(reads.node[other])
         (_, key, value), (_, _, other_value) = acts.step(reads.row[read]), acts.step(reads.row[other])
         yield case(
-            f"txn {reader} read {show(value)} in {show(key)}, but txn {other_reader} read {show(other_value)}",
+            f"txn {reader} read {show(value)} in {show_key(key)}, but txn {other_reader} read {show(other_value)}",
             reader,
             other_reader,
             keys=[key],
@@ -70,7 +70,7 @@ def cyclic_versions(lists: Lists) -> Iterator[Case]:
     for index in np.flatnonzero(same & (np.diff(appends.version[rows]) < 0))[:MOST].tolist():
         (_, key, first), (_, _, second) = (acts.step(appends.row[row]) for row in rows[index : index + 2])
         node = int(appends.node[rows[index]])
-        description = f"txn {node} appended {show(first)} and then {show(second)} to {show(key)}"
+        description = f"txn {node} appended {show(first)} and then {show(second)} to {show_key(key)}"
         yield case(f"{description}, but reads show them in the opposite order", node, keys=[key])
 
 
@@ -105,7 +105,7 @@ def aborted_reads(lists: Lists) -> Iterator[Case]:
             _, key, value = acts.step(row)
             writer = int(acts.node[row])
             yield case(
-                f"txn {node} read {show(value)} in {show(key)} from txn {writer}, which failed",
+                f"txn {node} read {show(value)} in {show_key(key)} from txn {writer}, which failed",
                 writer,
                 node,
                 keys=[key],
@@ -126,7 +126,7 @@ def intermediate_reads(lists: Lists) -> Iterator[Case]:
     for index, version in zip(read[wrong][:MOST].tolist(), last[wrong].tolist(), strict=False):
         writer, node = int(versions.writer[version]), int(reads.node[index])
         _, key, value = acts.step(reads.row[index])
-        description = f"txn {node} read {show(value[-1])} in {show(key)} from txn {writer}, which then appended more"
+        description = f"txn {node} read {show(value[-1])} in {show_key(key)} from txn {writer}, which then appended more"
         yield case(description, writer, node, keys=[key])
 
 
@@ -146,7 +146,7 @@ def unwritten_reads(lists: Lists, initial: Any = INFERRED) -> Iterator[Case]:
         read = int(np.flatnonzero((reads.key == code) & reads.fits & (reads.length >= length))[0])
         node = int(reads.node[read])
         _, key, value = acts.step(reads.row[read])
-        yield case(f"txn {node} read {show(value[length - 1])} in {show(key)}, which nobody appended", node, keys=[key])
+        yield case(f"txn {node} read {show(value[length - 1])} in {show_key(key)}, which nobody appended", node, keys=[key])
 
 
 def _without_initial(lists: Lists, initial: Any, sizes: Ints) -> Iterator[Case]:
@@ -161,7 +161,7 @@ def _without_initial(lists: Lists, initial: Any, sizes: Ints) -> Iterator[Case]:
         sizes[reads.key[read]] = len(expected)
         if (value or ())[: len(expected)] != expected:
             yield case(
-                f"txn {node} read {show(value or ())} in {show(key)}, which began as {show(expected)}", node, keys=[key]
+                f"txn {node} read {show(value or ())} in {show_key(key)}, which began as {show(expected)}", node, keys=[key]
             )
 
 
@@ -202,7 +202,7 @@ def dirty_updates(lists: Lists) -> Iterator[Case]:
             node, (_, key, value) = int(acts.node[row]), acts.step(row)
             (element,) = acts.store.values.decode(versions.element[version : version + 1])
             yield case(
-                f"txn {node} appended {show(value)} to {show(key)} after {show(element)}, which a failed txn wrote",
+                f"txn {node} appended {show(value)} to {show_key(key)} after {show(element)}, which a failed txn wrote",
                 node,
                 keys=[key],
             )
@@ -229,5 +229,5 @@ def lost_updates(lists: Lists) -> Iterator[Case]:
     for begin in begins[:MOST].tolist():
         first_txn, second_txn = int(reads.node[order[begin]]), int(reads.node[order[begin + 1]])
         _, key, value = acts.step(reads.row[order[begin]])
-        description = f"txn {first_txn} and txn {second_txn} both read {show(value or ())} in {show(key)}"
+        description = f"txn {first_txn} and txn {second_txn} both read {show(value or ())} in {show_key(key)}"
         yield case(f"{description} and then appended to it", first_txn, second_txn, keys=[key])

@@ -6,7 +6,7 @@ from typing import Any
 
 from splitbrain.experiments.checkers.components import components
 from splitbrain.experiments.checkers.linearizable.explanation import show
-from splitbrain.experiments.checkers.transactions.descriptions import Case, case
+from splitbrain.experiments.checkers.transactions.descriptions import Case, case, show_key
 from splitbrain.experiments.checkers.transactions.registers import Read, Registers
 
 
@@ -16,7 +16,7 @@ def intermediate_reads(registers: Registers) -> Iterator[Case]:
         if (read.key, read.value, read.writer) in registers.overwritten:
             _, key, value = registers.acts.step(read.row)
             description = (
-                f"txn {read.node} read {show(value)} in {show(key)} from txn {read.writer}, which overwrote it"
+                f"txn {read.node} read {show(value)} in {show_key(key)} from txn {read.writer}, which overwrote it"
             )
             yield case(description, read.node, read.writer, keys=[key])
 
@@ -51,7 +51,7 @@ def lost_updates(registers: Registers, *, by_ranges: bool = False) -> Iterator[C
             first_txn, second_txn = nodes[:2]
             _, key, value = registers.acts.step(reads[0].row)
             description = (
-                f"txn {first_txn} and txn {second_txn} both read {show(value)} in {show(key)} and then wrote to it"
+                f"txn {first_txn} and txn {second_txn} both read {show(value)} in {show_key(key)} and then wrote to it"
             )
             yield case(description, first_txn, second_txn, keys=[key])
 
@@ -69,4 +69,4 @@ def cyclic_versions(registers: Registers) -> Iterator[Case]:
     for reads in cycles.values():
         nodes, key = sorted(read.node for read in reads), registers.acts.step(reads[0].row)[1]
         writers = " and ".join(f"txn {node}" for node in nodes[:4])
-        yield case(f"{writers} each wrote to {show(key)} over what another of them wrote", *nodes, keys=[key])
+        yield case(f"{writers} each wrote to {show_key(key)} over what another of them wrote", *nodes, keys=[key])

@@ -16,7 +16,7 @@ from splitbrain.experiments import numpy_later as np
 from splitbrain.experiments.checkers.columns import FAIL, OK
 from splitbrain.experiments.checkers.linearizable.explanation import show
 from splitbrain.experiments.checkers.linearizable.models import BadOperation
-from splitbrain.experiments.checkers.transactions.descriptions import Case, case
+from splitbrain.experiments.checkers.transactions.descriptions import Case, case, show_key
 from splitbrain.experiments.checkers.transactions.gaps import NO_GAPS, Gaps
 from splitbrain.experiments.checkers.transactions.initial import INFERRED, by_key
 from splitbrain.experiments.checkers.transactions.micro_ops import MicroOps
@@ -291,7 +291,7 @@ class _RegistersBuilder:
     def _add(self, kind: str, step: _Step, detail: str, *others: int) -> None:
         _, key, value = self.acts.step(step.row)
         message = (
-            f"txn {step.node} read {show(value)} in {show(key)}{'' if detail.startswith('from') else ','} {detail}"
+            f"txn {step.node} read {show(value)} in {show_key(key)}{'' if detail.startswith('from') else ','} {detail}"
         )
         self.wrong[kind].append(case(message, step.node, *others, keys=[key]))
 

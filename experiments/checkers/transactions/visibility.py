@@ -16,7 +16,7 @@ from typing import NamedTuple
 
 from splitbrain.experiments.checkers.components import in_order
 from splitbrain.experiments.checkers.linearizable.explanation import show
-from splitbrain.experiments.checkers.transactions.descriptions import Case, case
+from splitbrain.experiments.checkers.transactions.descriptions import Case, case, show_key
 from splitbrain.experiments.checkers.transactions.observed import (
     Observation,
     Observed,
@@ -204,7 +204,7 @@ class _Search:
             _, key, value = self.observed.acts.step(self.observed.writes[read.key][writer])
             chain = path(self.saw, read.node, writer)
             through = f" through {', '.join(f'txn {node}' for node in chain[1:-1][:4])}" if len(chain) > 2 else ""
-            description = f"txn {read.node} saw txn {writer}{through}, but missed its {show(value)} in {show(key)}"
+            description = f"txn {read.node} saw txn {writer}{through}, but missed its {show(value)} in {show_key(key)}"
             parts.append(
                 description if read.writer == INITIAL else f"{description} and read txn {read.writer}'s version"
             )

@@ -1,0 +1,138 @@
+"""The workloads lin-kv, txn-list-append, txn-rw-register and kafka-log, with right and wrong programs."""
+
+import random
+import re
+import shlex
+import sys
+from collections import Counter
+from pathlib import Path
+
+import pytest
+
+import splitbrain
+from splitbrain.actors.history import Operation
+from splitbrain.experiments.checkers import CHECKERS
+from splitbrain.experiments.workloads import WORKLOADS
+
+NODE = Path(__file__).with_name("store_node.py")
+CHECKS = {"lin-kv": "linearizable", "txn-list-append": "list-append", "txn-rw-register": "rw-register"}
+
+
+def run(workload, ways, store, *, nodes=1, **more):
+    experiment = {
+        "name": "store",
+        "cluster": {"nodes": nodes},
+        "system": {"program": {"command": shlex.join([sys.executable, "-S", str(NODE), *ways.split()])}},
+        "workload": {workload: {"clients": 4, "rate": "300/s"}},
+        "duration": "1s",
+        "check": [CHECKS.get(workload, "kafka")],
+    }
+    if workload == "kafka-log":
+        experiment["final"] = {"wait": "1s"}
+    experiment = {key: value for key, value in (experiment | more).items() if value is not None}
+    return splitbrain.run(experiment, store=store).runs[0]
+
+
+def reasons(done):
+    return {name: verdict.reason for name, verdict in done.verdicts.items() if verdict.valid is not True}
+
+
+@pytest.mark.parametrize(
+    ("workload", "ways"),
+    [
+        ("lin-kv", ""),
+        ("txn-list-append", ""),
+        ("txn-rw-register", ""),
+        ("kafka-log", ""),
+        ("kafka-log", "sparse one-by-one no-commits"),
+        ("kafka-log", "lazy list-next"),
+    ],
+)
+def test_a_right_program_is_valid(workload, ways, tmp_path):
+    done = run(workload, ways, tmp_path)
+    assert reasons(done) == {}
+    assert done.verdicts[CHECKS.get(workload, "kafka")].checked > 100
+
+
+@pytest.mark.parametrize(
+    ("workload", "ways", "words"),
+    [
+        ("lin-kv", "forget", "nothing"),
+        ("lin-kv", "blind-cas", "cas"),
+        ("txn-list-append", "forget", "violates"),
+        ("txn-list-append", "abort", r"G1a: txn \d+ read .* in key \d+ from txn \d+, which failed"),
+        ("txn-rw-register", "zero", r"read 0 in key \d+, which nobody wrote"),
+        ("txn-rw-register", "buffered", r"after it had written"),
+        ("kafka-log", "reuse", r"acknowledged at offset \d+ of key \d+, but a read returned record \d+ there"),
+        ("kafka-log", "sparse twice", r"doubled: record \d+ is stored at offsets"),
+        ("kafka-log", "hole", r"lost: record \d+ was acknowledged at offset 2 of key"),
+        ("kafka-log", "exclusive", r"read past that offset without it"),
+        ("kafka-log", "from-zero", r"returned offset 0 of key \d+ but requested offsets from"),
+        ("kafka-log", "backwards", r"reordered: record \d+ is at offset"),
+        ("kafka-log", "abort", r"G1a: .* whose write had failed"),
+        ("kafka-log", "tail", r"unseen: .* no poll returned it, not even one from offset \d+ at n0, 1\d\.\d s later"),
+        ("kafka-log", "list-ends", r"so a consumer would skip the record at offset"),
+    ],
+)
+def test_the_verdict_names_the_wrong_answer(workload, ways, words, tmp_path):
+    verdict = run(workload, ways, tmp_path).verdicts[CHECKS.get(workload, "kafka")]
+    assert verdict.valid is False
+    assert re.search(words, verdict.reason)
+
+
+@pytest.mark.parametrize("ways", ["only-reads", "text-keys"])
+def test_an_answer_must_repeat_its_transaction(ways, tmp_path):
+    assert "its txn must repeat" in reasons(run("txn-rw-register", ways, tmp_path))["servers-up"]
+
+
+@pytest.mark.parametrize(("final", "valid"), [(None, True), ({"wait": "1s", "timeout": "2s"}, "unknown")])
+def test_unseen_records_are_an_error_only_after_all_final_polls(final, valid, tmp_path):
+    assert run("kafka-log", "tail", tmp_path, final=final).verdicts["kafka"].valid == valid
+
+
+def test_a_store_that_never_converges_is_read_committed_and_no_more(tmp_path):
+    levels = {"rw-register": {"consistency": ["PL-2", "strong-snapshot-isolation"]}}
+    cut = [{"at": "300ms", "partition": {"isolate": "n0"}, "for": "300ms"}]
+    done = run("txn-rw-register", "gossip", tmp_path, nodes=2, chaos=cut, check=["read-committed", levels])
+    assert list(reasons(done)) == ["rw-register"]
+    assert done.verdicts["rw-register"].evidence["consistency"] == "strong-snapshot-isolation"
+
+
+def test_an_intermediate_write_is_read_uncommitted(tmp_path):
+    done = run("txn-rw-register", "gossip first-write", tmp_path, nodes=2, check=["read-uncommitted", "read-committed"])
+    assert list(reasons(done)) == ["read-committed"]
+    assert "G1b" in reasons(done)["read-committed"]
+
+
+def test_an_unknown_level_is_refused(tmp_path):
+    with pytest.raises(splitbrain.InvalidFile, match="did you mean 'read-atomic'"):
+        run("txn-rw-register", "", tmp_path, check=[{"rw-register": {"consistency": ["read-atomics"]}}])
+
+
+@pytest.mark.parametrize(
+    ("model", "write", "others", "lacking"), [("rw-register", "w", 2, None), ("list-append", "append", (1, 2), (2,))]
+)
+def test_dirty_writes_excuse_only_a_write_of_another_transaction(model, write, others, lacking):
+    def is_valid(read, **rules):
+        history = [txn(0, (write, 0, 1), ("r", 0, read)), txn(1, (write, 0, 2))]
+        return CHECKERS[model].function(history, consistency="read-uncommitted", **rules).valid
+
+    assert is_valid(others, dirty_writes=True) is True
+    assert is_valid(others) is False
+    assert is_valid(lacking, dirty_writes=True) is False
+
+
+def txn(process, *steps):
+    times = {"intended_ns": 0, "invoke_ns": 0, "return_ns": 1}
+    call = {"workload": "", "function": "txn", "key": "", "value": steps}
+    return Operation(process=process, node=1, **call, **times, outcome="ok", result=steps, error=None)
+
+
+def test_keys_are_replaced_after_their_writes():
+    workload, rng = WORKLOADS["txn-rw-register"](key_count=3, max_writes_per_key=50), random.Random(1)
+    steps = [step for unique in range(1, 8_000) for step in workload.call(rng, unique, {}).value]
+    writes = Counter(key for function, key, _ in steps if function == "w")
+    assert 47 < writes.total() / len(writes) < 53
+    by_rank = Counter(key % 3 for key in writes.elements())
+    assert 1.8 < by_rank[0] / by_rank[1] < 2.2
+    assert len({value for *_, value in steps} - {None}) == writes.total()
