@@ -70,7 +70,7 @@ def test_a_right_program_is_valid(workload, ways, tmp_path):
         ("kafka-log", "from-zero", r"returned offset 0 of key \d+ but requested offsets from"),
         ("kafka-log", "backwards", r"reordered: record \d+ is at offset"),
         ("kafka-log", "abort", r"G1a: .* whose write had failed"),
-        ("kafka-log", "tail", r"unseen: .* no poll returned it, not even one from offset \d+ at n0, 1\d\.\d s later"),
+        ("kafka-log", "tail", r"unseen: .* no poll returned it, not even .* at n0\) from offset \d+, 1\d\.\d s later"),
         ("kafka-log", "list-ends", r"so a consumer would skip the record at offset"),
     ],
 )

@@ -3,22 +3,24 @@
 `experiments/workloads/programs/kafka_log.py` describes the operations.
 """
 
+import re
 from bisect import bisect_right
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from itertools import chain
 from typing import Any, TypeAlias
 
 from splitbrain.actors.final_reads import FinalReadsLeft
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.checkers.anomalies import named
+from splitbrain.experiments.checkers.anomalies import LISTED, named
 from splitbrain.experiments.checkers.messages.dependencies import cycles
 from splitbrain.experiments.checkers.messages.log import by_partition, judge
 from splitbrain.experiments.checkers.messages.polls import KEYS
 from splitbrain.experiments.checkers.messages.traffic import Read, Traffic, Written, describe_record
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording import Recording, of_kinds
-from splitbrain.experiments.recording.final_phase import final_reads, final_servers
+from splitbrain.experiments.recording.final_phase import final_reads
+from splitbrain.experiments.recording.programs import server_names
 
 Found: TypeAlias = Iterator[tuple[str, dict[str, Any]]]
 
@@ -36,9 +38,16 @@ def program_logs(run: Recording) -> Verdict:
             found["unseen"], harmless = unseen, []
         else:
             unknown = "the final polls did not reach all records; if the program is only slow, raise final.timeout"
-    for case in chain.from_iterable(found.values()):  # for Maelstrom's users, a partition is a fault
-        case["what"] = case["what"].replace(" partition ", " key ")
+    servers = server_names(run)
+    for case in chain.from_iterable(cases[:LISTED] for cases in found.values()):
+        case["what"] = _reworded(case["what"], servers)
     return judge(traffic, found, harmless=harmless, unknown=unknown, history=history)
+
+
+def _reworded(what: str, servers: Mapping[int, str]) -> str:
+    """A sentence with the server of each operation, and with keys: for Maelstrom's users, a partition is a fault."""
+    what = re.sub(r"by process (\d+)", lambda match: f"at {servers.get(int(match[1]), 'a server')}", what)
+    return what.replace(" partition ", " key ")
 
 
 def _traffic(history: Sequence[Operation]) -> Traffic:
@@ -110,7 +119,7 @@ def _has_finished(run: Recording) -> bool:
 def _unseen(run: Recording, traffic: Traffic) -> Iterator[dict[str, Any]]:
     """Acknowledged records that no poll returned, each with the last final poll that requested it in vain."""
     seen = {(read.partition, offset) for read in traffic.reads for offset, _ in read.records}
-    servers, last = final_servers(run), dict[str, tuple[int, Operation, int]]()
+    last = dict[str, tuple[int, Operation, int]]()
     for index, poll in final_reads(run):
         value: Any = poll.value
         last.update((key, (index, poll, offset)) for key, offset in value if poll.outcome == "ok")
@@ -121,5 +130,5 @@ def _unseen(run: Recording, traffic: Traffic) -> Iterator[dict[str, Any]]:
         if begin <= write.first:
             late_s = (poll.invoke_ns - (write.operation.return_ns or 0)) / 1e9
             what = f"{describe_record(write, write.values[0], write.first)}, but no poll returned it, not even "
-            what += f"one from offset {begin} at {run.topology.name(servers[poll.process])}, {late_s:.1f} s later"
+            what += f"{named(poll, index)} from offset {begin}, {late_s:.1f} s later"
             yield {"partition": write.partition, "operations": [write.place, index], "what": what}

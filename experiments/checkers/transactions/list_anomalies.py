@@ -126,7 +126,9 @@ def intermediate_reads(lists: Lists) -> Iterator[Case]:
     for index, version in zip(read[wrong][:MOST].tolist(), last[wrong].tolist(), strict=False):
         writer, node = int(versions.writer[version]), int(reads.node[index])
         _, key, value = acts.step(reads.row[index])
-        description = f"txn {node} read {show(value[-1])} in {show_key(key)} from txn {writer}, which then appended more"
+        description = (
+            f"txn {node} read {show(value[-1])} in {show_key(key)} from txn {writer}, which then appended more"
+        )
         yield case(description, writer, node, keys=[key])
 
 
@@ -146,7 +148,9 @@ def unwritten_reads(lists: Lists, initial: Any = INFERRED) -> Iterator[Case]:
         read = int(np.flatnonzero((reads.key == code) & reads.fits & (reads.length >= length))[0])
         node = int(reads.node[read])
         _, key, value = acts.step(reads.row[read])
-        yield case(f"txn {node} read {show(value[length - 1])} in {show_key(key)}, which nobody appended", node, keys=[key])
+        yield case(
+            f"txn {node} read {show(value[length - 1])} in {show_key(key)}, which nobody appended", node, keys=[key]
+        )
 
 
 def _without_initial(lists: Lists, initial: Any, sizes: Ints) -> Iterator[Case]:
@@ -161,7 +165,9 @@ def _without_initial(lists: Lists, initial: Any, sizes: Ints) -> Iterator[Case]:
         sizes[reads.key[read]] = len(expected)
         if (value or ())[: len(expected)] != expected:
             yield case(
-                f"txn {node} read {show(value or ())} in {show_key(key)}, which began as {show(expected)}", node, keys=[key]
+                f"txn {node} read {show(value or ())} in {show_key(key)}, which began as {show(expected)}",
+                node,
+                keys=[key],
             )
 
 

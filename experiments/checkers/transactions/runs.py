@@ -2,6 +2,8 @@
 
 from collections.abc import Callable, Sequence
 
+from msgspec.structs import replace
+
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.transactions.levels import DEFAULT
 from splitbrain.experiments.checkers.verdict import Verdict, worst_of
@@ -12,9 +14,12 @@ PROGRAM_MODELS = ("txn-list-append", "txn-rw-register")
 
 def at_level(check: Callable[..., Verdict], history: Sequence[Operation], run: Recording, level: str) -> Verdict:
     """The verdict on some of a run's transactions. Programs follow Maelstrom's protocol, and Elle's levels."""
-    is_of_programs = any(model in PROGRAM_MODELS for model in run.models.values())
-    rules = {"initial": None, "dirty_writes": True} if is_of_programs else {}
-    return check(history, consistency=level, clock_bound_ns=run.clock_bound_ns, **rules)
+    if not any(model in PROGRAM_MODELS for model in run.models.values()):
+        return check(history, consistency=level, clock_bound_ns=run.clock_bound_ns)
+    verdict = check(history, consistency=level, clock_bound_ns=run.clock_bound_ns, initial=None, dirty_writes=True)
+    if verdict.valid is False and verdict.violations[0].property == "unwritten-read":
+        return replace(verdict, reason=f"{verdict.reason}; a key that does not exist must be read as null")
+    return verdict
 
 
 def at_planned_levels(name: str, check: Callable[..., Verdict], run: Recording) -> Verdict:

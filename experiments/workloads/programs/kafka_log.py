@@ -15,14 +15,15 @@ from typing import Any, ClassVar
 
 from splitbrain.actors.message import Value
 from splitbrain.actors.programs.lines import Body
+from splitbrain.actors.programs.workload import Int64
 from splitbrain.actors.request import Command
 from splitbrain.actors.workload import Call
-from splitbrain.experiments.workloads.programs.keys import MultiKeyWorkload, Scalar, Whole, converted
+from splitbrain.experiments.workloads.programs.keys import MultiKeyWorkload, Scalar, converted
 from splitbrain.experiments.workloads.programs.log_client import COMMIT, LIST, POLL, SEND, LogClient
 
 SEND_SHARE = 0.5  # of the calls other than commits
-_MESSAGES = dict[str, tuple[tuple[Whole, Scalar], ...] | None] | None  # Go prints an empty list or map as null
-_OFFSETS = dict[str, Whole | None] | None
+_MESSAGES = dict[str, tuple[tuple[Int64, Scalar], ...] | None] | None  # Go prints an empty list or map as null
+_OFFSETS = dict[str, Int64 | None] | None
 
 
 class KafkaLog(MultiKeyWorkload, frozen=True):
@@ -54,7 +55,7 @@ class KafkaLog(MultiKeyWorkload, frozen=True):
     def result(self, command: Command, answer: Body) -> Value:
         result: Value = None
         if command.function == SEND:
-            result = converted(answer["offset"], Whole, "its offset must be a whole number")
+            result = converted(answer["offset"], Int64, "its offset must be a whole number")
         elif command.function == POLL:
             logs = converted(answer["msgs"], _MESSAGES, "its msgs must map keys to lists of [offset, message]")
             result = tuple((key, records) for key, records in (logs or {}).items() if records)

@@ -5,14 +5,13 @@ from typing import Annotated, Any, TypeAlias
 
 import msgspec
 
-from splitbrain.actors.programs.workload import ProgramWorkload
-from splitbrain.actors.settings import MAX_INT64, Most
+from splitbrain.actors.programs.workload import Int64, ProgramWorkload
+from splitbrain.actors.settings import Most
 
 MAX_KEYS = 1_000
 _MAX_STEPS = 1_000
 
-Whole: TypeAlias = Annotated[int, msgspec.Meta(ge=-MAX_INT64, le=MAX_INT64)]
-Scalar: TypeAlias = Whole | float | str | None
+Scalar: TypeAlias = Int64 | float | str | None
 
 
 class KeyedWorkload(ProgramWorkload, frozen=True):

@@ -57,5 +57,5 @@ class LinKv(KeyedWorkload, frozen=True):
         if command.function == "read" and code == KEY_DOES_NOT_EXIST:
             return None, None
         if command.function == "cas" and code in (KEY_DOES_NOT_EXIST, PRECONDITION_FAILED):
-            return f"refused: error {code}", None  # `compare-failed` would say that it found an empty key
+            return f"refused: error {code}", None  # `compare-failed` would say which value it found
         return super().error(command, code)
