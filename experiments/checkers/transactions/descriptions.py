@@ -60,7 +60,8 @@ def _hop(hop: Hop, acts: MicroOps) -> str:
         last = _last_of(acts.of(hop.source), key, value) if isinstance(value, tuple) else value
         return f"{target} read {show(last)} in {show_key(key)} from {source}"
     if _is_shown_by_read(hop, acts):
-        return f"{source} wrote {show_key(key)} before {target} did (txn {acts.node[hop.row]} later read its {show(value)})"
+        proof = f"txn {acts.node[hop.row]} later read its {show(value)}"
+        return f"{source} wrote {show_key(key)} before {target} did ({proof})"
     if hop.kind in (RW, FORCED):
         return f"{source} read {show_key(key)} and missed the {show(value)} that {target} wrote"
     if function == "append":
