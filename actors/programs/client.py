@@ -14,6 +14,7 @@ from splitbrain.actors.node import Node
 from splitbrain.actors.programs.client_events import AnswerIgnored, ProcessBound
 from splitbrain.actors.programs.lines import (
     BODY,
+    CLIENT_NAME,
     ENVELOPE,
     Body,
     Line,
@@ -39,6 +40,7 @@ class ProgramClient(Client):
         assert isinstance(settings.workload, ProgramWorkload)
         self.workload = settings.workload
         self.services = {name: make(node.random(name)) for name, make in SERVICES.items()}
+        self.servers = {server_name(server): server for server in node.peers}
         self.is_draining = False  # whether the final phase waits for its open operations
 
     def take_idle(self) -> int:
@@ -74,15 +76,16 @@ class ProgramClient(Client):
             self.is_draining = False
             self.node.emit(OperationsEnded())
 
-    def on_line(self, server: NodeId, line: Line) -> None:
+    def on_line(self, sender: NodeId, line: Line) -> None:
         envelope = ENVELOPE.decode(line.text)
         body = BODY.decode(envelope.body)
         if service := self.services.get(envelope.dest):
             if (answer := service.answer(envelope.src, body)) is not None:
                 answer["in_reply_to"] = body.get("msg_id")
-                self.node.send(server, Line(line_of(envelope.dest, envelope.src, answer)))
+                self.node.send(self._node_of(envelope.src, sender), Line(line_of(envelope.dest, envelope.src, answer)))
             return
-        slot = self.slot_of(client_of_name(self.node, envelope.dest)[1], body.get("in_reply_to", -1))
+        answered = body.get("in_reply_to")
+        slot = self.slot_of(client_of_name(self.node, envelope.dest)[1], answered if type(answered) is int else -1)
         if slot is None or slot.open is None:
             self.node.emit(AnswerIgnored())
             return
@@ -90,10 +93,16 @@ class ProgramClient(Client):
             outcome = self._outcome(slot.open, body)
         except (KeyError, ValueError) as error:
             why = f"it lacks the field {error}" if isinstance(error, KeyError) else error
-            answered = f"answered {_shown(self.workload.request(slot.open))} with {_shown(body)}"
-            self.node.emit(ProgramFailed(server, f"{answered}: {why}"))
+            what = f"answered {_shown(self.workload.request(slot.open))} with {_shown(body)}"
+            self.node.emit(ProgramFailed(sender if sender in self.node.peers else slot.target, f"{what}: {why}"))
             outcome = "failed: malformed answer", None
         self.end(slot, *outcome)
+
+    def _node_of(self, name: str, otherwise: NodeId) -> NodeId:
+        """The node of a server or a client. A program may forward a request to a service under its first `src`."""
+        if CLIENT_NAME.fullmatch(name):
+            return client_of_name(self.node, name)[0]
+        return self.servers.get(name, otherwise)
 
     def _outcome(self, command: Command, answer: Body) -> tuple[str | None, Value]:
         """The error and the result in an answer. Raises KeyError or ValueError if it is malformed."""

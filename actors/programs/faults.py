@@ -9,6 +9,7 @@ _REFUSED = {
     ("buggify", "less_memory"): "it changes a model that only emulated nodes have",
     ("corrupt",): "the protocol has no checksum by which a program could refuse a message; use loss",
     ("reconnect", "retry_storm"): "it resends open operations, which a program would apply twice",
+    ("hot_key",): "most workloads of programs have no keys; in the others, lower key_count",
     ("configure", "upgrade"): "a program always restarts with the same command",
     ("add_node", "force_quorum", "leave_joint", "members", "remove_node", "replace_node", "transfer"): (
         "the protocol has no message that changes members or leaders"

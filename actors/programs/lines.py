@@ -1,5 +1,6 @@
 """Maelstrom's messages, and the names of nodes in them: n0, n1... for servers, and c1, c2... for client processes."""
 
+import re
 from typing import Any, TypeAlias
 
 import msgspec
@@ -10,6 +11,7 @@ from splitbrain.actors.node import Node
 Body: TypeAlias = dict[str, Any]
 
 HANDSHAKE_CLIENT = "c0"  # the sender of `init` and `topology`
+CLIENT_NAME = re.compile(r"c[1-9][0-9]{0,17}")  # of any other client
 
 
 class Line(Message, frozen=True):

@@ -17,6 +17,7 @@ from splitbrain.actors.programs import faults
 from splitbrain.actors.programs.client import ProgramClient
 from splitbrain.actors.programs.lines import (
     BODY,
+    CLIENT_NAME,
     ENVELOPE,
     HANDSHAKE_CLIENT,
     Body,
@@ -36,7 +37,6 @@ HANDSHAKE_S = 10
 SHOWN_CHARACTERS = 120  # of a bad line
 LONGEST_LINE_BYTES = 16 << 20
 DEEPEST = 100  # levels of a body; later readers of it have less room on the stack
-CLIENT_NAME = re.compile(r"c[1-9][0-9]{0,17}")
 VARIABLE_NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
 
 

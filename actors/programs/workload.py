@@ -8,8 +8,8 @@ import msgspec
 from splitbrain.actors.message import Value
 from splitbrain.actors.programs.lines import Body
 from splitbrain.actors.request import Command
-from splitbrain.actors.settings import SECOND, DurationNs, Rate
-from splitbrain.actors.workload import Workload
+from splitbrain.actors.settings import SECOND, DurationNs, Most, Rate
+from splitbrain.actors.workload import MAX_CLIENTS, Workload
 
 DEFAULT_RATE = 5.0
 DEFINITE_ERRORS = {
@@ -36,6 +36,7 @@ class ProgramWorkload(Workload, frozen=True):
     # or has another. Answers to a type that is not listed go to `result` unchecked.
     answers: ClassVar[Mapping[str, Mapping[str, Any]]] = {}
 
+    clients: Annotated[int, Most(MAX_CLIENTS)] = 10  # processes, spread over the servers; each stays with one
     rate: Rate | None = None  # operations a second of the whole workload; 5/s without it and without phases
     timeout_ns: DurationNs = 5 * SECOND
 

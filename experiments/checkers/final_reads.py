@@ -7,6 +7,7 @@ from msgspec.structs import replace
 
 from splitbrain.actors.final_reads import FinalReadsLeft
 from splitbrain.actors.history import Operation
+from splitbrain.actors.programs.lines import ProgramFailed
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording import Recording, of_kinds
 from splitbrain.experiments.recording.final_phase import final_reads, final_servers
@@ -22,8 +23,8 @@ def by_final_reads(check: Callable[[Recording], Verdict], run: Recording) -> Ver
 
     Returns: unknown if a final read never succeeded, unless those that did prove a violation.
     """
-    if run.final is not None and run.final.reads_from_ns is None:
-        return Verdict(valid="unknown", checked=0, reason=INTERRUPTED)
+    if reason := why_not_begun(run):
+        return Verdict(valid="unknown", checked=0, reason=reason)
     reads = final_reads(run)
     run = replace(run, is_settled=_are_last(reads, run.history))
     verdict = check(run)
@@ -36,6 +37,15 @@ def by_final_reads(check: Callable[[Recording], Verdict], run: Recording) -> Ver
     if not reason or (verdict.valid is False and run.is_settled):
         return verdict
     return Verdict(valid="unknown", checked=verdict.checked, method=verdict.method, reason=reason)
+
+
+def why_not_begun(run: Recording) -> str:
+    """Why a run's final reads never began, if that is known; else empty."""
+    if run.final is not None and run.final.reads_from_ns is not None:
+        return ""
+    if any(of_kinds((run.whole or run).events, ProgramFailed)):
+        return "a program stopped the run before its final reads; see servers-up"
+    return "" if run.final is None else INTERRUPTED
 
 
 def settled(run: Recording) -> Recording:

@@ -16,7 +16,7 @@ CHECKS = {"echo": "servers-up", "broadcast": "final-reads", "g-set": "final-read
 TIME = r"at \d+\.\d{3} s"
 
 
-def run(workload, mistake, store, clients=3, **more):
+def run(workload, mistake, store, /, clients=3, **more):
     command = shlex.join([sys.executable, "-S", str(NODE), workload, mistake])
     experiment = {
         "name": "workload",
@@ -61,6 +61,7 @@ def test_a_verdict_names_the_wrong_answer(workload, mistake, reason, tmp_path):
     [invalid] = [verdict for verdict in verdicts if verdict.valid is False]
     assert re.search(reason, invalid.reason), invalid.reason
     assert invalid.violations[0].nodes
+    assert all("see servers-up" in verdict.reason for verdict in verdicts if verdict.valid == "unknown")
 
 
 @pytest.mark.parametrize(("workload", "code"), [("broadcast", 13), ("pn-counter", 1000)])
@@ -77,13 +78,36 @@ def test_an_unanswered_final_read_is_unknown(workload, tmp_path):
     assert "read at n1 (" in verdict.reason
 
 
+def test_a_service_answers_the_client_whose_request_was_forwarded(tmp_path):
+    cluster = {"regions": {"us-east-1": 1, "eu-west-1": 1}}
+    done = run("lin-kv", "forwards", tmp_path, cluster=cluster, check=["linearizable"])
+    assert {verdict.valid for verdict in done.verdicts.values()} == {True}
+    assert "timed-out" not in {operation.error for operation in done.recording().history}
+
+
+@pytest.mark.parametrize(
+    ("more", "words"),
+    [
+        ({"workload": [{"g-set": {}}, {"broadcast": {}}]}, "two workloads call read"),
+        ({"chaos": [{"at": "0s", "partition": {"isolate": "n0", "clients": True}}]}, "leave `clients: true` out"),
+        ({"chaos": [{"at": "0s", "hot_key": {"share": "50%"}}]}, "does not support hot_key"),
+    ],
+)
+def test_a_file_that_would_mislead_is_refused(more, words, tmp_path):
+    with pytest.raises(splitbrain.InvalidFile, match=words):
+        run("g-set", "none", tmp_path, **more)
+
+
 def test_the_wait_begins_when_the_open_operations_have_ended(tmp_path):
     final = run("g-set", "none", tmp_path).recording().final
     assert 11 <= final.reads_from_ns / 1e9 < 11.01
 
 
 def test_each_server_of_uneven_regions_has_a_client_that_faults_spare(tmp_path):
-    chaos = [{"at": "0s", "region_cut": {"region": "eu-west-1"}}, {"at": "0s", "loss": {"nodes": "all", "share": 0.9}}]
+    chaos = [
+        {"at": "0s", "region_cut": {"region": "eu-west-1"}},
+        {"at": "0s", "loss": {"nodes": "all", "share": "90%"}},
+    ]
     cluster = {"regions": {"us-east-1": 1, "eu-west-1": 3}}
     recording = run("echo", "none", tmp_path, clients=4, cluster=cluster, chaos=chaos).recording()
     assert len(recording.faults) == 2

@@ -34,6 +34,9 @@ for line in sys.stdin:
     if kind == "replicate":
         added[body["key"]] = body["number"]
         continue
+    if MISTAKE == "forwards" and kind != "init":  # no mistake: the service answers the client
+        print(json.dumps(message | {"dest": "lin-kv"}), flush=True)
+        continue
     if kind == "init":
         name, peers = body["node_id"], [peer for peer in body["node_ids"] if peer != body["node_id"]]
     elif kind in ("add", "broadcast"):

@@ -7,7 +7,7 @@ from typing import Any
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.anomalies import LISTED, verdict_of
 from splitbrain.experiments.checkers.checker import Checker
-from splitbrain.experiments.checkers.final_reads import INTERRUPTED, why_unfinished
+from splitbrain.experiments.checkers.final_reads import why_not_begun, why_unfinished
 from splitbrain.experiments.checkers.history.set_stability import Known, at_shares, first_known, stable_latencies_ms
 from splitbrain.experiments.checkers.history.sets import OneSet, items_of, sets_in
 from splitbrain.experiments.checkers.verdict import Verdict
@@ -48,8 +48,7 @@ def replicated_set(run: Recording) -> Verdict:
         stable, lost_elements = stable_latencies_ms(key_set, known), {case["element"] for case in lost}
         latencies += [pair for pair in stable.items() if pair[0] not in lost_elements]
         never_read += [add.value for add in key_set.adds if add.value not in stable and add.value not in lost_elements]
-    if run.final is None or run.final.reads_from_ns is None:
-        unknown = NO_FINAL_PHASE if run.final is None else INTERRUPTED
+    unknown = unknown or why_not_begun(run) or (NO_FINAL_PHASE if run.final is None else "")
     unknown = unknown or why_unfinished(run, finals) or ("" if answered else "the workload has no final calls")
     return verdict_of(
         anomalies,

@@ -13,6 +13,7 @@ from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.anomalies import named, verdict_of
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.columns import Columns
+from splitbrain.experiments.checkers.final_reads import why_not_begun
 from splitbrain.experiments.checkers.functions import READS, is_number, refuse_unknown
 from splitbrain.experiments.checkers.history.counter import DECREMENTS, INCREMENTS, SIGNS
 from splitbrain.experiments.checkers.linearizable.models import BadOperation, UnusableModel
@@ -160,6 +161,8 @@ def _subset_sums(sizes: Sequence[int]) -> Callable[[int], bool] | None:
 
 
 def _of_run(run: Recording) -> Verdict:
+    if why := why_not_begun(run):
+        return verdict_of({}, checked=0, method=METHOD, unknown=why)
     if run.final is None:
         return pn_counter(run.history)
     reads = [index for index, _ in final_reads(run)]
