@@ -12,9 +12,10 @@ from rich.console import Console
 
 from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, console, store_option
+from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, console, experiments_like, store_option
 from splitbrain.experiments.cli.whole_number import WholeNumber
 from splitbrain.experiments.near_words import did_you_mean
+from splitbrain.experiments.spec.catalogue import experiment_file
 from splitbrain.experiments.spec.document import read_tree
 from splitbrain.experiments.teaching import answer as answers
 from splitbrain.experiments.teaching.evidence import failing_run_of
@@ -30,7 +31,13 @@ LAST = "last"
 
 
 @click.command("mystery")
-@click.argument("what", type=click.Path(path_type=Path, exists=True), required=False)
+@click.argument(
+    "what",
+    type=click.Path(path_type=Path),
+    callback=lambda _context, _argument, what: what if what is None or what.is_dir() else experiment_file(what),
+    shell_complete=experiments_like,
+    required=False,
+)
 @click.option("--level", type=click.Choice([*LEVELS]), default="easy", show_default=True, help="How hard it is.")
 @click.option("--seed", type=WholeNumber(0, 1 << 40), default=1, show_default=True, help="Which mystery.")
 @click.option("--hint", type=WholeNumber(1), help="Show this hint; the first is 1.")
