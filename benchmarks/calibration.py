@@ -66,7 +66,7 @@ def host_costs(progress: Callable[[str], None]) -> MachineModel:
     """
     plain, saving = PlayerSettings(), PlayerSettings(keeps=True)
     serving, writing = PlayerSettings(serves=True), PlayerSettings(serves=True, keeps=True)
-    progress("a volley alone")
+    progress("one round trip")
     alone, partner = volleys(serving, plain)
     progress("turns, frames, messages")
     lone, _, many, receiving = volleys(serving, plain, PlayerSettings(serves=True, balls=MANY), plain)

@@ -1,4 +1,4 @@
-"""`check`: judge a stored run, a history file, or operations in memory."""
+"""`check`: check a stored run, a history file, or operations in memory."""
 
 from __future__ import annotations
 
@@ -66,14 +66,14 @@ def check(
     store: str | Path = "runs",
     trust: bool = False,
 ) -> Checked:
-    """Judge a stored run again, or a history, as `splitbrain check` does. A violation raises nothing.
+    """Check a stored run again, or a history, as `splitbrain check` does. A violation raises nothing.
 
     The keyword arguments are the command's options, and errors and notes name them so: `--initial`.
 
     Args:
         target: a `Run`, or a name that `load_run` takes; the path of a history file; or operations in memory. These
             are `Operation`s, or mappings with the fields of a JSON history: one for each operation, or for each event.
-        model: what the history must follow; without it a run is judged by its own checkers and expectations.
+        model: what the history must follow; without it a run is checked by its own checkers and expectations.
             A name in `splitbrain list models`, or `file.py:ClassName`. A `Model` or its class, for linearizability.
             A `Checker`. A function that takes the list of operations and returns a `Verdict` or a bool.
         initial: each object's initial value.
@@ -85,7 +85,7 @@ def check(
         independent: whether values are [key, value]; by default it is detected.
         lenient: skip lines that can't be read, and count them in `notes`.
         store: the folder that holds the runs.
-        trust: execute the Python files that a run names, to judge by its own model.
+        trust: execute the Python files that a run names, to check it by its own model.
 
     Raises:
         BadRequest: a wrong argument, a history that can't be read, or an operation that the model does not know.
@@ -115,7 +115,7 @@ def _check_run(stored: StoredRun, model: Any, options: Options, reading: Reading
         read = checking.read_recording(recording, options)
         return _check_history(Subject(name, read, recording.history, recording), model)
     if options.initial is not UNSAID or options.consistency is not None:
-        raise BadRequest(f"initial and consistency go with a model; without one, {name} is judged as its plan says")
+        raise BadRequest(f"initial and consistency go with a model; without one, {name} is checked as its plan says")
     trust = trust or stored.is_trusted
     with running_code_of(stored.path if trust else None, say=lambda _: None):
         judged = checking.judge_stored(trusted(stored) if trust else stored, options.within_ns)

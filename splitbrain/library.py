@@ -30,7 +30,7 @@ def run(
     address: str | None = None,
     current_code: bool = False,
 ) -> Runs:
-    """Run an experiment, judge its runs and store them. A violation raises nothing: see `ok` of the result.
+    """Run an experiment, check its runs and store them. A violation raises nothing: see `ok` of the result.
 
     Args:
         experiment: a file, a `Run` or its `plan.json`, the name of a stored run or of a built-in experiment such as
@@ -161,7 +161,7 @@ def load_run(name: str | Path, *, store: str | Path = "runs", trust: bool = Fals
     Args:
         name: a folder, an id, a unique prefix, `@last` or `@last~1`.
         store: the folder that holds the runs.
-        trust: execute them after all: `check` then judges by your own model, and events are of your own classes.
+        trust: execute them after all: `check` then uses your own model, and events are of your own classes.
 
     Raises: StoreError if there is no such run, or it can't be read.
     """

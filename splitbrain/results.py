@@ -58,7 +58,7 @@ class Run(NamedTuple):
             return recording_of(trusted(stored))
 
     def check(self) -> Checked:
-        """Judge the run again, as `splitbrain check` does: the result is true only if `ok`.
+        """Check the run again, as `splitbrain check` does: the result is true only if `ok`.
 
         Unless the run is trusted, a verdict that needs code of your own is the stored one, and is listed in `stored`.
 
