@@ -127,15 +127,21 @@ class Waker:
         """Sleep until a frame arrives, a descriptor can be read, `wake` is called, or the timeout.
 
         Returns whether `wake` may have been called.
+        """
+        readable = self.select(inbox, timeout_s, descriptors)
+        return readable is None or self.descriptor in readable
+
+    def select(self, inbox: Inbox, timeout_s: float | None, descriptors: Iterable[int]) -> list[int] | None:
+        """Sleep like `wait`. Returns the readable descriptors, or None if a frame was waiting.
+
         `select` counts microseconds; poll and epoll would round up to milliseconds.
         """
         if not inbox.drained and inbox.ready():
-            return True
+            return None
         readable, _, _ = select.select([inbox.descriptor, self.descriptor, *descriptors], [], [], timeout_s)
-        if self.descriptor not in readable:
-            return False
-        os.read(self.descriptor, PIPE_BYTES)
-        return True
+        if self.descriptor in readable:
+            os.read(self.descriptor, PIPE_BYTES)
+        return readable
 
     def close(self) -> None:
         os.close(self.descriptor)

@@ -83,11 +83,17 @@ class LinuxContainer:
         self._init.send(spec)
         self._agent.send(agent)
 
+    def timers(self) -> dict[int, str]:
+        """Its descriptors, each with the timer of its actor that reads it."""
+        timers = {end.fileno(): "reports" for end in (*self.channels, *self.outputs)}
+        return timers if self.device is None else timers | {self.device: "packets"}
+
     def take_packets(self) -> list[tuple[NodeId, bytes]]:
-        packets = []
+        packets: list[tuple[NodeId, bytes]] = []
+        if self.device is None:
+            return packets
         with suppress(BlockingIOError):
-            for _ in range(0 if self.device is None else PACKETS_PER_STEP):
-                assert self.device is not None
+            for _ in range(PACKETS_PER_STEP):
                 data = os.read(self.device, LARGEST_FRAME_BYTES)
                 if 0 <= (target := node_at(data[DESTINATION])) < self._nodes:
                     packets.append((target, data))

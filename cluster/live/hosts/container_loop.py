@@ -1,176 +1,32 @@
-"""The loop of a host whose nodes are containers: real servers and their clients.
-
-Containers start before the run's clock does. Until then a thread relays their packets without delay, so that the
-servers can form a cluster.
-"""
+"""The loop of a host whose nodes are containers: real servers and their clients."""
 
 import os
 import select
 import signal
-import socket
-import sys
-import threading
 import time
-from typing import Any
+from typing import TypeAlias
 
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.node import Stored
-from splitbrain.actors.real.addresses import NETMASK, address_of
-from splitbrain.actors.real.container import Commands, ContainerActor, Exited, Packet, Probed, Report
+from splitbrain.actors.real.container import ContainerActor
 from splitbrain.actors.real.events import ServerNotReady
-from splitbrain.actors.real.server import RealServer, RealSettings
-from splitbrain.cluster.failures import FabricError
-from splitbrain.cluster.live.hosts.host_loop import BootState, HostLoop
-from splitbrain.cluster.live.payload import pack
-from splitbrain.cluster.processes import data_folder, logs
-from splitbrain.cluster.processes.agent import AgentSpec
-from splitbrain.cluster.processes.container import LinuxContainer, load_connection
-from splitbrain.cluster.processes.environment import inherited, variables_of, with_client_files
-from splitbrain.cluster.processes.init import ContainerSpec
-from splitbrain.cluster.processes.preflight import problems
+from splitbrain.cluster.live.hosts.boot_loop import BootLoop
+from splitbrain.cluster.processes.container import LinuxContainer
 
-BOOT_POLL_S = 0.002  # how soon the relay of the boot notices that the run begins
-BOOT_WAIT_S = 0.1
+Descriptors: TypeAlias = dict[int, tuple[NodeId, str]]
+"""Each descriptor with its node, and the node's timer that reads it."""
 
 
-class ContainerLoop(HostLoop):
-    """Gives each node a container, and fires the node's timers when the container has packets or reports."""
+class ContainerLoop(BootLoop):
+    """Gives each node its container, and fires the node's timers when the container has packets or reports."""
 
-    def __init__(self, *arguments: Any, **options: Any) -> None:
-        super().__init__(*arguments, **options)
-        self._containers: dict[NodeId, LinuxContainer] = {}
-        self._boot_reports: dict[NodeId, list[Report]] = {}  # the latest role and the exits of each server
-        self._late: set[NodeId] = set()  # before the run; it has failed even if they become ready now
-        self._boot_error: Exception | None = None
-        self._relay: threading.Thread | None = None
-        self._is_booting = True
-        self._data = self.folder.absolute() / data_folder.FOLDER
-        if self._far:
-            self._data.mkdir(exist_ok=True)
-        self._data_lock = data_folder.hold(self._data)
-
-    # before the run
-
-    def boot(self, stage: tuple[NodeId, ...]) -> BootState:
-        """Start this host's containers among these, or wait a moment for them.
-
-        Raises: FabricError for a failure that is not a server's own.
-        """
-        if self._relay is None:
-            self._check_machine()
-            self._relay = threading.Thread(target=self._relay_without_delay, name="boot", daemon=True)
-            self._relay.start()
-        for node in stage:
-            if node in self.starts and node not in self._containers:  # a new dict, since the relay reads the old one
-                self._containers = self._containers | {node: self._new_container(node, is_first=True)}
-        time.sleep(BOOT_WAIT_S)
-        if self._boot_error is not None:
-            raise self._boot_error
-        late = [node for node in self._containers if self._is_late(node, self._system_of(node)[1].ready_within_ns)]
-        if late and min(late) not in self.setup.topology.servers:
-            client = self._containers[min(late)]
-            raise FabricError(f"{client.name} did not start within ready_within: {client.last_output()}")
-        self._late.update(late)
-        if late or any(container.has_exited for container in self._containers.values()):
-            return "failed"
-        return "ready" if all(container.is_ready for container in self._containers.values()) else "starting"
-
-    def abandon_boot(self) -> None:
-        started = self._containers.keys() & self.setup.topology.servers
-        self.starts = {node: before for node, before in self.starts.items() if node in started}
-
-    def _check_machine(self) -> None:
-        """Raise FabricError if this machine of a cluster lacks what its nodes need."""
-        has_servers = {self._system_of(node): node in self.setup.topology.servers for node in sorted(self.starts)[::-1]}
-        for (kind, settings), with_programs in has_servers.items() if self.plan.ip is None else ():
-            for problem in problems(kind, settings, self.setup.faults, with_programs=with_programs):
-                raise FabricError(f"on the machine of {self.host} ({socket.gethostname()}): {problem}")
-
-    def _is_late(self, node: NodeId, limit_ns: int) -> bool:
-        container = self._containers[node]
-        is_starting = not (container.is_ready or container.has_exited)
-        return is_starting and time.monotonic_ns() > container.started_ns + limit_ns
-
-    def _relay_without_delay(self) -> None:
-        try:
-            while self._is_booting:
-                select.select([self.inbox.descriptor, *self._descriptors()], (), (), BOOT_POLL_S)
-                packets = []
-                for node, container in self._containers.items():
-                    self._take_boot_reports(node, container)
-                    packets += [(0, node, target, Packet(data)) for target, data in container.take_packets()]
-                while (frame := self.inbox.receive()) is not None:
-                    packets += self._open(frame)  # type: ignore[arg-type]
-                for envelope in packets:
-                    if (receiver := self._containers.get(envelope[2])) is not None:
-                        receiver.put_packet(envelope[3].data)
-                    elif self._host_of[envelope[2]] != self.host:
-                        self._send(self._host_of[envelope[2]], [envelope])
-        except Exception as error:
-            self._boot_error = error
-
-    def _take_boot_reports(self, node: NodeId, container: LinuxContainer) -> None:
-        for report in container.take_reports():
-            if isinstance(report, Probed | Exited):
-                exits = [earlier for earlier in self._boot_reports.get(node, ()) if isinstance(earlier, Exited)]
-                self._boot_reports[node] = [*exits, report]
-
-    def _await_origin(self) -> None:
-        super()._await_origin()
-        self._is_booting = False
-        if self._relay is not None:
-            self._relay.join()
-        if self._boot_error is not None:
-            raise self._boot_error
-        for node in self._containers.keys() - self.starts.keys():
-            self._containers.pop(node).close()
-
-    # containers
-
-    def _system_of(self, node: NodeId) -> tuple[type[RealServer], RealSettings]:
-        """The class and the settings of a server, or of the servers that a client calls."""
-        spec = self.setup.actors[self.setup.topology.peers(node)[0]]
-        assert issubclass(spec.kind, RealServer)
-        assert isinstance(spec.settings, RealSettings)
-        return spec.kind, spec.settings
-
-    def _new_container(self, node: NodeId, *, is_first: bool = False) -> LinuxContainer:
-        topology, (kind, settings) = self.setup.topology, self._system_of(node)
-        name, is_server = topology.name(node), node in topology.servers
-        peers = {topology.name(peer): address_of(peer) for peer in topology.peers(node)}
-        commands = kind.commands(settings, peers) if is_server else Commands("", ())
-        variables = variables_of(node, topology, kind, settings)
-        spec = ContainerSpec(
-            name=name,
-            address=address_of(node),
-            netmask=NETMASK,
-            mtu=settings.mtu,
-            addresses={topology.name(server): address_of(server) for server in topology.servers},
-            folder=self._data / name,
-            is_wiped=self.damages.get(node) == "wiped",
-            setup=commands.setup,
-            run=commands.run,
-            environment=inherited()
-            | (with_client_files(variables, self._data / ".client") if self._far else variables),
-            version=kind.version_command(settings) if is_server and is_first else "",
-            needed=tuple(sys.path),
-        )
-        spec = self._with_hooks(node, spec)
-        connection = kind.local_connection(settings) if is_server else kind.connection(settings)
-        agent = AgentSpec(load_connection(connection), settings, node if is_server else None)
-        log = self.plan.folder / logs.FOLDER / f"{name}.log"
-        write = self.forwarder.copy_log if self._far else logs.append
-        if not is_first:
-            write(log, f"[splitbrain: restarted at {self.now_ns / 1e9:.1f} s]\n".encode())
-        return LinuxContainer(spec, pack(agent), log=log, nodes=len(topology.regions), write=write)
-
-    def _with_hooks(self, node: NodeId, spec: ContainerSpec) -> ContainerSpec:
-        """A container's spec with the additions that faults need; see `fault_loop.py`."""
-        return spec
+    _polled: Descriptors | None = None  # None after a change of the containers
+    _readable: list[int] | None = None  # the result of this turn's wait, if it had one
 
     def start(self, node_id: NodeId, image: Stored | None = None, incarnation: int | None = None) -> None:
         if node_id not in self._containers:
             self._containers[node_id] = self._new_container(node_id)
+        self._polled = None
         super().start(node_id, image, incarnation)
         node = self.nodes[node_id]
         assert isinstance(node.actor, ContainerActor)
@@ -180,16 +36,19 @@ class ContainerLoop(HostLoop):
             node.carry_out()
 
     def crash(self, node_id: NodeId) -> None:
+        self._polled = None
         if (container := self._containers.pop(node_id, None)) is not None:
             container.close()
         super().crash(node_id)
 
     def pause(self, node_id: NodeId) -> None:
+        self._polled = None
         super().pause(node_id)
         if node_id in self._containers:
             self._containers[node_id].signal(signal.SIGSTOP)
 
     def resume(self, node_id: NodeId) -> None:
+        self._polled = None
         if node_id in self._containers:
             self._containers[node_id].signal(signal.SIGCONT)
         super().resume(node_id)
@@ -213,25 +72,32 @@ class ContainerLoop(HostLoop):
 
     # polling
 
-    def _descriptors(self) -> dict[int, tuple[NodeId, str]]:
-        """The descriptors of all containers that are not paused, each with its node and the timer that reads it."""
-        timers: dict[int, tuple[NodeId, str]] = {}
-        for node_id, container in self._containers.items():
-            if node_id not in self.nodes or not self.nodes[node_id].paused:
-                timers |= {
-                    channel.fileno(): (node_id, "reports") for channel in (*container.channels, *container.outputs)
-                }
-                if container.device is not None:
-                    timers[container.device] = node_id, "packets"
-        return timers
+    def _descriptors(self) -> Descriptors:
+        """Those of the containers that are not paused."""
+        if self._polled is not None:
+            return self._polled
+        descriptors = {
+            descriptor: (node_id, timer)
+            for node_id, container in self._containers.items()
+            if not self.nodes[node_id].paused
+            for descriptor, timer in container.timers().items()
+        }
+        self._readable = None  # a closed descriptor's number may belong to another container now
+        if all(container.device is not None for container in self._containers.values()):
+            self._polled = descriptors
+        return descriptors
 
     def _receive(self) -> None:
         super()._receive()
-        timers = self._descriptors()
+        descriptors = self._descriptors()
+        readable = select.select(descriptors, (), (), 0)[0] if self._readable is None else self._readable
+        self._readable = None
         self.now_ns = time.monotonic_ns() - self.origin_ns
-        for descriptor in select.select(timers, (), (), 0)[0]:
-            node_id, timer = timers[descriptor]
-            self.nodes[node_id].set_timer(timer, 0)
+        for descriptor in readable:
+            if descriptor in descriptors:
+                node_id, timer = descriptors[descriptor]
+                self.nodes[node_id].set_timer(timer, 0)
 
     def _wait(self, timeout_s: float | None) -> bool:
-        return self._waker.wait(self.inbox, timeout_s, self._descriptors())
+        self._readable = self._waker.select(self.inbox, timeout_s, self._descriptors())
+        return self._readable is None or self._waker.descriptor in self._readable
