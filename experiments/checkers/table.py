@@ -20,7 +20,7 @@ CHECKERS = Checkers(
         "election-safety": "internal.election_safety:ELECTION_SAFETY",
         "events-told": "final_state.order_events:EVENTS_TOLD",
         "failure-detector": "internal.failure_detector:FAILURE_DETECTOR",
-        "final-reads": "final_state.replicated_set:FINAL_READS",
+        "final-reads": "history.replicated_set:FINAL_READS",
         "g-counter": "history.final_counter:G_COUNTER",
         "invariants": "internal.invariants:INVARIANTS",
         "kafka": "messages.kafka:KAFKA",
