@@ -14,6 +14,7 @@ BENCHES = {
     "log": "splitbrain.benchmarks.log:figures",
     "parity": "splitbrain.benchmarks.parity:figures",
     "hunt": "splitbrain.benchmarks.hunt:figures",
+    "programs": "splitbrain.benchmarks.programs:figures",
     "raft": "splitbrain.benchmarks.raft:figures",
     "ray": "splitbrain.benchmarks.ray:figures",
     "run": "splitbrain.benchmarks.run:figures",

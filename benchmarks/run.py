@@ -67,7 +67,7 @@ def figures(progress: Callable[[object], None]) -> dict[str, float]:
         small = [_run(folder, SMALL).took for _ in range(SMALL_TRIES)]
         start = Times(*map(min, zip(*small, strict=True)))
         progress(f"a run of one operation: {start.clock_s * 1000:.0f} ms, {start.cpu_s * 1000:.0f} ms of CPU")
-        hunt = _command(folder, "hunt", str(CATALOG / "hunt-raft.yaml"), f"--runs={HUNT_RUNS}", "--jobs=1")[0]
+        hunt = time_command(folder, "hunt", str(CATALOG / "hunt-raft.yaml"), f"--runs={HUNT_RUNS}", "--jobs=1")[0]
         progress(f"a hunt of {HUNT_RUNS} runs: {hunt.clock_s:.1f} s, {hunt.cpu_s:.1f} s of CPU")
     clock_s, cpu_s = (min(times) for times in zip(*(result.took for result in big), strict=True))
     messages = big[0].messages
@@ -111,12 +111,12 @@ def _rate(loop: Callable[[], int]) -> float:
 def _run(folder: Path, text: str) -> TimedRun:
     file = folder / "experiment.yaml"
     file.write_text(text)
-    took, printed = _command(folder, "run", str(file), "--quiet")
+    took, printed = time_command(folder, "run", str(file), "--quiet")
     (summary,) = printed["runs"]
     return TimedRun(took, summary["messages"], summary["metrics"]["operations"])
 
 
-def _command(folder: Path, *arguments: str) -> tuple[Times, Any]:
+def time_command(folder: Path, *arguments: str) -> tuple[Times, Any]:
     """Run a command. Returns its times and the JSON that it prints. Raises CalledProcessError if it fails."""
     env = {**os.environ, "PYTHONPATH": str(ROOT), "SPLITBRAIN_STORE": str(folder / "runs")}
     began_s, used_s = time.perf_counter(), children_s()

@@ -58,6 +58,7 @@ nav:
           - guides/own-code.md
           - guides/services.md
           - guides/real-servers.md
+          - guides/programs.md
           - guides/python.md
           - guides/simulation.md
       - Plan and teach:

@@ -9,8 +9,9 @@ from rich.console import Console
 
 from splitbrain.cluster.whole_files import draft_of_output
 from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.cli import new_server
+from splitbrain.experiments.cli import new_program, new_server
 from splitbrain.experiments.cli.output import Answer, answering
+from splitbrain.experiments.examples import SUFFIXES
 from splitbrain.experiments.exporters.files import writing
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.spec.catalogue import CATALOG, names_of_experiments
@@ -144,28 +145,8 @@ def _filled(path: Path, *, services: bool, server: bool) -> dict[Path, str]:
     return {file: template.format(**values) for file, template in templates.items()}
 
 
-@click.command
-@click.argument("name")
-@click.option("--from", "source", metavar="EXPERIMENT", help="Copy this built-in experiment, with its comments.")
-@click.option("--services", is_flag=True, help="Several services that call one another, with one in Python.")
-@click.option("--server", is_flag=True, help="A real server in Python, and its client. Replace it with any program.")
-@click.option("--force", is_flag=True, help="Replace existing files.")
-@answering
-def new(name: str, services: bool, force: bool, source: str | None = None, server: bool = False) -> Answer:
-    """Write an experiment file NAME.yaml, commented and ready to run.
-
-    \b
-    splitbrain new first
-    splitbrain run first.yaml
-    splitbrain new mine --from raft-vs-dynamo
-    """
-    path = Path(name if name.endswith((".yaml", ".yml")) else f"{name}.yaml")
-    if not re.fullmatch(r"[A-Za-z0-9][A-Za-z0-9._-]{0,79}", path.stem):
-        raise BadRequest(f"{path.stem!r} is not a name for an experiment; use letters, digits, dots and dashes")
-    given = {"--from": source is not None, "--services": services, "--server": server}
-    if len(chosen := [option for option, is_given in given.items() if is_given]) > 1:
-        raise BadRequest(f"{chosen[0]} and {chosen[1]} each choose what to write; leave one of them out")
-    texts = _filled(path, services=services, server=server) if source is None else {path: _copy_of(source, path.stem)}
+def _write(texts: dict[Path, str], *, force: bool) -> None:
+    """Write all files or none; scripts become executable. Raises BadRequest."""
     for file in texts:
         if file.exists() and not force:
             raise BadRequest(f"{file} is there already; choose another name, or replace it with --force")
@@ -174,10 +155,58 @@ def new(name: str, services: bool, force: bool, source: str | None = None, serve
             drafts.enter_context(writing(file))
             draft = drafts.enter_context(draft_of_output(file))
             draft.write_text(text, "utf-8")
+    for file, text in texts.items():
+        if text.startswith("#!") and file.is_file():
+            with writing(file):
+                mode = file.stat().st_mode
+                file.chmod(mode | (mode & 0o444) >> 2)  # for whoever may read it
+
+
+@click.command
+@click.argument("name")
+@click.option("--from", "source", metavar="EXPERIMENT", help="Copy this built-in experiment, with its comments.")
+@click.option("--services", is_flag=True, help="Several services that call one another, with one in Python.")
+@click.option("--server", is_flag=True, help="A real server in Python, and its client. Replace it with any program.")
+@click.option(
+    "--program",
+    "language",
+    type=click.Choice(tuple(SUFFIXES)),
+    is_flag=False,
+    flag_value="python",
+    help="A broadcast node and an echo node that speak Maelstrom's protocol; by default in Python.",
+)
+@click.option("--force", is_flag=True, help="Replace existing files.")
+@answering
+def new(
+    name: str, services: bool, force: bool, source: str | None = None, server: bool = False, language: str | None = None
+) -> Answer:
+    """Write an experiment file NAME.yaml, commented and ready to run.
+
+    \b
+    splitbrain new first
+    splitbrain run first.yaml
+    splitbrain new mine --from raft-vs-dynamo
+    splitbrain new gossip --program go
+    """
+    path = Path(name if name.endswith((".yaml", ".yml")) else f"{name}.yaml")
+    if not re.fullmatch(r"[A-Za-z0-9][A-Za-z0-9._-]{0,79}", path.stem):
+        raise BadRequest(f"{path.stem!r} is not a name for an experiment; use letters, digits, dots and dashes")
+    given = {"--from": source is not None, "--services": services, "--server": server, "--program": language}
+    if len(chosen := [option for option, is_given in given.items() if is_given]) > 1:
+        raise BadRequest(f"{chosen[0]} and {chosen[1]} each choose what to write; leave one of them out")
+    keys, build = ("file", "code", "server"), None
+    if language is not None:
+        texts = new_program.files(path, _yaml_string(path.stem), language)
+        keys, build = ("file", "code", "echo"), new_program.build_command(path, language)
+    elif source is not None:
+        texts = {path: _copy_of(source, path.stem)}
+    else:
+        texts = _filled(path, services=services, server=server)
+    _write(texts, force=force)
 
     def view(out: Console) -> None:
         *others, last = map(str, texts)
         written = f"{', '.join(others)} and {last} are written" if others else f"{last} is written"
-        out.print(f"{written}; run it: splitbrain run {path}", soft_wrap=True)
+        out.print(f"{written}; run it: {f'{build} && ' if build else ''}splitbrain run {path}", soft_wrap=True)
 
-    return Answer(dict(zip(("file", "code", "server"), map(str, texts), strict=False)), view)
+    return Answer(dict(zip(keys, map(str, texts), strict=False)), view)

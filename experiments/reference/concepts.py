@@ -44,6 +44,9 @@ CONCEPTS: dict[str, dict[str, str]] = {
         "actor": "The state machine on one node. It reacts to messages and timers, one at a time, in its handlers.",
         "event": "A record that a node emits for checkers and metrics, such as a change of role. No node receives it.",
         "incarnation": "The number of times that a server has restarted: 0 until its first crash.",
+        "program": "A node in any language that speaks Maelstrom's protocol. Its servers are called n0, n1, ...",
+        "virtual-time": "The simulator's clock. It jumps to the next event, so waiting costs no real time.",
+        "stepper": "The process that runs a program in virtual time, one thread at a time.",
     },
     "Clients": {
         "workload": "What the clients do: which operations they send, on which keys, and at what rate.",
