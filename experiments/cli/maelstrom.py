@@ -167,7 +167,7 @@ def run_hunt(store: Path, **given: Any) -> Answer:
     if given["nemesis"] is not None:
         document.setdefault("chaos", [])
     own = {name: given[name] for name in ("budget", "runs", "shrink_runs", "jobs", "seed")}
-    unused = {"sets": (), "mutant": None, "variant": None, "address": None, "resume": False}
+    unused = {"sets": (), "mutant": None, "variant": None, "address": None, "resume": False, "reruns": 0}
     try:
         with _file_of(document) as file:
             answer = hunt_file(file, store, {**own, **unused, "until_found": True})
