@@ -25,7 +25,7 @@ from splitbrain.actors.history import Abandoned, Invoke, Retried, Return
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.operator import CommandDone, CommandRefused, CommandSaved
 from splitbrain.actors.programs.client_events import AnswerIgnored, ProcessBound
-from splitbrain.actors.programs.lines import ProgramFailed
+from splitbrain.actors.programs.lines import ProgramFailed, ProgramReady
 from splitbrain.actors.real.events import ProcessExited, ServerNotReady
 
 FORMAT = 1
@@ -295,7 +295,7 @@ OF_RINGS = (PlaceChanged, Configured, Owned, RemovalAccepted, RefusalWithdrawn)
 OF_COMMANDS = (CommandSaved, CommandDone, CommandRefused, MembersChanged, QuorumForced, *OF_RINGS)
 """The events that show whether an operator's commands were carried out. They are rare, so every level keeps them."""
 
-OF_SERVERS = (RoleChanged, RoleInGroup, ProcessExited, ServerNotReady, ProgramFailed)
+OF_SERVERS = (RoleChanged, RoleInGroup, ProcessExited, ServerNotReady, ProgramReady, ProgramFailed)
 OF_CLIENTS = (Invoke, Return, Abandoned, Retried, ProcessBound, AnswerIgnored)
 
 KEPT: dict[str, frozenset[type[Event]] | None] = {

@@ -26,6 +26,10 @@ class Line(Message, frozen=True):
         return not (envelope.src.startswith("c") or envelope.dest.startswith("c"))
 
 
+class ProgramReady(Event, frozen=True):
+    """A server's program has answered `init`, and the other requests of the handshake."""
+
+
 class ProgramFailed(Event, frozen=True):
     """A server's program has exited or broken the protocol."""
 

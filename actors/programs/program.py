@@ -23,6 +23,7 @@ from splitbrain.actors.programs.lines import (
     Body,
     Line,
     ProgramFailed,
+    ProgramReady,
     client_of_name,
     line_of,
     server_name,
@@ -68,7 +69,7 @@ class Program(ProcessActor):
     client_type = ProgramClient
     beyond_model = (*Actor.beyond_model, "crash", "duplicate", "region_outage")
     beyond_model += ("restart", "restart_loop", "rolling_restart")
-    events: ClassVar[tuple[type[Event], ...]] = (ProgramFailed,)
+    events: ClassVar[tuple[type[Event], ...]] = (ProgramReady, ProgramFailed)
 
     def __init__(self, node: Node, settings: ProgramSettings) -> None:
         super().__init__(node, settings)
@@ -151,6 +152,7 @@ class Program(ProcessActor):
             self._step(line_of(HANDSHAKE_CLIENT, self.name, {**self.handshake[0], "msg_id": len(self.handshake)}))
             return
         self.node.cancel_timer("handshake")
+        self.node.emit(ProgramReady())
         held, self.held = self.held, []
         for _, line in held:
             self._step(line)

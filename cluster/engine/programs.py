@@ -58,6 +58,10 @@ class Programs:
             for descriptor in (process.output, process.errors.fileno())
         }
 
+    def outputs(self) -> list[int]:
+        """The standard output of each process that was started in real time, and has not ended."""
+        return [process.output for process in self._free.values() if process.is_alive]
+
     def end(self) -> None:
         """End all processes."""
         for process in self._latest.values():

@@ -19,7 +19,7 @@ from splitbrain.cluster.failures import CannotStep, FabricError
 from splitbrain.cluster.processes import logs
 
 LOCKSTEP = Path(__file__).with_name("lockstep")
-HEADER = struct.Struct("qqq")  # of `struct ask` and `struct answer` in lockstep.c
+HEADER = struct.Struct("qqq")  # of `struct request` and `struct response` in stepper/caller.h
 ENDED, CANNOT_STEP = 1, 2
 NEVER = (1 << 63) - 1
 KEPT_VARIABLES = ("PATH", "HOME", "LANG")  # any other moves Go's garbage collections, and so changes the run

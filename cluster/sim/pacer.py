@@ -16,6 +16,7 @@ if TYPE_CHECKING:
 LONGEST_WAIT_NS = 100_000_000  # interrupts and progress wait this long at most
 READ_EVERY_NS = 1_000_000  # while the loop is behind
 TOO_LATE_NS = 50_000_000
+LONGEST_START_S = 10
 
 
 class Pacer:
@@ -32,6 +33,7 @@ class Pacer:
         """As `SimLoop.run_until`."""
         loop = self._loop
         if self._origin_ns is None:
+            self._wait_for_programs(watch)
             self._origin_ns = time.monotonic_ns()
         while True:
             due_ns = min(loop.heap[0][0], end_ns) if loop.heap else end_ns
@@ -48,6 +50,17 @@ class Pacer:
                 return
             if loop.step(watch):
                 return
+
+    def _wait_for_programs(self, watch: "Watch") -> None:
+        """Wait until each program has printed something, so that no operation times out while a JVM starts."""
+        give_up_s = time.monotonic() + LONGEST_START_S
+        with selectors.PollSelector() as selector:
+            for descriptor in self._loop.programs.outputs():
+                selector.register(descriptor, selectors.EVENT_READ)
+            while selector.get_map() and time.monotonic() < give_up_s:
+                for key, _ in selector.select(LONGEST_WAIT_NS / 1e9):
+                    selector.unregister(key.fd)
+                self._loop.attend(watch)
 
     def _wait(self, origin_ns: int, due_ns: int) -> None:
         """Wait until `due_ns` at most, and set the timers of the nodes that have output."""

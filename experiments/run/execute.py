@@ -6,6 +6,7 @@ import shutil
 import traceback
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager
+from functools import partial
 from pathlib import Path
 
 import msgspec
@@ -81,47 +82,60 @@ def execute(
     """
     plan = to_run(plan)
     load_clients(plan)
-    may_fall_back = clock_of(plan) == "auto"
+    execution = _Execution(store, group, watch, source, address, metered, second_core, group_size, simulated)
+    if clock_of(plan) != "auto":
+        return execution.run(plan)
+    return on_best_clock(plan, partial(execution.run, may_fall_back=True))
 
-    def run_on_fabric(plan: Plan, folder: OpenRun, follow: Follow) -> FabricResult:
-        if has_programs(plan):
-            keep_hashes(folder.path, plan)
-        if simulated is not None:
-            return simulated(folder.path, follow)
-        labels = about(plan, folder.origin) if metered else None
-        return runner.run_plan(plan, folder.path, watch=watch, address=address, about=labels, follow=follow)
 
-    def attempt(plan: Plan, note: str | None = None) -> Finished:
+class _Execution(msgspec.Struct, frozen=True):
+    """The arguments of `execute`, which may need a second run for programs."""
+
+    store: Path
+    group: str
+    watch: Callable[[Progress], None]
+    source: bytes | None
+    address: str | None
+    metered: bool
+    second_core: bool
+    group_size: int
+    simulated: Callable[[Path, Follow], FabricResult] | None
+
+    def run(self, plan: Plan, note: str | None = None, *, may_fall_back: bool = False) -> Finished:
+        """One run in a new folder, with this note in its summary.
+
+        Raises: CannotStep if `may_fall_back` is set; the folder is removed then, since another run replaces it.
+        """
+        second_core = self.second_core and not has_programs(plan)  # it would inherit their pipes
         with (
             seldom_collected(),
-            create(store, plan, group=group, source=source, group_size=group_size) as folder,
+            create(self.store, plan, group=self.group, source=self.source, group_size=self.group_size) as folder,
             _written(folder, plan),
-            _removed_if_not_stepped(folder),
-            closing(RunRecorder(folder.path, plan, second_core=second_core and not has_programs(plan))) as recorder,
+            closing(RunRecorder(folder.path, plan, second_core=second_core)) as recorder,
         ):
             result, failed = NOTHING, None
             try:
-                result = run_on_fabric(plan, folder, recorder.follow)
-                notes = result.notes if note is None else (note, *result.notes)
-                result = msgspec.structs.replace(result, wall_s=result.wall_s - recorder.took_s, notes=notes)
+                result = self._on_fabric(plan, folder, recorder.follow)
+                result = msgspec.structs.replace(result, wall_s=result.wall_s - recorder.took_s)
             except KeyboardInterrupt:
                 pass  # the interrupt came outside the fabric; NOTHING marks the run as interrupted
             except Exception as error:
-                if (may_fall_back and isinstance(error, CannotStep)) or (failed := failure_of(error, plan)) is None:
+                if may_fall_back and isinstance(error, CannotStep):
+                    shutil.rmtree(folder.path, ignore_errors=True)
                     raise
-            return _close(folder, plan, result, recorder, failed=failed, watch=watch)
+                if (failed := failure_of(error, plan)) is None:
+                    raise
+            if note is not None:
+                result = msgspec.structs.replace(result, notes=(note, *result.notes))
+            return _close(folder, plan, result, recorder, failed=failed, watch=self.watch)
 
-    return on_best_clock(plan, attempt) if may_fall_back else attempt(plan)
-
-
-@contextmanager
-def _removed_if_not_stepped(folder: OpenRun) -> Iterator[None]:
-    """Remove the folder of a run whose virtual time has failed, since a run in real time replaces it."""
-    try:
-        yield
-    except CannotStep:
-        shutil.rmtree(folder.path, ignore_errors=True)
-        raise
+    def _on_fabric(self, plan: Plan, folder: OpenRun, follow: Follow) -> FabricResult:
+        if has_programs(plan):
+            keep_hashes(folder.path, plan)
+        if self.simulated is not None:
+            return self.simulated(folder.path, follow)
+        labels = about(plan, folder.origin) if self.metered else None
+        return runner.run_plan(plan, folder.path, watch=self.watch, address=self.address, about=labels, follow=follow)
 
 
 def failure_of(error: Exception, plan: Plan) -> str | None:

@@ -1,4 +1,4 @@
-"""A broadcast node for the tests of the runtime. Its argument names its mistake."""
+"""A broadcast node for the tests of the runtime. Its arguments name its mistakes."""
 
 import json
 import os
@@ -7,7 +7,7 @@ import subprocess
 import sys
 import time
 
-MOOD = sys.argv[1] if len(sys.argv) > 1 else ""
+MOODS = sys.argv[1:]
 RAW = {
     "text": b"got a value\n",
     "bytes": b'{"src":"n0","dest":"n1","body":{"type":"\xff"}}\n',
@@ -20,40 +20,42 @@ RAW = {
     "reply-none": b'{"src":"n0","dest":"c1","body":{"type":"read_ok"}}\n',
     "reply-huge": b'{"src":"n0","dest":"c1","body":{"in_reply_to":' + b"9" * 30 + b"}}\n",
     "c123": b'{"src":"n0","dest":"c123","body":{"type":"read_ok","in_reply_to":1}}\n',
-    "forwarded": b'{"src":"c1","dest":"n0","body":{"type":"hello"}}\n',
+    "forwarded": b'{"src":"c1","dest":"n1","body":{"type":"hello"}}\n',
 }
 seen, name, peers = set(), "", []
 
 
 def send(to, body):
-    print(json.dumps({"src": name, "dest": to, "body": body}), flush=MOOD != "unflushed")
+    print(json.dumps({"src": name, "dest": to, "body": body}), flush="unflushed" not in MOODS)
 
 
 def act():
     print("about to act", file=sys.stderr, flush=True)
-    os.write(1, RAW.get(MOOD, b""))
-    if MOOD == "huge":
+    os.write(1, b"".join(RAW.get(mood, b"") for mood in MOODS))
+    if "huge" in MOODS:
         print("x" * (17 << 20), end="", flush=True)
-    if MOOD == "raise":
-        raise KeyError("planted")
-    if MOOD == "signal":
-        os.kill(os.getpid(), signal.SIGKILL)
-    if MOOD == "verbose":
+    if "verbose" in MOODS:
         print("y" * (9 << 20), "the end", file=sys.stderr, flush=True)
-    if MOOD == "spin":  # `times` is not among the stepper's clocks, and costs it no step
+    if "raise" in MOODS:
+        raise KeyError("planted")
+    if "signal" in MOODS:
+        os.kill(os.getpid(), signal.SIGKILL)
+    if "spin" in MOODS:  # `times` is not among the stepper's clocks, and costs it no step
         end = os.times().user + 3
         while os.times().user < end:
             sum(range(100_000))
 
 
-if MOOD == "child":
+if "slow-start" in MOODS:
+    time.sleep(0.6)
+if "child" in MOODS:
     subprocess.Popen([sys.executable, "-S", "-c", "import time; time.sleep(600)", *sys.argv[2:]])
-if MOOD == "ticks":
+if "ticks" in MOODS:
     import threading
 
     def tick():
         while True:
-            print("tick", time.monotonic(), time.time(), file=sys.stderr, flush=True)
+            os.write(2, f"\ntick {time.monotonic()} {time.time()}\n".encode())
             time.sleep(0.05)
 
     threading.Thread(target=tick, daemon=True).start()
@@ -65,16 +67,18 @@ for line in sys.stdin:
     if kind == "init":
         name, peers = body["node_id"], [peer for peer in body["node_ids"] if peer != body["node_id"]]
         print("I am", name, "with", *sorted(os.environ), file=sys.stderr, flush=True)
+    if kind == "hello":
+        print("hello from", message["src"], file=sys.stderr)
     if kind == "read":
-        answer["messages"] = "none" if MOOD == "malformed" else sorted(seen)
-        if MOOD == "pid":
+        answer["messages"] = "none" if "malformed" in MOODS else sorted(seen)
+        if "pid" in MOODS:
             answer["pid"] = os.getpid()
     if kind == "broadcast":
         is_new = body["message"] not in seen
         seen.add(body["message"])
         if is_new and len(seen) == 3 and name == "n0":
             act()
-        if (is_new and "msg_id" in body) or MOOD == "storm":
+        if (is_new and "msg_id" in body) or "storm" in MOODS:
             for peer in peers:
                 send(peer, {"type": kind, "message": body["message"]})
     if "msg_id" in body:

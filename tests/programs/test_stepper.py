@@ -7,7 +7,7 @@ import sys
 from pathlib import Path
 
 import pytest
-from support.toolchains import needs_stepper, require
+from support.toolchains import needs_stepper, refusing, require
 from support.waiting import until
 
 from splitbrain.cluster.processes.program import LOCKSTEP
@@ -19,21 +19,6 @@ WAITS, ENDED, CANNOT_STEP = range(3)
 NEVER, SECOND = 2**63 - 1, 10**9
 START_NS, WALL_OFFSET_NS = 1000 * SECOND, 1_700_000_000 * SECOND
 SANITIZERS = ["-g", "-O1", "-fsanitize=address,undefined", "-fno-sanitize-recover=all"]
-REFUSING = r"""
-#include <linux/filter.h>
-#include <linux/seccomp.h>
-#include <stdlib.h>
-#include <sys/prctl.h>
-#include <unistd.h>
-int main(int count, char **arguments) { /* runs a command in which one system call fails with EPERM */
-    struct sock_filter filter[] = {
-        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, 0), BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, atoi(arguments[1]), 0, 1),
-        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | 1), BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW)};
-    prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
-    prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &(struct sock_fprog){4, filter});
-    return execv(arguments[2], arguments + 2);
-}
-"""
 
 
 class Stepper:
@@ -190,11 +175,10 @@ def test_what_cannot_be_stepped_is_named(start, code, reason):
 
 
 def test_a_refused_facility_is_named_and_is_no_exit_of_the_program(start, tmp_path):
-    require("cc")
-    subprocess.run(["cc", "-xc", "-o", tmp_path / "refuse", "-"], input=REFUSING, text=True, check=True)
+    refuse = refusing(tmp_path)
     no_leak_check = ["env", "ASAN_OPTIONS=detect_leaks=0"]  # it needs ptrace
     for call, name in {101: "ptrace", 157: "seccomp", 438: "pidfd_getfd", 310: "access to a child's memory"}.items():
-        response = start(["cat"], wrapper=[*no_leak_check, tmp_path / "refuse", str(call)]).step()
+        response = start(["cat"], wrapper=[*no_leak_check, refuse, str(call)]).step()
         assert response[1:] == (CANNOT_STEP, f"{name} is not allowed here (Operation not permitted)")
 
 

@@ -39,6 +39,23 @@ static void on_clock(struct thread *t, int call) {
     if (shared->now_ns > shared->trap_after_ns) park(t, SLEEP, shared->now_ns + BUSY_WAIT_NS);
 }
 
+/* After a SIGSEGV: if RDTSC or RDTSCP has caused it, gives the thread the virtual time in ns as its cycle count.
+ * Go before 1.22 seeds the order of maps and of `select` with it. */
+static bool emulate_rdtsc(struct thread *t) {
+    struct user_regs_struct *r = &t->regs;
+    char code[3];
+    if (ptrace(PTRACE_GETREGS, t->tid, 0, r)) return false;
+    peek(t, r->rip, code, sizeof code);
+    if (!memcmp(code, "\x0f\x31", 2)) r->rip += 2;
+    else if (!memcmp(code, "\x0f\x01\xf9", 3)) r->rip += 3, r->rcx = 0;
+    else return false;
+    shared->now_ns += CLOCK_READ_NS;
+    r->rax = (uint32_t)shared->now_ns, r->rdx = shared->now_ns >> 32;
+    ptrace(PTRACE_SETREGS, t->tid, 0, r);
+    if (shared->now_ns > shared->trap_after_ns) park(t, SLEEP, shared->now_ns + BUSY_WAIT_NS);
+    return true;
+}
+
 static void on_clock_nanosleep(struct thread *t) {
     int64_t zero_ns = is_wall(t->regs.rdi) ? -shared->wall_offset_ns : 0;
     sleep_until(t, deadline(t, t->regs.rdx, t->regs.rsi & TIMER_ABSTIME ? zero_ns : shared->now_ns, 1));

@@ -29,6 +29,7 @@ static _Noreturn void execute(char **command, pid_t tracer) {
     if (getppid() != tracer) _exit(127);
     signal(SIGPIPE, SIG_DFL);
     personality(ADDR_NO_RANDOMIZE);
+    prctl(PR_SET_TSC, PR_TSC_SIGSEGV); /* see `emulate_rdtsc` */
     if (ptrace(PTRACE_TRACEME, 0, 0, 0) || raise(SIGSTOP)) shared->refused = "ptrace";
     else if (install_filter()) shared->refused = "seccomp";
     else execvp(command[0], command), perror(command[0]);

@@ -4,7 +4,7 @@ import signal
 from collections.abc import Iterator
 from contextlib import suppress
 
-from splitbrain.actors.programs.lines import ProgramFailed
+from splitbrain.actors.programs.lines import ProgramFailed, ProgramReady
 from splitbrain.actors.real.events import ProcessExited, ServerNotReady
 from splitbrain.cluster.journal import NodeStarted
 from splitbrain.experiments.checkers.checker import Checker
@@ -25,14 +25,15 @@ def servers_up(run: Recording) -> Verdict:
 
     It is always on for programs too, which must also follow the protocol and cause no message storm.
 
-    Returns: invalid with the server and the end of its log; unknown for an emulated system.
+    Returns: invalid with the server and the end of its log; unknown for an emulated system, and if the run ends
+        before a program has answered `init`.
     """
     if run.system_events is not None and not SERVERS_UP.is_told(run.system_events):
         return Verdict(valid="unknown", checked=0, reason="the system has no real servers")
     violations = first_in_reason(_violations(run))
     starts = sum(start.node in run.topology.servers for start in of_kinds(run.events, NodeStarted))
-    if not violations and (stopped := next(_program_failures(run, is_proven=False), None)):
-        return Verdict(valid="unknown", checked=starts, reason=stopped.text)
+    if not violations and (doubt := next(_doubts_of_programs(run), None)):
+        return Verdict(valid="unknown", checked=starts, reason=doubt)
     reason = violations[0].text if violations else ""
     return Verdict(valid=not violations, checked=starts, reason=reason, violations=violations)
 
@@ -65,6 +66,18 @@ def _program_failures(run: Recording, *, is_proven: bool) -> Iterator[Violation]
             log = f" Its standard error ends with:\n{event.last_errors}" if event.last_errors else ""
             text = printable(f"at {observed.time_ns / 1e9:.3f} s, {name} {event.what}.{log}")
             yield Violation(property="programs follow the protocol", text=text, nodes=(name,), time_ns=observed.time_ns)
+
+
+def _doubts_of_programs(run: Recording) -> Iterator[str]:
+    """What has kept programs from being tested, though it may happen to a correct one."""
+    yield from (stopped.text for stopped in _program_failures(run, is_proven=False))
+    if ProgramReady in (run.system_events or ()):
+        ready = {observed.node for observed in of_kinds(run.events, ProgramReady)}
+        if silent := [server for server in run.topology.servers if server not in ready]:
+            yield (
+                f"{run.topology.name(silent[0])} had not finished its handshake when the run ended. It must print its "
+                "answer to init, and flush its output; a program that starts slowly needs a longer run"
+            )
 
 
 def _exit_text(event: ProcessExited, time_ns: int | None) -> str:

@@ -1,0 +1,117 @@
+"""Mistakes that a runner of programs easily makes, and that make it accuse a correct program or pass a wrong one."""
+
+import os
+import re
+import time
+
+import pytest
+from support import moody
+from support.command import splitbrain
+from support.toolchains import needs_stepper
+from support.waiting import until
+
+from splitbrain.actors.programs.process import Launch
+from splitbrain.cluster.processes.program import FreeProcess, start_process
+
+
+@needs_stepper
+def test_1_servers_count_from_n0_everywhere(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    chaos = [{"at": "100ms", "pause": {"nodes": "n0"}, "for": "50ms"}]
+    outputs = [splitbrain("run", moody.write(tmp_path, chaos=chaos, record="messages"), "--json").out]
+    for arguments in (
+        ["show", "@last"],
+        ["why", "@last"],
+        ["trace", "@last"],
+        ["trace", "@last", "--to", "otlp"],
+        ["replay", "@last", "--until", "120ms"],
+        ["sql", "select * from nodes"],
+    ):
+        outputs.append(splitbrain(*arguments).out)
+    splitbrain("report", "@last", "--out", "page.html")
+    outputs.append((tmp_path / "page.html").read_text())
+    assert [{"n0", "n2"} & set(re.findall(r"\bn\d+\b", output)) for output in outputs] == [{"n0"}] * len(outputs)
+
+
+@needs_stepper
+def test_5_the_callers_environment_does_not_reach_a_program(tmp_path, monkeypatch):
+    first = moody.run(tmp_path, env={"MINE": "1"})
+    monkeypatch.setenv("UNRELATED", "x" * 1000)
+    second = moody.run(tmp_path, env={"MINE": "1"})
+    variables = set(moody.log_of(second, "n0").splitlines()[0].split()[4:])
+    assert {"MINE", "PATH"} <= variables <= {"MINE", "PATH", "HOME", "LANG", "LC_CTYPE"}  # Python may set the last
+    assert first.stored.summary.digest == second.stored.summary.digest
+
+
+@pytest.mark.parametrize("clock", moody.CLOCKS)
+@pytest.mark.filterwarnings("ignore:.*multi-threaded.*:DeprecationWarning")
+def test_6_a_program_ends_though_a_forked_process_holds_its_pipes(clock, tmp_path):
+    process = start_process(Launch(f"sh -c 'read line; true' {tmp_path}", clock, seed=1), None)
+    process.step(0, 0, b"")
+    reader, writer = os.pipe()
+    if (fork := os.fork()) == 0:
+        os.read(reader, 1)
+        os._exit(0)
+    try:
+        until(lambda: moody.processes_with(tmp_path))
+        process.kill()
+        assert moody.processes_with(tmp_path) == []
+    finally:
+        os.write(writer, b"x")
+        os.waitpid(fork, 0)
+        os.close(reader)
+        os.close(writer)
+
+
+@pytest.fixture
+def busy_machine(monkeypatch):
+    """Stalls the loop for 250 ms at its tenth step in real time."""
+    step, steps = FreeProcess.step, iter(range(10**9))
+
+    def late_step(*arguments):
+        time.sleep(0.25 * (next(steps) == 10))
+        return step(*arguments)
+
+    monkeypatch.setattr(FreeProcess, "step", late_step)
+
+
+@needs_stepper
+@pytest.mark.usefixtures("busy_machine")
+def test_7_both_clocks_inject_the_same_faults_though_the_loop_is_late(tmp_path):
+    chaos = [{"at": f"{ms}ms", "partition": {"isolate": "random"}, "for": "40ms"} for ms in range(50, 500, 50)]
+    virtual, real = (
+        [(fault.nodes, fault.injected_ns, fault.healed_ns) for fault in done.recording().faults]
+        for done in (moody.run(tmp_path, clock=clock, chaos=chaos) for clock in ("virtual", "real"))
+    )
+    assert len(virtual) == len(chaos)
+    assert real == virtual
+
+
+@pytest.mark.usefixtures("busy_machine")
+def test_8_real_time_reports_the_lag_of_the_loop(tmp_path):
+    summary = moody.run(tmp_path, clock="real").stored.summary
+    longest_ms = re.search(r"and ([\d,.]+) ms at most; the machine was busy", summary.notes[0])[1]
+    assert float(longest_ms.replace(",", "")) > 100
+    assert summary.too_small
+
+
+@needs_stepper
+@pytest.mark.slow
+def test_9_a_message_storm_is_stopped_and_explained(tmp_path):
+    done = moody.run(tmp_path, "storm", cluster={"nodes": 3}, duration="1h")
+    verdict = done.verdicts["servers-up"]
+    assert verdict.valid is False
+    assert re.search(r'n\d is in a message storm.*n\d sent it {"type":"broadcast".* times\. Forward', verdict.reason)
+    assert done.stored.summary.virtual_s < 1
+
+
+@needs_stepper
+def test_10_a_client_stays_with_one_server_and_a_line_keeps_its_source(tmp_path):
+    workload = {"broadcast": {"clients": 6, "rate": "200/s"}}
+    done = moody.run(tmp_path, "forwarded", workload=workload, cluster={"nodes": 3})
+    logs = [moody.log_of(done, node) for node in ("n0", "n1", "n2")]
+    clients = [set(re.findall(r"request from (c[1-9]\d*)", log)) for log in logs]
+    assert all(clients)
+    assert sum(map(len, clients)) == len(set().union(*clients))
+    assert "hello from c1" in logs[1]
+    assert done.verdicts["servers-up"].valid is True
