@@ -36,8 +36,8 @@ def why_not_executable(command: str, search_path: str | None = None) -> str | No
         return f"{program} is not executable; run `chmod +x` on it, or name its interpreter before it"
     elif (reason := _why_no_interpreter(program, search_path)) is not None:
         return reason
-    script = arguments[0] if arguments else ""
-    if Path(script).suffix in (".py", ".js", ".mjs", ".rb", ".sh") and script[0] != "-" and not os.path.exists(script):
+    script = next((argument for argument in arguments if not argument.startswith("-")), "")
+    if Path(script).suffix in (".py", ".js", ".mjs", ".rb", ".sh") and not os.path.exists(script):
         return f"there is no file {script}; give its path relative to the experiment file"
     return None
 

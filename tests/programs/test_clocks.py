@@ -31,7 +31,7 @@ def clock_of(done):
 @pytest.mark.parametrize("clock", moody.CLOCKS)
 def test_a_crash_starts_a_new_process_and_a_pause_stops_one(fabric, clock, tmp_path):
     chaos = [
-        {"at": "400ms", "crash": {"nodes": "n0"}, "for": "100ms"},
+        {"at": "950ms", "crash": {"nodes": "n0"}, "for": "50ms"},
         {"at": "400ms", "pause": {"nodes": "n1"}, "for": "500ms"},
     ]
     done = moody.run(tmp_path, "ticks", fabric=fabric, clock=clock, chaos=chaos, duration="1200ms")

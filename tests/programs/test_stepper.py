@@ -131,6 +131,21 @@ def test_random_bytes_depend_only_on_the_seed(start):
     assert len({*first, *other}) == 6
 
 
+def test_the_cycle_counter_reads_virtual_time_and_other_faults_still_kill(start, tmp_path):
+    require("cc")
+    code = """#include <stdio.h>
+#include <x86intrin.h>
+int main(void) {
+    unsigned core;
+    long long first = __rdtsc();
+    while (__rdtscp(&core) < first + 60000000);
+    printf("%lld\\n", first / 1000000), fflush(stdout);
+    return *(volatile int *)8;
+}"""
+    subprocess.run(["cc", "-xc", "-o", tmp_path / "cycles", "-"], input=code, text=True, check=True)
+    assert start([tmp_path / "cycles"]).to_end() == ([(0.1, "1000000")], (ENDED, "was killed by signal 11"))
+
+
 def test_input_and_output_may_be_larger_than_a_pipe(start):
     data = "".join(f"{number}\n" for number in range(300_000))
     assert start(["cat"]).step(data=data.encode()) == (NEVER, WAITS, data)

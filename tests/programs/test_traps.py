@@ -18,7 +18,7 @@ from splitbrain.cluster.processes.program import FreeProcess, start_process
 def test_1_servers_count_from_n0_everywhere(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     chaos = [{"at": "100ms", "pause": {"nodes": "n0"}, "for": "50ms"}]
-    outputs = [splitbrain("run", moody.write(tmp_path, chaos=chaos, record="messages"), "--json").out]
+    outputs = [splitbrain("run", moody.write(tmp_path, chaos=chaos, record="messages")).out]
     for arguments in (
         ["show", "@last"],
         ["why", "@last"],

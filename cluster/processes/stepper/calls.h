@@ -49,7 +49,7 @@ static bool emulate_rdtsc(struct thread *t) {
     if (!memcmp(code, "\x0f\x31", 2)) r->rip += 2;
     else if (!memcmp(code, "\x0f\x01\xf9", 3)) r->rip += 3, r->rcx = 0;
     else return false;
-    shared->now_ns += CLOCK_READ_NS;
+    shared->now_ns += 10 * CLOCK_READ_NS; /* so that a loop around it needs fewer stops */
     r->rax = (uint32_t)shared->now_ns, r->rdx = shared->now_ns >> 32;
     ptrace(PTRACE_SETREGS, t->tid, 0, r);
     if (shared->now_ns > shared->trap_after_ns) park(t, SLEEP, shared->now_ns + BUSY_WAIT_NS);
