@@ -60,7 +60,7 @@ class ProgramClient(Client):
     def request_for(self, slot: Slot, now_ns: int) -> Message:
         assert slot.open is not None
         body = {**self.workload.request(slot.open), "msg_id": slot.serial}
-        return Line(line_of(client_name(self.node, slot.process), server_name(slot.target), body))
+        return Line(line_of(client_name(self.node, slot.process), server_name(slot.target), body), slot.process)
 
     def end(self, slot: Slot, error: str | None, value: Value) -> None:
         super().end(slot, error, value)

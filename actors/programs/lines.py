@@ -18,6 +18,7 @@ class Line(Message, frozen=True):
     """One JSON message with its line feed, as it was printed: a program may forward one under its first `src`."""
 
     text: bytes
+    process: int = -1  # of a client's request, so that a trace can follow its operation
 
     @property
     def is_of_service(self) -> bool:

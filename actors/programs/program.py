@@ -69,6 +69,7 @@ class Program(ProcessActor):
     client_type = ProgramClient
     beyond_model = (*Actor.beyond_model, "crash", "duplicate", "region_outage")
     beyond_model += ("restart", "restart_loop", "rolling_restart")
+    volatile: ClassVar = {"handshake": list[Body], "has_failed": bool}  # what `replay` shows; its memory is unknown
     events: ClassVar[tuple[type[Event], ...]] = (ProgramReady, ProgramFailed)
 
     def __init__(self, node: Node, settings: ProgramSettings) -> None:

@@ -18,7 +18,7 @@ from splitbrain.experiments.cli.output import Answer, answering, store_option
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.exporters.files import writing
 from splitbrain.experiments.plan.programs import is_real_time
-from splitbrain.experiments.plan.repeatable import is_repeatable
+from splitbrain.experiments.plan.repeatable import is_repeatable, why_not_repeatable
 from splitbrain.experiments.report.comparison_page import comparison_page
 from splitbrain.experiments.report.group_page import group_page
 from splitbrain.experiments.report.page import Page
@@ -144,7 +144,7 @@ def _commands(stored: StoredRun) -> Commands:
     differs = "real timing will differ" if is_real_time(plan) else "the result may differ"
     again = "Run it again, exactly" if is_repeatable(plan) else f"Run its plan again; {differs}"
     shown = {again: shlex.join(["splitbrain", "run", f"{folder}/{PLAN}"])}
-    if plan.fabric == SIMULATOR and is_repeatable(plan):
+    if plan.fabric == SIMULATOR and why_not_repeatable(plan) is None:
         middle = f"{plan.duration_ns // 2_000_000}ms"
         shown["Look into its nodes at a moment"] = shlex.join(["splitbrain", "replay", folder, "--until", middle])
         if plan.chaos:

@@ -72,7 +72,7 @@ for line in sys.stdin:
     if kind == "read":
         answer["messages"] = "none" if "malformed" in MOODS else sorted(seen)
         if "pid" in MOODS:
-            answer["pid"] = os.getpid()
+            send(name, {"type": "hello", "pid": os.getpid()})
     if kind == "broadcast":
         is_new = body["message"] not in seen
         seen.add(body["message"])

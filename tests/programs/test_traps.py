@@ -21,15 +21,15 @@ def test_1_servers_count_from_n0_everywhere(tmp_path, monkeypatch):
     outputs = [splitbrain("run", moody.write(tmp_path, chaos=chaos, record="messages")).out]
     for arguments in (
         ["show", "@last"],
-        ["why", "@last"],
         ["trace", "@last"],
         ["trace", "@last", "--to", "otlp"],
         ["replay", "@last", "--until", "120ms"],
-        ["sql", "select * from nodes"],
+        ["sql", "select distinct name from events"],
     ):
         outputs.append(splitbrain(*arguments).out)
     splitbrain("report", "@last", "--out", "page.html")
-    outputs.append((tmp_path / "page.html").read_text())
+    splitbrain("export", "@last", "--to", "csv", "--table", "events", "--out", "events.csv")
+    outputs += [(tmp_path / name).read_text() for name in ("page.html", "events.csv")]
     assert [{"n0", "n2"} & set(re.findall(r"\bn\d+\b", output)) for output in outputs] == [{"n0"}] * len(outputs)
 
 

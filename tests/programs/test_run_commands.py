@@ -1,0 +1,54 @@
+"""The commands that repeat, explain and compare runs, on a program."""
+
+import json
+
+import pytest
+from support import moody
+from support.command import refused, splitbrain
+from support.toolchains import needs_stepper
+
+pytestmark = needs_stepper
+
+PAUSE = [{"at": "100ms", "pause": {"nodes": "n0"}, "for": "200ms"}]
+
+
+@pytest.fixture(autouse=True)
+def _in_own_folder(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+def test_a_run_is_replayed_and_traced_and_keeps_logs_and_hashes(tmp_path):
+    done = moody.run("runs", chaos=PAUSE, record="messages")
+    assert splitbrain("replay", "@last", "--json").document["same"] is True
+    assert "n0  paused; " in splitbrain("replay", "@last", "--until", "150ms").out
+    spans = json.loads(splitbrain("trace", "@last", "--to", "otlp").out.splitlines()[0])["resourceSpans"]
+    assert {group["resource"]["attributes"][0]["value"]["stringValue"] for group in spans} == {"c1", "n0", "n1"}
+    assert f"  {moody.NODE}\n" in (done.stored.path / "logs" / "program.version").read_text()
+    splitbrain("report", "@last", "--out", "page.html")
+    assert "I am n1" in (tmp_path / "page.html").read_text()
+
+
+@pytest.mark.long
+def test_why_names_the_fault_unless_the_program_does_not_repeat_its_run(tmp_path):
+    assert "pause (step 1) " in splitbrain("why", moody.write(tmp_path, chaos=PAUSE)).out
+    assert "two runs of its program" in refused(splitbrain("why", moody.write(tmp_path, "pid", chaos=PAUSE)))
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(("mood", "code", "words"), [("", 0, "twice the same"), ("pid", 1, "the two runs part")])
+def test_twice_tests_whether_a_program_repeats_its_run(mood, code, words, tmp_path):
+    said = splitbrain("run", moody.write(tmp_path, mood), "--twice")
+    assert said.code == code
+    assert words in said.out
+
+
+def test_twice_is_refused_in_real_time(tmp_path):
+    assert "runs in real time" in refused(splitbrain("run", moody.write(tmp_path, clock="real"), "--twice"))
+
+
+def test_compare_shows_a_program_that_has_become_worse():
+    for mood in ("", "raise"):
+        moody.run("runs", mood)
+    assert "servers-up" in next(
+        line for line in splitbrain("compare", "@last~1", "@last").out.splitlines() if "worse" in line
+    )
