@@ -5,13 +5,14 @@ import re
 import time
 
 import pytest
-from support import moody
+from support import moody, workload_runs
 from support.command import splitbrain
 from support.toolchains import needs_stepper
 from support.waiting import until
 
 from splitbrain.actors.programs.process import Launch
 from splitbrain.cluster.processes.program import FreeProcess, start_process
+from splitbrain.experiments.checkers.history.counter import counter
 
 
 @needs_stepper
@@ -31,6 +32,21 @@ def test_1_servers_count_from_n0_everywhere(tmp_path, monkeypatch):
     splitbrain("export", "@last", "--to", "csv", "--table", "events", "--out", "events.csv")
     outputs += [(tmp_path / name).read_text() for name in ("page.html", "events.csv")]
     assert [{"n0", "n2"} & set(re.findall(r"\bn\d+\b", output)) for output in outputs] == [{"n0"}] * len(outputs)
+
+
+@needs_stepper
+def test_3_the_final_read_of_every_server_counts(tmp_path):
+    verdict = workload_runs.run("broadcast", "skips-n0", tmp_path).verdicts["final-reads"]
+    assert re.match(r"lost: n0 at 11.0\d\d s lacks \d+, which n[12] acknowledged at 0\.", verdict.reason)
+    assert verdict.valid is False
+
+
+@needs_stepper
+def test_3_a_counter_may_lag_until_its_final_reads(tmp_path):
+    cluster = {"nodes": 3, "latency": {"distribution": "constant", "mean": "500ms"}}
+    done = workload_runs.run("g-counter", "none", tmp_path, cluster=cluster)
+    assert counter(done.recording().history).valid is False
+    assert done.verdicts["g-counter"].valid is True
 
 
 @needs_stepper

@@ -1,32 +1,17 @@
 """Echoes, ids, sets and counters: right programs pass, and the verdict on a wrong one names the wrong answer."""
 
 import re
-import shlex
-import sys
 from collections import Counter
-from pathlib import Path
 
 import pytest
+from support.toolchains import needs_stepper
+from support.workload_runs import CHECKS, run
 
 import splitbrain
 from splitbrain.experiments.recording.programs import server_names
 
-NODE = Path(__file__).with_name("workload_node.py")
-CHECKS = {"echo": "servers-up", "broadcast": "final-reads", "g-set": "final-reads"}
+pytestmark = needs_stepper
 TIME = r"at \d+\.\d{3} s"
-
-
-def run(workload, mistake, store, /, clients=3, **more):
-    command = shlex.join([sys.executable, "-S", str(NODE), workload, mistake])
-    experiment = {
-        "name": "workload",
-        "cluster": {"nodes": 3},
-        "system": {"program": {"command": command}},
-        "workload": {workload: {"clients": clients, "rate": "60/s"}},
-        "duration": "1s",
-        "check": [CHECKS.get(workload, workload)],
-    }
-    return splitbrain.run(experiment | more, store=store).runs[0]
 
 
 @pytest.mark.parametrize("workload", ["echo", "unique-ids", "broadcast", "g-set", "g-counter", "pn-counter"])

@@ -5,6 +5,7 @@ from typing import Any, NamedTuple
 import msgspec
 import pytest
 from msgspec.structs import replace
+from support.histories import final_reads
 from support.histories.made import MS, TOPOLOGY, recording
 
 from splitbrain.actors.election import RoleChanged
@@ -139,6 +140,10 @@ PLANTED = {
         operations=(1, 2), keys=(), values=(2,), property="event-lost",
     ),
     "failure-detector": in_events(*SUSPICION, nodes=("n2", "n3"), time_ns=APART_NS),
+    "final-reads": Planted(
+        final_reads.recording([final_reads.operation(0, "add", 0, 1, value=2)], [(2,), (), (2,)]),
+        {"operations": (0, 2), "values": (2,), "nodes": ("n1",), "property": "lost"},
+    ),
     "g-counter": WRONG_COUNT,
     "invariants": in_events(
         (1, RoleChanged("candidate", 4)), (1, InvariantBroken("it holds")),
