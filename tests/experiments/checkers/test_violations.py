@@ -183,6 +183,7 @@ PLANTED = {
         property="leader completeness", nodes=("n2",), terms=(2,), log_indexes=(1,), commands=((4, 2),),
         time_ns=3 * APART_NS,
     ),
+    "read-uncommitted": READ_OF_NOTHING,
     "read-your-writes": in_history(OTHER_KEY, write(0, 1), read(0, None), operations=(1, 2)),
     "replicas-agree": in_events(
         (0, Held("same", 1, 1, 1, 1)), (0, Held("k", 1, 1, 1, 1)), (2, Held("k", 2, 1, 1, 1)),

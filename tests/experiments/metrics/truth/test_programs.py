@@ -9,7 +9,7 @@ from support.toolchains import needs_stepper
 from splitbrain.experiments.metrics import METRICS, Sample
 
 SHARES = {"min": 0, "p50": 0.5, "p95": 0.95, "p99": 0.99, "max": 1}
-COVERS = ("messages_per_op", *(f"stable_latency_{name}_ms" for name in SHARES))
+COVERS = ("messages_per_op", "ok_fraction", *(f"stable_latency_{name}_ms" for name in SHARES))
 
 
 def test_stable_latencies_agree_with_their_definition():
@@ -32,5 +32,6 @@ def test_an_answer_after_the_timeout_is_no_message_between_servers(tmp_path):
     done = workload_runs.run("g-set", "none", tmp_path, workload=workload, chaos=chaos)
     history = done.recording().history
     assert "timed-out" in {operation.error for operation in history}
+    assert done.metrics["ok_fraction"] == sum(operation.outcome == "ok" for operation in history) / len(history)
     adds = sum(operation.function == "add" for operation in history)
     assert done.metrics["messages_per_op"] == 2 * adds / len(history)  # each add goes to both other servers
