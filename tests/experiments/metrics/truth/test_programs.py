@@ -32,6 +32,7 @@ def test_an_answer_after_the_timeout_is_no_message_between_servers(tmp_path):
     done = workload_runs.run("g-set", "none", tmp_path, workload=workload, chaos=chaos)
     history = done.recording().history
     assert "timed-out" in {operation.error for operation in history}
-    assert done.metrics["ok_fraction"] == sum(operation.outcome == "ok" for operation in history) / len(history)
+    outcomes = [operation.outcome for operation in history[:-3]]  # without the final reads
+    assert done.metrics["ok_fraction"] == outcomes.count("ok") / len(outcomes)
     adds = sum(operation.function == "add" for operation in history)
     assert done.metrics["messages_per_op"] == 2 * adds / len(history)  # each add goes to both other servers
