@@ -106,7 +106,7 @@ def hunt(
     budget_s: float | None = None,
     store: str | Path = "runs",
     address: str | None = None,
-    shrink_runs: int = 2000,
+    shrink_runs: int | None = None,
     variant: str | None = None,
 ) -> HuntResult:
     """Search seeds and fault schedules for runs that violate a property, and shrink what is found.
@@ -122,7 +122,7 @@ def hunt(
         budget_s: stop searching after this many seconds.
         store: the folder under which the findings are written, to `found/`.
         address: of a Ray cluster whose workers try the seeds.
-        shrink_runs: the most runs to spend on shrinking a finding.
+        shrink_runs: the most runs to spend on shrinking a finding; by default 2,000, and for a program 120.
         variant: search this variant only; by default each seed draws one.
 
     Raises: the errors of `run`. KeyboardInterrupt comes after the findings so far are saved.
@@ -138,7 +138,7 @@ def hunt(
         raise BadRequest("hunt takes a file or the name of a built-in experiment; write the mapping to a YAML file")
     _check_range("runs", runs, 1)
     _check_range("seed", seed, 0, MAX_SEED)
-    _check_range("shrink_runs", shrink_runs, 0)
+    _check_range("shrink_runs", 0 if shrink_runs is None else shrink_runs, 0)
     sets = {path: str(value) for path, value in (sets or {}).items()}
     effort = Effort(runs=runs, until_found=until_found, budget_s=budget_s, jobs=jobs, address=address)
     with UserImports(), running_code_of(folder_of(experiment, Path(store))):

@@ -44,6 +44,7 @@ CHECKERS = Checkers(
         "replicas-agree": "internal.replicas:REPLICAS_AGREE",
         "rw-register": "transactions.rw_register:RW_REGISTER",
         "sequential": "sequential.checker:SEQUENTIAL",
+        "servers-answer": "final_state.servers_answer:SERVERS_ANSWER",
         "servers-up": "internal.servers_up:SERVERS_UP",
         "sessions": "history.all_sessions:SESSIONS",
         "set": "history.sets:SET",

@@ -3,7 +3,7 @@
 import signal
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -33,8 +33,10 @@ from splitbrain.experiments.counterexample.file import story_in
 from splitbrain.experiments.counterexample.shrink import Progress as Shrinking
 from splitbrain.experiments.counterexample.shrink.shrinking import BUDGET_RUNS, PROGRAM_BUDGET_RUNS
 from splitbrain.experiments.folding import print_to_stderr
+from splitbrain.experiments.hunt.findings import Finding
 from splitbrain.experiments.hunt.hunting import HuntResult, hunt, idle_in, read_target
-from splitbrain.experiments.hunt.search import MAX_JOBS, RERUNS, Effort, Progress
+from splitbrain.experiments.hunt.programs import SOME_OK
+from splitbrain.experiments.hunt.search import MAX_JOBS, RERUNS, Effort, HuntTarget, Progress
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.run.request import Changes, overrides
 from splitbrain.experiments.short_path import near
@@ -101,26 +103,31 @@ def hunt_command(file: Path, store: Path, **options: Any) -> Answer:
     partitions. Without --runs and --budget, its hunt ends at the first finding or after 60 s.
     """
     use_kept_code(file, store)
-    return hunt_file(file, store, options)
-
-
-def hunt_file(file: Path, store: Path, options: dict[str, Any]) -> Answer:
-    """Hunt a file with the options of the command. Raises InvalidFile, BadRequest, StoreError or FabricError."""
     sets = overrides(Changes(sets=options["sets"]))
     target = read_target(file, sets=sets, mutant=options["mutant"], variant=options["variant"])
-    options = _with_defaults(options, has_programs=target.swarm.has_programs)
     if (reason := idle_in(target)) is not None:
         print_to_stderr(f"--mutant {target.mutant}: {reason} (warning)")
     for problem in load_spec(file, sets, chosen=options["variant"]).idle:
         warn(text(problem))
+    is_short = target.swarm.has_programs and options["runs"] is None and options["budget"] is None
+    budget = PROGRAM_BUDGET if is_short else options["budget"]
     effort = Effort(
-        runs=options["runs"],
-        until_found=options["until_found"],
-        budget_s=None if options["budget"] is None else seconds(options["budget"]),
+        runs=options["runs"] or RUNS,
+        until_found=options["until_found"] or is_short,
+        budget_s=None if budget is None else seconds(budget),
         jobs=options["jobs"],
         address=options["address"],
         reruns=options["reruns"],
     )
+    return hunt_answer(
+        target, effort, store, first=options["seed"], resume=options["resume"], shrink_runs=options["shrink_runs"]
+    )
+
+
+def hunt_answer(
+    target: HuntTarget, effort: Effort, store: Path, *, first: int, shrink_runs: int | None, resume: bool = False
+) -> Answer:
+    """Run `hunting.hunt`, and print its progress. Raises BadRequest, StoreError or FabricError."""
     for number in (signal.SIGINT, signal.SIGTERM):  # even if the shell started us with interrupts ignored
         signal.signal(number, signal.default_int_handler)
     stderr = console(sys.stderr)
@@ -128,30 +135,27 @@ def hunt_file(file: Path, store: Path, options: dict[str, Any]) -> Answer:
         target,
         effort,
         store,
-        first=options["seed"],
-        resume=options["resume"],
-        shrink_runs=options["shrink_runs"],
-        told=_progress(stderr, options["runs"]),
+        first=first,
+        resume=resume,
+        shrink_runs=shrink_runs,
+        told=_progress(stderr, effort.runs),
         told_of_shrinking=_shrinking(stderr),
     )
     if outcome.lost and len(outcome.lost) >= outcome.runs:
         raise BadRequest(f"no run could be made of this file: {outcome.lost[0].lost}")
-    if not (outcome.judged or outcome.found or outcome.accused or outcome.interrupted):
-        why = "; ".join(f"{name}: {reason}" for name, reason in outcome.never_judged.items())
-        raise NothingChecked(
-            f"no run of this file could be checked: {why or 'each took too many steps; lower the load'}"
-        )
+    if not (outcome.found or outcome.accused or outcome.interrupted) and (why := _why_unchecked(outcome)):
+        raise NothingChecked(f"no run of this file could be checked: {why}")
     code = NOT_OK if outcome.found or outcome.accused else FABRIC_FAILED if outcome.lost else OK
     view = partial(_view, outcome=outcome, with_stories=target.swarm.has_programs)
-    return Answer(_document(outcome), view, INTERRUPTED if outcome.interrupted else code)
+    return Answer(msgspec.to_builtins(outcome), view, INTERRUPTED if outcome.interrupted else code)
 
 
-def _with_defaults(options: dict[str, Any], *, has_programs: bool) -> dict[str, Any]:
-    """The options with the defaults that depend on the system."""
-    if has_programs and options["runs"] is None and options["budget"] is None:
-        options = {**options, "budget": PROGRAM_BUDGET, "until_found": True}
-    defaults = {"runs": RUNS, "shrink_runs": PROGRAM_BUDGET_RUNS if has_programs else BUDGET_RUNS}
-    return options | {name: value for name, value in defaults.items() if options[name] is None}
+def _why_unchecked(outcome: HuntResult) -> str:
+    """Why a hunt has tested nothing; "" if it has."""
+    if not outcome.judged:
+        why = "; ".join(f"{name}: {reason}" for name, reason in outcome.never_judged.items())
+        return why or "each took too many steps; lower the load"
+    return "no operation succeeded in any run" if outcome.runs and SOME_OK in outcome.never_seen else ""
 
 
 def seconds(budget: str) -> float:
@@ -194,34 +198,15 @@ def _shrinking(stderr: Console) -> Callable[[Shrinking], None]:
     return report
 
 
-def _document(outcome: HuntResult) -> dict[str, Any]:
-    plain: dict[str, Any] = msgspec.to_builtins(outcome)
-    return plain
-
-
-def _view(out: Console, outcome: HuntResult, with_stories: bool = False) -> None:
+def _view(out: Console, outcome: HuntResult, with_stories: bool) -> None:
     status = "interrupted; --resume continues" if outcome.interrupted else f"{len(outcome.found)} found"
     status += f", {len(outcome.lost):,} lost" if outcome.lost else ""
     runs, faults = counted(outcome.runs, "run"), counted(outcome.faults, "fault")
     out.print(f"{runs}, {_rate(outcome.runs_s)}, {faults}: {status}")
     for finding in outcome.found[:SHOWN]:
         out.print()
-        variant = f", variant {finding.variant}" if finding.variant else ""
-        out.print(f"seed {finding.seed}, run {finding.runs:,}{variant}: {finding.violation} failed", soft_wrap=True)
-        out.print(f"  {finding.reason}", soft_wrap=True)
-        before, tried = counted(finding.faults_before, "fault"), counted(finding.shrink_runs, "run")
-        shrunk = f"shrunk from {before} to {finding.faults_after} in {tried}"
-        out.print(f"  {shrunk}" if finding.shrink_runs else f"  {before}, not shrunk")
-        if finding.note:
-            out.print(f"  {finding.note}", soft_wrap=True)
-        if finding.shrink_runs:
-            for row in story_in(Path(finding.file).read_text()) if with_stories else ():
-                out.print(f"  {row}", soft_wrap=True)
-            out.print(f"  explained at the top of {near(Path(finding.file))}", soft_wrap=True)
-        if finding.run:
-            out.print(f"  look:   splitbrain report {near(Path(finding.run))} --open", soft_wrap=True)
-        again = "replay: splitbrain replay" if finding.is_repeatable else "rerun:  splitbrain run"
-        out.print(f"  {again} {near(Path(finding.file))}", soft_wrap=True)
+        for line in _finding_lines(finding, with_story=with_stories):
+            out.print(line, soft_wrap=True)
     if len(outcome.found) > SHOWN:
         out.print(
             f"and {len(outcome.found) - SHOWN} more, in {near(Path(outcome.found[0].file).parent)}", soft_wrap=True
@@ -243,3 +228,20 @@ def _view(out: Console, outcome: HuntResult, with_stories: bool = False) -> None
         out.print(f"note: {note}", soft_wrap=True)
     for line in () if outcome.found else outcome.never_seen:  # of no interest once something was found
         out.print(f"never seen: {line}", soft_wrap=True)
+
+
+def _finding_lines(finding: Finding, *, with_story: bool) -> Iterator[str]:
+    file, variant = Path(finding.file), f", variant {finding.variant}" if finding.variant else ""
+    yield f"seed {finding.seed}, run {finding.runs:,}{variant}: {finding.violation} failed"
+    yield f"  {finding.reason}"
+    before, tried = counted(finding.faults_before, "fault"), counted(finding.shrink_runs, "run")
+    shrunk = f"shrunk from {before} to {finding.faults_after} in {tried}"
+    yield f"  {shrunk}" if finding.shrink_runs else f"  {before}, not shrunk"
+    if finding.note:
+        yield f"  {finding.note}"
+    if finding.shrink_runs:
+        yield from (f"  {row}" for row in (story_in(file.read_text()) if with_story else ()))
+        yield f"  explained at the top of {near(file)}"
+    if finding.run:
+        yield f"  look:   splitbrain report {near(Path(finding.run))} --open"
+    yield f"  {'replay: splitbrain replay' if finding.is_repeatable else 'rerun:  splitbrain run'} {near(file)}"

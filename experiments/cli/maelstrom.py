@@ -2,10 +2,7 @@
 
 import signal
 import sys
-import tempfile
 import traceback
-from collections.abc import Iterator
-from contextlib import contextmanager
 from functools import wraps
 from pathlib import Path
 from typing import Any
@@ -13,10 +10,10 @@ from typing import Any
 import click
 
 from splitbrain.cluster.failures import FabricError
-from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli import maelstrom_view
-from splitbrain.experiments.cli.maelstrom_options import BAD_ARGUMENTS, MaelstromCommand, maelstrom_options, options_of
+from splitbrain.experiments.cli.maelstrom_options import maelstrom_options, options_of
+from splitbrain.experiments.cli.maelstrom_words import BAD_ARGUMENTS, MaelstromCommand, MaelstromGroup
 from splitbrain.experiments.cli.output import (
     FABRIC_FAILED,
     OK,
@@ -53,7 +50,7 @@ OPTION_OF_KEY = {
 }
 
 
-@click.group
+@click.group(cls=MaelstromGroup)
 def maelstrom() -> None:
     """Test a program that speaks Maelstrom's protocol, with Maelstrom's options.
 
@@ -110,7 +107,7 @@ def run_test(store: Path, **given: Any) -> Answer:
     for seed in range(given["seed"], given["seed"] + given["test_count"]):
         done = _run(options, seed, store, group)
         recording = done.recording or load_recording(done.path)
-        results = results_of(done.summary, recording)
+        results = results_of(options.workload, done.summary, recording)
         folder = write_results(options.workload, results, recording, done.path)
         maelstrom_view.print_logs(done, recording, given)
         tests.append(maelstrom_view.TestRun(done.summary, results, folder))
@@ -161,24 +158,17 @@ def run_hunt(store: Path, **given: Any) -> Answer:
     Each run draws its clients, rate, length, latency and faults. The faults are partitions, unless --nemesis names
     others or none.
     """
-    from splitbrain.experiments.cli.hunt import NothingChecked, hunt_file  # lazy: `test` does not need the search
+    from splitbrain.experiments.cli.hunt import NothingChecked, hunt_answer, seconds  # lazy: `test` needs no search
+    from splitbrain.experiments.hunt.search import Effort, HuntTarget
+    from splitbrain.experiments.hunt.swarm import swarm_of_mapping
 
     document = experiment_of(options_of(given), given["seed"])
     if given["nemesis"] is not None:
         document.setdefault("chaos", [])
-    own = {name: given[name] for name in ("budget", "runs", "shrink_runs", "jobs", "seed")}
-    unused = {"sets": (), "mutant": None, "variant": None, "address": None, "resume": False, "reruns": 0}
+    effort = Effort(runs=given["runs"], until_found=True, budget_s=seconds(given["budget"]), jobs=given["jobs"])
     try:
-        with _file_of(document) as file:
-            answer = hunt_file(file, store, {**own, **unused, "until_found": True})
+        target = HuntTarget(swarm_of_mapping(document))
+        answer = hunt_answer(target, effort, store, first=given["seed"], shrink_runs=given["shrink_runs"])
     except NothingChecked as error:
         return refusal([str(error)], code=EXIT_CODES["unknown"])
     return answer._replace(code=HARNESS_FAILED) if answer.code == FABRIC_FAILED else answer
-
-
-@contextmanager
-def _file_of(document: dict[str, Any]) -> Iterator[Path]:
-    """A temporary experiment file."""
-    with tempfile.TemporaryDirectory() as folder:
-        write_atomically(file := Path(folder, f"{document['name']}.yaml"), yaml_of(document).encode())
-        yield file

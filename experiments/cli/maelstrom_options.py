@@ -4,7 +4,7 @@ import math
 import os
 import re
 import shlex
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any, get_args
 
@@ -20,10 +20,8 @@ from splitbrain.experiments.cli.whole_number import WholeNumber
 from splitbrain.experiments.maelstrom.experiment import KEY_SETTINGS, WORKLOADS, Options
 from splitbrain.experiments.maelstrom.nemesis import NEMESES
 
-BAD_ARGUMENTS = 254
 DEFAULT_SERVERS = 5
 MOST_FAULTS = 1_000  # of one nemesis in a run, on average
-NOT_A_HYPHEN = re.compile(r"-?[\u2010-\u2015\u2212][-\u2010-\u2015\u2212]*(?=[a-z])")
 IGNORED_VALUES = ("--username", "--password", "--ssh-private-key", "--ssh-port")
 IGNORED_FLAGS = ("--no-ssh", "--strict-host-key-checking", "--leave-db-running", "--logging-json")
 
@@ -43,23 +41,42 @@ class Number(click.FloatRange):
         return f"{self.min:g} to {self.max:,.0f}"
 
 
-class MaelstromCommand(click.Command):
-    """A command that names the usual mistakes in copied command lines, and exits with 254 for bad arguments."""
+class Concurrency(click.ParamType[tuple[int, bool]]):
+    """A number of client processes, and whether it counts for each server."""
 
-    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        own = args[: args.index("--")] if "--" in args else args
-        names = {name for parameter in self.params for name in parameter.opts if name.startswith("--")}
-        if misplaced := [word for word in args[len(own) :] if word.partition("=")[0] in names]:
-            warn(f"{', '.join(misplaced)} after `--` goes to the program, not to the test; move it before `--`")
+    name = "n"
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> tuple[int, bool]:
+        if not (match := re.fullmatch(r"([1-9][0-9]{0,8})(n?)", value)):
+            self.fail(f"{value!r} is neither a number such as 10, nor 2n for two clients a server", param, ctx)
+        return int(match[1]), bool(match[2])
+
+
+class Share(click.ParamType[float]):
+    """A share from 0 to 1, or `total`."""
+
+    name = "share"
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> float:
+        if not re.fullmatch(r"total|0|0?\.[0-9]+|1(\.0*)?", value):
+            self.fail(f"{value!r} is neither total nor a share from 0 to 1, such as 0.9", param, ctx)
+        return 1.0 if value == "total" else float(value)
+
+
+class Names(click.ParamType[tuple[str, ...]]):
+    """A list of names with commas. `canonical` gives the usual spelling of one, and refuses an unknown one."""
+
+    def __init__(self, name: str, canonical: Callable[[str], str]) -> None:
+        self.name, self.canonical = name, canonical
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> tuple[str, ...]:
         try:
-            for word in own:
-                if dash := NOT_A_HYPHEN.match(word):
-                    meant = f"--{word[dash.end() :]}"
-                    raise click.UsageError(f"{word} has an en dash or a similar sign for a hyphen; type {meant}", ctx)
-            return super().parse_args(ctx, args)
-        except click.UsageError as error:
-            error.exit_code = BAD_ARGUMENTS  # type: ignore[misc]
-            raise
+            return tuple(dict.fromkeys(self.canonical(name.strip()) for name in value.split(",")))
+        except UnusableModel as error:
+            self.fail(str(error), param, ctx)
+
+
+FAULTS, MODELS = Names("faults", click.Choice((*NEMESES, "none"))), Names("models", level_named)
 
 
 def _option(*names: str, **settings: Any) -> Callable[[Any], Any]:
@@ -74,16 +91,16 @@ _OPTIONS = (
     _option("-n", "--node", "node_names", multiple=True, hidden=True),
     _option("--nodes", hidden=True),
     _option("--nodes-file", type=click.File(errors="replace"), hidden=True),
-    _option("--concurrency", default="1n", metavar="N", help="Client processes: a number, or 2n for two a server."),
-    _option("--rate", type=Number(0.001, 1e6), default=5, help="Requests a second, of all clients together."),
+    _option("--concurrency", type=Concurrency(), default="1n", help="Client processes; 2n means two a server."),
+    _option("--rate", type=Number(0, 1e6), default=5, help="Requests a second, of all clients together."),
     _option("--time-limit", type=Number(0.001, 1e6), default=60, help="Seconds in which clients send requests."),
     _option("--latency", type=Number(0, 1e6), default=0, help="The mean delay between servers, in ms."),
     _option("--latency-dist", type=click.Choice(get_args(Shape)), default="constant", help="Its distribution."),
-    _option("--nemesis", metavar="FAULTS", help=f"Any of {', '.join(NEMESES)}, with commas; or none."),
+    _option("--nemesis", type=FAULTS, help=f"Any of {', '.join(NEMESES)}, with commas; or none."),
     _option("--nemesis-interval", type=Number(0.001, 1e6), default=10, help="Mean seconds between faults and heals."),
     _option("--topology", type=click.Choice(get_args(TopologyShape)), default="grid", help="For broadcast."),
-    _option("--availability", metavar="SHARE", help="The share of requests that must succeed: total, or 0 to 1."),
-    _option("--consistency-models", metavar="MODELS", default="strict-serializable", help="For transactions."),
+    _option("--availability", type=Share(), help="The share of requests that must succeed: total, or 0 to 1."),
+    _option("--consistency-models", type=MODELS, default="strict-serializable", help="For transactions."),
     _option("--key-count", type=WholeNumber(1), help="Keys in use at a time, for transactions and kafka."),
     _option("--max-txn-length", type=WholeNumber(1), help="The most steps of a transaction."),
     _option("--max-writes-per-key", type=WholeNumber(1), help="The writes after which a key is retired."),
@@ -108,8 +125,9 @@ def maelstrom_options(command: Callable[..., Any]) -> Callable[..., Any]:
 def options_of(given: dict[str, Any]) -> Options:
     """Interpret the values of `maelstrom_options`. Raises BadRequest."""
     servers = given["node_count"] or _named_servers(given) or DEFAULT_SERVERS
-    nemeses = _names("--nemesis", given["nemesis"] or "none", (*NEMESES, "none"))
-    if nemeses != ("none",) and given["time_limit"] > 2 * MOST_FAULTS * given["nemesis_interval"]:
+    nemeses = tuple(name for name in given["nemesis"] or () if name != "none")
+    clients, is_for_each = given["concurrency"]
+    if nemeses and given["time_limit"] > 2 * MOST_FAULTS * given["nemesis_interval"]:
         raise BadRequest(f"--nemesis-interval: that makes more than {MOST_FAULTS:,} faults; raise it")
     if "partition" in nemeses and servers == 1:
         warn("--nemesis partition has no effect on one server")
@@ -117,14 +135,14 @@ def options_of(given: dict[str, Any]) -> Options:
         workload=given["workload"],
         command=shlex.join((_program(given["program"]), *given["arguments"])),
         servers=servers,
-        clients=_clients(given["concurrency"], servers),
+        clients=clients * servers if is_for_each else clients,
         rate=given["rate"],
         time_limit_s=given["time_limit"],
         latency_ms=given["latency"],
-        nemeses=tuple(name for name in nemeses if name != "none"),
+        nemeses=nemeses,
         nemesis_interval_s=given["nemesis_interval"],
-        availability=_availability(given["availability"]),
-        consistency_models=_levels(given["consistency_models"]),
+        availability=given["availability"],
+        consistency_models=given["consistency_models"],
         **{name: given[name] for name in ("latency_dist", "topology", "clock", *KEY_SETTINGS)},
     )
 
@@ -138,37 +156,8 @@ def _named_servers(given: dict[str, Any]) -> int:
     """How many servers --node, --nodes and --nodes-file name."""
     listed = f"{given['nodes'] or ''} {given['nodes_file'].read() if given['nodes_file'] else ''}"
     names = dict.fromkeys((*given["node_names"], *listed.replace(",", " ").split()))
+    if not names and (given["nodes"] is not None or given["nodes_file"]):
+        raise BadRequest("--nodes and --nodes-file must name a node; or use --node-count")
     if set(names) != {f"n{number}" for number in range(len(names))}:
         warn(f"only the number of the nodes is used; their names are n0 to n{len(names) - 1}")
     return len(names)
-
-
-def _clients(concurrency: str, servers: int) -> int:
-    if not (match := re.fullmatch(r"([1-9][0-9]{0,8})(n?)", concurrency)):
-        raise BadRequest(f"--concurrency {concurrency}: write a number such as 10, or 2n for two clients a server")
-    return int(match[1]) * (servers if match[2] else 1)
-
-
-def _availability(text: str | None) -> float | None:
-    if text is None or text == "total":
-        return None if text is None else 1.0
-    if not re.fullmatch(r"0|0?\.[0-9]+|1(\.0*)?", text):
-        raise BadRequest(f"--availability {text}: write total, or a share from 0 to 1 such as 0.9")
-    return float(text)
-
-
-def _levels(text: str) -> tuple[str, ...]:
-    """The isolation levels in a list of Elle's names. Raises BadRequest for an unknown one."""
-    try:
-        return tuple(dict.fromkeys(map(level_named, text.split(","))))
-    except UnusableModel as error:
-        raise BadRequest(f"--consistency-models: {error}") from None
-
-
-def _names(option: str, text: str, known: Sequence[str]) -> tuple[str, ...]:
-    """The names in a list with commas. Raises BadRequest for an unknown one."""
-    names = tuple(dict.fromkeys(name.strip() for name in text.split(",")))
-    for name in names:
-        if name not in known:
-            raise BadRequest(f"{option}: there is no {name!r}; there are {', '.join(known)}")
-    return names

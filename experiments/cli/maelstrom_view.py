@@ -45,10 +45,15 @@ def print_tests(out: "Console", tests: Sequence[TestRun]) -> None:
     out.print(f"  {'results':<18}{STORE / 'latest' / 'results.edn'}")
     out.print(f"  {'report':<18}splitbrain report {summary.dir} --open", soft_wrap=True)
     out.print()
-    for part in results.values():
-        for reason in part.get("errors", ()) if isinstance(part, dict) else ():
-            out.print(printable(reason), soft_wrap=True)
-    out.print(LAST_LINES[results["valid?"]])
+    for line in _verdict_lines(results):
+        out.print(printable(line), soft_wrap=True)
+
+
+def _verdict_lines(results: dict[str, Any]) -> list[str]:
+    """The verdict with its main reason comes last. A wrong answer matters more than a missing one."""
+    parts = [results[name] for name in ("workload", "availability", "stats")]
+    errors = [error for part in parts if part["valid?"] == results["valid?"] for error in part.get("errors", ())]
+    return [*(f"also: {error}" for error in errors[1:]), " ".join([LAST_LINES[results["valid?"]], *errors[:1]])]
 
 
 def _rows(results: dict[str, Any]) -> Iterator[tuple[str, str]]:

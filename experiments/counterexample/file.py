@@ -20,7 +20,7 @@ from splitbrain.experiments.counterexample.nearest import Nearest, nearest, need
 from splitbrain.experiments.counterexample.program_story import program_story
 from splitbrain.experiments.counterexample.shrink import Progress, Shrunk, shrink
 from splitbrain.experiments.counterexample.shrink.paths import Document
-from splitbrain.experiments.counterexample.shrink.shrinking import has_program
+from splitbrain.experiments.counterexample.shrink.programs import has_program
 from splitbrain.experiments.counterexample.shrink.still_fails import OutOfBudget
 from splitbrain.experiments.counterexample.story import legend, story_of
 from splitbrain.experiments.plurals import counted
@@ -156,6 +156,8 @@ def _setting(document: Document) -> str:
 def _conditions(shrunk: Shrunk, near: Nearest | None) -> Iterator[str]:
     """Lines on the faults that the failure needs, and on the nearest run that passes."""
     yield from textwrap.wrap(f"Faults needed: {_faults_needed(shrunk.document)}", WIDTH, subsequent_indent="  ")
+    if shrunk.longer_wait:
+        yield f"It also fails if the final reads wait for {shrunk.longer_wait}."
     if shrunk.held_against_right_code:
         yield "The correct code passes with the same file and seed."
     if near is None:

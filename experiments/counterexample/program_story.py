@@ -19,7 +19,7 @@ from splitbrain.experiments.counterexample.story import MOST, Line, fault_lines
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.printable import one_line
 from splitbrain.experiments.recording import Recording
-from splitbrain.experiments.recording.final_phase import final_servers
+from splitbrain.experiments.recording.programs import server_names
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.trial import run_in_memory
 
@@ -34,7 +34,7 @@ class SentLine(msgspec.Struct):
     sender: NodeId
     receiver: NodeId
     sent_ns: int
-    is_dropped: bool  # by the network
+    due_ns: int | None  # None: the network has dropped it
     received_ns: int | None = None  # None: it never arrived
 
 
@@ -49,7 +49,8 @@ class _LineCapture(MessageRecorder):
     def sent(self, source: NodeId, target: NodeId, message: Message, **when: Any) -> None:
         super().sent(source, target, message, **when)
         if isinstance(message, protocol.Line):
-            self.lines.append(line := SentLine(message.text, source, target, when["now_ns"], not when["dues_ns"]))
+            line = SentLine(message.text, source, target, when["now_ns"], min(when["dues_ns"], default=None))
+            self.lines.append(line)
             self._by_text[id(line.text)] = line
 
     def handles(self, node: NodeId, sender: NodeId, message: Message, *, now_ns: int) -> None:
@@ -73,45 +74,55 @@ def capture_lines(plan: Plan) -> tuple[list[SentLine], str]:
 def program_story(plan: Plan, violations: Sequence[Violation]) -> tuple[list[Line], int]:
     """The faults and at most `MOST` messages of a run, and the number of messages that are left out.
 
-    Priority have the messages of the violation's operations, then lost ones and those that contain its values, and
-    then the earliest. Of several equal messages only the first is shown.
+    The story ends with the first violation. The messages of its operations come first, then those that contain its
+    value, then lost ones and those of other operations, and then the earliest of the rest.
     """
     recording = run_in_memory(plan, runner.controller_of(plan), with_digest=False, whole=True).recording
     sent, _ = capture_lines(plan)
-    messages = list(_message_lines(sent, recording, violations[:1]))
+    violation = violations[0] if violations else Violation()
+    messages = list(_message_lines(sent, recording, violation))
+    named_ns = [line.time_ns for line in messages if line.is_named]
+    end_ns = max((*named_ns, violation.time_ns or 0)) or recording.end_ns
+    messages = [line for line in messages if line.time_ns <= end_ns]
+    if len(messages) > MOST:
+        messages = _without_repeats(messages)
     kept = sorted(sorted(range(len(messages)), key=lambda index: messages[index].weight)[:MOST])
-    lines = [*fault_lines(recording), *(messages[index] for index in kept)]
+    lines = [*(line for line in fault_lines(recording) if line.time_ns <= end_ns), *(messages[i] for i in kept)]
     return sorted(lines, key=lambda line: line.time_ns), len(sent) - len(kept)
 
 
-def _message_lines(sent: Sequence[SentLine], recording: Recording, violations: Sequence[Violation]) -> Iterator[Line]:
-    named = {(ref.process, ref.invoke_ns) for violation in violations for ref in violation.operations}
-    operations = [operation for operation in recording.history if (operation.process, operation.invoke_ns) in named]
-    finals = final_servers(recording)  # final reads share their time, and differ by server
-    invokes = {(operation.node, operation.invoke_ns, finals.get(operation.process)) for operation in operations}
-    values = [value for violation in violations for value in violation.values[:1]]
+def _message_lines(sent: Sequence[SentLine], recording: Recording, violation: Violation) -> Iterator[Line]:
+    servers, name = server_names(recording), recording.topology.name
+    invokes = {(ref.invoke_ns, servers.get(ref.process)) for ref in violation.operations}
     named_requests: set[tuple[str, str]] = set()  # (client, msg_id)
-    seen: Counter[tuple[str, bool]] = Counter()
     for line in sent:
         envelope = protocol.ENVELOPE.decode(line.text)
         body = protocol.BODY.decode(envelope.body)
         content = {key: value for key, value in body.items() if key not in NUMBERING}
-        is_server = line.sender in recording.topology.servers
-        source = f"n{line.sender}" if is_server else envelope.src
+        is_from_server = line.sender in recording.topology.servers
+        source = name(line.sender) if is_from_server else envelope.src  # a program may forward a line as it is
+        is_of_client = source.startswith("c") or envelope.dest.startswith("c")
+        request, answered = (source, repr(body.get("msg_id"))), (envelope.dest, repr(body.get("in_reply_to")))
+        if is_of_client and not is_from_server and (line.sent_ns, envelope.dest) in invokes:
+            named_requests.add(request)
+        is_lost = line.received_ns is None and (line.due_ns or 0) < recording.end_ns
+        if not named_requests.isdisjoint((request, answered)):
+            weight = NAMED
+        elif not is_of_client and _contains(content, violation.values[:1]):
+            weight = FIRST
+        else:
+            weight = SECOND if is_lost or (is_of_client and not violation.values) else LAST
         text = one_line(f"{source} -> {envelope.dest}: {_words(content)}")
-        is_of_client = "c" in (source[0], envelope.dest[0])
-        is_lost = line.is_dropped
-        server = line.receiver if finals and line.sent_ns > recording.duration_ns else None
-        if not is_server and is_of_client and (line.sender, line.sent_ns, server) in invokes:
-            named_requests.add((envelope.src, repr(body.get("msg_id"))))
-        ends = (envelope.src, repr(body.get("msg_id"))), (envelope.dest, repr(body.get("in_reply_to")))
-        seen[text, is_lost] += 1
-        if not named_requests.isdisjoint(ends):
-            yield Line(line.sent_ns, NAMED, text)
-        elif is_of_client or seen[text, is_lost] == 1:
-            has_value = _contains(content, values)
-            weight = FIRST if has_value and not is_of_client else SECOND if is_lost or not values else LAST
-            yield Line(line.sent_ns, weight, f"{text} (lost)" if is_lost else text)
+        yield Line(line.sent_ns, weight, f"{text} (lost)" if is_lost else text)
+
+
+def _without_repeats(messages: Sequence[Line]) -> list[Line]:
+    """The first of equal messages with their number, since gossip and retries would fill the story."""
+    counts, kept = Counter(line.text for line in messages if not line.is_named), []
+    for line in messages:
+        if count := 1 if line.is_named else counts.pop(line.text, 0):
+            kept.append(line if count == 1 else line._replace(text=f"{line.text} (first of {count:,})"))
+    return kept
 
 
 def _words(content: dict[str, Any]) -> str:

@@ -47,29 +47,32 @@ def _fields(operation: Operation) -> dict[str, Any]:
 
 def edn_lines(history: Sequence[Operation], final: Container[int] = ()) -> Iterator[str]:
     """Yield one line per event, in order of time; the events of a process keep their order. `final`: as above."""
-    events: list[tuple[int, int, int, str]] = []
+    return (edn_map(fields) for _, _, fields in timed_events(history, final))
+
+
+def edn_map(fields: Mapping[str, str]) -> str:
+    """A map in one line. Its keys become keywords, and its values are EDN already."""
+    return "{" + ", ".join(f":{name} {value}" for name, value in fields.items()) + "}"
+
+
+def timed_events(history: Sequence[Operation], final: Container[int]) -> Iterator[tuple[int, int, dict[str, str]]]:
+    """The events of `edn_lines`: the time in ns, the index of the operation, and the fields with values in EDN."""
+    events: list[tuple[int, int, bool, Operation]] = []  # the third: whether the operation ends
     unended: dict[int, tuple[int, Operation]] = {}  # by process; each must end before its process invokes again
-
-    def end(number: int, operation: Operation, end_ns: int) -> None:
-        events.append((end_ns, number, 1, _event(operation, operation.outcome, end_ns, completion_value(operation))))
-
-    marked: set[int] = set()
     for number, operation in enumerate(history):
-        if operation.process in final:
-            marked.add(number)
         if operation.process in unended:
-            end(*unended.pop(operation.process), operation.invoke_ns)
-        events.append(
-            (operation.invoke_ns, number, 0, _event(operation, "invoke", operation.invoke_ns, operation.value))
-        )
+            earlier_number, earlier = unended.pop(operation.process)
+            events.append((operation.invoke_ns, earlier_number, True, earlier))
+        events.append((operation.invoke_ns, number, False, operation))
         end_ns = operation.ended_ns if operation.outcome == "info" else operation.return_ns
         if end_ns is not None:
-            end(number, operation, end_ns)
+            events.append((end_ns, number, True, operation))
         elif operation.outcome == "info":
             unended[operation.process] = number, operation
-    events.sort()
-    for _, number, _, line in events:
-        yield f"{line[:-1]}, :final? true}}" if number in marked else line
+    for time_ns, number, ends, operation in sorted(events, key=lambda event: event[:3]):
+        kind, value = (operation.outcome, completion_value(operation)) if ends else ("invoke", operation.value)
+        mark = {"final?": "true"} if operation.process in final else {}
+        yield time_ns, number, _event(operation, kind, time_ns, value) | mark
 
 
 def completion_value(one: Operation) -> Any:
@@ -78,16 +81,17 @@ def completion_value(one: Operation) -> Any:
     return one.result if answers else one.value
 
 
-def _event(operation: Operation, kind: str, time_ns: int, value: Any) -> str:
-    key = f", :key {edn(operation.key)}" if operation.key else ""
-    shown = edn((operation.key, value) if operation.key else value)
-    error = ""
-    if kind == "fail" and operation.error in OBSERVED:
-        error = f", :error [{edn(operation.error)} {edn(operation.result)}]"
-    elif kind in ("fail", "info") and operation.error:
-        error = f", :error {edn(operation.error)}"
+def _event(operation: Operation, kind: str, time_ns: int, value: Any) -> dict[str, str]:
     name = f":{operation.function}" if operation.function.replace("-", "").isalnum() else edn(operation.function)
-    return f"{{:process {operation.process}, :type :{kind}, :f {name}{key}, :value {shown}, :time {time_ns}{error}}}"
+    fields = {"process": str(operation.process), "type": f":{kind}", "f": name}
+    if operation.key:
+        fields["key"] = edn(operation.key)
+    fields |= {"value": edn((operation.key, value) if operation.key else value), "time": str(time_ns)}
+    if kind == "fail" and operation.error in OBSERVED:
+        fields["error"] = edn((operation.error, operation.result))
+    elif kind in ("fail", "info") and operation.error:
+        fields["error"] = edn(operation.error)
+    return fields
 
 
 def edn(value: Any) -> str:

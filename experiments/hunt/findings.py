@@ -65,14 +65,27 @@ def keep(
 
     Raises: StoreError if the store can't be written to.
     """
-    broken = [name for name in attempt.violated if name not in attempt.right_violated]
-    violation = min(broken, key=lambda name: name in OF_ANSWERS)  # prefer another checker: a wrong result needs clients
-    violation = SERVERS_UP if SERVERS_UP in broken else violation  # a program's failure causes the others
-    document, variant = _document_of(target, attempt.seed), variant_for(target, attempt.seed)
-    path = store / FOLDER / f"{document['name']}.yaml"
-    hunted = f"{target.swarm.name} (variant {variant})" if variant else target.swarm.name
+    document = _document_of(target, attempt.seed)
+    finding = _finding_of(target, attempt, runs, store / FOLDER / f"{document['name']}.yaml")
+    hunted = f"{target.swarm.name} (variant {finding.variant})" if finding.variant else target.swarm.name
     origin = f"Found in run {runs:,} of a hunt with {hunted}, with seed {attempt.seed}."
-    finding = Finding(
+    try:
+        if attempt.run:
+            return _keep_real(finding, document, origin, rerun)
+        return _keep_simulated(finding, document, origin, shrink_runs=shrink_runs, on_progress=told)
+    except OSError as error:
+        raise StoreError(f"{finding.file} can't be written: {error.strerror or error}") from error
+
+
+def _finding_of(target: HuntTarget, attempt: Attempt, runs: int, path: Path) -> Finding:
+    """The finding of an attempt, before its file is written.
+
+    Of several violations it takes a server's failure, which causes the others. A wrong result comes last, because it
+    needs clients.
+    """
+    broken = [name for name in attempt.violated if name not in attempt.right_violated]
+    violation = min(broken, key=lambda name: (name != SERVERS_UP, name in OF_ANSWERS))
+    return Finding(
         file=str(path),
         seed=attempt.seed,
         violation=violation,
@@ -80,25 +93,37 @@ def keep(
         runs=runs,
         faults_before=0,
         faults_after=0,
-        variant=variant,
+        is_repeatable=not attempt.run,
+        variant=variant_for(target, attempt.seed),
+        run=attempt.run,
     )
+
+
+def _keep_simulated(
+    finding: Finding,
+    document: dict[str, Any],
+    origin: str,
+    *,
+    shrink_runs: int,
+    on_progress: Callable[[Progress], None] | None,
+) -> Finding:
+    """Write a document that ran on the simulator, and shrink it if its run can be repeated. Raises OSError."""
+    finding, violation = _write(finding, document, origin), finding.violation
     try:
-        if attempt.run:
-            return _keep_real(replace(finding, run=attempt.run, is_repeatable=False), document, origin, rerun)
         if (reason := why_not_repeated(plan_of_drawn(document))) is not None:
             note = f"Not shrunk: {reason}, so another run of this file may pass."
             return _write(replace(finding, note=note, is_repeatable=False), document, f"{origin} {note}")
-        finding = _write(finding, document, origin)
         resolved = resolve_document(document, violation=violation)
         finding = _write(replace(finding, note=resolved.note), resolved.document, origin)
         if not shrink_runs:
             return finding
+        path = Path(finding.file)
         shrunk = counterexample.keep(
-            resolved.document, path, violation=violation, found=origin, budget_runs=shrink_runs, on_progress=told
+            resolved.document, path, violation=violation, found=origin, budget_runs=shrink_runs, on_progress=on_progress
         )
         return replace(finding, reason=shrunk.reason, faults_after=shrunk.faults_after, shrink_runs=shrunk.runs)
-    except OSError as error:
-        raise StoreError(f"{path} can't be written: {error.strerror or error}") from error
+    except OSError:
+        raise
     except OutOfBudget:
         why = "Not shrunk: --shrink allows too few runs."
     except DoesNotFail as reason:

@@ -13,9 +13,11 @@ from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.counterexample.shrink import Progress as Shrinking
 from splitbrain.experiments.counterexample.shrink.paths import Path as Place
 from splitbrain.experiments.counterexample.shrink.paths import at
-from splitbrain.experiments.counterexample.shrink.shrinking import BUDGET_RUNS
+from splitbrain.experiments.counterexample.shrink.shrinking import BUDGET_RUNS, PROGRAM_BUDGET_RUNS
+from splitbrain.experiments.counterexample.shrink.still_fails import SERVERS_UP
 from splitbrain.experiments.hunt import saved_progress
 from splitbrain.experiments.hunt.findings import Finding, keep
+from splitbrain.experiments.hunt.programs import SERVERS_ANSWER
 from splitbrain.experiments.hunt.properties import judges_of
 from splitbrain.experiments.hunt.real_runs import real_runs
 from splitbrain.experiments.hunt.search import Attempt, Effort, HuntTarget, Progress, has_calm, search
@@ -146,7 +148,7 @@ def hunt(
     *,
     first: int,
     resume: bool = False,
-    shrink_runs: int = BUDGET_RUNS,
+    shrink_runs: int | None = None,
     told: Callable[[Progress], None],
     told_of_shrinking: Callable[[Shrinking], None] | None = None,
 ) -> HuntResult:
@@ -156,10 +158,12 @@ def hunt(
         first: the first seed.
         resume: continue where an earlier hunt of the same file, mutant and first seed stopped.
         shrink_runs: the budget of runs for shrinking; only the first run that breaks each property is shrunk, or
-            with real servers rerun.
+            with real servers rerun. None: the default for its system.
 
     Raises: StoreError; splitbrain.cluster.fabric.FabricError if the Ray cluster is unavailable.
     """
+    if shrink_runs is None:
+        shrink_runs = PROGRAM_BUDGET_RUNS if target.swarm.has_programs else BUDGET_RUNS
     path = saved_progress.path_of(store, target, first)
     progress = saved_progress.load(path, first) if resume else Progress(first=first)
     before, began_s = progress.done, time.monotonic()
@@ -210,9 +214,16 @@ def _result(
         cut_off=progress.cut_off,
         interrupted=interrupted,
         never_judged=progress.never_judged,
-        judged=bool(progress.decided) or not (progress.never_judged or 0 < progress.done == len(progress.cut_off)),
+        judged=_has_judged(progress),
         notes=_notes(target, progress),
     )
+
+
+def _has_judged(progress: Progress) -> bool:
+    """Whether the hunt has checked any results. That the servers stay up says nothing about those."""
+    if set(progress.decided) - {SERVERS_UP, SERVERS_ANSWER}:
+        return True
+    return not (progress.never_judged or 0 < progress.done == len(progress.cut_off))
 
 
 def _notes(target: HuntTarget, progress: Progress) -> tuple[str, ...]:

@@ -17,10 +17,13 @@ from splitbrain.experiments.counterexample.shrink.numbers import quantity
 from splitbrain.experiments.counterexample.shrink.passes import BESIDE
 from splitbrain.experiments.hunt.search_space import Kind, SearchSpace
 from splitbrain.experiments.maelstrom.nemesis import partitions_of
+from splitbrain.experiments.run.trial import plan_of_drawn
 from splitbrain.experiments.spec.setting_text import duration_text
 
 PARTITION = Kind({"partition": {"isolate": "random"}}, "partition", 1.0, SECOND)
 ALWAYS_OK = "ok_fraction >= 1"  # the only expectation that does not depend on the load
+SOME_OK = "ok_fraction > 0"  # a hunt in which no run satisfies it has tested nothing
+SERVERS_ANSWER = "servers-answer"  # without it, a run in which a server hangs is only unknown
 
 DURATIONS_S = (1, 2, 5, 10, 20)
 RATES = (5, 10, 20, 50, 100, 200, 500)
@@ -41,7 +44,9 @@ def for_programs(space: SearchSpace, sets: Mapping[str, str], *, has_chaos: bool
     if left_out := [line for line in base.get("expect") or () if line != ALWAYS_OK]:
         base["expect"] = [line for line in base["expect"] if line == ALWAYS_OK]
         notes.append(f"left out, since each run draws its own load and latency: {'; '.join(left_out)}")
-    return space._replace(base=base, fixed=(*sets, *space.vary)), notes
+    if plan_of_drawn(base | {"seed": 0}).final is not None and SERVERS_ANSWER not in space.checkers:
+        base["check"] = [*base.get("check", ()), SERVERS_ANSWER]
+    return space._replace(base=base, fixed=(*sets, *space.vary), sometimes=(*space.sometimes, SOME_OK)), notes
 
 
 def draw_load(space: SearchSpace, document: dict[str, Any], seed: int) -> int:

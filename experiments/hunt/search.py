@@ -15,9 +15,9 @@ import msgspec
 from splitbrain.cluster.available_cores import cores
 from splitbrain.cluster.fabric import map_function
 from splitbrain.cluster.streams import stream
+from splitbrain.experiments.counterexample.shrink.programs import with_longer_wait
 from splitbrain.experiments.counterexample.shrink.still_fails import SERVERS_UP, without_mutant
-from splitbrain.experiments.hunt.swarm import PROGRAM, Swarm, draw_document, draw_space
-from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.hunt.swarm import Swarm, draw_document, draw_space
 from splitbrain.experiments.run.collecting import collect_last_run, own_process, seldom_collected
 from splitbrain.experiments.run.pool import in_pools
 from splitbrain.experiments.run.trial import Trial, plan_of_drawn, try_plan
@@ -30,7 +30,6 @@ AT_ONCE = frozenset(("raft-safety", "linearizable", "invariants", "cursor-stabil
 
 DRAWN_ANEW = 20  # maximum; some mutants need a value that is seldom drawn, such as a kind of reads
 CHUNK = 8  # seeds per batch of a worker process
-LONGER_WAIT, LONGER_WAIT_IN_REAL_TIME = 6, 2  # times the final wait, to confirm that a program fails
 RERUNS = 3
 MAX_JOBS = 1_024  # processes; more would change no result
 CLUSTER_CHUNK = 64  # seeds per batch of a Ray task
@@ -144,8 +143,7 @@ def try_seed(target: HuntTarget, seed: int, unseen: tuple[str, ...] = ()) -> Att
     if target.properties is not None:  # only these are judged
         plan = msgspec.structs.replace(plan, check=tuple(name for name in plan.check if name in target.properties))
     trial = try_plan(plan, with_digest=False, sometimes=unseen)
-    if trial.violated and plan.system.name == PROGRAM:
-        trial = _confirmed(trial, plan)
+    trial = _confirmed(trial, document) if trial.violated else trial
     relevant = {name for name in trial.violated if target.properties is None or name in target.properties}
     also_without_mutant: frozenset[str] = frozenset()
     if relevant and (twin := without_mutant(document)) is not None:
@@ -164,17 +162,13 @@ def try_seed(target: HuntTarget, seed: int, unseen: tuple[str, ...] = ()) -> Att
     )
 
 
-def _confirmed(trial: Trial, plan: Plan) -> Trial:
-    """A failing trial of programs, without the violations that more time to settle removes.
-
-    The hunt chose the load and the latency, under which a correct program may need longer than the file's wait.
-    """
-    if plan.final is None or SERVERS_UP in trial.violated:
+def _confirmed(trial: Trial, document: dict[str, Any]) -> Trial:
+    """A failing trial without the violations that a longer wait for its programs removes."""
+    longer = with_longer_wait(document, is_real_time=trial.note is not None)
+    if longer is None or SERVERS_UP in trial.violated:
         return trial
-    factor = LONGER_WAIT_IN_REAL_TIME if plan.system.settings.get("clock") == "real" else LONGER_WAIT
-    final = msgspec.structs.replace(plan.final, wait_ns=factor * plan.final.wait_ns)
-    again = try_plan(msgspec.structs.replace(plan, final=final), with_digest=False)
-    return msgspec.structs.replace(trial, violated=trial.violated & again.violated, is_cut_off=again.is_cut_off)
+    again = try_plan(plan_of_drawn(longer), with_digest=True)  # a run with a digest is never cut off
+    return msgspec.structs.replace(trial, violated=trial.violated & again.violated)
 
 
 class Progress(msgspec.Struct, kw_only=True):

@@ -2,7 +2,8 @@
 
     experiment.py   the options of `maelstrom test`, and the experiment that they describe
     nemesis.py      Maelstrom's faults as steps of a schedule
-    results.py      the contents of results.edn
+    results.py      the contents of results.edn; `workload_fields.py` has those that depend on the workload
+    history.py      the contents of history.edn
     store.py        the folder store/WORKLOAD/TIME
 
 Source of the options and the fields: github.com/jepsen-io/maelstrom, doc/results.md and `maelstrom test --help`.

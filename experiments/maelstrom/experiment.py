@@ -10,6 +10,7 @@ from splitbrain.experiments.maelstrom.nemesis import nemesis_steps
 from splitbrain.experiments.spec.setting_text import duration_text
 
 KEY_SETTINGS = ("key_count", "max_txn_length", "max_writes_per_key")
+LOWEST_RATE = 1e-9  # stands for --rate 0, which a file does not take
 
 
 class MaelstromWorkload(NamedTuple):
@@ -89,7 +90,7 @@ def _level_checks(options: Options) -> list[Any]:
 
 
 def _workload_settings(options: Options) -> dict[str, Any]:
-    settings: dict[str, Any] = {"clients": options.clients, "rate": f"{_decimal(options.rate)}/s"}
+    settings: dict[str, Any] = {"clients": options.clients, "rate": f"{_decimal(max(LOWEST_RATE, options.rate))}/s"}
     if options.workload == "lin-kv":
         settings["timeout"] = duration_text(max(SECOND, round(10 * options.latency_ms * MS)))
     own = {name: getattr(options, name) for name in WORKLOADS[options.workload].settings}

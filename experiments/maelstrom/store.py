@@ -1,22 +1,21 @@
 """The folder that Maelstrom's users know: store/WORKLOAD/TIME, with the links store/latest and store/current."""
 
+import json
 import os
 from collections.abc import Mapping
 from datetime import datetime
 from pathlib import Path
 from typing import Any
 
-import msgspec
-
 from splitbrain.cluster.whole_files import write_atomically
-from splitbrain.experiments.formats.writing import edn, edn_lines
+from splitbrain.experiments.formats.writing import edn, edn_map
+from splitbrain.experiments.maelstrom.history import history_events, text_row
+from splitbrain.experiments.maelstrom.workload_fields import Keyword
 from splitbrain.experiments.recording import Recording
-from splitbrain.experiments.recording.final_phase import final_servers
 from splitbrain.experiments.store import StoreError
 
 STORE = Path("store")
 LOGS = "logs"  # in a run's folder
-KEYWORD_VALUES = ("valid?", "anomaly-types")  # the keys whose texts are keywords in EDN
 
 
 def write_results(workload: str, results: Mapping[str, Any], recording: Recording, run: Path) -> Path:
@@ -25,12 +24,13 @@ def write_results(workload: str, results: Mapping[str, Any], recording: Recordin
     Raises: StoreError.
     """
     folder = STORE / workload / datetime.now().astimezone().strftime("%Y%m%dT%H%M%S.%f%z")
-    history = edn_lines(recording.history, final_servers(recording))
+    events = list(history_events(recording))
     try:
         (folder / "node-logs").mkdir(parents=True)
         write_atomically(folder / "results.edn", f"{edn_text(results)}\n".encode())
-        write_atomically(folder / "results.json", msgspec.json.format(msgspec.json.encode(results)) + b"\n")
-        write_atomically(folder / "history.edn", "".join(f"{line}\n" for line in history).encode())
+        write_atomically(folder / "results.json", f"{json.dumps(results, indent=2)}\n".encode())
+        for name, row in (("history.edn", edn_map), ("history.txt", text_row)):
+            write_atomically(folder / name, "".join(f"{row(event)}\n" for event in events).encode())
         for name, log in node_logs(recording, run).items():
             write_atomically(folder / "node-logs" / f"{name}.log", log)
         _link(folder / "run", run)
@@ -57,14 +57,13 @@ def _link(link: Path, target: Path) -> None:
         draft.unlink(missing_ok=True)
 
 
-def edn_text(value: Any, column: int = 0, *, is_keyword: bool = False) -> str:
+def edn_text(value: Any, column: int = 0) -> str:
     """Results as Clojure prints them: keys are keywords or numbers, and each entry of a map has its own line."""
     if isinstance(value, Mapping):
-        entries = []
-        for key, item in value.items():
-            name = key if key[0].isdigit() else f":{key}"
-            entries.append(f"{name} {edn_text(item, column + len(name) + 2, is_keyword=key in KEYWORD_VALUES)}")
+        names = {key: key if key[0].isdigit() else f":{key}" for key in value}
+        entries = (f"{name} {edn_text(value[key], column + len(name) + 2)}" for key, name in names.items())
         return "{" + f",\n{' ' * (column + 1)}".join(entries) + "}"
-    if is_keyword and isinstance(value, list):
-        return "[" + " ".join(f":{item}" for item in value) + "]"
-    return f":{value}" if is_keyword and isinstance(value, str) else edn(value)
+    if isinstance(value, list):
+        separator = f"\n{' ' * (column + 1)}" if value and type(value[0]) in (dict, str) else " "
+        return "[" + separator.join(edn_text(item, column + 1) for item in value) + "]"
+    return f":{value}" if isinstance(value, Keyword) else edn(value)

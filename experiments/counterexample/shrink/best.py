@@ -17,6 +17,7 @@ class Best:
 
     def __init__(self, document: Document, shows: StillFails) -> None:
         self.document: Document = plain(document)
+        self.earlier: list[Document] = []  # those that it has replaced, in order
         self.shows = shows
         self.more_seeds = 0  # extra seeds to try with each candidate
 
@@ -25,6 +26,7 @@ class Best:
         for seed in self._seeds(document["seed"]):
             candidate = {**document, "seed": seed}
             if self.shows(candidate):
+                self.earlier.append(self.document)
                 self.document = candidate
                 return True
         return False

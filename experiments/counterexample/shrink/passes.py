@@ -110,7 +110,7 @@ def plain_workload(best: Best) -> None:
             workload,
             lambda rest: bool(rest) and best.offer({**best.document, "workload": rest}),
         )
-    for path in _workload_paths(best.document):
+    for path in workload_paths(best.document):
         mix = at(best.document, (*path, "mix"))
         if isinstance(mix, dict):
             _fewer_functions(best, (*path, "mix"))
@@ -119,7 +119,7 @@ def plain_workload(best: Best) -> None:
 
 def few_operations(best: Best) -> None:
     """Reduce the clients, keys and operations per second as far as the violation allows."""
-    for path in _workload_paths(best.document):
+    for path in workload_paths(best.document):
         for name, few in FEW.items():
             before = at(best.document, (*path, name))
             fewer = [value for value in few if before is None or _number(value) < _number(before)]
@@ -172,8 +172,6 @@ PASSES: dict[str, Callable[[Best], None]] = {
 }
 COARSE = ("ornaments", "kinds of faults", "length", "steps")
 """The passes that remove whole faults."""
-OF_PROGRAMS = ("kinds of faults", "nodes", "length", "steps", "clients, keys and operations", "ornaments", "order")
-"""The passes for programs. They keep the command, the clock, the topology, the time-outs and the final phase."""
 
 
 def _needs_its_times(best: Best) -> bool:
@@ -218,7 +216,7 @@ def _even(names: list[str]) -> dict[str, str]:
     return {name: f"{share}%" for name, share in zip(names, shares, strict=True)}
 
 
-def _workload_paths(document: Document) -> list[Path]:
+def workload_paths(document: Document) -> list[Path]:
     """The paths of the workloads' settings. Those of a user's class are next to `use`."""
     workload = document.get("workload")
     listed: list[Path] = [("workload", index) for index in range(len(workload))] if isinstance(workload, list) else []

@@ -7,8 +7,9 @@ from typing import Any
 import msgspec
 
 from splitbrain.experiments.checkers.violation import Violation
+from splitbrain.experiments.counterexample.shrink import programs
 from splitbrain.experiments.counterexample.shrink.best import Best
-from splitbrain.experiments.counterexample.shrink.passes import COARSE, OF_PROGRAMS, PASSES
+from splitbrain.experiments.counterexample.shrink.passes import COARSE, PASSES
 from splitbrain.experiments.counterexample.shrink.paths import Document, plain, text
 from splitbrain.experiments.counterexample.shrink.still_fails import (
     SERVERS_UP,
@@ -56,6 +57,7 @@ class Shrunk(msgspec.Struct, frozen=True, kw_only=True):
     fixed: bool  # True: no pass makes it smaller; False: the budget ran out first
     held_against_right_code: bool  # the correct code was run too, and passes
     violations: tuple[Violation, ...] = ()  # what the reason is about
+    longer_wait: str = ""  # for programs: a longer wait before the final reads, with which it fails too
 
 
 def shrink(
@@ -105,13 +107,14 @@ def shrink(
         raise DoesNotFail(f"the correct code fails with this file and seed too, so {violation} proves nothing")
     fixed = True
     try:
-        for names, best.more_seeds in _rounds(original, violation):
+        for passes, best.more_seeds in _rounds(original, violation):
             before = ""
             while before != (before := text(best.document)):
-                for doing in names:  # `watch` reads `doing`
-                    PASSES[doing](best)
+                for doing in passes:  # `watch` reads `doing`
+                    passes[doing](best)
     except OutOfBudget:
         fixed = False
+    longer_wait = "" if violation == SERVERS_UP else _confirm(best, violation, try_document)
     last = try_document(best.document, with_digest=True)
     return Shrunk(
         document=best.document,
@@ -127,21 +130,31 @@ def shrink(
         faults_after=_faults(best.document),
         fixed=fixed,
         held_against_right_code=without_mutant(original) is not None,
+        longer_wait=longer_wait,
     )
 
 
-def has_program(document: Mapping[str, Any]) -> bool:
-    """Whether a document's nodes are programs."""
-    return isinstance(system := document.get("system"), dict) and "program" in system
-
-
-def _rounds(document: Document, violation: str) -> list[tuple[tuple[str, ...], int]]:
-    """The passes of each round, and its number of extra seeds."""
-    if not has_program(document):
-        return [(COARSE, seeds) for seeds in FIRST_MORE_SEEDS] + [(tuple(PASSES), seeds) for seeds in MORE_SEEDS]
+def _rounds(document: Document, violation: str) -> list[tuple[dict[str, Callable[[Best], None]], int]]:
+    """The passes of each round by name, and its number of extra seeds."""
+    if not programs.has_program(document):
+        coarse = {name: PASSES[name] for name in COARSE}
+        return [(coarse, seeds) for seeds in FIRST_MORE_SEEDS] + [(PASSES, seeds) for seeds in MORE_SEEDS]
     # With fewer servers than it was written for, a program may exit for another reason.
-    names = tuple(name for name in OF_PROGRAMS if name != "nodes" or violation != SERVERS_UP)
-    return [(names, seeds) for seeds in (0, 2, *MORE_SEEDS[1:])]
+    return [
+        ({name: programs.PASSES[name] for name in names if name != "nodes" or violation != SERVERS_UP}, seeds)
+        for names, seeds in programs.ROUNDS
+    ]
+
+
+def _confirm(best: Best, violation: str, try_document: TryDocument) -> str:
+    """Undo changes until a run of programs also fails with a longer final wait. Returns that wait; "" if none."""
+    while (longer := programs.with_longer_wait(best.document)) is not None:
+        if violation in try_document(longer, with_digest=True).violated:  # a run with a digest is never cut off
+            return str(longer["final"]["wait"])
+        if not best.earlier:
+            break
+        best.document = best.earlier.pop()
+    return ""
 
 
 def _normal(document: Document) -> Document:

@@ -1,0 +1,42 @@
+"""Checks that no program hangs for good, as after a deadlock or an endless retry."""
+
+from collections import defaultdict
+
+from splitbrain.actors.history import Operation
+from splitbrain.actors.programs.client_events import AnswerIgnored
+from splitbrain.actors.programs.lines import ProgramFailed
+from splitbrain.experiments.checkers.anomalies import verdict_of
+from splitbrain.experiments.checkers.checker import Checker
+from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.recording import Recording, of_kinds
+from splitbrain.experiments.recording.final_phase import final_reads
+from splitbrain.experiments.recording.programs import UNANSWERED, server_names
+
+METHOD = "the final reads at each server"
+
+
+def servers_answer(run: Recording) -> Verdict:
+    """Every program answers a final read, with a value or an error. Hunts of programs add this check.
+
+    Returns: unknown without final reads, or if their answers may only be late.
+    """
+    servers, reads = server_names(run), defaultdict[str, list[tuple[int, Operation]]](list)
+    for index, read in final_reads(run):
+        reads[servers[read.process]].append((index, read))
+    if run.final is None or not reads:
+        return verdict_of({}, checked=0, method=METHOD, unknown="the run has no final reads")
+    silent = []
+    for server, attempts in sorted(reads.items()):
+        (index, first), errors = attempts[0], {read.error for _, read in attempts}
+        if first.error == "timed-out" and errors <= set(UNANSWERED):
+            calm_s = (first.invoke_ns - run.final.healed_ns) / 1e9
+            what = f"{server} answers no {first.function}, even after {calm_s:.0f} s without faults"
+            silent.append({"operation": index, "what": what, "about": {"nodes": (server,)}})
+    if silent and any(late.time_ns > (run.final.reads_from_ns or 0) for late in of_kinds(run.events, AnswerIgnored)):
+        return verdict_of({}, checked=len(reads), method=METHOD, unknown="answers came after the clients' time-out")
+    return verdict_of({"no-answer": silent}, history=run.history, checked=len(reads), method=METHOD)
+
+
+SERVERS_ANSWER = Checker(
+    "servers-answer", servers_answer, servers_answer, events=(ProgramFailed,), bytes_an_operation=0, reads_the_end=True
+)
