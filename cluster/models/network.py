@@ -15,6 +15,8 @@ from itertools import chain
 from math import isqrt
 from struct import Struct
 
+from msgspec.structs import replace
+
 from splitbrain.actors.message import Message, NodeId
 from splitbrain.cluster.models.codec import size_bytes
 from splitbrain.cluster.models.distributions import Distribution, delays_ns
@@ -175,10 +177,12 @@ class UnorderedLink(Link):
         """Set the distribution, before the first message. `has_client`: one end is a client node."""
         self._server_table = delays_ns(distribution, TABLE_SIZE)
         self._client_table = delays_ns(Distribution("constant", 0), TABLE_SIZE) if has_client else None
+        # Fast and compiled loops call `pass_bits` for the draws of spikes, so every draw is a spike of length 0.
+        self.trip = replace(self.trip, spikes_from=0)
+        self.judge(self.rules)
 
-    def judge(self, rules: tuple[LinkRule, ...]) -> None:
-        super().judge(rules)
-        self.plain_below = 0
+    def _spike_ns(self, bits: int) -> int:
+        return 0
 
     def pass_bits(self, bits: int, now_ns: int, message: Message | None = None) -> tuple[int, ...]:
         if self._client_table is None or getattr(message, "is_of_service", False):

@@ -11,6 +11,7 @@ from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.printable import printable
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.run.execute import Finished
+from splitbrain.experiments.short_path import near
 from splitbrain.experiments.store import Summary
 
 if TYPE_CHECKING:
@@ -43,7 +44,7 @@ def print_tests(out: "Console", tests: Sequence[TestRun]) -> None:
     for note in summary.notes:
         out.print(f"  note: {note}", soft_wrap=True)
     out.print(f"  {'results':<18}{STORE / 'latest' / 'results.edn'}")
-    out.print(f"  {'report':<18}splitbrain report {summary.dir} --open", soft_wrap=True)
+    out.print(f"  {'report':<18}splitbrain report {near(Path(summary.dir))} --open", soft_wrap=True)
     out.print()
     for line in _verdict_lines(results):
         out.print(printable(line), soft_wrap=True)

@@ -11,7 +11,7 @@ from splitbrain.actors.message import Message, NodeId
 from splitbrain.actors.programs import lines as protocol
 from splitbrain.cluster.engine.message_recorder import MessageRecorder
 from splitbrain.cluster.journal import Journal
-from splitbrain.cluster.sim.fabric import loop_of
+from splitbrain.cluster.sim.checked_loop import PlainLoop
 from splitbrain.cluster.sim.simulation import Simulator
 from splitbrain.experiments.checkers.violation import Violation
 from splitbrain.experiments.counterexample.event_words import FIRST, LAST, NAMED, SECOND
@@ -63,7 +63,7 @@ def capture_lines(plan: Plan) -> tuple[list[SentLine], str]:
     """Simulate a plan of programs, and return its messages in the order of sending, and its digest."""
     plan = msgspec.structs.replace(plan, record="messages")
     controller, journal = runner.controller_of(plan), Journal(None, host="sim", origin_ns=0, record=plan.record)
-    loop = loop_of(runner.setup_of(plan, name="captured"), journal, controller, watched=False)
+    loop = PlainLoop(runner.setup_of(plan, name="captured"), journal, controller)  # the fast loop reports no arrivals
     loop.recorder = capture = _LineCapture()
     with contextlib.suppress(Exception):  # an exception in a node ends the run
         Simulator(loop, controller).run()
@@ -74,8 +74,8 @@ def capture_lines(plan: Plan) -> tuple[list[SentLine], str]:
 def program_story(plan: Plan, violations: Sequence[Violation]) -> tuple[list[Line], int]:
     """The faults and at most `MOST` messages of a run, and the number of messages that are left out.
 
-    The story ends with the first violation. The messages of its operations come first, then those that contain its
-    value, then lost ones and those of other operations, and then the earliest of the rest.
+    The story ends with the first violation. The messages of its operations come first, then those that serve them or
+    contain its value, then lost ones and those of other operations, and then the earliest of the rest.
     """
     recording = run_in_memory(plan, runner.controller_of(plan), with_digest=False, whole=True).recording
     sent, _ = capture_lines(plan)
@@ -92,9 +92,10 @@ def program_story(plan: Plan, violations: Sequence[Violation]) -> tuple[list[Lin
 
 
 def _message_lines(sent: Sequence[SentLine], recording: Recording, violation: Violation) -> Iterator[Line]:
-    servers, name = server_names(recording), recording.topology.name
+    servers, name, values = server_names(recording), recording.topology.name, violation.values[:1]
     invokes = {(ref.invoke_ns, servers.get(ref.process)) for ref in violation.operations}
     named_requests: set[tuple[str, str]] = set()  # (client, msg_id)
+    serving: Counter[str] = Counter()  # by server: its open requests among those
     for line in sent:
         envelope = protocol.ENVELOPE.decode(line.text)
         body = protocol.BODY.decode(envelope.body)
@@ -105,22 +106,25 @@ def _message_lines(sent: Sequence[SentLine], recording: Recording, violation: Vi
         request, answered = (source, repr(body.get("msg_id"))), (envelope.dest, repr(body.get("in_reply_to")))
         if is_of_client and not is_from_server and (line.sent_ns, envelope.dest) in invokes:
             named_requests.add(request)
+            serving[envelope.dest] += 1
+        elif answered in named_requests:
+            serving[source] -= 1
         is_lost = line.received_ns is None and (line.due_ns or 0) < recording.end_ns
         if not named_requests.isdisjoint((request, answered)):
             weight = NAMED
-        elif not is_of_client and _contains(content, violation.values[:1]):
+        elif not is_of_client and (serving[source] or serving[envelope.dest] or _contains(content, values)):
             weight = FIRST
         else:
-            weight = SECOND if is_lost or (is_of_client and not violation.values) else LAST
+            weight = SECOND if is_lost or (is_of_client and not values) else LAST
         text = one_line(f"{source} -> {envelope.dest}: {_words(content)}")
         yield Line(line.sent_ns, weight, f"{text} (lost)" if is_lost else text)
 
 
 def _without_repeats(messages: Sequence[Line]) -> list[Line]:
     """The first of equal messages with their number, since gossip and retries would fill the story."""
-    counts, kept = Counter(line.text for line in messages if not line.is_named), []
+    counts, kept = Counter((line.weight, line.text) for line in messages), []
     for line in messages:
-        if count := 1 if line.is_named else counts.pop(line.text, 0):
+        if count := 1 if line.is_named else counts.pop((line.weight, line.text), 0):
             kept.append(line if count == 1 else line._replace(text=f"{line.text} (first of {count:,})"))
     return kept
 

@@ -81,7 +81,7 @@ def _net(recording: Recording) -> dict[str, Any]:
     def counts(sent: int) -> dict[str, Any]:
         return {"send-count": sent, "msg-count": sent} | ({"msgs-per-op": sent / operations} if operations else {})
 
-    everyone = counts(traffic.sent) | {"recv-count": traffic.delivered}
+    everyone = counts(traffic.sent) | {"recv-count": traffic.sent - traffic.dropped}  # with those still under way
     return {"all": everyone, "clients": counts(clients), "servers": counts(servers), "valid?": True}
 
 
