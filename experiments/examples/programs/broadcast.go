@@ -41,12 +41,12 @@ type Delivery struct {
 }
 
 type Node struct {
-	sync.Mutex // retries run in goroutines of their own
+	sync.Mutex // retries run in a goroutine of their own
 	name       string
 	neighbours []string
 	values     []int
 	known      map[int]bool
-	pending    map[Delivery]bool // not yet acknowledged
+	attempts   map[Delivery]int // of those that are not acknowledged yet
 }
 
 func (n *Node) send(dest string, body Fields) {
@@ -79,7 +79,7 @@ func (n *Node) handle(request Request) {
 		n.learn(body.Message, request.Src)
 		n.send(request.Src, Fields{"type": "ack", "message": body.Message})
 	case "ack":
-		delete(n.pending, Delivery{request.Src, body.Message})
+		delete(n.attempts, Delivery{request.Src, body.Message})
 	}
 }
 
@@ -92,31 +92,33 @@ func (n *Node) learn(value int, src string) {
 	n.values = append(n.values, value)
 	for _, neighbour := range n.neighbours {
 		if neighbour != src {
-			delivery := Delivery{neighbour, value}
-			n.pending[delivery] = true
-			n.deliver(delivery, 1)
+			n.deliver(Delivery{neighbour, value})
 		}
 	}
 }
 
-// deliver sends a value, and schedules the next attempt.
-func (n *Node) deliver(delivery Delivery, attempt int) {
+func (n *Node) deliver(delivery Delivery) {
 	n.send(delivery.neighbour, Fields{"type": "gossip", "message": delivery.value})
-	if *mistake && attempt == 3 {
-		return // a partition can outlast any number of attempts
+	n.attempts[delivery]++
+	if *mistake && n.attempts[delivery] == 3 {
+		delete(n.attempts, delivery) // a partition can outlast any number of attempts
 	}
-	time.AfterFunc(retryInterval, func() {
+}
+
+func (n *Node) retryForever() {
+	for range time.Tick(retryInterval) {
 		n.Lock()
-		defer n.Unlock()
-		if n.pending[delivery] {
-			n.deliver(delivery, attempt+1)
+		for delivery := range n.attempts {
+			n.deliver(delivery)
 		}
-	})
+		n.Unlock()
+	}
 }
 
 func main() {
 	flag.Parse()
-	node := Node{values: []int{}, known: map[int]bool{}, pending: map[Delivery]bool{}}
+	node := Node{values: []int{}, known: map[int]bool{}, attempts: map[Delivery]int{}}
+	go node.retryForever()
 	input := json.NewDecoder(os.Stdin)
 	for {
 		var request Request
