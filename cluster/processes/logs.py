@@ -15,18 +15,30 @@ KEPT_BYTES = 1 << 20  # of the beginning and of the end of a file that exceeds t
 OMITTED = b"\n[splitbrain: the middle of this log was removed, because it exceeded 4 MiB]\n"
 PIPE_BYTES = 1 << 18  # a program blocks once this much of its output is unread
 END_BYTES, END_LINES = 1200, 5  # of the end of a log that a verdict quotes
+APPEND = os.O_WRONLY | os.O_APPEND | os.O_CREAT
 
 Append: TypeAlias = Callable[[Path, bytes], None]
 
 
 def append(path: Path, data: bytes) -> None:
     """Append to a log, and remove its middle if it gets too large. Raises OSError."""
-    path.parent.mkdir(exist_ok=True)
-    with path.open("a+b") as file:
-        file.write(data)
-        if file.tell() <= LARGEST_BYTES:
-            return
-        file.seek(0)
+    try:  # without a file object, which costs more than the write: many programs log each message
+        descriptor = os.open(path, APPEND, 0o666)
+    except FileNotFoundError:
+        path.parent.mkdir(exist_ok=True)
+        descriptor = os.open(path, APPEND, 0o666)
+    try:
+        while data:
+            data = data[os.write(descriptor, data) :]
+        size_bytes = os.lseek(descriptor, 0, os.SEEK_END)
+    finally:
+        os.close(descriptor)
+    if size_bytes > LARGEST_BYTES:
+        _remove_middle(path)
+
+
+def _remove_middle(path: Path) -> None:
+    with path.open("rb") as file:
         beginning = file.read(KEPT_BYTES)
         file.seek(-KEPT_BYTES, os.SEEK_END)
         with draft_of(path, durable=False) as draft:

@@ -98,21 +98,26 @@ class SteppedProcess(Child):
         super().__init__([str(LOCKSTEP), str(launch.seed), *shlex.split(launch.command)], launch, errors)
         self._answers = select.poll()
         self._answers.register(self.output, select.POLLIN)
+        self._logged = select.poll()  # cheaper than a read that fails
+        self._logged.register(errors, select.POLLIN)
         self._is_waiting = True  # the stepper waits for the next step
 
     def step(self, monotonic_ns: int, wall_ns: int, data: bytes) -> Output:
         """Raises CannotStep."""
         self._is_waiting = False
         unwritten = HEADER.pack(monotonic_ns + UPTIME_NS, wall_ns, len(data)) + data
-        with suppress(BrokenPipeError):  # the stepper has ended, and its answer says why
+        try:
             while unwritten:
                 unwritten = unwritten[os.write(self._input, unwritten) :]
+        except BrokenPipeError:  # the stepper has ended, and its answer says why
+            pass
         while not self._answers.poll(COPY_ERRORS_EVERY_MS):
             self.errors.copy()
         answer = self._read(bytearray(), HEADER.size)
         wake_ns, state, length = HEADER.unpack_from(answer)
         printed = bytes(self._read(answer, HEADER.size + length)[HEADER.size :])
-        self.errors.copy()
+        if self._logged.poll(0):
+            self.errors.copy()
         if state == CANNOT_STEP:
             raise CannotStep(printed.decode(errors="replace"))
         if state == ENDED:
