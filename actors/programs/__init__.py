@@ -12,5 +12,5 @@ This package has the part without processes; `cluster/processes` starts them. Re
     workload.py     the base class of the workloads for programs
     services.py     the stores and the timestamp oracle that programs may call
 
-Source of the protocol: github.com/jepsen-io/maelstrom, doc/protocol.md.
+Source of the protocol: github.com/jepsen-io/maelstrom.
 """

@@ -6,5 +6,5 @@
     history.py      the contents of history.edn
     store.py        the folder store/WORKLOAD/TIME
 
-Source of the options and the fields: github.com/jepsen-io/maelstrom, doc/results.md and `maelstrom test --help`.
+Source of the options and the fields: github.com/jepsen-io/maelstrom, and `maelstrom test --help`.
 """

@@ -1,1 +1,1 @@
-"""Maelstrom's workloads, for `system: program`. Source: github.com/jepsen-io/maelstrom, doc/workloads.md."""
+"""Maelstrom's workloads, for `system: program`. Read `echo.py` first. Source: github.com/jepsen-io/maelstrom."""
