@@ -2,39 +2,18 @@
 
 import random
 import re
-import shlex
-import sys
 from collections import Counter
-from pathlib import Path
 
 import pytest
+from support.store_runs import CHECKS, reasons, run
+from support.toolchains import needs_stepper
 
 import splitbrain
 from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.workloads import WORKLOADS
 
-NODE = Path(__file__).with_name("store_node.py")
-CHECKS = {"lin-kv": "linearizable", "txn-list-append": "list-append", "txn-rw-register": "rw-register"}
-
-
-def run(workload, ways, store, *, nodes=1, **more):
-    experiment = {
-        "name": "store",
-        "cluster": {"nodes": nodes},
-        "system": {"program": {"command": shlex.join([sys.executable, "-S", str(NODE), *ways.split()])}},
-        "workload": {workload: {"clients": 4, "rate": "300/s"}},
-        "duration": "1s",
-        "check": [CHECKS.get(workload, "kafka")],
-    }
-    if workload == "kafka-log":
-        experiment["final"] = {"wait": "1s"}
-    experiment = {key: value for key, value in (experiment | more).items() if value is not None}
-    return splitbrain.run(experiment, store=store).runs[0]
-
-
-def reasons(done):
-    return {name: verdict.reason for name, verdict in done.verdicts.items() if verdict.valid is not True}
+pytestmark = needs_stepper
 
 
 @pytest.mark.parametrize(
@@ -60,8 +39,8 @@ def test_a_right_program_is_valid(workload, ways, tmp_path):
         ("lin-kv", "forget", "nothing"),
         ("lin-kv", "blind-cas", "cas"),
         ("txn-list-append", "forget", "violates"),
-        ("txn-list-append", "abort", r"G1a: txn \d+ read .* in key \d+ from txn \d+, which failed"),
-        ("txn-rw-register", "zero", r"read 0 in key \d+, which nobody wrote"),
+        ("txn-list-append", "abort", r"to key \d+ after \d+, which a failed txn wrote"),
+        ("txn-rw-register", "zero", r"read 0 in key \d+, which nobody wrote; .* must be read as null"),
         ("txn-rw-register", "buffered", r"after it had written"),
         ("kafka-log", "reuse", r"acknowledged at offset \d+ of key \d+, but a read returned record \d+ there"),
         ("kafka-log", "sparse twice", r"doubled: record \d+ is stored at offsets"),

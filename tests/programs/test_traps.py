@@ -5,7 +5,7 @@ import re
 import time
 
 import pytest
-from support import moody, workload_runs
+from support import moody, store_runs, workload_runs
 from support.command import splitbrain
 from support.toolchains import needs_stepper
 from support.waiting import until
@@ -13,6 +13,7 @@ from support.waiting import until
 from splitbrain.actors.programs.process import Launch
 from splitbrain.cluster.processes.program import FreeProcess, start_process
 from splitbrain.experiments.checkers.history.counter import counter
+from splitbrain.experiments.store.recorded import recording_of
 
 
 @needs_stepper
@@ -47,6 +48,14 @@ def test_3_a_counter_may_lag_until_its_final_reads(tmp_path):
     done = workload_runs.run("g-counter", "none", tmp_path, cluster=cluster)
     assert counter(done.recording().history).valid is False
     assert done.verdicts["g-counter"].valid is True
+
+
+@needs_stepper
+def test_4_errors_20_and_22_of_a_compare_do_not_say_what_it_found(tmp_path):
+    done = store_runs.run("lin-kv", "conflict", tmp_path)
+    errors = {operation.error for operation in recording_of(done.stored).history if operation.function == "cas"}
+    assert errors == {None, "refused: error 20", "refused: error 22"}
+    assert done.verdicts["linearizable"].valid is True
 
 
 @needs_stepper
