@@ -13,6 +13,8 @@ from support.waiting import until
 from splitbrain.actors.programs.process import Launch
 from splitbrain.cluster.processes.program import FreeProcess, start_process
 from splitbrain.experiments.checkers.history.counter import counter
+from splitbrain.experiments.counterexample.shrink import shrink
+from splitbrain.experiments.run.trial import Trial
 from splitbrain.experiments.store.recorded import recording_of
 
 
@@ -33,6 +35,39 @@ def test_1_servers_count_from_n0_everywhere(tmp_path, monkeypatch):
     splitbrain("export", "@last", "--to", "csv", "--table", "events", "--out", "events.csv")
     outputs += [(tmp_path / name).read_text() for name in ("page.html", "events.csv")]
     assert [{"n0", "n2"} & set(re.findall(r"\bn\d+\b", output)) for output in outputs] == [{"n0"}] * len(outputs)
+
+
+def shrunk_if(fails):
+    """Shrinks a broadcast that fails whenever `fails(document)` says so. Also returns all documents that were tried."""
+    tried, document = [], moody.experiment(clock="virtual", duration="8s", final={"wait": "7s"}, check=["final-reads"])
+    document["cluster"]["nodes"], document["workload"]["broadcast"]["topology"] = 5, "line"
+    document["chaos"] = [{"at": "1s", "partition": {"isolate": ["n3"]}, "for": "2s"}]
+
+    def try_document(candidate, *, with_digest):
+        tried.append(candidate)
+        reasons = {"final-reads": "lost"} if fails(candidate) else {}
+        counts = {"faults": 0, "messages": 0, "operations": 0}
+        return Trial(violated=frozenset(reasons), reasons=reasons, digest="", wall_s=0, **counts)
+
+    return shrink(document, violation="final-reads", try_document=try_document), tried
+
+
+def test_2_the_shrinker_keeps_the_topology_the_settling_time_and_the_clock():
+    shrunk, tried = shrunk_if(lambda _: True)
+    assert (shrunk.document["cluster"]["nodes"], shrunk.faults_after, shrunk.document["final"]) == (
+        1,
+        0,
+        {"wait": "7s"},
+    )
+    for document in tried:
+        workload = document["workload"]["broadcast"]
+        assert (workload["topology"], workload["timeout"], document["system"]) == ("line", "300ms", tried[0]["system"])
+    assert {document["final"]["wait"] for document in tried} == {"7s", "42s"}
+
+
+def test_2_the_shrinker_undoes_changes_that_fail_only_for_lack_of_time():
+    shrunk, _ = shrunk_if(lambda document: document["final"]["wait"] == "7s" or document["cluster"]["nodes"] == 5)
+    assert (shrunk.document["cluster"]["nodes"], shrunk.faults_after, shrunk.longer_wait) == (5, 0, "42s")
 
 
 @needs_stepper

@@ -190,6 +190,7 @@ PLANTED = {
         keys=("k",), nodes=("n1", "n3"),
     ),
     "sequential": in_history(OTHER_KEY, write(0, 1), read(1, 2), operations=(2,)),
+    "servers-answer": Planted(final_reads.recording([], [(), None, ()]), {"operations": (1,), "nodes": ("n1",)}),
     "servers-up": in_events(elected(0, 1), (1, ProcessExited("etcd", 1)), nodes=("n2",), time_ns=APART_NS),
     "sessions": in_history(OTHER_KEY, write(0, 1), read(0, None), operations=(1, 2), property="read-your-writes"),
     "set": LOST_ELEMENT,

@@ -21,6 +21,7 @@ def operation(process, function, begin_ms, end_ms, outcome="ok", value=None, res
         value=value,
         outcome=outcome,
         result=result if outcome == "ok" else None,
+        error="timed-out" if outcome == "info" else None,
         intended_ns=begin_ms * MS,
         invoke_ns=begin_ms * MS,
         return_ns=None if outcome == "info" else end_ms * MS,
