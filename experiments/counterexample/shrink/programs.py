@@ -17,7 +17,7 @@ from splitbrain.experiments.spec.quantities import duration_ns
 from splitbrain.experiments.spec.setting_text import duration_text
 
 LONGER_WAIT, LONGER_WAIT_IN_REAL_TIME = 6, 2  # times the final wait
-FEW_SERVERS = (1, 2, 3, 5)
+FEW_SERVERS = (1, 2, 3, 4, 5)
 FEW_OPERATIONS = (2, 4, 8, 16, 32, 64)  # on average in a run
 FEW_CLIENTS = (1, 2, 3)
 
