@@ -23,6 +23,7 @@ ERRORS: dict[str, ErrorMeaning] = {
     "wrong-type": ErrorMeaning("fail", True, "the value at this key can't be appended to"),
     # Indefinite: a server that refused one copy of a request may, once elected, still accept a late duplicate.
     "no-leader": ErrorMeaning("info", False, "every server asked said that it is not the leader"),
+    "unreachable": ErrorMeaning("info", False, "no real server that the client tried accepted a connection"),
     "unavailable": ErrorMeaning("fail", False, "too few replicas were healthy for the level, so nothing was tried"),
     "too-many-siblings": ErrorMeaning("fail", False, "the write would have left more siblings than are allowed"),
     "bad-context": ErrorMeaning("fail", False, "the causal context is none that a server gave"),

@@ -16,5 +16,12 @@ class CannotStep(FabricError):
         return f"the program can't run in virtual time: {'; '.join(self.args)}"
 
 
+class ClientMistake(FabricError):
+    """The `Connection` of a real server has a bug. The arguments are its file, line, function and error."""
+
+    def __str__(self) -> str:
+        return "the client has a mistake: {}:{}: {}: {}".format(*self.args)
+
+
 class NodeFailed(Exception):
     """A node's code raised an exception, which ended the run. The message has the error, node, time and location."""

@@ -108,6 +108,7 @@ def hunt(
     address: str | None = None,
     shrink_runs: int | None = None,
     variant: str | None = None,
+    reruns: int = 3,
 ) -> HuntResult:
     """Search seeds and fault schedules for runs that violate a property, and shrink what is found.
 
@@ -124,6 +125,7 @@ def hunt(
         address: of a Ray cluster whose workers try the seeds.
         shrink_runs: the most runs to spend on shrinking a finding; by default 2,000, and for a program 120.
         variant: search this variant only; by default each seed draws one.
+        reruns: how often to run a failing schedule of real servers again.
 
     Raises: the errors of `run`. KeyboardInterrupt comes after the findings so far are saved.
     """
@@ -139,8 +141,9 @@ def hunt(
     _check_range("runs", runs, 1)
     _check_range("seed", seed, 0, MAX_SEED)
     _check_range("shrink_runs", 0 if shrink_runs is None else shrink_runs, 0)
+    _check_range("reruns", reruns, 0)
     sets = {path: str(value) for path, value in (sets or {}).items()}
-    effort = Effort(runs=runs, until_found=until_found, budget_s=budget_s, jobs=jobs, address=address)
+    effort = Effort(runs=runs, until_found=until_found, budget_s=budget_s, jobs=jobs, address=address, reruns=reruns)
     with UserImports(), running_code_of(folder_of(experiment, Path(store))):
         target = read_target(experiment_file(Path(experiment)), sets=sets, mutant=mutant, variant=variant)
         outcome = search(target, effort, Path(store), first=seed, shrink_runs=shrink_runs, told=lambda _: None)

@@ -1,9 +1,9 @@
 """The client node of a real system."""
 
-from typing import ClassVar
+from typing import Any, ClassVar
 
-from splitbrain.actors.client import Client
-from splitbrain.actors.message import Message, NodeId
+from splitbrain.actors.client import Client, Slot
+from splitbrain.actors.message import Message, NodeId, Value
 from splitbrain.actors.real.container import Answered, ContainerActor, Invocation, Redirected
 from splitbrain.actors.request import Redirect, Reply, Request
 from splitbrain.actors.services.transactions.client import TransactionClient, TransactionWorkload
@@ -14,6 +14,10 @@ TRANSACTIONAL = ("begin", "step", "commit", "abort", "txn")
 
 class RealClient(ContainerActor, TransactionClient):
     """The usual pool of client processes, whose requests are executed by a `Connection` in its container."""
+
+    def __init__(self, node: Any, settings: Any) -> None:
+        super().__init__(node, settings)
+        self._redirected: set[int] = set()  # the processes whose open request a server has redirected
 
     def start(self) -> None:
         """Begin the workload in the next step, when the container is set."""
@@ -32,7 +36,16 @@ class RealClient(ContainerActor, TransactionClient):
     def on_answered(self, answer: Answered) -> None:
         self.on_reply(answer.server, Reply(answer.process, answer.serial, answer.error, answer.value))
 
+    def end(self, slot: Slot, error: str | None, value: Value) -> None:
+        """A request fails with `no-leader` only if a server has said that it is not the leader."""
+        if error == "no-leader" and slot.process not in self._redirected:
+            error = "unreachable"
+        self._redirected.discard(slot.process)
+        super().end(slot, error, value)
+
     def on_redirected(self, answer: Redirected) -> None:
+        if not answer.is_unreachable and self.slot_of(answer.process, answer.serial) is not None:
+            self._redirected.add(answer.process)
         self.on_redirect(answer.server, Redirect(answer.process, answer.serial, answer.leader))
 
     quick: ClassVar = {}

@@ -46,6 +46,10 @@ class Connection:
         """Begin a transaction, at the workload's `level` if it has one. List "txn" in `functions` to offer them."""
         raise NotImplementedError
 
+    def begin_read_only(self, level: str | None) -> None:
+        """Begin a transaction that only reads, and that `read_at: near` may have sent to a replica."""
+        self.begin(level)
+
     def step(self, function: str, key: Any, value: Any) -> Any:
         """Execute a step of the open transaction, such as `r`, `w` or `append`, and return what it read.
 

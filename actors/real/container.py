@@ -49,6 +49,7 @@ class Redirected(NamedTuple):
     process: int
     serial: int
     leader: NodeId | None
+    is_unreachable: bool = False  # whether connecting has failed, so that the server said nothing
 
 
 class Probed(NamedTuple):
@@ -78,7 +79,13 @@ class ProbeFailed(NamedTuple):
 class Mistake(NamedTuple):
     """The container's connection has a bug, which ends the run."""
 
-    error: str  # with its file and line
+    path: str
+    line: int  # 0 if the error has not passed the connection's file
+    function: str
+    text: str
+
+    def __str__(self) -> str:
+        return f"{self.path}{f':{self.line}' if self.line else ''}: {self.function}: {self.text}"
 
 
 Report: TypeAlias = ProbeFailed | Answered | Redirected | Probed | Ready | Exited

@@ -28,7 +28,7 @@ class PostgresSettings(RealSettings, frozen=True, kw_only=True):
     failover: bool = True  # whether the primary's successor takes over
     failover_after_ns: DurationNs = 2 * SECOND  # how long the primary must have been silent
     level: Literal["read-committed", "repeatable-read", "serializable"] = "serializable"  # unless the workload has one
-    reads: Literal["primary", "any"] = "primary"  # the servers that answer reads; standbys lag behind
+    reads: Literal["primary", "any"] = "primary"  # any: standbys answer too, if the workload has read_at: near
     config: tuple[str, ...] = ()  # more lines for postgresql.conf, such as deadlock_timeout = 50ms
 
     def problems(self) -> list[tuple[str, str]]:

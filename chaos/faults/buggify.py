@@ -1,5 +1,7 @@
 """Buggify: a named point in the code fails now and then; its author marked it as a failure to be tolerated."""
 
+from typing import ClassVar
+
 from splitbrain.actors.settings import Share
 from splitbrain.chaos.node_fault import NodeFault
 from splitbrain.chaos.words import share_words
@@ -11,6 +13,8 @@ class Buggify(NodeFault, kw_only=True, frozen=True):
 
     Source: FoundationDB. A protocol names its points by `node.fails("name")`.
     """
+
+    cuts: ClassVar = False
 
     point: str
     share: Share

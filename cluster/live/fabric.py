@@ -49,7 +49,7 @@ def run(
         began_s = time.monotonic()
         coordinator = _start_coordinator(setup, director, folder, apart=apart)
         interrupted = False
-        failure: str | None = None
+        failure: FabricError | None = None
         try:
             failure = _watch_to_the_end(coordinator, watch)
         except KeyboardInterrupt:
@@ -57,7 +57,7 @@ def run(
         finally:
             finish, unfinished = _finish(coordinator)
         if failure or unfinished:
-            raise FabricError(failure or unfinished)
+            raise failure or FabricError(unfinished)
         return FabricResult(
             digest=None,
             messages=finish.messages,
@@ -71,7 +71,7 @@ def run(
         )
 
 
-def _watch_to_the_end(coordinator: Any, watch: Callable[[Progress], None]) -> str | None:
+def _watch_to_the_end(coordinator: Any, watch: Callable[[Progress], None]) -> FabricError | None:
     """Start the run and follow it to its end. Returns the reason if it failed."""
     _call(coordinator.begin.remote())
     over, failure = False, None
@@ -115,7 +115,7 @@ def _start_coordinator(setup: Setup, director: Director, folder: Path, *, apart:
     except ray.exceptions.RayError as error:
         ray.kill(coordinator)
         if isinstance(cause := getattr(error, "cause", None), FabricError):
-            raise FabricError(*cause.args) from error
+            raise cause from error
         raise FabricError(f"the hosts could not be started: {last_line(error)}") from error
     except KeyboardInterrupt:
         ray.kill(coordinator)

@@ -16,7 +16,7 @@ from splitbrain.actors.flow import Refused
 from splitbrain.actors.message import NodeId, Value
 from splitbrain.actors.real.addresses import address_of, node_at
 from splitbrain.actors.real.connection import CompareFailed, Connection, NotHere
-from splitbrain.actors.real.container import Answered, Invocation, Mistake, Probed, ProbeFailed, Ready, Redirected
+from splitbrain.actors.real.container import Answered, Invocation, Probed, ProbeFailed, Ready, Redirected
 from splitbrain.actors.workload import MAX_CLIENTS
 from splitbrain.cluster.processes.channel import Channel
 from splitbrain.cluster.processes.mistakes import as_readiness, as_role, as_value, described, mistake_in
@@ -55,8 +55,10 @@ class Agent:
                 if not is_ready and (is_ready := as_readiness(connection.is_ready())):
                     self._channel.send(Ready())
             except Exception as error:
-                if not is_ready and (text := described(self._spec.kind, error)) != last_error:
+                if not is_ready and (text := str(described(self._spec.kind, error))) != last_error:
                     self._channel.send(ProbeFailed(last_error := text))
+                if isinstance(error, ConnectionRefusedError) and last and last.role and last.role[0] == "leader":
+                    self._channel.send(last := Probed(("follower", last.role[1])))  # its program has stopped serving
                 is_starting = last is None and isinstance(error, OSError)  # not worth a traceback in the server's log
                 self._discard(connection, None if is_starting else error)
                 connection = None
@@ -77,7 +79,7 @@ class Agent:
         except Exception as failure:
             self._discard(connection, failure)
             if connection is None or isinstance(failure, NotHere):
-                self._channel.send(Redirected(*identity, _named_server(failure)))
+                self._channel.send(Redirected(*identity, _named_server(failure), not isinstance(failure, NotHere)))
             else:
                 self._report_unknown(invocation, failure)
             return
@@ -124,7 +126,7 @@ class Agent:
             self._logged.add(type(error))
             traceback.print_exception(error, chain=False)
         if error is not None and (mistake := mistake_in(self._spec.kind, error)) is not None:
-            self._channel.send(Mistake(mistake))
+            self._channel.send(mistake)
         if connection is not None:
             with suppress(Exception):
                 connection.close()

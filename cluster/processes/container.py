@@ -15,7 +15,7 @@ from splitbrain.actors.message import NodeId
 from splitbrain.actors.real.addresses import node_at
 from splitbrain.actors.real.connection import Connection
 from splitbrain.actors.real.container import Exited, Invocation, Mistake, ProbeFailed, Ready, Report
-from splitbrain.cluster.failures import FabricError
+from splitbrain.cluster.failures import ClientMistake, FabricError
 from splitbrain.cluster.processes import init, logs
 from splitbrain.cluster.processes.channel import Channel
 from splitbrain.cluster.processes.init import ContainerSpec, Signal
@@ -114,7 +114,7 @@ class LinuxContainer:
             raise FabricError(f"the container of {self.name} has ended: {self.last_output()}") from None
         for report in reports:
             if isinstance(report, Mistake):
-                raise FabricError(f"the client has a mistake: {report.error}")
+                raise ClientMistake(*report)
             if isinstance(report, ProbeFailed):
                 self.probe_error = report.error
             elif isinstance(report, Ready):

@@ -10,6 +10,7 @@ import msgspec
 from splitbrain.actors.election import Role
 from splitbrain.actors.message import Value
 from splitbrain.actors.real.connection import Connection
+from splitbrain.actors.real.container import Mistake
 
 ALWAYS = (NameError, ImportError, NotImplementedError)
 IN_OWN_CODE = (AttributeError, TypeError)  # libraries raise these too, when a connection breaks at a bad moment
@@ -46,8 +47,8 @@ def as_readiness(result: Any) -> bool:
     return bool(result)
 
 
-def mistake_in(kind: type[Connection], error: Exception) -> str | None:
-    """An error as one line with its place, if no fault can have caused it; else None."""
+def mistake_in(kind: type[Connection], error: Exception) -> Mistake | None:
+    """An error with its place, if no fault can have caused it; else None."""
     frames = extract_tb(error.__traceback__)
     is_in_own_code = bool(frames) and frames[-1].filename == inspect.getfile(kind)
     if isinstance(error, (WrongResult, *ALWAYS)) or (isinstance(error, IN_OWN_CODE) and is_in_own_code):
@@ -55,10 +56,10 @@ def mistake_in(kind: type[Connection], error: Exception) -> str | None:
     return None
 
 
-def described(kind: type[Connection], error: Exception) -> str:
-    """An error as one line, with the last line of the connection's file that it has passed."""
+def described(kind: type[Connection], error: Exception) -> Mistake:
+    """An error, with the last line of the connection's file that it has passed."""
     path = inspect.getfile(kind)
     frames = [frame for frame in extract_tb(error.__traceback__) if frame.filename == path]
-    place = f"{path}:{frames[-1].lineno}: {frames[-1].name}" if frames else f"{path}: {kind.__name__}"
+    line, function = (frames[-1].lineno or 0, frames[-1].name) if frames else (0, kind.__name__)
     text = str(error) if isinstance(error, WrongResult) else f"{type(error).__name__}: {error}"
-    return f"{place}: {' '.join(text.split())}"
+    return Mistake(path, line, function, " ".join(text.split()))

@@ -30,7 +30,8 @@ PORT = 5433  # of the heartbeats, over UDP
 TICK_MS = 100
 HEARD_FOR_TICKS = 5
 FOLLOW_WITHIN_TICKS = 20
-DATA, CLONE, SETTINGS = Path("postgres"), Path("clone"), Path("settings.conf")
+DATA, SETTINGS = Path("postgres"), Path("settings.conf")
+CLONE, WHOLE_CLONE = Path("clone"), Path("whole-clone")
 TERM_FILE = "splitbrain_term"  # in the data folder, so that a clone has its primary's term
 GIVE_UP = "connect_timeout=2 keepalives_idle=1 keepalives_interval=1 keepalives_count=3"
 SCHEMA = 'create table kv (key text collate "C" primary key, value jsonb not null)'
@@ -103,6 +104,7 @@ class Supervisor:
 
     def __init__(self, ring: Ring, config: list[str], *, is_synchronous: bool) -> None:
         self._ring, self._config, self._is_synchronous = ring, config, is_synchronous
+        _adopt_clone()
         self._term = _stored_term()
         self._server: subprocess.Popen[bytes] | None = None
         self._primary_silent_ticks = 0
@@ -197,9 +199,8 @@ class Supervisor:
         source = f"host={primary} user=postgres {GIVE_UP}"
         if subprocess.run(["pg_basebackup", *options, "-d", source, "-D", CLONE], check=False).returncode == 0:
             (CLONE / "standby.signal").touch()
-            (DATA / TERM_FILE).unlink(missing_ok=True)  # a crash must not leave half a folder with a term
-            shutil.rmtree(DATA, ignore_errors=True)
-            CLONE.rename(DATA)
+            CLONE.rename(WHOLE_CLONE)
+            _adopt_clone()
             self._term = _stored_term()
 
     def _stop(self) -> None:
@@ -221,6 +222,13 @@ class Supervisor:
         if self._is_synchronous and successor != ring.name:
             lines.append(f"synchronous_standby_names = '\"{successor}\"'")
         SETTINGS.write_text("\n".join([*lines, *self._config, ""]))
+
+
+def _adopt_clone() -> None:
+    """Replace the data by a whole clone, if there is one. After a crash this continues, so no term is forgotten."""
+    if WHOLE_CLONE.exists():
+        shutil.rmtree(DATA, ignore_errors=True)
+        WHOLE_CLONE.rename(DATA)
 
 
 def _stored_term() -> int:

@@ -83,7 +83,7 @@ def _execute_in_transaction(connection: Connection, function: str, key: str, val
     elif function == "abort":
         connection.abort()
     else:  # `txn`: a read-only transaction, with all its steps
-        connection.begin(key or None)
+        connection.begin_read_only(key or None)
         done = [micro for step in value for micro in recorded(step, connection.step(*step))]
         connection.commit()
         return done

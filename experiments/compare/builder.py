@@ -41,7 +41,7 @@ def compare_sides(
     Args:
         metrics: the metrics to show; by default COMPARED and those that the files' expectations use.
         every: show all metrics without labels.
-        labelled: show those with labels too.
+        labelled: show those with labels too: of `metrics` if there are any, else of all.
         with_shift: read the histories, for the shift function.
 
     Raises:
@@ -107,6 +107,9 @@ def _shown(runs: Sequence[StoredRun], metrics: Sequence[str], *, every: bool, la
             is_metric = name.partition("[")[0] in METRICS
             near = "no run has a value" if is_metric else did_you_mean(name, available)
             raise BadRequest(f"--metric {name}: {near}")
+    if metrics and labelled and not every:
+        variants = (name for metric in metrics for name in available if name.startswith(f"{metric}["))
+        return list(dict.fromkeys((*metrics, *variants)))
     if every or labelled:
         return list(dict.fromkeys((*metrics, *(name for name in available if labelled or "[" not in name))))
     if metrics:

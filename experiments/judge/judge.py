@@ -22,7 +22,7 @@ from splitbrain.experiments.store.summary import Expected, GroupExpected, Summar
 SCHEDULE = "schedule"
 """The name of an extra verdict, added when the schedule could not be carried out."""
 CLIENTS = "clients"
-"""The name of an extra verdict, added when the clients of real servers learned no outcome."""
+"""The name of an extra verdict, added when the clients of real servers learned too few outcomes."""
 
 
 class Judged(msgspec.Struct, frozen=True, kw_only=True):

@@ -1,16 +1,25 @@
 """Whether the clients of real servers work. Any checker passes a history in which no outcome is known."""
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 
 from splitbrain.actors.history import Operation
+from splitbrain.actors.settings import SECOND
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.checkers.violation import Violation
 from splitbrain.experiments.recording import Recording
+from splitbrain.experiments.recording.intervals import Intervals
 
 ENOUGH = 3  # operations without a fault; fewer may have timed out by chance
+RECOVERY_NS = 5 * SECOND  # errors up to this long after a heal may be due to the fault
+RAISED = ("failed: ", "busy: failed: ")  # the errors of an exception; the second in a transaction before its commit
 
 
 def clients_verdict(recording: Recording) -> Verdict | None:
+    """Unknown if the clients' errors leave too little to check, and no fault explains them; else None."""
+    return _never_known(recording) or _mostly_raised(recording)
+
+
+def _never_known(recording: Recording) -> Verdict | None:
     """Unknown if no operation has a known outcome, or none of a function that was also called before any fault."""
     known: set[tuple[str, str]] = set()
     unknown: dict[tuple[str, str], list[Operation]] = defaultdict(list)
@@ -23,15 +32,30 @@ def clients_verdict(recording: Recording) -> Verdict | None:
     for called, operations in unknown.items():
         before_faults = sum((operation.ended_ns or 0) <= first_fault_ns for operation in operations)
         if not known or (called not in known and before_faults >= ENOUGH):
-            reason = _reason(operations, recording)
-            violation = Violation(property="outcomes are known", text=reason, time_ns=operations[0].invoke_ns)
-            return Verdict(valid="unknown", checked=len(operations), reason=reason, violations=(violation,))
+            return _unknown(f"no {called[1]} has a known outcome", operations, recording)
     return None
 
 
-def _reason(operations: list[Operation], recording: Recording) -> str:
+def _mostly_raised(recording: Recording) -> Verdict | None:
+    """Unknown if most calls of a function that no fault can have affected raised an exception."""
+    faults = Intervals(recording.faults, lambda fault: (fault.earliest_ns, recording.fault_end_ns(fault) + RECOVERY_NS))
+    calls = Counter[tuple[str, str]]()
+    raised: dict[tuple[str, str], list[Operation]] = defaultdict(list)
+    for operation in recording.history:
+        if operation.ended_ns is not None and not faults.overlap(operation.invoke_ns, operation.ended_ns):
+            calls[operation.workload, operation.function] += 1
+            if (operation.error or "").startswith(RAISED):
+                raised[operation.workload, operation.function].append(operation)
+    for called, operations in raised.items():
+        if len(operations) >= ENOUGH and 2 * len(operations) > calls[called]:
+            problem = f"without any fault, most of the {calls[called]:,} calls of {called[1]} raised an exception"
+            return _unknown(problem, operations, recording)
+    return None
+
+
+def _unknown(problem: str, operations: list[Operation], recording: Recording) -> Verdict:
     first = operations[0]
     remedy = f"see the client's errors in logs/{recording.topology.name(first.node)}.log of the run's folder"
-    return (
-        f"no {first.function} has a known outcome: the first of {len(operations):,} ended with {first.error}; {remedy}"
-    )
+    reason = f"{problem}: the first of {len(operations):,} ended with {first.error}; {remedy}"
+    violation = Violation(property="outcomes are known", text=reason, time_ns=first.invoke_ns)
+    return Verdict(valid="unknown", checked=len(operations), reason=reason, violations=(violation,))

@@ -138,6 +138,11 @@ def with_plan(recording: Recording, plan: Plan) -> Recording:
         recording,
         faults=with_traits(recording.faults, plan),
         models=models_of(plan),
+        balances={
+            part.called: (part.settings["balance"],) * part.settings["accounts"]
+            for part in plan.workloads
+            if part.name == "bank"
+        },
         within_ns=within_ns,
         levels={name: options.get("consistency", ()) for name, options in plan.check_options.items()},
         unrecorded=unrecorded_events(plan),

@@ -159,7 +159,7 @@ def after_cuts_ns(deposed: Iterable[Deposal], events: Iterable[Observed]) -> tup
         if not (fault.traits.splits_network and _disables(fault, leader, successor)):
             continue
         roles = _roles_until_stop(by_node[leader.node], leader.group, at_ns)
-        if (first := next(roles, None)) is None:
+        if (first := next((role for role in roles if role[1].role != "leader"), None)) is None:
             continue
         step_downs_ns.append(first[0] - at_ns)
         joined = (at for at, now in chain([first], roles) if now.term >= successor.term and now.role != "candidate")

@@ -127,6 +127,7 @@ class Recording(msgspec.Struct, frozen=True, kw_only=True):
     skipped: list[FaultSkipped]
     traffic: Traffic  # summed over hosts
     models: dict[str, str] = {}  # workload -> its model for linearizability
+    balances: dict[str, tuple[int, ...]] = {}  # workload -> the first balance of each account, if it is a bank
     clock_bound_ns: int = 0  # how far two hosts' clocks may be apart
     within_ns: dict[str, int] = {}  # checker -> the bound that the file sets instead of the default
     levels: dict[str, Sequence[str]] = {}  # checker -> the isolation levels that the file sets instead of the default

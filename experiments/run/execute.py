@@ -12,7 +12,7 @@ from pathlib import Path
 import msgspec
 
 from splitbrain.cluster.fabric import FabricError, FabricResult, NodeFailed, Progress
-from splitbrain.cluster.failures import CannotStep
+from splitbrain.cluster.failures import CannotStep, ClientMistake
 from splitbrain.cluster.journal import Follow
 from splitbrain.experiments.exporters.about import about
 from splitbrain.experiments.judge import Judged, judge_run
@@ -27,6 +27,7 @@ from splitbrain.experiments.run.crash_points import why_no_crash_points, with_cr
 from splitbrain.experiments.run.effects import effects_of
 from splitbrain.experiments.run.program_hashes import keep_hashes
 from splitbrain.experiments.run.recorder import RunRecorder
+from splitbrain.experiments.spec.problem import InvalidFile, Problem
 from splitbrain.experiments.spec.systems import user_code_error
 from splitbrain.experiments.store import Origin, StoreError, Summary, create, drop_journals
 from splitbrain.experiments.store.errors import is_out_of_memory
@@ -143,6 +144,8 @@ def failure_of(error: Exception, plan: Plan) -> str | None:
 
     Raises: InvalidFile if the error comes from the user's code.
     """
+    if isinstance(error, ClientMistake) and any(part.system.name == "server" for part in plan.parts):
+        raise InvalidFile([Problem(*error.args)]) from error
     if isinstance(error, FabricError):
         return str(error)
     if isinstance(error, MemoryError):

@@ -5,12 +5,15 @@ from collections.abc import Collection, Iterator, Mapping
 from splitbrain.actors.client import client_of
 from splitbrain.actors.protocols.raft.settings import RaftSettings
 from splitbrain.actors.service import Service
+from splitbrain.actors.state import key_value
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.spec.models import ExperimentFile
 from splitbrain.experiments.spec.parts import ChosenSystem, placed, settings_within, systems_of
 from splitbrain.experiments.spec.problem import Finding
 from splitbrain.experiments.spec.real_checks import connection_of, is_real
 from splitbrain.experiments.spec.systems import short_name
+
+KEY_VALUE_STORES = ("bully", "multi-raft", "raft")  # by name, since a subclass may have another state machine
 
 
 def check_names(file: ExperimentFile) -> Iterator[Finding]:
@@ -31,6 +34,8 @@ def functions_of(system: ChosenSystem) -> Collection[str] | None:
     if is_real(system):
         functions = getattr(connection_of(system), "functions", None)
         return tuple(map(str, functions)) if isinstance(functions, tuple | list) else None
+    if system.name in KEY_VALUE_STORES and ":" not in (getattr(system.settings, "mutant", None) or ""):
+        return tuple(key_value.FUNCTIONS)
     return client_of(system.kind).functions or None
 
 

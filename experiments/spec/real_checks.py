@@ -22,6 +22,7 @@ SIGNATURES = {
     "__init__": ("self", "address", "settings", "timeout_s"),
     "invoke": ("self", "function", "key", "value"),
     "begin": ("self", "level"),
+    "begin_read_only": ("self", "level"),
     "step": ("self", "function", "key", "value"),
     "commit": ("self",),
     "abort": ("self",),
@@ -169,6 +170,10 @@ def notes_on_real(file: ExperimentFile) -> Iterator[Finding]:
     ignored = "real servers ignore this, and use this machine's disk and CPU"
     yield from ((("cluster", key), ignored) for key in MODELLED if key in file.cluster.model_fields_set)
     yield from ((("services", name, "cpu"), ignored) for name, service in (file.services or {}).items() if service.cpu)
+    near = {one.service or next(iter(systems)) for one in workloads_of(file) if one.settings.read_at == "near"}
+    for name, system in systems.items():
+        if getattr(system.settings, "reads", None) == "any" and name not in near:
+            yield (*system.path, "reads"), "clients still prefer the primary; give their workload `read_at: near`"
     for name in checks_left_out(file):
         path = "check", list(checks_of(file)).index(name)
         yield path, f"{name} reads the internal state of emulated nodes, so runs of real servers leave it out"

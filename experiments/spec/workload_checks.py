@@ -13,7 +13,7 @@ from splitbrain.actors.systems import SYSTEMS
 from splitbrain.cluster.topology import ALONE
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.spec.models import ExperimentFile
-from splitbrain.experiments.spec.name_checks import functions_of
+from splitbrain.experiments.spec.name_checks import KEY_VALUE_STORES, functions_of
 from splitbrain.experiments.spec.parts import ChosenSystem, NamedWorkload, systems_of, workloads_of
 from splitbrain.experiments.spec.problem import Finding
 from splitbrain.experiments.spec.real_checks import is_real
@@ -70,11 +70,12 @@ def _understood(service: str, system: ChosenSystem, workload: NamedWorkload) -> 
     is_service = issubclass(system.kind, Service)
     offered = functions_of(system) or ()
     called = [function for function, share in mix_of(workload).items() if share] or workload.kind.functions
-    if not offered and "txn" in called and not is_real(system):
+    if (not offered or system.name in KEY_VALUE_STORES) and "txn" in called and not is_real(system):
         compatible = (None, workload.kind.model)  # under other models a transaction means something else
         running = {name: kind for name, kind in SYSTEMS.items() if "txn" in getattr(kind, "functions", ())}
         able = ", ".join(name for name, kind in running.items() if kind.calls_model in compatible)
         yield workload.path, f"{workload.name} is for stores that run transactions: {able}"
+        return
     for function in called if offered else ():
         if function not in offered:
             owner = service if is_service else short_name(system.name)

@@ -207,12 +207,14 @@ def test_a_target_that_is_nobody_is_an_error_of_the_run_unless_the_step_allows_i
 def test_a_fault_that_hits_nothing_is_pointed_out(tmp_path):
     chaos = """
     chaos:
+      - {at: 2s, loss: {nodes: n1, share: 0.0001%}, for: 1ms}
       - {at: 3s, clock_freeze: {nodes: n1}, for: 1s}
       - {at: 5s, crash: {nodes: n2}, for: 1s}
       - {at: 5s, loss: {nodes: all, share: 30%}, for: 2s}
     """
-    frozen, crashed, lossy = hits(run(tmp_path, chaos).recording)
-    assert frozen.nothing
+    idle, frozen, crashed, lossy = hits(run(tmp_path, chaos).recording)
+    assert idle.nothing
+    assert not frozen.nothing, "a clock has changed, though no count shows it"
     assert (crashed.nothing, crashed.nodes) == (False, 1)
     assert lossy.messages > 20
 
@@ -224,7 +226,7 @@ def test_a_failed_compare_is_an_answer_and_no_operation_that_a_fault_cut(tmp_pat
     (plan,) = unfold(load_spec(path), fabric="sim")
     recording = execute(plan, tmp_path / "runs", group="g", watch=lambda _: None).recording
     assert sum(operation.error == "compare-failed" for operation in recording.history) > 10
-    assert next(hits(recording)).nothing
+    assert next(hits(recording)).operations == 0
 
 
 # shapes of partitions

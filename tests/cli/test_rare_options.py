@@ -35,6 +35,8 @@ def test_compare_shows_more_metrics_with_all_and_those_with_labels_too_with_labe
     usual, every, labelled = shown(), shown("--all"), shown("--labels")
     assert usual < every < labelled
     assert all("[" in name for name in labelled - every)
+    of_one = {name for name in labelled if name.partition("[")[0] == "latency_p50_ms"}
+    assert shown("--labels", "--metric", "latency_p50_ms") == of_one > {"latency_p50_ms"}
 
 
 @pytest.mark.parametrize("command", ["trace", "prometheus", "why"])

@@ -6,9 +6,10 @@ import pytest
 
 from splitbrain.actors.errors import outcome_of
 from splitbrain.actors.history import Operation
-from splitbrain.actors.real.container import Answered, Invocation, Mistake, Redirected
+from splitbrain.actors.real.container import Answered, Invocation, Mistake, Probed, Redirected
 from splitbrain.actors.real.server import RealSettings
 from splitbrain.actors.request import Command
+from splitbrain.actors.settings import SECOND
 from splitbrain.cluster.journal import Traffic
 from splitbrain.cluster.processes.agent import Agent, AgentSpec
 from splitbrain.cluster.processes.channel import Channel
@@ -51,6 +52,23 @@ def test_only_a_refusal_is_recorded_as_failed(behaviour, outcome):
     assert outcome_of(report.error) == outcome
 
 
+def test_a_leader_whose_port_is_closed_no_longer_leads():
+    class Stopping(Connection):
+        roles = [("leader", 4), TimeoutError(), ("leader", 4), ConnectionRefusedError(), SystemExit()]
+
+        def role(self):
+            if isinstance(role := self.roles.pop(0), BaseException):
+                raise role
+            return role
+
+    ours, theirs = socket.socketpair()
+    with ours, theirs:
+        with pytest.raises(SystemExit):
+            Agent(AgentSpec(Stopping, RealSettings(), 0), Channel(theirs)).probe(0)
+        reports = Channel(ours).receive(wait=False)
+    assert [report.role for report in reports if isinstance(report, Probed)] == [("leader", 4), ("follower", 4)]
+
+
 def test_not_here_is_a_redirect():
     assert reports_of(NotHere("10.77.0.3")) == [Redirected(0, 0, 1, 2)]
 
@@ -68,8 +86,8 @@ def test_not_here_is_a_redirect():
 def test_a_mistake_is_reported_with_its_file(behaviour, says):
     mistake = reports_of(behaviour)[0]
     assert isinstance(mistake, Mistake)
-    assert mistake.error.startswith(f"{__file__}:")
-    assert says in mistake.error
+    assert str(mistake).startswith(f"{__file__}:")
+    assert says in mistake.text
 
 
 @pytest.mark.parametrize("role", ["leader", ("master", 1), ("leader", "1"), ("leader",)])
@@ -100,7 +118,29 @@ def test_a_run_without_known_outcomes_is_not_ok(outcomes, fault_ns, is_unknown):
         for function, listed in outcomes.items()
         for outcome in listed.split()
     ]
-    fault = FaultRecord(number=0, fault="crash", planned_ns=0, injected_ns=0, healed_ns=None, nodes=(0,), detail="")
+    assert (verdict_on(history, None if fault_ns is None else (fault_ns, None)) is not None) == is_unknown
+
+
+@pytest.mark.parametrize(("outcome", "error"), [("info", "failed: E"), ("fail", "busy: failed: E before the commit")])
+@pytest.mark.parametrize(
+    ("raising", "fault_s", "is_unknown"),
+    [(9, None, True), (5, None, False), (9, (0, 1), True), (9, (0, 7), False), (9, (20, 21), True)],
+)
+def test_a_client_that_mostly_raises_without_a_fault_is_not_ok(outcome, error, raising, fault_s, is_unknown):
+    times = {"intended_ns": 10 * SECOND, "invoke_ns": 10 * SECOND, "return_ns": None, "ended_ns": 11 * SECOND}
+    call = {"process": 0, "node": 1, "workload": "w", "function": "write", "key": "k", "value": None, **times}
+    history = [Operation(**call, outcome=outcome, error=error)] * raising
+    history += [Operation(**call, outcome="ok")] * (10 - raising)
+    verdict = verdict_on(history, fault_s and [time_s * SECOND for time_s in fault_s])
+    assert (verdict is not None) == is_unknown
+    assert not is_unknown or "most of the 10 calls of write raised" in verdict.reason
+
+
+def verdict_on(history, fault_ns):
+    """`fault_ns` has the times of one fault's injection and heal, or is None."""
+    at_ns, healed_ns = fault_ns or (0, 0)
+    times = {"planned_ns": at_ns, "injected_ns": at_ns, "healed_ns": healed_ns}
+    fault = FaultRecord(number=0, fault="crash", nodes=(0,), detail="", **times)
     recording = Recording(
         topology=Topology.of({"n": ["lan"]}, [("lan", "n")]),
         duration_ns=9,
@@ -112,4 +152,4 @@ def test_a_run_without_known_outcomes_is_not_ok(outcomes, fault_ns, is_unknown):
         skipped=[],
         traffic=Traffic(0, 0, 0, 0),
     )
-    assert (clients_verdict(recording) is not None) == is_unknown
+    return clients_verdict(recording)

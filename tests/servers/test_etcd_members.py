@@ -87,3 +87,11 @@ def test_a_replacement_joins_after_the_old_member_has_left(tmp_path):
     assert run.ok
     assert leader_at(run, 16) == "n4"
     assert [change for change, _ in changes_logged(tmp_path, "n1")[3:]] == ["removed", "added"]
+
+
+def test_a_wiped_member_that_had_joined_later_fails_the_run(tmp_path):
+    """etcd panics when its leader expects entries that it has lost."""
+    steps = "{at: 5s, add_node: {nodes: n4}}", "{at: 10s, wipe: {nodes: n4}, for: 1s}"
+    verdict = run_with(tmp_path, *steps, duration=17).verdicts["servers-up"]
+    assert verdict.valid is False
+    assert verdict.reason.startswith("n4 ended")

@@ -8,6 +8,7 @@ from support.command import refused, splitbrain
 
 import splitbrain as library
 from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.hunt.search import RERUNS
 from splitbrain.experiments.judge.judge import group_runs
 from splitbrain.experiments.plan import encode
 from splitbrain.experiments.run.request import Changes, plans_of
@@ -133,3 +134,32 @@ def test_a_command_that_simulates_refuses_in_one_line(tmp_path, command):
 def test_simulate_refuses(tmp_path):
     with pytest.raises(BadRequest, match="simulate needs the simulator"):
         library.simulate(written(tmp_path, ETCD), store=tmp_path)
+
+
+@pytest.mark.parametrize("system", ["postgres", "redis"])
+@pytest.mark.parametrize(("read_at", "paths"), [("leader", ["reads"]), ("near", [])])
+def test_reads_at_any_server_need_clients_that_read_near(tmp_path, system, read_at, paths):
+    text = ETCD.replace("etcd", f"{{{system}: {{reads: any}}}}").replace("20/s", f"20/s, read_at: {read_at}")
+    warnings = splitbrain("validate", written(tmp_path, text), "--json").document["warnings"]
+    assert [warning["path"].rpartition(".")[2] for warning in warnings] == paths
+
+
+@pytest.mark.parametrize("system", ["bully", "multi-raft", "raft"])
+def test_an_emulated_store_refuses_the_sets_of_real_ones(tmp_path, system):
+    text = ETCD.replace("etcd", system).replace("register", "set")
+    assert f"{system} has no function 'add'" in refused(splitbrain("validate", written(tmp_path, text)))
+
+
+def test_the_library_hunts_with_the_reruns_of_the_command(tmp_path, monkeypatch):
+    efforts = []
+
+    def search(_, effort, *__, **___):
+        efforts.append(effort)
+        return SimpleNamespace(interrupted=False)
+
+    monkeypatch.setattr("splitbrain.experiments.hunt.hunting.hunt", search)
+    library.hunt(written(tmp_path, ETCD), store=tmp_path)
+    library.hunt(written(tmp_path, ETCD), store=tmp_path, reruns=7)
+    assert [effort.reruns for effort in efforts] == [RERUNS, 7]
+    with pytest.raises(BadRequest, match="reruns is -1"):
+        library.hunt(written(tmp_path, ETCD), store=tmp_path, reruns=-1)

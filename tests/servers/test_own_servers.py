@@ -101,10 +101,10 @@ def test_the_new_file_is_ok_as_written_and_finds_a_server_that_forgets(mine):
 
 
 def test_an_exception_after_a_write_is_an_unknown_outcome(mine):
-    failing = 'if function == "write" and value % 2:\n            raise KeyError(key)\n        return found if'
+    failing = 'if function == "write" and value % 5 == 1:\n            raise KeyError(key)\n        return found if'
     edit(mine.with_name("mine_client.py"), "return found if", failing)
     run = library.run(mine, store=mine.parent / "runs", duration="4s", sets={"chaos": "[]"}).runs[0]
-    odd = [one for one in run.recording().history if one.function == "write" and one.value % 2]
+    odd = [one for one in run.recording().history if one.function == "write" and one.value % 5 == 1]
     assert {one.outcome for one in odd} == {"info"}
     assert "failed: KeyError" in {one.error for one in odd}
     outcomes = Counter(one.outcome for one in run.recording().history)
@@ -116,10 +116,16 @@ def test_an_exception_after_a_write_is_an_unknown_outcome(mine):
 @pytest.mark.parametrize(
     ("old", "new", "code", "says"),
     [
-        ("json.loads", "json.lods", 3, "failed: the client has a mistake: "),
-        ("def close", "def role(self):\n        return 'master'\n\n    def close", 3, "role returned 'master'"),
+        ("json.loads", "json.lods", 2, ": invoke: AttributeError: module 'json' has no attribute 'lods'"),
+        ("def close", "def role(self):\n        return 'master'\n\n    def close", 2, "role returned 'master'"),
         ("def close", "def role(self):\n        return {}['role']\n\n    def close", 1, "role: KeyError: 'role'"),
         ("return found if", "return {}['value'] if", 1, "no read has a known outcome"),
+        (
+            "return found if",
+            "hash(repr(value)) % 9 and value and 1 / 0\n        return found if",
+            1,
+            "raised an exception",
+        ),
     ],
 )
 def test_a_mistake_in_the_client_is_never_ok(mine, old, new, code, says):
@@ -128,6 +134,14 @@ def test_a_mistake_in_the_client_is_never_ok(mine, old, new, code, says):
     said = splitbrain("run", mine, "--duration", "3s", *sets, store=mine.parent / "runs")
     assert said.code == code
     assert says in " ".join((said.out + said.err).split())
+
+
+def test_a_server_that_refuses_connections_is_unreachable_and_not_without_a_leader(mine):
+    sets = {"chaos": "[{at: 1s, reset: {nodes: all}, for: 3s}]"}
+    run = library.run(mine, store=mine.parent / "runs", duration="5s", sets=sets).runs[0]
+    errors = {one.error for one in run.recording().history}
+    assert "unreachable" in errors
+    assert "no-leader" not in errors
 
 
 def test_a_restarted_server_is_starting_until_it_answers(mine):

@@ -77,3 +77,13 @@ def test_the_emulator_shows_the_same_effects(tmp_path, experiment):
 def test_synchronous_replication_loses_nothing_under_random_faults(tmp_path):
     (tmp_path / "random-faults.yaml").write_text(RANDOM_FAULTS)
     assert [run.ok for run in runs_of(tmp_path / "random-faults.yaml", tmp_path, 10)] == [True] * 10
+
+
+@pytest.mark.long
+def test_only_read_only_transactions_go_to_standbys(tmp_path):
+    file = {"name": "near", "cluster": {"nodes": 3}, "duration": "3s", "check": ["read-committed"]}
+    file["system"] = {"postgres": {"reads": "any", "level": "repeatable-read"}}
+    file["workload"] = {"list-append": {"clients": 4, "rate": "30/s", "read_at": "near"}}
+    history = splitbrain.run(file, store=tmp_path).runs[0].recording().history
+    assert [one.error for one in history if "ReadOnly" in (one.error or "")] == []
+    assert sum(one.outcome == "ok" for one in history) > 20

@@ -2,6 +2,7 @@
 
 import pytest
 
+from splitbrain.cluster.processes import postgres_supervisor as supervisor
 from splitbrain.cluster.processes.postgres_supervisor import Heartbeat, Ring
 
 SERVERS = ["n1", "n2", "n3"]
@@ -43,3 +44,16 @@ def test_a_wiped_first_server_does_not_create_a_second_database():
     assert ring("n1", n2=EMPTY, n3=EMPTY).may_create()
     assert not ring("n1", n2=EMPTY).may_create()
     assert not ring("n1", n2=EMPTY, n3=STANDBY).may_create()
+
+
+def test_a_crash_while_a_clone_replaces_the_data_forgets_no_term(tmp_path, monkeypatch):
+    """Without a term, a server would join a stale primary, and acknowledge its commits."""
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(supervisor, "PORT", 0)
+    (supervisor.DATA / "half removed").mkdir(parents=True)
+    supervisor.WHOLE_CLONE.mkdir()
+    (supervisor.WHOLE_CLONE / supervisor.TERM_FILE).write_text("3")
+    restarted = supervisor.Supervisor(ring("127.0.0.1"), [], is_synchronous=True)
+    restarted._socket.close()
+    assert restarted._term == 3
+    assert [path.name for path in supervisor.DATA.iterdir()] == [supervisor.TERM_FILE]

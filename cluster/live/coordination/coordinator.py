@@ -16,7 +16,7 @@ import zmq
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.cluster.director import Director
 from splitbrain.cluster.engine.progress_counter import COUNTED, ProgressCounter
-from splitbrain.cluster.fabric import Progress, Setup, with_director_data
+from splitbrain.cluster.fabric import FabricError, Progress, Setup, with_director_data
 from splitbrain.cluster.journal import NOBODY, Journal, Traffic
 from splitbrain.cluster.journal_reader import event_union
 from splitbrain.cluster.live.coordination.control import START_EVENTS, LiveControl
@@ -123,7 +123,7 @@ class RunCoordinator:
         self._control.await_start()
         threading.Thread(target=self._drive, name="coordinator", daemon=True).start()
 
-    def progress(self) -> tuple[Progress, bool, str | None]:
+    def progress(self) -> tuple[Progress, bool, FabricError | None]:
         """The run's progress, whether it is over, and the reason if it failed."""
         with self._lock:
             progress = with_director_data(self._tally.progress(max(0, self._now_ns())), self._director)

@@ -61,7 +61,7 @@ class Fleet:
     ) -> None:
         self.slots = {name: HostSlot(name, place) for name, place in layout.places.items()}
         self.slot_of = {node: slot for slot in self.slots.values() for node in slot.place.nodes}
-        self.failure: str | None = None
+        self.failure: FabricError | None = None
         self.patience_s = START_TIMEOUT_S  # timeout for a host's start, and for a task in its lane
         self.lookout = HostMonitor(keys)
         self.unable: Callable[[HostSlot, Exception], None]  # called when a task in a host's lane raises
@@ -178,10 +178,10 @@ class Fleet:
         except Exception as error:
             self.unable(slot, error)
 
-    def fail(self, reason: str) -> None:
+    def fail(self, reason: str | FabricError) -> None:
         """Record why the run failed; only the first reason is kept."""
         if self.failure is None:
-            self.failure = reason
+            self.failure = FabricError(reason) if isinstance(reason, str) else reason
 
     def kill(self, slot: HostSlot) -> None:
         """Kill a host's process without notice.
@@ -334,7 +334,7 @@ class Fleet:
             try:
                 reason, slot = _reason(watch), watched[watch]
             except FabricError as error:  # no loss of a host: its loop has ended the run, and says why
-                self.fail(str(error))
+                self.fail(error)
                 continue
             if reason is None:
                 slot.watch_on(watch)

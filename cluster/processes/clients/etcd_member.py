@@ -1,6 +1,7 @@
 """The connection inside an etcd server's container: it probes the member, and executes an operator's commands."""
 
 import json
+import os
 from contextlib import closing, suppress
 from http.client import HTTPException
 from pathlib import Path
@@ -39,7 +40,14 @@ class EtcdMember(Connection):
         return ROLES.get(status["raftState"], "follower"), status["term"]
 
     def is_ready(self) -> bool:
-        return not Path(MEMBER_FOLDER).exists() or bool(_members(self._gateway))
+        """A server without data is ready unless the cluster still counts on it, as after a wipe."""
+        if Path(MEMBER_FOLDER).exists():
+            return bool(_members(self._gateway))
+        for name in set(os.environ["SERVERS"].split()) - {gethostname()}:
+            with suppress(*ERRORS), closing(Gateway(name, JOIN_TIMEOUT_S)) as gateway:
+                if "name" in _listed(gateway).get(peer_url(self._address), {}):
+                    return False
+        return True
 
     def invoke(self, function: str, key: str, value: Any) -> None:
         """Execute a command. Raises Refused with the reason if it is not known to be done."""
@@ -97,12 +105,13 @@ def _listed(gateway: Gateway) -> dict[str, Any]:
 
 
 def _members_with(url: str, addresses: tuple[str, ...]) -> dict[str, Any]:
-    """The first member list of these servers in which `url` is added but has never started; empty if there is none.
+    """The first member list of these servers that has `url`; empty if there is none.
 
-    The lists may be stale, since the cluster may need the new member for a quorum.
+    For a member that has never started, the list may be stale, since the cluster may need it for a quorum. One that
+    has started was either removed or wiped, and only a current list shows which.
     """
     for address in addresses:
         with suppress(*ERRORS), closing(Gateway(address, JOIN_TIMEOUT_S)) as gateway:
-            if url in (members := _listed(gateway)) and "name" not in members[url]:
+            if url in (members := _listed(gateway)) and ("name" not in members[url] or url in _members(gateway)):
                 return members
     return {}

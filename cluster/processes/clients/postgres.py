@@ -1,5 +1,7 @@
 """A client of PostgreSQL, which keeps all keys in the table `kv`, with their values as JSON."""
 
+import errno
+import os
 from typing import Any
 
 import psycopg
@@ -43,6 +45,16 @@ class NotReplicated(Exception):
     """A commit's wait for the synchronous standby was cancelled. PostgreSQL reports success, with a warning."""
 
 
+def _connect(**options: Any) -> psycopg.Connection[Any]:
+    """Raises ConnectionRefusedError if nothing listens, by which the probe notices that a primary has stopped."""
+    try:
+        return psycopg.connect(**options)
+    except psycopg.OperationalError as error:
+        if os.strerror(errno.ECONNREFUSED) in str(error):
+            raise ConnectionRefusedError(str(error)) from None
+        raise
+
+
 class PostgresConnection(Connection):
     """Single operations run at PostgreSQL's default level, each as one statement."""
 
@@ -55,7 +67,7 @@ class PostgresConnection(Connection):
         timeout_ms = max(1, int(timeout_s * 1000))
         # The server ends what the client has given up, so that its locks are released. Nothing cancels a statement:
         # that would make a commit visible before the synchronous standby has it.
-        self._database = psycopg.connect(
+        self._database = _connect(
             host=address,
             port=5432,
             user="postgres",
@@ -80,6 +92,10 @@ class PostgresConnection(Connection):
         return self.step({"read": "r", "write": "w", "append": "append", "add": "append"}[function], key, value)
 
     def begin(self, level: str | None) -> None:
+        self._require_primary()
+        self.begin_read_only(level)
+
+    def begin_read_only(self, level: str | None) -> None:
         level = LEVELS[level or self._settings.level]
         if self._settings.reads == "primary" or level == "serializable":  # standbys don't offer that level
             self._require_primary()

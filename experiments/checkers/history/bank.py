@@ -10,6 +10,8 @@ from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.functions import is_number, refuse_unknown
 from splitbrain.experiments.checkers.linearizable.models import UnusableModel
 from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.recording import Recording
+from splitbrain.experiments.recording.services import workloads_in
 
 READS, MOVES = ("read", "txn"), ("transfer",)
 
@@ -23,7 +25,8 @@ def bank(history: Sequence[Operation], *, total: Any = None, negative: bool = Fa
     misses a whole transfer still has the right total.
 
     Args:
-        total: the sum of all accounts: a number, or their first balances; None: the sum of the first read.
+        total: the sum of all accounts: a number, or their first balances; None: the sum of the first read. In a run,
+            the workload `bank` gives it.
         negative: whether accounts may be overdrawn.
         initial: the same as `total`, under the name that all checkers use.
     """
@@ -34,12 +37,14 @@ def bank(history: Sequence[Operation], *, total: Any = None, negative: bool = Fa
     reads = [
         (index, operation, dict(balances(operation))) for index, operation in enumerate(history) if _is_read(operation)
     ]
-    accounts = {name for _, _, held in reads for name in held}
+    accounts = {name for _, _, held in reads for name in held} | _accounts_in_transactions(history)
     whole = _whole_reads(reads, accounts, has_total=total is not None)
+    if isinstance(total, tuple) and len(accounts) < len(total):  # no transaction has named the others
+        whole = [read for read in whole if not _names_accounts(read[1])]
     complete = [(index, held) for index, _, held in whole if held.keys() == accounts and None not in held.values()]
     expected = _sum(total) if total is not None else sum(complete[0][1].values()) if complete else 0
     anomalies = _anomalies(whole, () if negative else reads, accounts, expected)
-    unknown = "" if whole else "nobody read the accounts"
+    unknown = "" if whole else "nobody read all accounts" if accounts else "nobody read the accounts"
     method = "the sum of every read"
     verdict = verdict_of(
         anomalies, history=history, checked=len(whole), method=method, unknown=unknown, total=expected, keys=1
@@ -47,6 +52,20 @@ def bank(history: Sequence[Operation], *, total: Any = None, negative: bool = Fa
     if total is None and complete:
         verdict.evidence["assumed"] = [f"the total is taken from the first read, {expected}; --initial TOTAL gives it"]
     return verdict
+
+
+def _of_run(run: Recording) -> Verdict:
+    """Workloads of one store share its accounts, so the total is known only if they open them alike."""
+    given = [run.balances.get(name, ()) for name in sorted(workloads_in(run.history))]
+    longest = max(given, key=len, default=())
+    is_known = bool(longest) and all(first and first == longest[: len(first)] for first in given)
+    return bank(run.history, total=longest if is_known else None)
+
+
+def _accounts_in_transactions(history: Sequence[Operation]) -> set[Any]:
+    """The accounts that committed transactions have written. Perhaps none has read them without writing."""
+    steps: Any = (step for one in history if _is_read(one) and _names_accounts(one) for step in one.result)  # type: ignore[union-attr]
+    return {account for function, account, _ in steps if function in ("w", "write")}
 
 
 def _whole_reads(reads: Sequence[_Read], accounts: set[Any], *, has_total: bool) -> list[_Read]:
@@ -135,4 +154,6 @@ def _sum(held: Any) -> Any:
     return held
 
 
-BANK = Checker("bank", bank, models=("bank",), bytes_an_operation=200, finds=("wrong-total",))
+BANK = Checker(
+    "bank", bank, _of_run, models=("bank",), reads_files=True, bytes_an_operation=200, finds=("wrong-total",)
+)
