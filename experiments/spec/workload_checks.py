@@ -77,7 +77,8 @@ def _understood(service: str, system: ChosenSystem, workload: NamedWorkload) -> 
         yield workload.path, f"{workload.name} is for stores that run transactions: {able}"
         return
     for function in called if offered else ():
-        if function not in offered:
+        is_misspelt = workload.kind.functions and function not in workload.kind.functions  # see `check_workloads`
+        if function not in offered and not is_misspelt:
             owner = service if is_service else short_name(system.name)
             message = f"{owner} has no function {function!r}; it has {', '.join(offered)}"
             if client_path := is_real(system) and getattr(system.settings, "client", None):

@@ -98,6 +98,17 @@ def test_every_message_arrives_once_intact_and_in_order(spans, rtt_ns, seed, mac
     assert_counts_add_up(run)
 
 
+@pytest.mark.long
+@given(RULES, st.integers(1, 1500), st.integers(1, 1000), st.sampled_from((300 * MS, 60 * SECOND)), MACHINES)
+def test_restarts_and_timeouts_keep_the_order_and_the_connection_recovers(rule, at_ms, down_ms, timeout_ns, machine):
+    lines = *rules_during((rule, 500, 1500)), *crash_during(1, at_ms, at_ms + down_ms)
+    run = talk(*sorted(lines, key=lambda line: line[0]), for_s=12, tcp_timeout_ns=timeout_ns, **machine)
+    received = numbers(run)
+    assert received == sorted(set(received))
+    assert received[-1] > 400, "nothing that was sent after the faults has arrived"
+    assert_counts_add_up(run)
+
+
 def test_without_faults_a_run_is_the_same_as_with_datagrams():
     setup = raft_setup(Raft, duration_ns=SECOND // 2, servers=3)
     assert (
