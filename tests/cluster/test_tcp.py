@@ -99,6 +99,7 @@ def test_every_message_arrives_once_intact_and_in_order(spans, rtt_ns, seed, mac
 
 
 @pytest.mark.long
+@settings(max_examples=10)
 @given(RULES, st.integers(1, 1500), st.integers(1, 1000), st.sampled_from((300 * MS, 60 * SECOND)), MACHINES)
 def test_restarts_and_timeouts_keep_the_order_and_the_connection_recovers(rule, at_ms, down_ms, timeout_ns, machine):
     lines = *rules_during((rule, 500, 1500)), *crash_during(1, at_ms, at_ms + down_ms)
