@@ -96,9 +96,27 @@ def test_dirty_writes_excuse_only_a_write_of_another_transaction(model, write, o
         history = [txn(0, (write, 0, 1), ("r", 0, read)), txn(1, (write, 0, 2))]
         return CHECKERS[model].function(history, consistency="read-uncommitted", **rules).valid
 
-    assert is_valid(others, dirty_writes=True) is True
+    assert is_valid(others, as_maelstrom=True) is True
     assert is_valid(others) is False
-    assert is_valid(lacking, dirty_writes=True) is False
+    assert is_valid(lacking, as_maelstrom=True) is False
+
+
+@pytest.mark.parametrize("level", ["read-uncommitted", "read-committed"])
+def test_the_short_check_of_a_weak_level_agrees_with_the_whole_one(level):
+    rng, verdicts = random.Random(1), Counter()
+    for _ in range(60):  # each transaction reads what any other writes, and then writes one key
+        keys = [rng.randrange(2) for _ in range(4)]
+        sources = [rng.choice([other for other in range(4) if other != one]) for one in range(4)]
+        reads = [("r", keys[source], rng.choice([source + 1, source + 1, None])) for source in sources]
+        history = [txn(one, reads[one], ("w", keys[one], one + 1)) for one in range(4)]
+        short, whole = (
+            CHECKERS["rw-register"].function(history, consistency=level, initial=None, as_maelstrom=is_short)
+            for is_short in (True, False)
+        )
+        assert short.valid == whole.valid
+        assert set(short.evidence["keeps"]) <= {"read-uncommitted", "read-committed"}
+        verdicts[short.valid] += 1
+    assert set(verdicts) == {True, False}
 
 
 def txn(process, *steps):

@@ -30,7 +30,7 @@ def list_append(
     consistency: str = DEFAULT,
     clock_bound_ns: int = 0,
     initial: Any = INFERRED,
-    dirty_writes: bool = False,
+    as_maelstrom: bool = False,
 ) -> Verdict:
     """Transactions of `append` and `r` on lists satisfy an isolation level, by default strict serializability.
 
@@ -49,11 +49,11 @@ def list_append(
         clock_bound_ns: how far each clock may be off.
         initial: the initial value of all lists, or a map from key to list; None: empty. Without it, elements that
             nobody appended are initial ones if they begin every read of their list.
-        dirty_writes: whether reading another transaction's append after one's own is only `internal`, as in Elle.
+        as_maelstrom: reading another transaction's append after one's own is only `internal`, as in Elle.
     """
     lists = lists_of(micro_ops_of(history, ("append", "r"), "list-append"))
     internal: dict[str, list[Case]] = {"internal": [], "own-write-unseen": [], "future-read": []}
-    for kind, example in contradictions(lists, dirty_writes=dirty_writes):
+    for kind, example in contradictions(lists, dirty_writes=as_maelstrom):
         internal[kind].append(example)
     anomalies = {
         "duplicate-elements": list(wrong.duplicates(lists)),

@@ -17,6 +17,24 @@ from splitbrain.experiments.checkers.transactions.group_edges import Group, Sour
 from splitbrain.experiments.checkers.transactions.registers import INITIAL, Read, Registers, Write
 
 
+def read_edges(registers: Registers) -> tuple[Edges, int]:
+    """Only the write-read and write-write edges of `register_edges`, which decide read-committed."""
+    from_writers = [(read.writer, read.node, read.row) for read in registers.reads if read.writer != INITIAL]
+    return together([_edges(from_writers, WR), _installed(registers)]), registers.nodes
+
+
+def _installed(registers: Registers) -> Edges:
+    """The write-write edges to the transactions that read a value and then wrote its key."""
+    wrote = {(write.key, write.node): write for write in registers.writes}
+    triples = [
+        (read.writer, read.node, write.row)
+        for read in registers.reads
+        if (write := wrote.get((read.key, read.node))) is not None and write.row > read.row
+        if (read.key, read.writer) in wrote and wrote[read.key, read.writer].value == read.value
+    ]
+    return _edges(triples, WW)
+
+
 def register_edges(registers: Registers, clock_bound_ns: int = 0) -> tuple[Edges, int]:
     """The write-read edges, the certain write-write and read-write edges, and the forced edges.
 
@@ -42,13 +60,8 @@ def register_edges(registers: Registers, clock_bound_ns: int = 0) -> tuple[Edges
         if (write := wrote.get((read.key, read.node))) is not None and write.row > read.row
     ]
     overwritten, nodes = _before_all(groups, [write for _, write in updates], nodes)
-    installed = [
-        (read.writer, read.node, write.row)
-        for read, write in updates
-        if (read.key, read.writer) in wrote and wrote[read.key, read.writer].value == read.value
-    ]
     lacked, nodes = gap_edges(registers.gaps, writes, nodes)
-    return together([*parts, at_first, overwritten, lacked, _edges(installed, WW)]), nodes
+    return together([*parts, at_first, overwritten, lacked, _installed(registers)]), nodes
 
 
 def _edges(triples: Sequence[tuple[int, int, int]], kind: int, rests_on: int = 0) -> Edges:

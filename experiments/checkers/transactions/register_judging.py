@@ -19,12 +19,13 @@ from splitbrain.experiments.checkers.transactions.initial import NOTE_ON_UNWRITT
 from splitbrain.experiments.checkers.transactions.judging import Steps, cycles_of, judge
 from splitbrain.experiments.checkers.transactions.levels import LEVELS, certain
 from splitbrain.experiments.checkers.transactions.observed import of_registers
-from splitbrain.experiments.checkers.transactions.register_edges import register_edges
+from splitbrain.experiments.checkers.transactions.register_edges import read_edges, register_edges
 from splitbrain.experiments.checkers.transactions.registers import INITIAL, Registers
 from splitbrain.experiments.checkers.transactions.serial_order import has_serial_order
 from splitbrain.experiments.checkers.verdict import Verdict
 
 SNAPSHOTS = "strong-snapshot-isolation"
+WEAK_LEVELS = ("read-uncommitted", "read-committed")
 
 
 class RegisterModel(NamedTuple):
@@ -60,6 +61,19 @@ def judge_registers(registers: Registers, model: RegisterModel, *, level: str, i
         further=further,
         notes=_assumed(registers) if inferred else (),
     )
+
+
+def judge_weak_level(registers: Registers, model: RegisterModel, *, level: str) -> Verdict:
+    """The verdict on one of WEAK_LEVELS, for unique values. It leaves the stronger levels undecided.
+
+    Those need the order of writes, whose inference takes long for a store that is far from serializable.
+    """
+
+    def further(findings: Findings, _: str) -> Findings:
+        return findings.doubting(LEVELS.keys() - WEAK_LEVELS, "only read-committed was checked")
+
+    cycles = _cycles(registers, read_edges(registers), model)
+    return judge(registers.acts, model.anomalies(registers), cycles, level=level, method=model.method, further=further)
 
 
 def _with_ambiguous(

@@ -16,7 +16,7 @@ def at_level(check: Callable[..., Verdict], history: Sequence[Operation], run: R
     """The verdict on some of a run's transactions. Programs follow Maelstrom's protocol, and Elle's levels."""
     if not any(model in PROGRAM_MODELS for model in run.models.values()):
         return check(history, consistency=level, clock_bound_ns=run.clock_bound_ns)
-    verdict = check(history, consistency=level, clock_bound_ns=run.clock_bound_ns, initial=None, dirty_writes=True)
+    verdict = check(history, consistency=level, clock_bound_ns=run.clock_bound_ns, initial=None, as_maelstrom=True)
     if verdict.valid is False and verdict.violations[0].property == "unwritten-read":
         return replace(verdict, reason=f"{verdict.reason}; a key that does not exist must be read as null")
     return verdict

@@ -9,9 +9,14 @@ from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.transactions import register_anomalies as wrong
 from splitbrain.experiments.checkers.transactions.descriptions import Case
 from splitbrain.experiments.checkers.transactions.initial import INFERRED
-from splitbrain.experiments.checkers.transactions.levels import DEFAULT
+from splitbrain.experiments.checkers.transactions.levels import DEFAULT, level_named
 from splitbrain.experiments.checkers.transactions.micro_ops import micro_ops_of
-from splitbrain.experiments.checkers.transactions.register_judging import RegisterModel, judge_registers
+from splitbrain.experiments.checkers.transactions.register_judging import (
+    WEAK_LEVELS,
+    RegisterModel,
+    judge_registers,
+    judge_weak_level,
+)
 from splitbrain.experiments.checkers.transactions.registers import Registers, registers_of
 from splitbrain.experiments.checkers.transactions.runs import at_planned_levels
 from splitbrain.experiments.checkers.verdict import Verdict
@@ -25,7 +30,7 @@ def rw_register(
     consistency: str = DEFAULT,
     clock_bound_ns: int = 0,
     initial: Any = INFERRED,
-    dirty_writes: bool = False,
+    as_maelstrom: bool = False,
 ) -> Verdict:
     """Transactions of `r` and `w` on registers satisfy an isolation level, by default strict serializability.
 
@@ -43,11 +48,14 @@ def rw_register(
         clock_bound_ns: how far each clock may be off.
         initial: the initial value of all registers, or a map from key to value; None: they start empty. Without it, the
             one value of a register that is read and never written is its initial one.
-        dirty_writes: whether reading another transaction's write after one's own is only `internal`, as in Elle.
+        as_maelstrom: reading another transaction's write after one's own is only `internal`, as in Elle, and a check
+            of read-committed or read-uncommitted judges no stronger level.
     """
     acts = micro_ops_of(history, ("r", "w"), "rw-register")
-    registers = registers_of(acts, initial, clock_bound_ns=clock_bound_ns, dirty_writes=dirty_writes)
+    registers = registers_of(acts, initial, clock_bound_ns=clock_bound_ns, dirty_writes=as_maelstrom)
     model = RegisterModel(METHOD, _anomalies, clock_bound_ns)
+    if as_maelstrom and level_named(consistency) in WEAK_LEVELS and initial is None and not registers.ambiguous:
+        return judge_weak_level(registers, model, level=consistency)
     return judge_registers(registers, model, level=consistency, inferred=initial is INFERRED)
 
 
