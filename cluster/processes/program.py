@@ -1,5 +1,6 @@
 """The process of a program, in virtual or in real time. Both implement `splitbrain.actors.programs.process.Process`."""
 
+import errno
 import os
 import platform
 import select
@@ -29,15 +30,18 @@ COPY_ERRORS_EVERY_MS = 10  # during a step, so that a full pipe does not block t
 STEPPER_END_MS = 1_000
 LAST_LINES = 10
 PIPE_BYTES = 1 << 16
-GUARDIAN = 'read -r _; kill -s KILL -- "-$0"; rm -rf -- "$1"'
-"""Ends a process group and removes its folder when its input closes, which happens even after a SIGKILL of ours."""
+GUARDIAN = '(read -r _ || { kill -s KILL -- "-$0"; rm -rf -- "$1"; }); exit'
+"""Ends a process group and removes its folder if its input closes without a line, as after a SIGKILL of ours.
+
+It is a subshell without our environment, because Ray kills a worker's children, and our reaper kills what has its mark.
+"""
 
 
 class Child:
     """A process group with pipes for its input and output, and a temporary working folder."""
 
     def __init__(self, arguments: Sequence[str], launch: Launch, errors: logs.Output) -> None:
-        """Start it, with its standard error on this pipe, which it closes in the end. Raises FabricError."""
+        """Start it, with its standard error on this pipe, which it closes in the end. Raises OSError."""
         self.errors = errors
         folder = tempfile.mkdtemp(prefix="splitbrain-program-")
         started: list[subprocess.Popen[bytes]] = []
@@ -55,12 +59,10 @@ class Child:
                 process_group=0,
             )
             started.append(self._child)
-            guardian = ["/bin/sh", "-c", GUARDIAN, str(self._child.pid), folder]
-            null = subprocess.DEVNULL
-            started.append(subprocess.Popen(guardian, stdin=subprocess.PIPE, stdout=null, stderr=null, process_group=0))
-        except OSError as error:
+            started.append(_start_guardian(self._child.pid, folder))
+        except OSError:
             self._end()
-            raise FabricError(f"`{launch.command}` can't be started: {error.strerror or error}") from error
+            raise
         assert self._child.stdin is not None
         assert self._child.stdout is not None
         self._input, self.output = self._child.stdin.fileno(), self._child.stdout.fileno()
@@ -77,12 +79,27 @@ class Child:
         self._end()
 
 
+def _start_guardian(group: int, folder: str) -> "subprocess.Popen[bytes]":
+    return subprocess.Popen(
+        ["/bin/sh", "-c", GUARDIAN, str(group), folder],
+        stdin=subprocess.PIPE,
+        stdout=subprocess.DEVNULL,
+        stderr=subprocess.DEVNULL,
+        env={"PATH": os.environ.get("PATH", os.defpath)},
+        process_group=0,
+    )
+
+
 def _end(owner: int, started: list["subprocess.Popen[bytes]"], folder: str, errors: logs.Output) -> None:
+    """Kill the program's group, and dismiss its guardian. `started` has those of the two that were started."""
     if os.getpid() != owner:  # a forked process has collected its copy
         return
-    for process in reversed(started):
+    for program in started[:1]:
         with suppress(ProcessLookupError, PermissionError):  # macOS refuses to signal a group of zombies
-            os.killpg(process.pid, signal.SIGKILL)
+            os.killpg(program.pid, signal.SIGKILL)
+    for guardian in started[1:]:
+        guardian.communicate(b"\n")
+    for process in started:
         process.wait()
         for pipe in filter(None, (process.stdin, process.stdout)):
             pipe.close()
@@ -158,10 +175,11 @@ class FreeProcess(Child):
                 del self._unwritten[: os.write(self._input, self._unwritten)]
         wake_ns = monotonic_ns + RETRY_NS if self._unwritten else None
         self.errors.copy()
+        status = self._child.poll()  # a child of its own may keep its output open
         try:
             printed = os.read(self.output, PIPE_BYTES)
         except BlockingIOError:
-            return Output(b"", wake_ns)
+            return Output(b"", wake_ns, None if status is None else _how_it_ended(status))
         if printed:
             return Output(printed, wake_ns)
         try:
@@ -194,5 +212,9 @@ def start_process(launch: Launch, log: Path | None, write: logs.Append = logs.ap
     """Start a program, with its standard error appended to `log` by `write`. Raises FabricError."""
     if launch.clock != "real" and (reason := why_no_stepper()) is not None:
         raise CannotStep(reason)
-    errors = logs.Output(log or Path(), write if log else lambda *_: None)
-    return (FreeProcess if launch.clock == "real" else SteppedProcess)(launch, errors)
+    try:
+        errors = logs.Output(log or Path(), write if log else lambda *_: None)
+        return (FreeProcess if launch.clock == "real" else SteppedProcess)(launch, errors)
+    except OSError as error:
+        remedy = "; use fewer nodes, or raise `ulimit -n`" if error.errno == errno.EMFILE else ""
+        raise FabricError(f"`{launch.command}` can't be started: {error.strerror or error}{remedy}") from error

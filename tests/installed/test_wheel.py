@@ -3,10 +3,13 @@
 import os
 import subprocess
 import sys
+import tarfile
 import zipfile
 from pathlib import Path
 
 import pytest
+from support import moody
+from support.toolchains import needs_stepper
 
 ROOT = Path(__file__).parents[2]
 PROJECT = {
@@ -102,3 +105,19 @@ def test_a_runs_origin_is_our_commit_and_not_the_projects(installed, project):
 def test_it_runs_from_anywhere(installed, tmp_path):
     python("-m", "splitbrain", "run", "leader-election", site=installed, cwd=tmp_path)
     python("-m", "splitbrain", "bench", "--help", site=installed, cwd=tmp_path)
+
+
+@needs_stepper
+@pytest.mark.long
+def test_the_source_distribution_builds_a_stepper_that_gives_the_same_run(tmp_path):
+    build = "import sys, setuptools.build_meta as backend; backend.build_sdist(sys.argv[1])"
+    subprocess.run([sys.executable, "-c", build, tmp_path], cwd=ROOT, check=True, capture_output=True)
+    with tarfile.open(next(tmp_path.glob("*.tar.gz"))) as archive:
+        archive.extractall(tmp_path / "source")
+    (setup,) = tmp_path.glob("source/*/setup.py")
+    setup.write_text(setup.read_text().replace("*map(extension, COMPILED), ", ""))  # the hot paths take minutes
+    pip = [sys.executable, "-m", "pip", "install", "--quiet", "--no-deps", "--target", tmp_path / "site"]
+    subprocess.run([*pip, setup.parent], env={**os.environ, "SPLITBRAIN_WERROR": "1"}, check=True)
+    printed = python("-m", "splitbrain", "run", moody.write(tmp_path), "--json", site=tmp_path / "site", cwd=tmp_path)
+    assert os.access(tmp_path / "site/splitbrain/cluster/processes/lockstep", os.X_OK)
+    assert moody.run(tmp_path / "own").stored.summary.digest in printed

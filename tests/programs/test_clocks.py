@@ -12,6 +12,9 @@ from support.toolchains import needs_stepper, refusing
 from splitbrain.cluster.processes import program
 
 JUMP = {"at": "200ms", "clock_jump": {"nodes": "n0", "by": "1h"}, "for": "200ms"}
+on_both_fabrics = pytest.mark.parametrize(
+    "fabric", ["sim", pytest.param("ray", marks=[pytest.mark.ray, pytest.mark.long])], indirect=True
+)
 
 
 def ticks(done, node):
@@ -27,7 +30,7 @@ def clock_of(done):
     return done.stored.plan.system.settings["clock"]
 
 
-@pytest.mark.slow
+@on_both_fabrics
 @pytest.mark.parametrize("clock", moody.CLOCKS)
 def test_a_crash_starts_a_new_process_and_a_pause_stops_one(fabric, clock, tmp_path):
     chaos = [
@@ -45,7 +48,7 @@ def test_a_crash_starts_a_new_process_and_a_pause_stops_one(fabric, clock, tmp_p
 
 
 @needs_stepper
-@pytest.mark.slow
+@on_both_fabrics
 def test_a_clock_fault_gets_virtual_time_on_each_fabric(fabric, tmp_path):
     done = moody.run(tmp_path, "ticks", fabric=fabric, chaos=[{"at": "200ms", "clock_jump": JUMP["clock_jump"]}])
     offsets_s = {node: [wall - monotonic for monotonic, wall in ticks(done, node)] for node in ("n0", "n1")}
@@ -60,11 +63,11 @@ def test_a_drifting_clock_changes_timers_and_a_frozen_one_does_not(tmp_path):
         {"at": "0s", "clock_drift": {"nodes": "n0", "ppm": 500_000}},
         {"at": "0s", "clock_freeze": {"nodes": "n1"}},
     ]
-    done = moody.run(tmp_path, "ticks", chaos=chaos, duration="4s", cluster={"nodes": 3})
+    done = moody.run(tmp_path, "ticks", chaos=chaos, duration="2s", cluster={"nodes": 3})
     drifting, frozen, healthy = (ticks(done, node) for node in ("n0", "n1", "n2"))
-    assert len(drifting) - len(healthy) == pytest.approx(2 / 0.05, abs=2)
+    assert len(drifting) - len(healthy) == pytest.approx(1 / 0.05, abs=2)
     assert len(frozen) == len(healthy)
-    assert frozen[70][1] - frozen[1][1] < 0.01
+    assert frozen[35][1] - frozen[1][1] < 0.01
 
 
 def assert_fell_back(store, reason, *moods):

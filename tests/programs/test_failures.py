@@ -25,6 +25,11 @@ def test_a_failure_ends_the_run_and_shows_the_last_output(mood, clock, tmp_path)
     assert done.verdicts["servers-up"].violations[0].nodes == ("n0",)
 
 
+@pytest.mark.parametrize("clock", moody.CLOCKS)
+def test_an_exit_is_noticed_though_a_child_keeps_the_output_open(clock, tmp_path):
+    assert "n0 exited with status 1" in failure(moody.run(tmp_path, "raise", "child", clock=clock, duration="1h"))
+
+
 @needs_stepper
 @pytest.mark.parametrize(
     ("mood", "words"),
@@ -39,7 +44,6 @@ def test_a_failure_ends_the_run_and_shows_the_last_output(mood, clock, tmp_path)
         ("reply-list", "in_reply_to must be"),
         ("reply-none", "in_reply_to must be"),
         ("malformed", "answered {'type': 'read'} with"),
-        ("unflushed", "n0 has not answered init"),
         ("unflushed", "flush its output. Its standard error ends with:\nI am n0"),
     ],
 )

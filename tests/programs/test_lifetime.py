@@ -19,14 +19,14 @@ def test_a_run_ends_the_children_of_its_programs(clock, tmp_path):
     until(lambda: not moody.processes_with(tmp_path))
 
 
-@pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.parametrize("clock", moody.CLOCKS)
 @pytest.mark.parametrize(
     ("number", "fabric_name"),
     [
         (signal.SIGKILL, "sim"),
-        pytest.param(signal.SIGINT, "sim", marks=pytest.mark.long),
-        pytest.param(signal.SIGKILL, "ray", marks=[pytest.mark.long, pytest.mark.ray]),
+        (signal.SIGINT, "sim"),
+        pytest.param(signal.SIGKILL, "ray", marks=pytest.mark.ray),
     ],
 )
 def test_a_killed_command_leaves_no_process_and_no_folder(number, fabric_name, clock, tmp_path):

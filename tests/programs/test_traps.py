@@ -11,9 +11,11 @@ from support.toolchains import needs_stepper
 from support.waiting import until
 
 from splitbrain.actors.programs.process import Launch
+from splitbrain.chaos.schedule import every_step
 from splitbrain.cluster.processes.program import FreeProcess, start_process
 from splitbrain.experiments.checkers.history.counter import counter
 from splitbrain.experiments.counterexample.shrink import shrink
+from splitbrain.experiments.run.request import Changes, plans_of
 from splitbrain.experiments.run.trial import Trial
 from splitbrain.experiments.store.recorded import recording_of
 
@@ -156,7 +158,7 @@ def test_8_real_time_reports_the_lag_of_the_loop(tmp_path):
 
 
 @needs_stepper
-@pytest.mark.slow
+@pytest.mark.long
 def test_9_a_message_storm_is_stopped_and_explained(tmp_path):
     done = moody.run(tmp_path, "storm", cluster={"nodes": 3}, duration="1h")
     verdict = done.verdicts["servers-up"]
@@ -175,3 +177,12 @@ def test_10_a_client_stays_with_one_server_and_a_line_keeps_its_source(tmp_path)
     assert sum(map(len, clients)) == len(set().union(*clients))
     assert "hello from c1" in logs[1]
     assert done.verdicts["servers-up"].valid is True
+
+
+@pytest.mark.parametrize("fault", ["crash", "duplicate"])
+def test_10_a_mix_has_no_fault_beyond_the_model_of_programs(fault, tmp_path):
+    def faults_in(**more):
+        file = moody.write(tmp_path, chaos={"mixes": ["everything"], **more}, duration="60s", cluster={"nodes": 5})
+        return {step.fault for step in every_step(plans_of(str(file), tmp_path, Changes()).plans[0].chaos)}
+
+    assert fault in faults_in(beyond_fault_model=True) - faults_in()
