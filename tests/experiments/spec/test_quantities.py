@@ -88,11 +88,7 @@ def test_the_written_default_of_every_setting_reads_back_to_the_default(kind: ty
     values = said | {key: _something(schema[key]) for key in schema if key.removesuffix("_ns") in must_say}
     values |= {name.removesuffix("_ns"): _something(schema[name.removesuffix("_ns")]) for name in must_say}
     read = settings_of(kind, model.model_validate(values))
-    for field in msgspec.structs.fields(kind):
-        if not field.required:
-            factory = field.default_factory
-            default = field.default if factory is msgspec.NODEFAULT else factory()
-            assert getattr(read, field.name) == default, field.name
+    assert read == kind(**{name: getattr(read, name) for name in must_say})
 
 
 PLAIN = {"integer": 1, "number": 1.5, "string": "word"}
