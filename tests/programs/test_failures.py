@@ -39,11 +39,11 @@ def test_an_exit_is_noticed_though_a_child_keeps_the_output_open(clock, tmp_path
         ("list", "which is no message"),
         ("deep", "more than 100 levels"),
         ("deeper", "which is no message"),
-        ("huge", "n0 printed a line of more than 16 MiB"),
+        pytest.param("huge", "n0 printed a line of more than 16 MiB", marks=pytest.mark.long),
         ("stranger", "n0 sent a message to 'n9', but the servers are n0 to n1"),
         ("reply-list", "in_reply_to must be"),
         ("reply-none", "in_reply_to must be"),
-        ("malformed", "answered {'type': 'read'} with"),
+        ("malformed", 'answered {"type":"read"} with'),
         ("unflushed", "flush its output. Its standard error ends with:\nI am n0"),
     ],
 )
@@ -73,6 +73,7 @@ def test_a_missing_flush_is_noticed_in_real_time(tmp_path):
     assert "n0 has not answered init within 10 s. It must print its answer, and flush" in reason
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("clock", moody.CLOCKS)
 def test_a_long_log_blocks_nothing_and_keeps_both_ends(clock, tmp_path):
     done = moody.run(tmp_path, "verbose", "raise", clock=clock, duration="1h")

@@ -46,6 +46,7 @@ def test_twice_is_refused_in_real_time(tmp_path):
     assert "runs in real time" in refused(splitbrain("run", moody.write(tmp_path, clock="real"), "--twice"))
 
 
+@pytest.mark.long
 def test_compare_shows_a_program_that_has_become_worse():
     for mood in ("", "raise"):
         moody.run("runs", mood)
