@@ -36,7 +36,7 @@ def test_a_right_program_is_valid(workload, ways, tmp_path):
 @pytest.mark.parametrize(
     ("workload", "ways", "words"),
     [
-        ("lin-kv", "forget", "nothing"),
+        ("lin-kv", "forget", r"^key \d+: operation \d+ \(read .* returned nothing"),
         ("lin-kv", "blind-cas", "cas"),
         ("txn-list-append", "forget", "violates"),
         ("txn-list-append", "abort", r"to key \d+ after \d+, which a failed txn wrote"),

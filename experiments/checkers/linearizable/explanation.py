@@ -136,7 +136,7 @@ def explain(
         history: the shortest failing prefix.
         failed: the failed write of the value that `stuck` saw, if `failed_writer` found one.
     """
-    opening = f"{one_line(history.key)}: " if history.key else ""
+    opening = f"{'key ' if history.key.isdecimal() else ''}{one_line(history.key)}: " if history.key else ""
     opening += f"{naming.long(stuck)} {answered(stuck)}"
     observed, why = found_by(stuck), None
     if failed is not None:

@@ -1,12 +1,7 @@
-"""Append-only logs, one for each key: Maelstrom's workload `kafka`. Every message is unique in the run.
+"""Maelstrom's workload `kafka`: a program keeps an append-only log for each key. Every message is unique in the run.
 
-    function                 key   value                  result
-    send                     key   message                offset
-    poll                           ((key, offset), ...)   ((key, ((offset, message), ...)), ...)
-    commit_offsets                 ((key, offset), ...)
-    list_committed_offsets         (key, ...)             ((key, offset), ...)
-
-`log_client.py` chooses the keys and offsets of all but sends.
+Each client sends messages, and polls a few keys from their committed offsets. After a poll that returned messages, its
+next operation commits their offsets. With `final`, each server is polled from the beginning of each log.
 """
 
 import random
@@ -26,6 +21,11 @@ _MESSAGES = dict[str, tuple[tuple[Int64, Scalar], ...] | None] | None  # Go prin
 _OFFSETS = dict[str, Int64 | None] | None
 
 
+# function                 key   value                  result
+# send                     key   message                offset
+# poll                           ((key, offset), ...)   ((key, ((offset, message), ...)), ...)
+# commit_offsets                 ((key, offset), ...)
+# list_committed_offsets         (key, ...)             ((key, offset), ...)
 class KafkaLog(MultiKeyWorkload, frozen=True):
     """Send messages to the logs of a program, poll them, and commit and list the offsets that were polled."""
 

@@ -1,4 +1,7 @@
-"""Registers that a program must keep linearizable. Every written value is unique in the run."""
+"""Registers that a program must keep linearizable. Every written value is unique in the run.
+
+A read that gets error 20 has found no value. A compare that gets error 20 or 22 had no effect, and is not checked.
+"""
 
 import random
 from collections.abc import Iterable, Mapping

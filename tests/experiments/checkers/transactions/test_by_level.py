@@ -26,7 +26,8 @@ def test_write_skew_breaks_what_it_must(txns: list[Txn], broken: set[str]) -> No
 
 def test_a_lost_update_breaks_all_levels_but_the_lowest() -> None:
     assert {name for name in NAMED if CHECKERS[name].function(history_of(LOST)).valid is False} == {*NAMED} - {
-        "read-committed"
+        "read-uncommitted",
+        "read-committed",
     }
 
 
