@@ -105,6 +105,7 @@ def test_a_runs_origin_is_our_commit_and_not_the_projects(installed, project):
 def test_it_runs_from_anywhere(installed, tmp_path):
     python("-m", "splitbrain", "run", "leader-election", site=installed, cwd=tmp_path)
     python("-m", "splitbrain", "bench", "--help", site=installed, cwd=tmp_path)
+    python("-m", "splitbrain", "new", "mine", "--program", "go", site=installed, cwd=tmp_path)
 
 
 @needs_stepper
