@@ -37,18 +37,18 @@ def test_a_right_program_is_valid(workload, ways, tmp_path):
     ("workload", "ways", "words"),
     [
         ("lin-kv", "forget", r"^key \d+: operation \d+ \(read .* returned nothing"),
-        ("lin-kv", "blind-cas", "cas"),
-        ("txn-list-append", "forget", "violates"),
+        pytest.param("lin-kv", "blind-cas", "cas", marks=pytest.mark.long),
+        pytest.param("txn-list-append", "forget", "violates", marks=pytest.mark.long),
         ("txn-list-append", "abort", r"to key \d+ after \d+, which a failed txn wrote"),
         ("txn-rw-register", "zero", r"read 0 in key \d+, which nobody wrote; .* must be read as null"),
-        ("txn-rw-register", "buffered", r"after it had written"),
+        pytest.param("txn-rw-register", "buffered", r"after it had written", marks=pytest.mark.long),
         ("kafka-log", "reuse", r"acknowledged at offset \d+ of key \d+, but a read returned record \d+ there"),
-        ("kafka-log", "sparse twice", r"doubled: record \d+ is stored at offsets"),
+        pytest.param("kafka-log", "sparse twice", r"doubled: record \d+ is stored at offsets", marks=pytest.mark.long),
         ("kafka-log", "hole", r"lost: record \d+ was acknowledged at offset 2 of key"),
-        ("kafka-log", "exclusive", r"read past that offset without it"),
+        pytest.param("kafka-log", "exclusive", r"read past that offset without it", marks=pytest.mark.long),
         ("kafka-log", "from-zero", r"returned offset 0 of key \d+ but requested offsets from"),
-        ("kafka-log", "backwards", r"reordered: record \d+ is at offset"),
-        ("kafka-log", "abort", r"G1a: .* whose write had failed"),
+        pytest.param("kafka-log", "backwards", r"reordered: record \d+ is at offset", marks=pytest.mark.long),
+        pytest.param("kafka-log", "abort", r"G1a: .* whose write had failed", marks=pytest.mark.long),
         ("kafka-log", "tail", r"unseen: .* no poll returned it, not even .* at n0\) from offset \d+, 1\d\.\d s later"),
         ("kafka-log", "list-ends", r"so a consumer would skip the record at offset"),
     ],
@@ -77,6 +77,7 @@ def test_a_store_that_never_converges_is_read_committed_and_no_more(tmp_path):
     assert done.verdicts["rw-register"].evidence["consistency"] == "strong-snapshot-isolation"
 
 
+@pytest.mark.long
 def test_an_intermediate_write_is_read_uncommitted(tmp_path):
     done = run("txn-rw-register", "gossip first-write", tmp_path, nodes=2, check=["read-uncommitted", "read-committed"])
     assert list(reasons(done)) == ["read-committed"]
