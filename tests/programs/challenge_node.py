@@ -11,7 +11,7 @@ import time
 
 WAY = sys.argv[1] if len(sys.argv) > 1 else ""
 RESEND_S = 25 if WAY == "slow" else 0.5  # correct, but later than the final reads of a test
-me, neighbours, generated = "", [], 0
+me, servers, neighbours, generated = "", 0, [], 0
 facts, pending = {}, {}  # a grow-only map, and by neighbour the keys that it has not acknowledged
 registers, logs, committed, waiting = {}, {}, {}, {}
 
@@ -30,7 +30,8 @@ def learn(new, source=""):
     facts.update(new)
     for neighbour in neighbours if new else ():
         if neighbour != source:
-            send(neighbour, type="gossip", facts=new)
+            if servers <= 5:  # more wait for the next round, which saves messages
+                send(neighbour, type="gossip", facts=new)
             if WAY != "once":
                 pending.setdefault(neighbour, {}).update(new)
 
@@ -62,10 +63,10 @@ def on_shared_counter(body, reply):
 
 
 def on_request(source, body, reply):
-    global me, neighbours, generated
+    global me, servers, neighbours, generated
     kind = body["type"]
     if kind == "init":
-        me = body["node_id"]
+        me, servers = body["node_id"], len(body["node_ids"])
         print(me, "got", *sys.argv[1:], file=sys.stderr, flush=True)
         neighbours = [name for name in body["node_ids"] if name != me]
     elif kind == "topology":
