@@ -62,7 +62,7 @@ def runs_of(experiment, tmp_path, repeat):
 def test_a_file_of_the_catalogue_is_ok_in_19_of_20_runs(tmp_path, experiment):
     runs = runs_of(experiment, tmp_path, 20)
     assert len(runs) >= 40
-    assert len({run.plan.seed for run in runs if not run.ok}) <= 1
+    assert len({run.stored.plan.seed for run in runs if not run.ok}) <= 1
 
 
 @pytest.mark.long
