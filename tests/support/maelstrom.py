@@ -1,4 +1,4 @@
-"""`splitbrain maelstrom` with the nodes in tests/programs."""
+"""`splitbrain maelstrom` with the nodes that the tests have."""
 
 import shlex
 import sys
@@ -8,5 +8,5 @@ from support.command import ROOT, splitbrain
 
 def maelstrom(line, node="challenge_node.py", *arguments):
     """Call a command line in this process and in the current folder, with a node and its arguments."""
-    path = ROOT / "tests" / "programs" / node
+    (path,) = (ROOT / "tests").glob(f"*/{node}")
     return splitbrain("maelstrom", *shlex.split(line), "--bin", sys.executable, "--", "-S", path, *arguments)
