@@ -52,8 +52,7 @@ def test_a_synchronous_standby_takes_over_with_every_commit(tmp_path):
 
 def runs_of(experiment, tmp_path, repeat):
     """New seeds each time, because no seed repeats a run of real servers anyway."""
-    values = {"seed": secrets.randbelow(1_000_000), "repeat": repeat}
-    return splitbrain.run(experiment, set=values, store=tmp_path / "runs").runs
+    return splitbrain.run(experiment, seed=secrets.randbelow(1_000_000), repeat=repeat, store=tmp_path / "runs").runs
 
 
 @pytest.mark.long
