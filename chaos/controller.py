@@ -14,7 +14,7 @@ import msgspec
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.groups import InGroup, RoleInGroup
 from splitbrain.actors.message import Event, NodeId
-from splitbrain.actors.programs.lines import ProgramFailed
+from splitbrain.actors.programs.lines import ProgramFailed, ProgramReady, ServerReady
 from splitbrain.actors.settings import targets_in
 from splitbrain.chaos.agenda import Agenda, At, Done, Ended, TaskSteps, Until
 from splitbrain.chaos.cluster_view import ClusterView
@@ -96,8 +96,8 @@ class Controller(Director):
         if self._steady or self._stop_when or is_grouped or not waited <= self._events.keys():
             return None
         named = (*(self._events[name] for name in sorted(waited)), *(self._final.watches if self._final else ()))
-        failures = (ProgramFailed, RunStopped) if ProgramFailed.__name__ in self._events else ()
-        return (RoleChanged, RoleInGroup, NodeStarted, NodeStopped, *named, *failures)
+        programs = (ProgramReady, ProgramFailed, RunStopped) if ProgramFailed.__name__ in self._events else ()
+        return (RoleChanged, RoleInGroup, NodeStarted, NodeStopped, *named, *programs)
 
     @property
     def stops_nodes(self) -> bool:
@@ -131,7 +131,9 @@ class Controller(Director):
         if self._final is not None:
             self._final.observe(node, event)
         self._agenda.look(self._view)
-        if isinstance(event, ProgramFailed) and not self._has_failed:
+        if isinstance(event, ProgramReady):
+            self._agenda.begin(self._begin_clients_of(node, time_ns), time_ns)
+        elif isinstance(event, ProgramFailed) and not self._has_failed:
             self._has_failed = True
             self._agenda.begin(self._end_after(_wait_until(time_ns)), time_ns)
 
@@ -157,6 +159,11 @@ class Controller(Director):
             self.over = False  # a stop condition has ended only the workload
             self._agenda.begin(self._end_after(self._final.steps(self._control, self._record)), now_ns)
             self._final.begin(self._control, self._record)
+
+    def _begin_clients_of(self, server: NodeId, now_ns: int) -> TaskSteps:
+        yield At(now_ns)
+        self._control.deliver(tuple(self._control.topology.clients), ServerReady(server))
+        return now_ns
 
     def _end_after(self, steps: TaskSteps) -> TaskSteps:
         end_ns = yield from steps

@@ -19,6 +19,7 @@ from splitbrain.actors.programs.lines import (
     Body,
     Line,
     ProgramFailed,
+    ServerReady,
     client_name,
     client_of_name,
     line_of,
@@ -42,6 +43,25 @@ class ProgramClient(Client):
         self.services = {name: make(node.random(name)) for name, make in SERVICES.items()}
         self.servers = {server_name(server): server for server in node.peers}
         self.is_draining = False  # whether the final phase waits for its open operations
+        self.starting = set() if node.incarnation else set(node.peers)  # the servers that have never been ready
+        self.idle = [] if self.starting else self.idle
+
+    def server_of(self, number: int) -> NodeId:
+        """The server of the processes in a slot."""
+        near = self.routes[""].near
+        return near[number % len(near)]
+
+    def on_server_ready(self, _: NodeId, ready: ServerReady) -> None:
+        """Let a server's clients begin, so that no operation times out while it starts."""
+        if ready.server in self.starting and self.final_reads is None:
+            self.starting.remove(ready.server)
+            for number in range(len(self.slots)):
+                if self.server_of(number) == ready.server:
+                    self.go_on(number)
+
+    def wait_for_process(self, arrived_ns: int) -> None:
+        if not self.starting.issuperset(map(self.server_of, range(len(self.slots)))):  # else the workload has not begun
+            super().wait_for_process(arrived_ns)
 
     def take_idle(self) -> int:
         """A random idle slot: the lowest would get nearly all operations, and so would its server."""
@@ -51,8 +71,7 @@ class ProgramClient(Client):
 
     def launch(self, slot: Slot, target: NodeId, now_ns: int) -> None:
         if self.final_reads is None:
-            near = self.routes[""].near
-            target = near[self.places[slot.process] % len(near)]
+            target = self.server_of(self.places[slot.process])
         if slot.serial == 1:
             self.node.emit(ProcessBound(slot.process, target))
         super().launch(slot, target, now_ns)
@@ -117,7 +136,12 @@ class ProgramClient(Client):
         return None, self.workload.result(command, answer)
 
     quick: ClassVar = {}
-    handlers: ClassVar = {**Client.handlers, Line: on_line, StopOperations: on_stop_operations}
+    handlers: ClassVar = {
+        **Client.handlers,
+        Line: on_line,
+        ServerReady: on_server_ready,
+        StopOperations: on_stop_operations,
+    }
     events: ClassVar = (*Client.events, ProgramFailed, ProcessBound, AnswerIgnored, OperationsEnded)
 
 

@@ -19,6 +19,8 @@ class Line(Message, frozen=True):
 
     text: bytes
     process: int = -1  # of a client's request, so that a trace can follow its operation
+    sent_ns: int = 0  # between servers: the sender's monotonic time
+    is_catching_up: bool = False  # between servers: the sender is working off lines that a fault has held back
 
     @property
     def is_of_service(self) -> bool:
@@ -29,6 +31,12 @@ class Line(Message, frozen=True):
 
 class ProgramReady(Event, frozen=True):
     """A server's program has answered `init`, and the other requests of the handshake."""
+
+
+class ServerReady(Message, frozen=True):
+    """From the controller to the client nodes, after `ProgramReady`. Until then, that server's clients send nothing."""
+
+    server: NodeId
 
 
 class ProgramFailed(Event, frozen=True):
@@ -50,10 +58,18 @@ class Envelope(msgspec.Struct):
 
 ENVELOPE = msgspec.json.Decoder(Envelope)
 BODY = msgspec.json.Decoder(Body)
+_FIELDS = msgspec.json.Decoder(dict[str, msgspec.Raw])
 
 
 def line_of(src: str, dest: str, body: Body) -> bytes:
     return msgspec.json.encode({"src": src, "dest": dest, "body": body}) + b"\n"
+
+
+def with_id(line: bytes, number: int) -> bytes:
+    """A line with the field `id`, which Maelstrom adds to each message, and which some programs require."""
+    if b'"id"' in line and "id" in _FIELDS.decode(line):
+        return line
+    return b'{"id":%d,%b' % (number, line.lstrip()[1:])
 
 
 def server_name(server: NodeId) -> str:

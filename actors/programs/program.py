@@ -6,6 +6,7 @@ A program that exits, breaks the protocol or causes a message storm ends the run
 
 import re
 import shlex
+from itertools import count
 from typing import Any, ClassVar
 
 import msgspec
@@ -27,6 +28,7 @@ from splitbrain.actors.programs.lines import (
     client_of_name,
     line_of,
     server_name,
+    with_id,
 )
 from splitbrain.actors.programs.process import Clock, Launch, ProcessActor
 from splitbrain.actors.programs.services import SERVICES
@@ -83,6 +85,7 @@ class Program(ProcessActor):
         self.held: list[tuple[NodeId, bytes]] = []  # lines that wait for the end of the handshake, with their senders
         self.unanswered = 0  # its messages to servers and services during the handshake, less those that it got
         self.has_failed = False
+        self.line_ids = count()
         self.storms = StormDetector()
         self.skew_ns = node.random("skew").randrange(MS)  # or programs that seed a generator by the time draw the same
 
@@ -114,9 +117,7 @@ class Program(ProcessActor):
         if not is_server and not _is_from_service(line.text):
             self.storms.count_request()
             self._take(sender, line.text, must_wait=True)
-        elif storm := self.storms.count(
-            self.node.monotonic_ns(), server_name(sender) if is_server else None, line.text
-        ):
+        elif storm := self.storms.count(self.node.monotonic_ns(), server_name(sender) if is_server else None, line):
             self._fail(storm.what, is_proven=storm.is_proven)
         else:  # a handler of init may call a service, or another server
             self._take(sender, line.text, must_wait=is_server and not self._waits_for_answer())
@@ -184,6 +185,7 @@ class Program(ProcessActor):
         if self.has_failed:
             return
         now_ns, requests = self.node.monotonic_ns(), len(self.handshake)
+        data = data and with_id(data, next(self.line_ids))
         printed, wake_ns, ended = self.process.step(now_ns, self.node.now_ns() + self.skew_ns, data)
         if wake_ns is None:
             self.node.cancel_timer("wake")
@@ -221,7 +223,9 @@ class Program(ProcessActor):
             return
         if receiver in self.servers or receiver in SERVICES:
             self.unanswered += bool(self.handshake)
-            self.node.send(self.servers.get(receiver, len(self.servers)), Line(line))
+            now_ns = self.node.monotonic_ns()
+            sent = Line(line, sent_ns=now_ns, is_catching_up=self.storms.is_catching_up(now_ns))
+            self.node.send(self.servers.get(receiver, len(self.servers)), sent)
         elif receiver == HANDSHAKE_CLIENT:
             self._take_handshake_answer(body)
         elif not CLIENT_NAME.fullmatch(receiver):

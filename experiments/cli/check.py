@@ -26,7 +26,7 @@ from splitbrain.experiments.cli.time_limit import TimeUp, time_limit
 from splitbrain.experiments.exporters.files import write_lines
 from splitbrain.experiments.formats import FORMATS
 from splitbrain.experiments.formats.values import TOO_DEEP, TooDeep, freeze
-from splitbrain.experiments.plan.repeatable import is_repeatable
+from splitbrain.experiments.plan.repeatable import known_to_repeat
 from splitbrain.experiments.run.checking import (
     TIMEOUT_S,
     Read,
@@ -44,7 +44,8 @@ from splitbrain.experiments.run.checking import (
     seconds,
 )
 from splitbrain.experiments.store import load_recording
-from splitbrain.experiments.store.folder import trusted
+from splitbrain.experiments.store.description import is_run_folder
+from splitbrain.experiments.store.folder import RUN_LINK, trusted
 
 SHOWN_SKIPS = 5
 GRACE_S = 0.4  # extra time in which a checker can report how far it got
@@ -78,13 +79,15 @@ def check(target: str, store: Path, svg: Path | None, *, trust: bool, **flags: A
     RUN is a folder, an id, a unique prefix, @last or @last~1; a run that was cut off is checked as far as recorded.
     If your own code checked it, the stored verdict is shown, unless you add --trust.
     FILE is a history in JSON, EDN, CSV or a Jepsen log, which may be compressed. It can also be a pipe, - or a folder
-    of Jepsen's store. It needs a --model.
+    of Jepsen's store. It needs a --model, unless it is a folder of `maelstrom test`, such as store/latest.
 
     \b
     splitbrain check @last
     splitbrain export @last --to edn --out history.edn
     splitbrain check history.edn --model cas-register
     """
+    if flags["model"] is None and is_run_folder(Path(target, RUN_LINK)):  # the results of `maelstrom test`
+        target = str(Path(target, RUN_LINK))
     file = history_file(Path(target))
     if file is not None or flags["model"] is not None:
         return _judge_history(target, partial(_read, file, target, store, flags), svg, flags)
@@ -237,7 +240,7 @@ def _judge_run(run: str, store: Path, within_ns: int | None, *, trust: bool) -> 
             out.print(f"note: {note}", soft_wrap=True)
         out.print()
         plan, state = stored.plan, stored.state
-        if not print_broken(out, stored.path, judged, fabric=plan.fabric, repeats=is_repeatable(plan), state=state):
+        if not print_broken(out, stored.path, judged, fabric=plan.fabric, repeats=known_to_repeat(plan), state=state):
             out.print("ok" if judged.ok else run_label(state, ok=False))
 
     document = {"verdicts": msgspec.to_builtins(judged.verdicts), "ok": judged.ok}

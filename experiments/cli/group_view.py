@@ -25,7 +25,7 @@ from splitbrain.experiments.cli.run_view import (
 )
 from splitbrain.experiments.plan import point_name
 from splitbrain.experiments.plan.plan import last_word
-from splitbrain.experiments.plan.repeatable import is_repeatable
+from splitbrain.experiments.plan.repeatable import known_to_repeat
 from splitbrain.experiments.report.check_results import PASSED, check_results
 from splitbrain.experiments.report.surfaces import surfaces
 from splitbrain.experiments.report.words import all_broken, broken_lines, format_metric, metrics_named
@@ -89,7 +89,7 @@ def print_broken_of(out: Console, done: Sequence[Finished], group: str) -> None:
         out.print(_outcomes(done))
         out.print()
         first = min(broken, key=lambda run: run.summary.ok)
-        out.print(replay_of(first.path, fabric=first.plan.fabric, repeats=is_repeatable(first.plan)), soft_wrap=True)
+        out.print(replay_of(first.path, fabric=first.plan.fabric, repeats=known_to_repeat(first.plan)), soft_wrap=True)
     for store in {run.path.parent for run in done}:
         store_option = "" if is_default_store(store) else f" --store {shlex.quote(near(store))}"
         out.print(f"look:   splitbrain report {group} --open{store_option}", soft_wrap=True)

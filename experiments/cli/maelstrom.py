@@ -1,5 +1,6 @@
 """`splitbrain maelstrom`: Maelstrom's command line. It makes an experiment, which is run or hunted like any other."""
 
+import json
 import signal
 import sys
 import traceback
@@ -113,8 +114,12 @@ def run_test(store: Path, **given: Any) -> Answer:
         tests.append(maelstrom_view.TestRun(done.summary, results, folder))
         if results["valid?"] is not True:
             break
-    runs = [{**test.summary.contract(), "results": test.results, "store": str(test.folder)} for test in tests]
-    valid = tests[-1].results["valid?"]
+    plain = [json.loads(json.dumps(test.results)) for test in tests]  # --json can't encode EDN's keywords
+    runs = [
+        {**test.summary.contract(), "results": results, "store": str(test.folder)}
+        for test, results in zip(tests, plain, strict=True)
+    ]
+    valid = plain[-1]["valid?"]
     return Answer({"valid": valid, "runs": runs}, lambda out: maelstrom_view.print_tests(out, tests), EXIT_CODES[valid])
 
 

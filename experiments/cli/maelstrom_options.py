@@ -19,6 +19,7 @@ from splitbrain.experiments.cli.output import warn
 from splitbrain.experiments.cli.whole_number import WholeNumber
 from splitbrain.experiments.maelstrom.experiment import KEY_SETTINGS, WORKLOADS, Options
 from splitbrain.experiments.maelstrom.nemesis import NEMESES
+from splitbrain.experiments.spec.program_checks import few_clients
 
 DEFAULT_SERVERS = 5
 MOST_FAULTS = 1_000  # of one nemesis in a run, on average
@@ -131,6 +132,8 @@ def options_of(given: dict[str, Any]) -> Options:
         raise BadRequest(f"--nemesis-interval: that makes more than {MOST_FAULTS:,} faults; raise it")
     if "partition" in nemeses and servers == 1:
         warn("--nemesis partition has no effect on one server")
+    if clients < servers and not is_for_each:
+        warn(f"--concurrency: {few_clients(clients, servers)}; use 1n or more")
     return Options(
         workload=given["workload"],
         command=shlex.join((_program(given["program"]), *given["arguments"])),

@@ -18,7 +18,7 @@ from splitbrain.experiments.cli.output import Answer, answering, store_option
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.exporters.files import writing
 from splitbrain.experiments.plan.programs import is_real_time
-from splitbrain.experiments.plan.repeatable import is_repeatable, why_not_repeatable
+from splitbrain.experiments.plan.repeatable import known_to_repeat, why_not_repeatable
 from splitbrain.experiments.report.comparison_page import comparison_page
 from splitbrain.experiments.report.group_page import group_page
 from splitbrain.experiments.report.page import Page
@@ -142,7 +142,11 @@ def _commands(stored: StoredRun) -> Commands:
     """Follow-up commands for a run, with paths relative to the current folder."""
     folder, plan = near(stored.path), stored.plan
     differs = "real timing will differ" if is_real_time(plan) else "the result may differ"
-    again = "Run it again, exactly" if is_repeatable(plan) else f"Run its plan again; {differs}"
+    again = {
+        True: "Run it again, exactly",
+        None: "Run it again; exactly, if the program is unchanged and passes --twice",
+        False: f"Run its plan again; {differs}",
+    }[known_to_repeat(plan)]
     shown = {again: shlex.join(["splitbrain", "run", f"{folder}/{PLAN}"])}
     if plan.fabric == SIMULATOR and why_not_repeatable(plan) is None:
         middle = f"{plan.duration_ns // 2_000_000}ms"

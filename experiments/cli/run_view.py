@@ -20,7 +20,7 @@ from splitbrain.experiments.metrics.staleness_curves import HEAD, staleness_curv
 from splitbrain.experiments.node_ranges import with_ranges
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import topology_of
-from splitbrain.experiments.plan.repeatable import is_repeatable
+from splitbrain.experiments.plan.repeatable import known_to_repeat
 from splitbrain.experiments.recording.fault_details import plain_detail
 from splitbrain.experiments.report import caveats
 from splitbrain.experiments.report.check_results import (
@@ -88,7 +88,7 @@ def run_view(out: Console, path: Path, plan: Plan, summary: Summary, *, brief: b
         out.print()
         out.print(verdicts_table(summary.verdicts, summary.expect, summary.metrics, ok=summary.ok))
     out.print()
-    if not print_broken(out, path, summary, fabric=plan.fabric, repeats=is_repeatable(plan), state=summary.state):
+    if not print_broken(out, path, summary, fabric=plan.fabric, repeats=known_to_repeat(plan), state=summary.state):
         out.print(look_at(path), soft_wrap=True)
 
 
@@ -130,7 +130,7 @@ def print_broken(
     judged: Summary | Judged,
     *,
     fabric: str = SIMULATOR,
-    repeats: bool = True,
+    repeats: bool | None = True,
     state: str = "complete",
 ) -> bool:
     """Print which checks did not pass, the command that repeats the run, and the one that opens its page.
@@ -150,9 +150,15 @@ def print_broken(
     return bool(broken)
 
 
-def replay_of(path: Path, *, fabric: str = SIMULATOR, repeats: bool = True) -> str:
-    """The command that runs a plan again: a replay if system and fabric are repeatable, otherwise a new run."""
+def replay_of(path: Path, *, fabric: str = SIMULATOR, repeats: bool | None = True) -> str:
+    """The command that runs a plan again: a replay if system and fabric are repeatable, otherwise a new run.
+
+    Args:
+        repeats: None if that depends on a program.
+    """
     command = f"splitbrain run {shlex.quote(near(path / 'plan.json'))}"
+    if repeats is None:
+        return f"replay: {command}  # the same run, if the program is unchanged and passes --twice"
     if repeats and FABRIC_TABLE[fabric].is_repeatable:
         return f"replay: {command}"
     return f"rerun:  {command}  # a new run on {FABRIC_TABLE[fabric].title}: timing and result may differ"

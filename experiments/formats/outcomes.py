@@ -80,4 +80,6 @@ def failure(function: str, error: Any, result: Any) -> Failure:
         return Failure(FAIL, None, "timed-out")
     if plain(function) not in COMPARES or not words or COMPARED.search(words):
         return Failure(FAIL, None, None)
+    if isinstance(error, str) and ": " in error and outcome_of_error(error) == FAIL:  # our own `refused:` or `busy:`
+        return Failure(FAIL, None, error)
     return Failure(FAIL, None, "timed-out")

@@ -9,7 +9,7 @@ from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.verdict import worst_of
 from splitbrain.experiments.maelstrom.workload_fields import FIELDS, Keyword
 from splitbrain.experiments.recording import Recording
-from splitbrain.experiments.recording.programs import client_messages
+from splitbrain.experiments.recording.programs import client_messages, protocol_error
 from splitbrain.experiments.store import Summary
 
 Valid: TypeAlias = bool | Literal["unknown"]
@@ -48,12 +48,36 @@ def _stats(history: Sequence[Operation]) -> dict[str, Any]:
     by_f, errors = {}, [] if history else ["the clients sent no request; raise --time-limit or --rate"]
     for function, operations in sorted(by_function.items()):
         valid: Valid = any(map(is_answered, operations)) or (len(operations) < ENOUGH_ATTEMPTS and "unknown")
-        by_f[function] = _judged(valid) | _counts(operations)
-        if valid is not True:
-            error = Counter(operation.error for operation in operations).most_common(1)[0][0]
+        if function == "cas" and (reason := _why_no_cas_works(operations, history)):
+            valid = False
+            errors.append(reason)
+        elif valid is not True:
+            error = Counter(map(protocol_error, operations)).most_common(1)[0][0]
             errors.append(f"no {function} succeeded, of {len(operations):,}; the most frequent error was {error}")
+        by_f[function] = _judged(valid) | _counts(operations)
     valid = _worst(part["valid?"] for part in by_f.values()) if history else "unknown"
     return {**_judged(valid, errors), **_counts(history), "by-f": by_f}
+
+
+def _why_no_cas_works(compares: Sequence[Operation], history: Sequence[Operation]) -> str:
+    """The reason if many compares all failed, and one of them certainly expected the key's value; else empty."""
+    if len(compares) < ENOUGH_ATTEMPTS or any(cas.outcome == "ok" for cas in compares):
+        return ""
+    changes: dict[str, list[Operation]] = {}
+    for operation in history:
+        if operation.function != "read" and operation.outcome != "fail":
+            changes.setdefault(operation.key, []).append(operation)
+    for cas in filter(is_answered, compares):
+        value: Any = cas.value
+        *earlier, last = [one for one in changes.get(cas.key, ()) if one.invoke_ns <= (cas.return_ns or 0)] or [cas]
+        if last.value == value[0] and _precedes(last, cas) and all(_precedes(one, last) for one in earlier):
+            example = f"the one at {cas.invoke_ns / 1e9:.3f} s got {protocol_error(cas)}"
+            return f"no cas succeeded, of {len(compares):,}; {example}, although key {cas.key} had its from, {value[0]}"
+    return ""
+
+
+def _precedes(first: Operation, second: Operation) -> bool:
+    return first.outcome == "ok" and (first.return_ns or 0) < second.invoke_ns
 
 
 def _counts(operations: Sequence[Operation]) -> dict[str, Any]:
@@ -68,7 +92,8 @@ def _availability(summary: Summary, history: Sequence[Operation]) -> dict[str, A
         return _judged(True) | fraction
     failed = [(index, operation) for index, operation in enumerate(history) if operation.outcome != "ok"]
     index, first = failed[0]
-    example = f"the first is operation {index}, a {first.function} at {first.invoke_ns / 1e9:.3f} s: {first.error}"
+    request = f"{first.function} at {first.invoke_ns / 1e9:.3f} s"
+    example = f"the first is operation {index} ({request}): {protocol_error(first)}"
     error = f"{len(failed):,} of {len(history):,} operations did not succeed, which is too many for --availability"
     return _judged(False, [f"{error}; {example}"]) | fraction
 

@@ -13,6 +13,7 @@ from splitbrain.experiments.maelstrom.history import history_events, text_row
 from splitbrain.experiments.maelstrom.workload_fields import Keyword
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.store import StoreError
+from splitbrain.experiments.store.folder import RUN_LINK
 
 STORE = Path("store")
 LOGS = "logs"  # in a run's folder
@@ -33,7 +34,7 @@ def write_results(workload: str, results: Mapping[str, Any], recording: Recordin
             write_atomically(folder / name, "".join(f"{row(event)}\n" for event in events).encode())
         for name, log in node_logs(recording, run).items():
             write_atomically(folder / "node-logs" / f"{name}.log", log)
-        _link(folder / "run", run)
+        _link(folder / RUN_LINK, run)
         for link in (STORE / "latest", STORE / "current", folder.parent / "latest"):
             _link(link, folder)
     except OSError as error:

@@ -12,7 +12,14 @@ def is_repeatable(plan: Plan) -> bool:
 
     That is never known of programs in advance; `splitbrain.experiments.run.trial.why_not_repeated` tests it.
     """
-    return FABRIC_TABLE[plan.fabric].is_repeatable and not has_programs(plan) and why_not_repeatable(plan) is None
+    return known_to_repeat(plan) is True
+
+
+def known_to_repeat(plan: Plan) -> bool | None:
+    """As `is_repeatable`, but None if that depends only on the plan's program."""
+    if FABRIC_TABLE[plan.fabric].is_repeatable and why_not_repeatable(plan) is None:
+        return None if has_programs(plan) else True
+    return False
 
 
 def why_not_repeatable(plan: Plan) -> str | None:

@@ -1,5 +1,6 @@
 """What a recorded run of programs says about its clients: their servers, and their share of the messages."""
 
+from splitbrain.actors.history import Operation
 from splitbrain.actors.programs.client_events import AnswerIgnored, ProcessBound
 from splitbrain.experiments.recording.final_phase import final_servers
 from splitbrain.experiments.recording.recording import Recording, of_kinds
@@ -12,6 +13,11 @@ def server_names(run: Recording) -> dict[int, str]:
     events = (observed.event for observed in of_kinds((run.whole or run).events, ProcessBound))
     servers = {event.process: event.server for event in events if isinstance(event, ProcessBound)}
     return {process: run.topology.name(server) for process, server in (servers | final_servers(run)).items()}
+
+
+def protocol_error(operation: Operation) -> str:
+    """An operation's error without its kind, such as `busy:`, which the program did not say."""
+    return (operation.error or "").split(": ", 1)[-1]
 
 
 def client_messages(run: Recording) -> int:

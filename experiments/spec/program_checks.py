@@ -5,8 +5,8 @@ from collections.abc import Iterator
 from splitbrain.actors.programs.process import ProcessActor
 from splitbrain.actors.programs.workload import ProgramWorkload
 from splitbrain.experiments.spec.models import ExperimentFile
-from splitbrain.experiments.spec.parts import systems_of, workloads_of
-from splitbrain.experiments.spec.problem import Finding
+from splitbrain.experiments.spec.parts import placed, systems_of, workloads_of
+from splitbrain.experiments.spec.problem import Finding, Path
 from splitbrain.experiments.spec.program_command import why_not_executable
 from splitbrain.experiments.workloads import WORKLOADS
 
@@ -39,3 +39,17 @@ def check_programs(file: ExperimentFile) -> Iterator[Finding]:
         yield ("record",), "programs can't be replayed from their inputs; use record: messages"
     if programs and file.crash_points:
         yield ("crash_points",), "a program has no emulated disk, so there is no write to crash at"
+
+
+def odd_clients(file: ExperimentFile) -> Iterator[tuple[Path, str]]:
+    """A warning for each workload of a program that has fewer clients than there are servers."""
+    for workload in workloads_of(file):
+        if issubclass(workload.kind, ProgramWorkload):
+            servers = sum(map(len, placed(file).values()))
+            if (clients := workload.settings.clients) < servers:
+                yield (*workload.path, "clients"), f"{few_clients(clients, servers)}; use {servers} or more"
+
+
+def few_clients(clients: int, servers: int) -> str:
+    """What follows from fewer clients than servers."""
+    return f"each client stays with one server, so operations go to only {clients} of the {servers} servers"

@@ -28,6 +28,7 @@ from splitbrain.experiments.spec.parts import (
     workloads_of,
 )
 from splitbrain.experiments.spec.problem import Path
+from splitbrain.experiments.spec.program_checks import odd_clients
 from splitbrain.experiments.spec.real_checks import checks_left_out, notes_on_real
 from splitbrain.experiments.spec.setting_text import duration_text
 from splitbrain.experiments.spec.systems import short_name
@@ -66,6 +67,7 @@ def warnings_for(file: ExperimentFile) -> Iterator[Oddity]:
         yield (*system_of(file).path, "mutant"), lacks
     yield from _beyond_fault_model(file)
     yield from _closed_loops(file)
+    yield from odd_clients(file)
     yield from _never_quiet(file) if file.final is None else odd_final(file)
     yield from _inapplicable_checkers(file)
     yield from notes_on_real(file)

@@ -59,6 +59,16 @@ if "ticks" in MOODS:
             time.sleep(0.05)
 
     threading.Thread(target=tick, daemon=True).start()
+if "retries" in MOODS:
+    import threading
+
+    def retry():
+        while True:
+            time.sleep(0.1)
+            if name == "n1":
+                os.write(1, b'{"src":"n1","dest":"n0","body":{"type":"hello"}}\n' * 100)
+
+    threading.Thread(target=retry, daemon=True).start()
 
 for line in sys.stdin:
     message = json.loads(line)
@@ -67,7 +77,12 @@ for line in sys.stdin:
     if kind == "init":
         name, peers = body["node_id"], [peer for peer in body["node_ids"] if peer != body["node_id"]]
         print("I am", name, "with", *sorted(os.environ), file=sys.stderr, flush=True)
-    if kind == "hello":
+        time.sleep(0.6 * ("slow-init" in MOODS))
+    if "numbered" in MOODS:
+        print("id", message["id"], file=sys.stderr, flush=True)
+    if kind == "hello" and "retries" in MOODS:
+        send(message["src"], {"type": "ack"})
+    elif kind == "hello":
         print("hello from", message["src"], file=sys.stderr)
     if kind == "read":
         answer["messages"] = "none" if "malformed" in MOODS else sorted(seen)

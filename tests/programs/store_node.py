@@ -24,15 +24,18 @@ def sometimes(way):
 
 
 def read(key):
+    if "zero" in WAYS:
+        return {"value": data.get(key, 0)}
     return {"value": data[key]} if key in data and not sometimes("forget") else error(20)
 
 
 def write(key, value):
     data[key] = value
+    return error(11) if sometimes("abort") else None
 
 
 def cas(key, to, **rest):
-    if key not in data:
+    if key not in data or "no-cas" in WAYS:
         return error(20)
     if (data[key] != rest["from"] and "blind-cas" not in WAYS) or sometimes("conflict"):
         return error(22)

@@ -123,6 +123,13 @@ def test_what_needs_virtual_time_does_not_fall_back(settings, remedy, tmp_path):
     assert remedy in " ".join(said.err.split())
 
 
+@needs_stepper
+@on_both_fabrics
+def test_clients_wait_while_their_server_starts(fabric, tmp_path):
+    done = moody.run(tmp_path, "slow-init", fabric=fabric, duration="6s" if fabric == "ray" else "1s")
+    assert min(operation.intended_ns for operation in done.recording().history) >= 600_000_000
+
+
 def test_in_real_time_the_run_waits_for_a_slow_start(tmp_path):
     done = moody.run(tmp_path, "slow-start", clock="real", duration="200ms")
     assert done.verdicts["servers-up"].valid is True

@@ -197,3 +197,38 @@ def test_the_commands_of_gossip_glomers(line):
     assert (said.code, said.out.splitlines()[-1]) == (0, "Everything looks good!")
     assert results()["stats"]["ok-count"] > 30
     assert (":start-partition" in (LATEST / "history.edn").read_text()) == ("nemesis" in line)
+
+
+@pytest.mark.parametrize(
+    ("options", "way", "valid"), [("-w txn-list-append", "abort", False), ("-w lin-kv --rate 0", "", "unknown")]
+)
+def test_json_has_results_with_keywords(options, way, valid):
+    said = maelstrom(f"test {SHORT} {options} --json", "store_node.py", way)
+    assert said.document["valid"] == valid
+    assert said.document["runs"][0]["results"] == results()
+
+
+@pytest.mark.parametrize(("way", "code"), [("conflict", 0), ("no-cas", 1)])
+def test_a_compare_may_fail_but_not_always(way, code):
+    said = maelstrom("test -w lin-kv --node-count 1 --concurrency 2n --time-limit 1 --rate 200", "store_node.py", way)
+    assert said.code == code
+    assert ("no cas succeeded" in said.out) == bool(code)
+
+
+def test_check_takes_the_run_of_a_store_folder_and_refuses_a_kafka_history():
+    maelstrom("test -w kafka --node-count 1 --time-limit 1 --rate 50", "store_node.py")
+    assert splitbrain("check", LATEST, "--json").document["verdicts"]["kafka"]["valid"] is True
+    said = splitbrain("check", LATEST / "history.edn", "--model", "kafka")
+    assert said.code == 2
+    assert "splitbrain check store/latest" in " ".join(said.err.split())
+
+
+def test_check_does_not_take_a_definite_error_for_a_time_out():
+    maelstrom("test -w lin-kv --node-count 1 --time-limit 1 --rate 100", "store_node.py", "forget", "conflict")
+    said = splitbrain("check", LATEST / "history.edn", "--model", "cas-register")
+    assert said.code == 1
+    assert "time-out" not in said.out
+
+
+def test_fewer_clients_than_servers_give_a_warning():
+    assert "only 2 of the 5 servers" in " ".join(maelstrom("file -w echo --concurrency 2").err.split())

@@ -7,6 +7,8 @@ from support import moody
 from support.command import refused, splitbrain
 from support.toolchains import needs_stepper
 
+from splitbrain.actors.programs.lines import with_id
+
 pytestmark = needs_stepper
 
 PAUSE = [{"at": "100ms", "pause": {"nodes": "n0"}, "for": "200ms"}]
@@ -40,6 +42,23 @@ def test_twice_tests_whether_a_program_repeats_its_run(mood, code, words, tmp_pa
     said = splitbrain("run", moody.write(tmp_path, mood), "--twice")
     assert said.code == code
     assert words in said.out
+
+
+@pytest.mark.parametrize(("clock", "words"), [("virtual", "# the same run, if"), ("real", "result may differ")])
+def test_the_command_for_a_failed_run_says_whether_it_repeats(clock, words, tmp_path):
+    assert words in splitbrain("run", moody.write(tmp_path, "raise", clock=clock)).out
+
+
+def test_each_line_has_an_id_as_in_maelstrom():
+    assert "id 0\nrequest from c0\nid 1\n" in moody.log_of(moody.run("runs", "numbered"), "n0")
+    for line in (b' {"src":"n0","body":{"id":3}}\n', b'{"src":"n0", "id":7}\n'):
+        assert [pair for pair in json.loads(with_id(line, 7), object_pairs_hook=list) if "id" in pair] == [("id", 7)]
+
+
+@pytest.mark.parametrize("servers", [2, 3])
+def test_fewer_clients_than_servers_give_a_warning(servers, tmp_path):
+    said = splitbrain("validate", moody.write(tmp_path, cluster={"nodes": servers}))
+    assert ("only 2 of the 3 servers" in " ".join((said.out + said.err).split())) == (servers == 3)
 
 
 def test_twice_is_refused_in_real_time(tmp_path):

@@ -39,7 +39,8 @@ def test_a_right_program_is_valid(workload, ways, tmp_path):
         ("lin-kv", "forget", r"^key \d+: operation \d+ \(read .* returned nothing"),
         pytest.param("lin-kv", "blind-cas", "cas", marks=pytest.mark.long),
         pytest.param("txn-list-append", "forget", "violates", marks=pytest.mark.long),
-        ("txn-list-append", "abort", r"to key \d+ after \d+, which a failed txn wrote"),
+        ("lin-kv", "abort", r"\(read at n0, .* n0 answered the \w+ of .* s with error 11 .* must have no effect"),
+        ("txn-list-append", "abort", r"to key \d+ after \d+, which a failed txn wrote.* error 14 .* no effect"),
         ("txn-rw-register", "zero", r"read 0 in key \d+, which nobody wrote; .* must be read as null"),
         pytest.param("txn-rw-register", "buffered", r"after it had written", marks=pytest.mark.long),
         ("kafka-log", "reuse", r"acknowledged at offset \d+ of key \d+, but a read returned record \d+ there"),
@@ -57,6 +58,10 @@ def test_the_verdict_names_the_wrong_answer(workload, ways, words, tmp_path):
     verdict = run(workload, ways, tmp_path).verdicts[CHECKS.get(workload, "kafka")]
     assert verdict.valid is False
     assert re.search(words, verdict.reason)
+
+
+def test_a_read_of_a_missing_key_must_not_return_0(tmp_path):
+    assert "a read of a missing key must get error 20" in reasons(run("lin-kv", "zero", tmp_path))["servers-up"]
 
 
 @pytest.mark.parametrize("ways", ["only-reads", "text-keys"])

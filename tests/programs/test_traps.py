@@ -168,6 +168,15 @@ def test_9_a_message_storm_is_stopped_and_explained(tmp_path):
 
 
 @needs_stepper
+@pytest.mark.long
+def test_9_retries_that_a_pause_has_held_back_are_no_storm(tmp_path):
+    pause = [{"at": "100ms", "pause": {"nodes": "n0"}, "for": "6s"}]
+    done = moody.run(tmp_path, "retries", chaos=pause, duration="6500ms")
+    assert done.verdicts["servers-up"].valid is True
+    assert done.recording().traffic.sent > 12_000
+
+
+@needs_stepper
 def test_10_a_client_stays_with_one_server_and_a_line_keeps_its_source(tmp_path):
     workload = {"broadcast": {"clients": 6, "rate": "200/s"}}
     done = moody.run(tmp_path, "forwarded", workload=workload, cluster={"nodes": 3})

@@ -107,7 +107,8 @@ class _Cases:
             for element, count in Counter(items).items() if len(distinct) < len(items) else ():
                 if count > 1 and element not in repeated:
                     repeated.add(element)
-                    yield "duplicated", self._case(element, f"reads {element!r} {count:,} times", read, index)
+                    what = f"reads {element!r} {count:,} times, but a read must list each value once"
+                    yield "duplicated", self._case(element, what, read, index)
             for element in sorted(distinct - seen, key=repr):
                 if why := self._why_impossible(adds.get(element), read):
                     sent = [key_set.added_at[element]] if element in adds else []
@@ -116,9 +117,9 @@ class _Cases:
 
     def _why_impossible(self, add: Operation | None, read: Operation) -> str:
         if add is None or add.invoke_ns > (read.return_ns or 0):
-            return "which no client had sent"
+            return "which no client had sent; a read must list only values that were sent"
         if add.outcome == "fail":
-            return f"which {self._server(add)} refused with a definite error ({add.error})"
+            return f"which {self._server(add)} refused with a definite error"
         return ""
 
     def _server(self, operation: Operation) -> str:

@@ -3,7 +3,6 @@
 `experiments/workloads/programs/kafka_log.py` describes the operations.
 """
 
-import re
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
@@ -17,6 +16,7 @@ from splitbrain.experiments.checkers.messages.dependencies import cycles
 from splitbrain.experiments.checkers.messages.log import by_partition, judge
 from splitbrain.experiments.checkers.messages.polls import KEYS
 from splitbrain.experiments.checkers.messages.traffic import Read, Traffic, Written, describe_record
+from splitbrain.experiments.checkers.program_words import with_servers
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.recording import Recording, of_kinds
 from splitbrain.experiments.recording.final_phase import final_reads
@@ -46,8 +46,7 @@ def program_logs(run: Recording) -> Verdict:
 
 def _reworded(what: str, servers: Mapping[int, str]) -> str:
     """A sentence with the server of each operation, and with keys: for Maelstrom's users, a partition is a fault."""
-    what = re.sub(r"by process (\d+)", lambda match: f"at {servers.get(int(match[1]), 'a server')}", what)
-    return what.replace(" partition ", " key ")
+    return with_servers(what, servers).replace(" partition ", " key ")
 
 
 def _traffic(history: Sequence[Operation]) -> Traffic:

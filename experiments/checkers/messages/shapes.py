@@ -17,11 +17,17 @@ POLLS: dict[int, Any] = {1: Any, 2: tuple[str, tuple[tuple[Any, Records], ...] |
 OFFSETS = tuple[tuple[Any, int | float | None], ...]
 
 STEP = "[send partition value] with [offset value] in its answer, or [poll] with {partition: [[offset value]]}"
+OF_KAFKA_LOG = (
+    "this is a history of the workload kafka-log, which can be checked only as a run, without --model: "
+    "splitbrain check store/latest, or splitbrain check @last"
+)
 
 
 def refuse_misshapen(history: Sequence[Operation]) -> None:
     """Raises BadOperation for the first operation that is not in the format of Jepsen's kafka test."""
     for index, operation in enumerate(history):
+        if operation.function == "send" and operation.key and _fits(operation.value, int | tuple[str, int]):
+            raise BadOperation(OF_KAFKA_LOG, place=index)
         if operation.function in STEPS:
             steps: Any = steps_of(operation)
             wrong = (

@@ -54,6 +54,8 @@ class LinKv(KeyedWorkload, frozen=True):
         result: Value = value[1] if command.function == "cas" else value
         if command.function == "read":
             result = converted(answer["value"], Scalar, "its value must be a number that was written")
+            if result == NEVER_WRITTEN:
+                raise ValueError(f"no client writes {result}; a read of a missing key must get error 20")
         return result
 
     def error(self, command: Command, code: int) -> tuple[str | None, Value]:
