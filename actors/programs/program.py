@@ -81,6 +81,7 @@ class Program(ProcessActor):
         self.servers = {server_name(server): server for server in node.peers}
         self.partial_line = bytearray()
         self.handshake: list[Body] = []  # the requests that it has yet to answer; the first is sent
+        self.handshake_id = 0  # the msg_id of that one; init has 1, as in Maelstrom, and some programs rely on it
         self.handshake_s = 0  # how long that has taken, without pauses
         self.held: list[tuple[NodeId, bytes]] = []  # lines that wait for the end of the handshake, with their senders
         self.unanswered = 0  # its messages to servers and services during the handshake, less those that it got
@@ -151,7 +152,8 @@ class Program(ProcessActor):
     def _continue_handshake(self) -> None:
         if self.handshake:
             self.handshake_s = self.unanswered = 0
-            self._step(line_of(HANDSHAKE_CLIENT, self.name, {**self.handshake[0], "msg_id": len(self.handshake)}))
+            self.handshake_id += 1
+            self._step(line_of(HANDSHAKE_CLIENT, self.name, {**self.handshake[0], "msg_id": self.handshake_id}))
             return
         self.node.cancel_timer("handshake")
         self.node.emit(ProgramReady())
@@ -160,12 +162,12 @@ class Program(ProcessActor):
             self._step(line)
 
     def _take_handshake_answer(self, answer: Body) -> None:
-        if not self.handshake or answer.get("in_reply_to") in range(len(self.handshake) + 1, 100):
-            return  # a second answer to an earlier request
-        kind, number = self.handshake[0]["type"], len(self.handshake)
+        if not self.handshake:
+            return
+        kind, number = self.handshake[0]["type"], self.handshake_id
         answered = f"answered {kind} with {_shown(msgspec.json.encode(answer))}"
         if answer.get("in_reply_to") != number:
-            if answer.get("type") == f"{kind}_ok":
+            if answer.get("type") == f"{kind}_ok":  # else it is a second answer to an earlier request
                 self._fail(f"{answered}, whose in_reply_to must be the request's msg_id, {number}")
         elif answer.get("type") != f"{kind}_ok":
             self._fail(f"{answered}, whose type must be {kind}_ok")

@@ -77,7 +77,9 @@ for line in sys.stdin:
     if kind == "init":
         name, peers = body["node_id"], [peer for peer in body["node_ids"] if peer != body["node_id"]]
         print("I am", name, "with", *sorted(os.environ), file=sys.stderr, flush=True)
-        time.sleep(0.6 * ("slow-init" in MOODS))
+        answer["in_reply_to"] = 1
+        if "slow-init" in MOODS:
+            time.sleep(0.6)
     if "numbered" in MOODS:
         print("id", message["id"], file=sys.stderr, flush=True)
     if kind == "hello" and "retries" in MOODS:
