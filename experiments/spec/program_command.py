@@ -5,6 +5,8 @@ import shlex
 import shutil
 from pathlib import Path
 
+CORRECT_PATH = "correct its path (in an experiment file, paths are relative to that file)"
+
 
 def with_absolute_paths(command: str, folder: Path) -> str:
     """The command with absolute paths for the words that name something in this folder, since it runs in another one.
@@ -31,14 +33,14 @@ def why_not_executable(command: str, search_path: str | None = None) -> str | No
         if shutil.which(program, path=search_path) is None:
             return f"there is no program {program!r} in PATH; for a file of your own write ./{program}"
     elif not os.path.isfile(program):
-        return f"there is no file {program}; build it, or give its path relative to the experiment file"
+        return f"there is no file {program}; build it, or {CORRECT_PATH}"
     elif not os.access(program, os.X_OK):
         return f"{program} is not executable; run `chmod +x` on it, or name its interpreter before it"
     elif (reason := _why_no_interpreter(program, search_path)) is not None:
         return reason
     script = next((argument for argument in arguments if not argument.startswith("-")), "")
     if Path(script).suffix in (".py", ".js", ".mjs", ".rb", ".sh") and not os.path.exists(script):
-        return f"there is no file {script}; give its path relative to the experiment file"
+        return f"there is no file {script}; {CORRECT_PATH}"
     return None
 
 
