@@ -56,11 +56,12 @@ def maelstrom() -> None:
     """Test a program that speaks Maelstrom's protocol, with Maelstrom's options.
 
     \b
-    splitbrain maelstrom test -w broadcast --bin ./node --node-count 5 --time-limit 20 --nemesis partition
-    splitbrain maelstrom hunt -w broadcast --bin ./node --node-count 5
+    splitbrain new mine --program
+    splitbrain maelstrom test -w broadcast --bin mine_broadcast.py --time-limit 20 --nemesis partition
+    splitbrain maelstrom hunt -w broadcast --bin mine_broadcast.py -- --mistake
 
     Exits 0 if the result is valid, 1 if it is invalid, 2 if it is unknown, 254 for bad arguments, and 255 for an error
-    of splitbrain or the machine.
+    of splitbrain or the machine. Each command takes --json.
     """
 
 

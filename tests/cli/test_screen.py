@@ -22,6 +22,7 @@ LINES = (
     "hunt small.yaml --runs 2 --jobs 1",
 )
 LONG = ("run", "hunt", "mystery", "replay", "why", "sweep", "tip", "place", "claims", "trace", "bench", "calibrate")
+LONG += ("maelstrom",)
 """The commands whose examples take more than seconds."""
 
 
@@ -60,7 +61,10 @@ def test_the_examples_of_help_work_in_an_empty_folder(command, tmp_path):
             assert splitbrain("run", write(tmp_path, TWO), "--seed", seed).code == 0
     for example in examples:
         said = splitbrain(*shlex.split(example))
-        assert said.code in ((0, 1) if command in ("hunt", "mystery", "compare") else (0,)), (example, said.err)
+        assert said.code in ((0, 1) if command in ("hunt", "mystery", "compare", "maelstrom") else (0,)), (
+            example,
+            said.err,
+        )
 
 
 def test_help_and_errors_give_the_bounds_of_a_number_in_words():
