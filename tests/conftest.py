@@ -3,6 +3,7 @@
 import gc
 import os
 import sys
+from collections import Counter
 from collections.abc import Iterator
 from contextlib import ExitStack
 from unittest.mock import patch
@@ -30,6 +31,21 @@ os.environ.pop("COLUMNS", None)  # set by pytest-xdist: tables are as wide with 
 def pytest_collection() -> None:
     """Keep the garbage collector from looking through thousands of tests and modules again and again."""
     gc.disable()
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    """Mark as long the cases of a `sampled` test that `make test` leaves out."""
+    seen: Counter[str] = Counter()
+    for item in items:
+        if (sampled := item.get_closest_marker("sampled")) is None or any(
+            map(item.get_closest_marker, ("long", "ray"))
+        ):
+            continue
+        test = item.nodeid.partition("[")[0]
+        if seen[test] % sampled.kwargs["every"]:
+            item.add_marker(pytest.mark.long)
+        seen[test] += 1
 
 
 def pytest_collection_finish() -> None:

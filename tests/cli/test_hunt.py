@@ -53,6 +53,7 @@ class Forgetful(Store):
 """
 
 
+@pytest.mark.long
 def test_a_system_of_the_users_own_is_hunted_with_a_wrong_variant_of_it(tmp_path: Path) -> None:
     """As docs/guides/own-code.md writes the right one; its find names both, and fails again from the file alone."""
     (document,) = re.findall(r"```python\n(# store.py\n.*?)```", OWN_DOCUMENT.read_text(), re.DOTALL)

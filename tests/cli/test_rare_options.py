@@ -54,7 +54,7 @@ def test_size_reads_the_runs_of_its_store(tmp_path):
     assert asked != splitbrain("size", file, "--json", store=tmp_path / "other").document
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_a_mystery_is_kept_in_its_store(tmp_path):
     assert splitbrain("mystery", "--store", tmp_path / "s", store=tmp_path / "other").code == 0
     assert list((tmp_path / "s" / "mysteries").iterdir())

@@ -33,6 +33,7 @@ splitbrain.main()
         ("run leader-election --quiet --json", ("ray", "zmq", SYSTEMS[1], "duckdb", "rich")),
     ],
 )
+@pytest.mark.sampled(every=4)
 def test_a_small_command_imports_no_more_than_it_needs(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, command: str, needless: tuple[str, ...]
 ) -> None:

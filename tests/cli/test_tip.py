@@ -29,6 +29,7 @@ def kept_runs(store: Path) -> int:
     return len((store / "tips/queue.jsonl").read_text().splitlines())
 
 
+@pytest.mark.long
 def test_the_change_that_moves_the_tipping_point_most_is_named_and_no_run_is_made_twice(tmp_path):
     asked = ("tip", write(tmp_path, QUEUE, "queue.yaml"), "--seeds", 2)
     said = splitbrain(*asked, "--json", store=tmp_path / "s")
@@ -44,6 +45,7 @@ def test_the_change_that_moves_the_tipping_point_most_is_named_and_no_run_is_mad
     assert kept_runs(tmp_path / "s") == runs
 
 
+@pytest.mark.long
 def test_an_interrupted_search_goes_on_where_it_was(tmp_path):
     file = write(tmp_path, QUEUE.replace("rate: 30/s", "rate: 31/s").partition("matrix")[0], "queue.yaml")
     store = tmp_path / "s"

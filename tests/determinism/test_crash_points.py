@@ -58,6 +58,7 @@ def test_every_system_that_runs_alone_has_a_plan_here() -> None:
 
 
 @pytest.mark.parametrize("system", sorted(PLANS))
+@pytest.mark.sampled(every=4)
 def test_a_system_recovers_at_each_of_its_crash_points(system: str) -> None:
     explored = explore(PLANS[system])
     assert explored.failed == ()

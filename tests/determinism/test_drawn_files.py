@@ -41,6 +41,7 @@ def run_twice(first: int, count: int) -> tuple[dict[int, str], dict[int, str]]:
     return told(forward), told(backward)
 
 
+@pytest.mark.long
 def test_some_drawn_files_end_alike_in_two_processes():
     """Digests, verdicts, metrics and expectations. No two files are the same run."""
     forward, backward = run_twice(0, SOME)

@@ -54,6 +54,7 @@ def run(kind: type[SimLoop], plan: Plan) -> tuple[SimLoop, list[Entry]]:
 
 @pytest.mark.parametrize("kind", FAST)
 @pytest.mark.parametrize("first", range(0, 60, 10))
+@pytest.mark.sampled(every=4)
 def test_all_loops_give_one_digest_one_journal_and_one_count(first: int, kind: type[SimLoop]) -> None:
     for number in range(first, first + 10):
         plan = plan_of(number)

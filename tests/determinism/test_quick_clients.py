@@ -110,5 +110,6 @@ def test_a_command_for_one_server_goes_to_that_one_again() -> None:
 
 
 @pytest.mark.parametrize("method", METHODS)
+@pytest.mark.sampled(every=4)
 def test_a_method_that_a_subclass_overrides_is_called_as_often_as_without_anything_compiled(method: str) -> None:
     assert calls(method, QuickSteps) == calls(method, None)

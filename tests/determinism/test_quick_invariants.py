@@ -97,7 +97,7 @@ def reports(peers: Peers, steps: list[list[Change]], *, quick: bool) -> list[Any
     return found
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_both_report_the_same_of_spoilt_states() -> None:
     rng, sentences = Random(1), set()
     for peers in filter(None, moments(range(40))):

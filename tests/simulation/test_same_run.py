@@ -83,6 +83,7 @@ def seed(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> int
 
 
 @pytest.mark.parametrize("name", EXPERIMENTS)
+@pytest.mark.sampled(every=4)
 def test_stepping_and_looking_change_nothing(name: str, seed: int) -> None:
     with splitbrain.simulate(EXPERIMENTS[name], seed=seed) as sim:
         play(sim, Random(f"{name} {seed}"), moves=50, stride_ms=60)
@@ -105,6 +106,7 @@ def test_a_run_of_single_steps_is_the_same_run() -> None:
 
 
 @pytest.mark.parametrize("name", [name for name in EXPERIMENTS if "warm-up" not in name])
+@pytest.mark.sampled(every=4)
 def test_the_stored_run_repeats_the_faults_that_were_injected(name: str) -> None:
     with splitbrain.simulate(EXPERIMENTS[name]) as sim:
         play(sim, Random(name), moves=70, stride_ms=40, faults=True)

@@ -84,6 +84,7 @@ def test_every_mutant_has_its_run():
 
 
 @pytest.mark.parametrize("mutant", RUNS)
+@pytest.mark.sampled(every=4)
 def test_a_run_shows_it_and_the_right_clock_passes(mutant):
     document = RUNS[mutant]
     assert not any(accused(document, seed) for seed in SEEDS)

@@ -90,6 +90,7 @@ def test_a_mutant_is_caught(system: str, mutant: str) -> None:
 
 
 @pytest.mark.parametrize("trial", [COMMITS, SAGAS, SAGAS_OF_THREE, HASTY_SAGAS], ids=str)
+@pytest.mark.sampled(every=4)
 def test_the_right_code_is_never_accused(trial: Trial) -> None:
     for seed in range(BESIDE):
         assert accused(trial, seed) == [], f"seed {seed}"
@@ -97,6 +98,7 @@ def test_the_right_code_is_never_accused(trial: Trial) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("file", ["hunt-two-phase-commit", "hunt-saga", "hunt-events"])
+@pytest.mark.sampled(every=3)
 def test_a_hunt_never_accuses_the_right_code(file: str) -> None:
     progress = Progress(first=31)
     search(read_target(CATALOG / f"{file}.yaml"), progress, Effort(runs=HUNTED_RUNS), lambda _: None)

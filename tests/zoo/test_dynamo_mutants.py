@@ -98,6 +98,7 @@ def accused(seed: int, trap: Trap, kind: type[Actor]) -> list[str]:
 
 
 @pytest.mark.parametrize("mutant", sorted(MUTANTS["dynamo"].keys() - MEMBERS.keys() - MOVES.keys()))
+@pytest.mark.sampled(every=4)
 def test_a_storm_catches_it(mutant: str) -> None:
     trap = TRAPS[mutant]
     storms = (accused(seed, trap, MUTANTS["dynamo"][mutant]) for seed in range(trap.first, trap.first + PATIENCE))
@@ -105,6 +106,7 @@ def test_a_storm_catches_it(mutant: str) -> None:
 
 
 @pytest.mark.parametrize("mutant", sorted(TRAPS))
+@pytest.mark.sampled(every=4)
 def test_the_right_code_is_never_accused_in_its_storms(mutant: str) -> None:
     trap = TRAPS[mutant]
     count = 1 if trap.steps else BESIDE  # given steps are the same for each seed

@@ -29,11 +29,13 @@ def found_after(system: str, mutant: str, *, first: int, runs: int) -> int | Non
 
 
 @pytest.mark.parametrize(("system", "mutant"), EASY)
+@pytest.mark.sampled(every=3)
 def test_a_hunt_catches_it(system: str, mutant: str) -> None:
     assert found_after(system, mutant, first=11, runs=PATIENCE)
 
 
 @pytest.mark.parametrize("system", HUNTED)
+@pytest.mark.sampled(every=4)
 def test_the_right_code_is_never_accused(system: str) -> None:
     progress = Progress(first=23)
     search(read_target(CATALOG / HUNTED[system]), progress, Effort(runs=BESIDE), lambda _: None)

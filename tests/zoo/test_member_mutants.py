@@ -150,6 +150,7 @@ def test_a_hint_lives_for_its_lifetime_though_an_older_write_had_its_place(kind:
 
 @pytest.mark.parametrize("away", [Crash, Pause])
 @pytest.mark.parametrize(("kind", "resurrects"), [(Dynamo, False), (ZOO["trusts-old-ring"], True)])
+@pytest.mark.sampled(every=4)
 def test_a_removed_server_that_is_back_brings_no_deleted_value_along(
     kind: type[Actor], away: Any, resurrects: bool
 ) -> None:
@@ -370,6 +371,7 @@ def test_acknowledged_writes_are_missed(mutant: str, steps: tuple[Line, ...], se
         ("forgets-step-back", "a node restarts just after its leave was taken back"),
     ],
 )
+@pytest.mark.sampled(every=4)
 def test_the_ring_ends_otherwise_than_the_operator_said(mutant: str, name: str) -> None:
     """The right code comes to the end that each story tells: see `test_ring_commands`."""
     story = STORIES[name]

@@ -41,6 +41,7 @@ def cut(at: int, name: str, lasts: int) -> Line:
         ("sends-before-hearing", (cut(1000, "n1", 5000), add(1500, "n5")), {"n": 1, "probe_every_ns": 600 * MS}),
     ],
 )
+@pytest.mark.sampled(every=4)
 def test_a_write_is_lost_or_a_delete_undone(mutant: str, steps: tuple[Line, ...], settings: dict[str, Any]) -> None:
     mix = {"get": 0.4, "put": 0.45, "delete": 0.15}
     asked = Siblings(clients=12, rate=60.0, keys=80, mix=mix, timeout_ns=SECOND, settle_ns=3 * SECOND)

@@ -51,6 +51,7 @@ def test_a_storm_catches_it(mutant):
     list(dict.fromkeys(made_of for made_of, _ in STORMS.values())),
     ids=lambda made_of: "+".join(made_of.kinds),
 )
+@pytest.mark.sampled(every=3)
 def test_the_right_code_is_never_accused_in_these_storms(made_of):
     for seed in range(BESIDE):
         assert complaints(weather(seed, Raft, made_of)) == [], f"seed {seed}"
@@ -83,6 +84,7 @@ def runs_alone(system: str) -> bool:
 
 
 @pytest.mark.parametrize("system", [system for system, needs in NEEDS.items() if needs and runs_alone(system)])
+@pytest.mark.sampled(every=4)
 def test_a_mutant_that_lacks_what_it_needs_does_what_the_right_code_does(system: str) -> None:
     """Bit for bit: so the warning that it does nothing is true, and names what is missing."""
     workload = WORKLOADS.get(system, "register")

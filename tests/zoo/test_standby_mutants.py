@@ -57,6 +57,7 @@ def accused(store, seed, **file):
 
 
 @pytest.mark.parametrize(("service", "mutant"), CASES)
+@pytest.mark.sampled(every=4)
 def test_a_mutant_is_caught(service, mutant, tmp_path):
     file = OTHER_FILES.get(mutant, {})
     assert any(accused(tmp_path, seed, **file, **{service: mutant}) for seed in range(PATIENCE))

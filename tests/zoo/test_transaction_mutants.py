@@ -80,6 +80,7 @@ def test_every_mutant_is_on_trial() -> None:
 
 
 @pytest.mark.parametrize("mutant", TRIALS)
+@pytest.mark.sampled(every=4)
 def test_a_mutant_is_caught_and_the_right_code_is_not(mutant: str) -> None:
     trial = TRIALS[mutant]
     assert any(accused(ZOO[mutant], trial, seed) for seed in range(SEEDS))
@@ -91,6 +92,7 @@ CUT_OFF = {"told-at-once": 0.5, "reads-unconfirmed": 0.0}
 
 
 @pytest.mark.parametrize("mutant", CUT_OFF)
+@pytest.mark.sampled(every=2)
 def test_a_leader_that_is_cut_off_is_caught_where_it_answers(mutant: str) -> None:
     writes = CUT_OFF[mutant]
     assert any(complaints(cut_off(ZOO[mutant], seed=seed, writes=writes)) for seed in range(SEEDS))

@@ -69,6 +69,7 @@ STORIES: dict[str, tuple[str, tuple[Line, ...], dict[str, Any]]] = {
 
 @pytest.mark.slow
 @pytest.mark.parametrize("story", STORIES)
+@pytest.mark.sampled(every=4)
 def test_writes_are_kept_and_deletes_are_final(story: str) -> None:
     mutant, steps, settings = STORIES[story]
     mix = {"get": 0.3, "put": 0.35, "delete": 0.35}
@@ -99,8 +100,8 @@ def test_a_successor_believes_that_its_predecessor_has_left_by_itself() -> None:
     assert [member.node for member in spare.ring.members] == [1]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", [pytest.param(1, marks=pytest.mark.long), 2])
+@pytest.mark.long
 def test_a_member_that_missed_a_leave_does_not_stall_the_join_at_that_seat(seed: int) -> None:
     """n3 hears of the join first, and takes it for a replacement. By this layout it has to fetch for the join."""
     steps = (Line(1000, "partition", {"isolate": ("n3", "n8")}, 4000), remove(1100, "n2"), replace(4000, "n2", "n8"))

@@ -28,6 +28,7 @@ def test_after_any_commands_and_outages_the_ring_is_as_the_last_commands_say(see
 
 
 @pytest.mark.parametrize("name", STORIES)
+@pytest.mark.sampled(every=4)
 def test_every_command_ends_or_is_refused_aloud(name: str) -> None:
     story = STORIES[name]
     run = tell(*story.steps)
@@ -45,6 +46,7 @@ def test_every_command_ends_or_is_refused_aloud(name: str) -> None:
         ((remove(6000, "n1"), remove(8000, "n2", "n3")), {"n4", "n5", "n6"}),
     ],
 )
+@pytest.mark.sampled(every=4)
 def test_two_dead_nodes_hold_up_neither_each_other_nor_the_living(
     steps: tuple[Line, ...], members_then: set[str]
 ) -> None:

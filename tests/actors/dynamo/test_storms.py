@@ -42,6 +42,7 @@ SHORT = Weather(longest_ns=700 * MS)  # shorter than the time in which all must 
 
 
 @pytest.mark.parametrize("change", CHANGES)
+@pytest.mark.sampled(every=3)
 def test_while_nodes_join_leave_or_take_over_quorums_still_meet(change: str) -> None:
     """As long as everybody hears of the change within ring_delay."""
     settings = fast(**STRICT, **CHANGES[change], ring_delay_ns=SECOND)
@@ -50,6 +51,7 @@ def test_while_nodes_join_leave_or_take_over_quorums_still_meet(change: str) -> 
 
 
 @pytest.mark.parametrize("change", CHANGES)
+@pytest.mark.sampled(every=3)
 def test_who_is_cut_off_for_longer_than_that_may_read_by_an_old_ring_but_no_write_is_lost(change: str) -> None:
     settings = fast(**STRICT, **CHANGES[change], ring_delay_ns=SECOND)
     for seed in range(2):
@@ -57,6 +59,7 @@ def test_who_is_cut_off_for_longer_than_that_may_read_by_an_old_ring_but_no_writ
 
 
 @pytest.mark.parametrize("name", CONFIGURATIONS)
+@pytest.mark.sampled(every=4)
 def test_it_keeps_its_promises_in_storms(name: str) -> None:
     changes, promises = CONFIGURATIONS[name]
     for seed in range(2):

@@ -107,6 +107,7 @@ WRONG = {
 
 
 @pytest.mark.parametrize("mutant", WRONG)
+@pytest.mark.sampled(every=4)
 def test_a_wrong_one_is_caught(mutant):
     def is_wrong(steps):
         try:

@@ -111,6 +111,7 @@ def walk(kind: type[Raft], flavour: str, seed: int) -> int:
 
 
 @pytest.mark.parametrize("flavour", FLAVOURS)
+@pytest.mark.sampled(every=4)
 def test_no_read_lacks_what_was_answered_before_it(flavour):
     assert sum(walk(Raft, flavour, seed) for seed in range(60)) > 1000
 

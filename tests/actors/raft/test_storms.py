@@ -38,6 +38,7 @@ LONG_SEEDS = 230
 
 
 @pytest.mark.parametrize("part", PARTS)
+@pytest.mark.sampled(every=4)
 def test_nothing_is_held_against_it(part):
     settings = msgspec.structs.replace(RAFT, **PARTS[part])
     done = 0

@@ -15,6 +15,7 @@ SEEDS = range(60)
 
 
 @pytest.mark.parametrize("block", range(6))
+@pytest.mark.sampled(every=4)
 def test_nothing_is_held_against_raft_and_once_all_is_healed_every_server_has_all(block):
     """Election safety, log matching, leader completeness, state machine safety; no acknowledged append is lost.
 

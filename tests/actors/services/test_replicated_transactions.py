@@ -51,6 +51,7 @@ harms = st.lists(
 @pytest.mark.parametrize("level", ["serializable", "two-phase-locking"])
 @settings(max_examples=5)
 @given(seed=st.integers(0, 1 << 30), harms=harms, asks=st.sampled_from([1, 4]), untidy=st.booleans())
+@pytest.mark.sampled(every=4)
 def test_committed_transactions_have_an_order_whichever_servers_are_lost(level, load, seed, harms, asks, untidy):
     lines = [line for harm in harms for line in hurt(*harm)]
     lines += [(0, lambda control: control.lay((UNTIDY,)))] if untidy else []

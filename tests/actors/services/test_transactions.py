@@ -42,6 +42,7 @@ ANOMALIES = {
 @pytest.mark.parametrize("level", ["serializable", "two-phase-locking"])
 @settings(max_examples=6)
 @given(seed=st.integers(0, 1 << 30), crash_ms=st.integers(1, 900))
+@pytest.mark.sampled(every=4)
 def test_what_is_serializable_could_have_been_done_one_by_one(level, load, seed, crash_ms):
     run = run_store(load, level, seed=seed, crashes_ms=(crash_ms,))
     assert sum(one.outcome == "ok" for one in run.recording.history) > 20

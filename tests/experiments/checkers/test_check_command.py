@@ -303,6 +303,7 @@ VALUES = ("true", "false", "0", "1", "2", "[true]", "[1]", "[true, 1]")
 
 @pytest.mark.parametrize("other", ["null", "true", "1"])
 @pytest.mark.parametrize("initial", VALUES)
+@pytest.mark.sampled(every=4)
 def test_an_initial_value_equals_a_read_only_if_their_json_is_equal(tmp_path, initial, other):
     later = {"client": 1, "f": "write", "value": json.loads(other), "call": 20, "return": 25}
     for seen in VALUES:

@@ -37,6 +37,7 @@ def verdicts(tmp_path: Path, file: dict[str, Any], check: Any, **sets: Any) -> l
 @pytest.mark.parametrize(
     ("check", "valid"), [("convergence", {True, "unknown"}), ({"convergence": {"within": "2s"}}, {True})]
 )
+@pytest.mark.sampled(every=2)
 def test_its_replicas_have_a_while_to_agree(tmp_path: Path, check: Any, valid: set[object]) -> None:
     assert {verdict.valid for verdict in verdicts(tmp_path, EVENTUAL, check)} <= valid
 

@@ -66,6 +66,7 @@ def file_of(workload: str, *checkers: str) -> dict[str, object]:
 
 
 @pytest.mark.parametrize("workload", [name for name in MEANT if name != "set"])  # only real servers have sets
+@pytest.mark.sampled(every=4)
 def test_none_that_a_workload_may_name_accuses_a_right_system(workload: str, tmp_path: Path) -> None:
     checkers = [name for name, row in CHECKERS.items() if row.models and row.understands(WORKLOADS[workload])]
     run = splitbrain.run(file_of(workload, *checkers), store=tmp_path).runs[0]
@@ -73,6 +74,7 @@ def test_none_that_a_workload_may_name_accuses_a_right_system(workload: str, tmp
 
 
 @pytest.mark.parametrize("workload", MEANT)
+@pytest.mark.sampled(every=4)
 def test_all_others_of_operations_are_refused(workload: str, tmp_path: Path) -> None:
     others = [name for name, row in CHECKERS.items() if not row.understands(WORKLOADS[workload])]
     assert others

@@ -25,6 +25,7 @@ def test_a_chapter_fits_its_experiment(claim, tmp_path):
 
 
 @pytest.mark.parametrize("claim", CLAIMS, ids=lambda claim: claim.id)
+@pytest.mark.sampled(every=4)
 def test_what_a_question_runs_is_a_command(claim, tmp_path):
     for question in chapter_of(claim.id).questions:
         name, *words = question.words

@@ -20,6 +20,7 @@ def outcome(trial: Trial) -> Any:
 
 @pytest.mark.parametrize("name", HUNTED)
 @pytest.mark.parametrize("seed", range(6))
+@pytest.mark.sampled(every=4)
 def test_the_explicit_document_runs_as_the_drawn_one_does(name: str, seed: int) -> None:
     drawn = draw_document(SWARMS[name], seed)
     explicit = explicit_document(drawn)

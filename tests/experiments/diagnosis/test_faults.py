@@ -70,6 +70,7 @@ def run(folder, system, chaos, more=""):
     ],
     ids=["raft-partition", "raft-crash", "dynamo-pause", "shop-partition"],
 )
+@pytest.mark.sampled(every=4)
 def test_operations_without_an_answer_lead_to_the_server_that_the_fault_hit(tmp_path, system, fault, cause):
     with run(tmp_path, system, f"{{at: 3s, {fault}, for: 1500ms}}") as stored:
         evidence, recording, history = gather(stored), outline(stored), list(operations(stored))

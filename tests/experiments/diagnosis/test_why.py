@@ -67,6 +67,7 @@ def plan_of(folder, chaos):
         ("loss: {nodes: stove, share: 20%}", "message-loss", "stove"),
     ],
 )
+@pytest.mark.sampled(every=4)
 def test_a_service_of_ones_own_needs_nothing_for_it(tmp_path, chaos, cause, service):
     found = diagnosed(plan_of(tmp_path, chaos))
     assert (found.cause, found.service) == (cause, service), found

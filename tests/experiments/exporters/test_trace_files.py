@@ -134,6 +134,7 @@ def test_the_command_writes_a_file_that_json_reads_with_a_band_and_marks_for_the
 
 
 @pytest.mark.parametrize(("form", "suffix"), [("chrome", ".json"), ("otlp", ".jsonl")])
+@pytest.mark.sampled(every=2)
 def test_a_terminal_gets_the_name_of_a_file_and_a_pipe_gets_the_trace(
     store: Path, tmp_path: Path, form: str, suffix: str
 ) -> None:

@@ -163,6 +163,7 @@ def judge_odd(path: Path, seed: int) -> str:
     return str(verdict.valid)
 
 
+@pytest.mark.long
 def test_values_that_no_model_expects_are_judged_or_refused(tmp_path: Path) -> None:
     for seed in range(2_000):
         assert "several lines" not in judge_odd(tmp_path / "history", seed), seed

@@ -265,6 +265,7 @@ def test_a_line_without_end_is_refused_before_it_is_in_memory(tmp_path: Path) ->
 @pytest.mark.parametrize(
     "model", ["cas-register", "fifo-queue", "kv", "linearizable-set", "fencing-lock", "multi-register"]
 )
+@pytest.mark.sampled(every=4)
 def test_an_exported_history_reads_back_and_is_judged_alike(
     tmp_path_factory: pytest.TempPathFactory, model: str
 ) -> None:

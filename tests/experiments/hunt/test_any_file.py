@@ -54,6 +54,7 @@ def hunt(folder, *options, text=FILE):
     return splitbrain("hunt", write(folder, text), "--jobs", 1, "--json", *options, store=folder / "runs")
 
 
+@pytest.mark.long
 def test_a_file_without_chaos_gets_the_standard_mix_and_its_workload_is_shrunk(tmp_path):
     outcome = hunt(tmp_path, "--until-found", "--shrink", 150).document
     (one,) = outcome["found"]

@@ -170,6 +170,7 @@ def test_runs_that_are_cut_off_are_counted_and_nobody_is_accused_of_them(
 
 
 @pytest.mark.parametrize("name", ["hunt-raft", "hunt-dynamo"])
+@pytest.mark.sampled(every=2)
 def test_hardly_any_run_of_the_right_code_is_cut_off(name: str) -> None:
     """A run that nobody judges finds nothing."""
     target = read_target(CATALOG / f"{name}.yaml")
@@ -198,6 +199,7 @@ def test_a_wrong_protocol_of_the_users_own_is_found_as_the_documents_say(tmp_pat
 
 
 @pytest.mark.parametrize("place", ["nowhere.py:X", "{own}:Nobody", "{own}:Mine"])
+@pytest.mark.sampled(every=3)
 def test_a_class_that_is_no_variant_of_the_system_is_refused(tmp_path: Path, place: str) -> None:
     own = tmp_path / "mine.py"
     own.write_text("class Mine: pass")

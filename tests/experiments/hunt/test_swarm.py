@@ -45,6 +45,7 @@ BASE: dict[str, Any] = {
 
 
 @pytest.mark.parametrize("path", sorted(CATALOG.glob("*.yaml")), ids=lambda path: path.stem)
+@pytest.mark.sampled(every=4)
 def test_any_file_can_be_hunted(path: Path) -> None:
     """Those too whose faults have one time each, or none, and whose expectations speak of variants."""
     swarm = swarm_of(path)
@@ -284,6 +285,7 @@ def test_a_hunted_file_stays_a_plain_experiment(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(("name", "mutant"), [("hunt-raft", "local-read"), ("hunt-dynamo", "hint-counts")])
+@pytest.mark.sampled(every=2)
 def test_a_mutants_documents_are_the_right_ones_but_for_its_name(name: str, mutant: str) -> None:
     wrong = with_mutant(SWARMS[name], mutant)
     assert wrong == swarm_of(CATALOG / f"{name}.yaml", mutant=mutant)

@@ -125,6 +125,7 @@ def test_a_shared_keeper_connects_no_logs(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("lossy", "ab")
+@pytest.mark.sampled(every=2)
 def test_the_lost_events_of_either_outbox_are_counted(lossy: str, tmp_path: Path) -> None:
     services: dict[str, Any] = {}
     for name in "ab":

@@ -29,6 +29,7 @@ def little_is_held(request):
 
 @settings(max_examples=6, deadline=None)
 @given(made.OPERATIONS, made.UNSENT, FAULTS)
+@pytest.mark.sampled(every=2)
 def test_a_history_on_disk_has_the_same_metrics(history, unsent, faults):
     whole = made.recording(history, abandoned=unsent, faults=faults)
     with lengthened(whole) as run:

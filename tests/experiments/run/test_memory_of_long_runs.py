@@ -55,6 +55,7 @@ def peak_mb(seconds: int, folder: Path, *, many: int = 2_000) -> float:
 
 
 @pytest.mark.skipif(not Path("/proc/self/status").exists(), reason="the peak is read from /proc")
+@pytest.mark.long
 def test_three_times_the_virtual_time_takes_no_more_memory(tmp_path):
     assert peak_mb(30, tmp_path / "long") < peak_mb(10, tmp_path / "short") + MOST_GROWTH_MB
 

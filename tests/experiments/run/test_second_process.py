@@ -96,6 +96,7 @@ def die(*_, **__):
     [(recorded.Finaliser, "take"), (tables.EventParts, "write"), (second_process, "effects_of")],
     ids=["while the run goes on", "between the tables", "after the tables"],
 )
+@pytest.mark.sampled(every=4)
 def test_nothing_is_lost_if_it_fails(tmp_path, monkeypatch, capfd, owner, step, failure):
     alone = run(tmp_path, second_core=False)
     first, right = os.getpid(), getattr(owner, step)

@@ -180,7 +180,7 @@ def changed(case: str) -> tuple[dict[str, Any], dict[str, Any], set[tuple[str, s
     return before, after, found
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_a_setting_whose_need_is_not_met_leaves_the_digest_as_it_is() -> None:
     tried = set()
     for case in cases():

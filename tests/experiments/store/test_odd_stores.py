@@ -42,6 +42,7 @@ def answered(said: Said) -> Said:
 
 
 @pytest.mark.parametrize("name", ["node=3", "run=1/kind=x", "a*", "a?", "[ab]", "it's [x]*?"])
+@pytest.mark.sampled(every=4)
 def test_a_store_may_have_any_name_and_stands_beside_any_other(made: Path, tmp_path: Path, name: str) -> None:
     """DuckDB takes `node=3` for a column, and `*` for whatever is there."""
     shutil.copytree(made, tmp_path / "ab")

@@ -10,6 +10,7 @@ from splitbrain.experiments.teaching.mystery import HUNTED
 
 
 @pytest.mark.parametrize("system", HUNTED)
+@pytest.mark.sampled(every=4)
 def test_a_hunt_takes_the_mutants_of_its_system(system):
     swarm = swarm_of(CATALOG / HUNTED[system])
     for mutant in huntable(system):

@@ -36,7 +36,7 @@ def availability(folder, *words):
     return run["metrics"]["availability"]
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_a_late_return_from_a_small_surge_does_not_hide_the_collapse_after_a_large_one(tmp_path):
     """The queue drains at 4 requests/s, unless it is so long that the patient clients retry: then it grows."""
     hasty, patient = calls(8, "timeout: 1s"), calls(8, "timeout: 3s, retry: {attempts: 3, after: 2900ms}")
@@ -49,6 +49,7 @@ def test_a_late_return_from_a_small_surge_does_not_hide_the_collapse_after_a_lar
     assert availability(tmp_path, "run", path, "--set", f"chaos.0.for={case['tips_at']}") == 0
 
 
+@pytest.mark.long
 def test_a_collapse_that_begins_after_the_end_of_the_files_run_is_found(tmp_path):
     """With retries 22 requests/s arrive, so the wait grows by 0.1 s a second, and reaches the timeout only late."""
     workload = calls(11, "timeout: 10s, retry: {attempts: 2, after: 1s}")
@@ -61,7 +62,7 @@ def test_a_collapse_that_begins_after_the_end_of_the_files_run_is_found(tmp_path
     assert not case["is_late"]
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_a_queue_that_drains_slowly_is_not_taken_for_a_tipping_point(tmp_path, monkeypatch):
     """With retries 16 requests/s arrive, so it always drains: about 500 requests at 4 a second."""
     workload = calls(8, "timeout: 1s, retry: {attempts: 2, after: 900ms}")

@@ -27,6 +27,7 @@ def found(folder, rate, attempts, seeds=1):
 
 
 @pytest.mark.parametrize("rate", [120, pytest.param(150, marks=pytest.mark.long)])
+@pytest.mark.long
 def test_with_two_attempts_there_is_no_return_once_requests_wait_for_longer_than_clients(tmp_path, rate):
     """Between the surge that lets the first one wait so long, and the one whose repetitions never let the line end."""
     after_s = 0.5
@@ -37,6 +38,7 @@ def test_with_two_attempts_there_is_no_return_once_requests_wait_for_longer_than
     assert 0.8 * least_s <= tips_at_s <= 1.2 * most_s, "give or take a fifth, for operations come at random"
 
 
+@pytest.mark.long
 def test_without_repetitions_the_line_always_ends_at_the_rate_that_capacity_leaves(tmp_path):
     """It is late if the line is longer than clients wait, up to 90% of the last 4.5 s of the run."""
     rate, timeout_s, rest_s = 120, 2.0, 9.0
@@ -49,6 +51,7 @@ def test_without_repetitions_the_line_always_ends_at_the_rate_that_capacity_leav
 
 
 @pytest.mark.parametrize(("attempts", "returns"), [pytest.param(3, True, marks=pytest.mark.long), (5, False)])
+@pytest.mark.long
 def test_there_is_a_point_of_no_return_only_if_all_attempts_together_are_too_many(tmp_path, attempts, returns):
     """At 60 operations a second three attempts make 180 requests, and five make 300."""
     text = QUEUE.replace("RATE", "60").replace("ATTEMPTS", f"{attempts}, backoff: 1.0").replace("500ms", "300ms")

@@ -56,6 +56,7 @@ RIGHT = {
 
 @pytest.mark.slow
 @pytest.mark.parametrize("document", RIGHT.values(), ids=RIGHT)
+@pytest.mark.sampled(every=4)
 def test_all_is_whole_after_a_crash_at_any_write(document: dict[str, Any], tmp_path: Path) -> None:
     verdict = crashed(document, tmp_path)
     assert verdict.valid is True, verdict.reason
@@ -74,5 +75,6 @@ WRONG = {
 
 @pytest.mark.slow
 @pytest.mark.parametrize("document", WRONG.values(), ids=WRONG)
+@pytest.mark.sampled(every=4)
 def test_the_same_crashes_show_who_is_wrong(document: dict[str, Any], tmp_path: Path) -> None:
     assert crashed(document, tmp_path).valid is False

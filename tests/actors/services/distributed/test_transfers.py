@@ -26,6 +26,7 @@ BOTH = pytest.mark.parametrize("coordinator", [TwoPhaseCommit, Saga], ids=lambda
 @BOTH
 @settings(max_examples=8)
 @given(seed=st.integers(0, 1 << 30), untidy=st.booleans())
+@pytest.mark.sampled(every=4)
 def test_money_is_neither_lost_nor_made_whatever_fails(
     coordinator: type[RowsService], servers: int, places: int, seed: int, untidy: bool
 ) -> None:

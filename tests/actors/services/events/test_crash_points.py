@@ -37,6 +37,7 @@ def crashed(store: Path, servers: int = 1, **balances: Any) -> Any:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("servers", [1, 3])
+@pytest.mark.sampled(every=2)
 def test_all_answers_fit_after_a_crash_at_any_write(servers: int, tmp_path: Path) -> None:
     verdict = crashed(tmp_path, servers)
     assert verdict.valid is True, verdict.reason

@@ -27,5 +27,6 @@ def test_several_servers_of_a_region_have_the_same() -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize("seed", range(10, 18))
 @pytest.mark.parametrize("settings", [{}, {"push_every": "100ms"}, {"waits_for": 1}])
+@pytest.mark.sampled(every=4)
 def test_carts_keep_what_was_added(seed: int, settings: dict[str, Any]) -> None:
     assert not broken("carts", settings, seed)

@@ -219,6 +219,7 @@ def test_the_histories_have_every_operation_with_every_outcome() -> None:
 
 
 @pytest.mark.parametrize("planter", PLANTERS, ids=str)
+@pytest.mark.sampled(every=4)
 def test_a_planted_anomaly_is_found(planter: Planter) -> None:
     assert_found(kafka, correct_history, planter)
 

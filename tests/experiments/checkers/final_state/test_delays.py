@@ -155,6 +155,7 @@ HELD_UP = {
 
 
 @pytest.mark.parametrize(("text", "settings", "chaos"), HELD_UP.values(), ids=HELD_UP)
+@pytest.mark.sampled(every=4)
 def test_work_that_is_held_up_is_unknown(text: str, settings: str, chaos: str, tmp_path: Path) -> None:
     run = run_of(text, settings, chaos, tmp_path)
     (verdict,) = run.verdicts.values()

@@ -102,6 +102,7 @@ def questions(function: str) -> list[Value]:
     [("read", "write"), ("read", "write", "cas"), ("read", "append"), ("read", "write", "cas", "append")],
     ids="-".join,
 )
+@pytest.mark.sampled(every=4)
 def test_the_search_agrees_with_brute_force(functions: tuple[str, ...]) -> None:
     """Sound and complete on small histories, whatever the clock bound."""
 

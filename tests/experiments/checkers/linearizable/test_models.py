@@ -19,6 +19,7 @@ SEEDS = st.integers(0, (1 << 48) - 1)
 
 @pytest.mark.slow
 @pytest.mark.parametrize("model", sorted(MACHINES))
+@pytest.mark.sampled(every=4)
 def test_a_model_judges_small_histories_as_brute_force_does(model: str) -> None:
     """Ties, open operations and lies among them; the generator must have made enough of both kinds."""
     compare(model, 300)

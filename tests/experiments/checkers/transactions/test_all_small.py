@@ -39,6 +39,7 @@ long = pytest.mark.long
         pytest.param(PREDICATES, (2, 1), ALL, 11907, marks=long),
     ],
 )
+@pytest.mark.sampled(every=4)
 def test_all_small_histories_are_judged_as_by_brute_force(
     model: tuple[Callable[..., Verdict], Sequence[str], Answers],
     steps: Sequence[int],

@@ -17,6 +17,7 @@ from splitbrain.experiments.checkers.transactions.rw_register import rw_register
     ("model", "deletes"),
     [("list-append", False), ("rw-register", False), ("rw-register", True), ("predicate", False), ("predicate", True)],
 )
+@pytest.mark.sampled(every=4)
 def test_small_histories_are_judged_as_by_the_definitions(model: str, deletes: bool, seeds: range) -> None:
     for seed in seeds:
         txns, initial = weakly_isolated(seed, model, deletes=deletes)
