@@ -1,7 +1,6 @@
 """`splitbrain claims`: test claims from the literature against measured runs."""
 
 import re
-import signal
 import sys
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -27,6 +26,7 @@ from splitbrain.experiments.cli.output import (
     Answer,
     answering,
     console,
+    interrupt_on_signals,
     resource_error,
     store_option,
 )
@@ -63,8 +63,7 @@ def claims(*, only: str | None, fabric: str, seed: int | None, full: bool, repor
     selected = _selected(only)
     if report is not None:
         _make_folder(report)  # fail now, not after minutes of runs
-    for number in (signal.SIGINT, signal.SIGTERM):  # even if the shell started us with interrupts ignored
-        signal.signal(number, signal.default_int_handler)
+    interrupt_on_signals()
     runs_by_claim, interrupted = dict[Claim, dict[str, list[Runs]]](), False
     lost = defaultdict[Claim, list[Lost]](list)
     try:

@@ -1,6 +1,5 @@
 """`splitbrain hunt`: search schedules and seeds for a run that violates a property."""
 
-import signal
 import sys
 import time
 from collections.abc import Callable, Iterator
@@ -24,6 +23,7 @@ from splitbrain.experiments.cli.output import (
     answering,
     console,
     experiment_argument,
+    interrupt_on_signals,
     store_option,
     text,
     warn,
@@ -128,8 +128,7 @@ def hunt_answer(
     target: HuntTarget, effort: Effort, store: Path, *, first: int, shrink_runs: int | None, resume: bool = False
 ) -> Answer:
     """Run `hunting.hunt`, and print its progress. Raises BadRequest, StoreError or FabricError."""
-    for number in (signal.SIGINT, signal.SIGTERM):  # even if the shell started us with interrupts ignored
-        signal.signal(number, signal.default_int_handler)
+    interrupt_on_signals()
     stderr = console(sys.stderr)
     outcome = hunt(
         target,

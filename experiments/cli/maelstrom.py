@@ -1,7 +1,6 @@
 """`splitbrain maelstrom`: Maelstrom's command line. It makes an experiment, which is run or hunted like any other."""
 
 import json
-import signal
 import sys
 import traceback
 from functools import wraps
@@ -21,6 +20,7 @@ from splitbrain.experiments.cli.output import (
     Answer,
     Command,
     answering,
+    interrupt_on_signals,
     refusal,
     resource_error,
     store_option,
@@ -103,8 +103,7 @@ def run_test(store: Path, **given: Any) -> Answer:
     The results, the history and the servers' logs are written to store/latest. Jepsen's options for ssh are ignored.
     """
     options, group = options_of(given), new_group()
-    for number in (signal.SIGINT, signal.SIGTERM):  # even if the shell started us with interrupts ignored
-        signal.signal(number, signal.default_int_handler)
+    interrupt_on_signals()
     tests = []
     for seed in range(given["seed"], given["seed"] + given["test_count"]):
         done = _run(options, seed, store, group)

@@ -7,6 +7,7 @@ Errors in the input, in the store and in the fabric become a message and an exit
 import errno
 import json
 import os
+import signal
 import sys
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
@@ -93,6 +94,12 @@ def experiment_argument(command: Callable[..., Any]) -> Callable[..., Any]:
         callback=lambda _context, _argument, file: experiment_file(file),
         shell_complete=experiments_like,
     )(command)
+
+
+def interrupt_on_signals() -> None:
+    """Make SIGINT and SIGTERM raise KeyboardInterrupt, even if the shell started us with interrupts ignored."""
+    for number in (signal.SIGINT, signal.SIGTERM):
+        signal.signal(number, signal.default_int_handler)
 
 
 def is_default_store(store: Path) -> bool:

@@ -1,7 +1,6 @@
 """`splitbrain run`: run an experiment file or a resolved plan, record and judge it."""
 
 import contextlib
-import signal
 import sys
 from collections.abc import Iterator, Sequence
 from pathlib import Path
@@ -24,6 +23,7 @@ from splitbrain.experiments.cli.output import (
     answering,
     console,
     experiments_like,
+    interrupt_on_signals,
     is_json_output,
     run_label,
     store_option,
@@ -89,8 +89,7 @@ def run(
             "--metrics-port serves runs on Ray, which run in real time; a simulated run is over before it is "
             "scraped: `splitbrain prometheus RUN` writes its metrics for a backfill"
         )
-    for number in (signal.SIGINT, signal.SIGTERM):  # even if the shell started us with interrupts ignored
-        signal.signal(number, signal.default_int_handler)
+    interrupt_on_signals()
     for warning in () if quiet else request.warnings:
         print_to_stderr(f"{text(warning)} (warning)")
     if changes["fabric"] and not quiet and any(plan.fabric != changes["fabric"] for plan in request.plans):

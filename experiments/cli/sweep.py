@@ -1,6 +1,5 @@
 """`splitbrain sweep`: an experiment over a grid of parameters."""
 
-import signal
 import sys
 from collections.abc import Iterator
 from pathlib import Path
@@ -22,6 +21,7 @@ from splitbrain.experiments.cli.output import (
     answering,
     console,
     experiment_argument,
+    interrupt_on_signals,
     plain_table,
     store_option,
     text,
@@ -75,8 +75,7 @@ def sweep(file: Path, store: Path, **options: Any) -> Answer:
     grid = _planned(file, options)
     for problem in grid.warnings:
         warn(text(problem))
-    for number in (signal.SIGINT, signal.SIGTERM):  # even if the shell started us with interrupts ignored
-        signal.signal(number, signal.default_int_handler)
+    interrupt_on_signals()
     write_plan(grid, store)
     stderr = console(sys.stderr)
 

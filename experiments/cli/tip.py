@@ -2,7 +2,6 @@
 
 import json
 import shlex
-import signal
 import sys
 import time
 import webbrowser
@@ -27,6 +26,7 @@ from splitbrain.experiments.cli.output import (
     answering,
     console,
     experiment_argument,
+    interrupt_on_signals,
     plain_table,
     refusal,
     store_option,
@@ -76,8 +76,7 @@ def tip(file: Path, store: Path, **options: Any) -> Answer:
 
     Results are saved, so repeating the command continues an interrupted search.
     """
-    for number in (signal.SIGINT, signal.SIGTERM):  # even if the shell started us with interrupts ignored
-        signal.signal(number, signal.default_int_handler)
+    interrupt_on_signals()
     use_kept_code(file, store)
     every_size: bool = options["every_size"]
     sets = overrides(Changes(sets=options["sets"]))
