@@ -32,7 +32,7 @@ class Programs:
         topology, append = self._setup.topology, self.append_log or logs.append
         log = None if self.logs is None else self.logs / f"{topology.name(node.id)}.log"
         if log is not None and node.incarnation:
-            append(log, f"[splitbrain: restarted at {now_ns / 1e9:.1f} s]\n".encode())
+            append(log, logs.restart_line(now_ns))
         actor.process = self._latest[node.id] = process = program.start_process(actor.launch(), log, append)
         actor.client_settings = tuple(self._setup.actors[client].settings for client in topology.clients)
         if isinstance(process, program.FreeProcess):

@@ -37,6 +37,11 @@ def append(path: Path, data: bytes) -> None:
         _remove_middle(path)
 
 
+def restart_line(now_ns: int) -> bytes:
+    """The line that separates the output of two incarnations."""
+    return f"[splitbrain: restarted at {now_ns / 1e9:.1f} s]\n".encode()
+
+
 def _remove_middle(path: Path) -> None:
     with path.open("rb") as file:
         beginning = file.read(KEPT_BYTES)

@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from typing import Any
 
 import click
@@ -23,22 +24,25 @@ OTHER_COMMANDS = {
 }
 
 
+@contextmanager
+def _as_bad_arguments() -> Iterator[None]:
+    try:
+        yield
+    except click.UsageError as error:
+        error.exit_code = BAD_ARGUMENTS  # type: ignore[misc]  # click declares it on the class
+        raise
+
+
 class MaelstromGroup(click.Group):
     """Exits with 254 for bad arguments: click's 2 would mean an unknown result."""
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        try:
+        with _as_bad_arguments():
             return super().parse_args(ctx, args)
-        except click.UsageError as error:
-            error.exit_code = BAD_ARGUMENTS  # type: ignore[misc]
-            raise
 
     def invoke(self, ctx: click.Context) -> Any:
-        try:
+        with _as_bad_arguments():
             return super().invoke(ctx)
-        except click.UsageError as error:
-            error.exit_code = BAD_ARGUMENTS  # type: ignore[misc]
-            raise
 
     def resolve_command(
         self, ctx: click.Context, args: list[str]

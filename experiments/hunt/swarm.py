@@ -25,6 +25,7 @@ from splitbrain.experiments.checkers.internal.recovery_phase import WITHIN_NS
 from splitbrain.experiments.counterexample.document_services import server_names, services_in
 from splitbrain.experiments.counterexample.shrink.paths import Path as Place
 from splitbrain.experiments.counterexample.shrink.paths import at, replaced
+from splitbrain.experiments.counterexample.shrink.programs import has_program
 from splitbrain.experiments.hunt import programs, strength
 from splitbrain.experiments.hunt.adversaries.noise import noise_of, own_faults_of
 from splitbrain.experiments.hunt.adversaries.table import adversaries_of, is_of_outages
@@ -159,8 +160,8 @@ def _swarm(tree: Tree, sets: Mapping[str, str], mutant: str | None, variant: str
         if variant not in (None, written.variant):
             continue
         cell = set_again(written, sets)
-        has_chaos, system = "chaos" in cell.tree.plain(), cell.tree.plain().get("system")
-        if not has_chaos and not (isinstance(system, dict) and PROGRAM in system):
+        has_chaos = "chaos" in (document := cell.tree.plain())
+        if not has_chaos and not has_program(document):
             cell = cell._replace(tree=merged(cell.tree, assigned("chaos", DEFAULT_MIX)))
             notes.append(f"the file has no chaos, so faults are drawn from the mix {DEFAULT_MIX}; chaos: [] means none")
         file, problems = validate(cell.tree, variant_names(tree))

@@ -7,6 +7,7 @@ from datetime import datetime
 from pathlib import Path
 from typing import Any
 
+from splitbrain.cluster.processes import logs
 from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments.formats.writing import edn, edn_map
 from splitbrain.experiments.maelstrom.history import history_events, text_row
@@ -16,7 +17,6 @@ from splitbrain.experiments.store import StoreError
 from splitbrain.experiments.store.folder import RUN_LINK
 
 STORE = Path("store")
-LOGS = "logs"  # in a run's folder
 
 
 def write_results(workload: str, results: Mapping[str, Any], recording: Recording, run: Path) -> Path:
@@ -44,7 +44,9 @@ def write_results(workload: str, results: Mapping[str, Any], recording: Recordin
 
 def node_logs(recording: Recording, run: Path) -> dict[str, bytes]:
     """The standard error of each server, by name."""
-    paths = {name: run / LOGS / f"{name}.log" for name in map(recording.topology.name, recording.topology.servers)}
+    paths = {
+        name: run / logs.FOLDER / f"{name}.log" for name in map(recording.topology.name, recording.topology.servers)
+    }
     return {name: path.read_bytes() if path.is_file() else b"" for name, path in paths.items()}
 
 

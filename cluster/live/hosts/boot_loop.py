@@ -157,7 +157,7 @@ class BootLoop(HostLoop):
         log = self.plan.folder / logs.FOLDER / f"{name}.log"
         write = self.forwarder.copy_log if self._far else logs.append
         if not is_first:
-            write(log, f"[splitbrain: restarted at {self.now_ns / 1e9:.1f} s]\n".encode())
+            write(log, logs.restart_line(self.now_ns))
         return LinuxContainer(spec, pack(agent), log=log, nodes=len(topology.regions), write=write)
 
     def _with_hooks(self, node: NodeId, spec: ContainerSpec) -> ContainerSpec:

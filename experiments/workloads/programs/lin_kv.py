@@ -9,12 +9,12 @@ from typing import Annotated, Any, ClassVar
 
 from splitbrain.actors.message import Value
 from splitbrain.actors.programs.lines import Body
+from splitbrain.actors.programs.services import KEY_DOES_NOT_EXIST, PRECONDITION_FAILED
 from splitbrain.actors.request import Command
 from splitbrain.actors.settings import SECOND, DurationNs, Most
 from splitbrain.actors.workload import Call
 from splitbrain.experiments.workloads.programs.keys import MAX_KEYS, KeyedWorkload, Scalar, converted
 
-KEY_DOES_NOT_EXIST, PRECONDITION_FAILED = 20, 22
 NEVER_WRITTEN = 0
 
 
