@@ -37,7 +37,8 @@ def test_a_crash_starts_a_new_process_and_a_pause_stops_one(fabric, clock, tmp_p
         {"at": "950ms", "crash": {"nodes": "n0"}, "for": "50ms"},
         {"at": "400ms", "pause": {"nodes": "n1"}, "for": "500ms"},
     ]
-    done = moody.run(tmp_path, "ticks", fabric=fabric, clock=clock, chaos=chaos, duration="1200ms")
+    duration = "5s" if fabric == "ray" else "1200ms"  # on Ray a restart begins with a new host process
+    done = moody.run(tmp_path, "ticks", fabric=fabric, clock=clock, chaos=chaos, duration=duration)
     summary = done.stored.summary
     assert (summary.digest is not None) == (fabric == "sim" and clock == "virtual")
     assert done.verdicts["servers-up"].valid is not False
