@@ -41,6 +41,10 @@ class Disk:
     unsynced: list = field(default_factory=list)
     is_stalled: bool = False
 
+    def sync(self):
+        self.synced += self.unsynced
+        self.unsynced.clear()
+
     def read(self):
         stored = Stored()
         for write in self.synced:
@@ -204,8 +208,10 @@ class ByHand:
         """Make a disk slow: writes stay unsynced, and messages wait behind them, until `sync` or a crash."""
         self.disks[server].is_stalled = True
 
-    def sync(self, server):
-        self.disks[server].is_stalled = False
+    def sync(self, server, *, stays_stalled=False):
+        """Make the writes so far durable, and let the messages behind them leave."""
+        self.disks[server].sync()
+        self.disks[server].is_stalled = stays_stalled
         self._flush(server)
 
     def crash(self, server):
@@ -262,8 +268,7 @@ class ByHand:
     def _flush(self, server):
         node = self.actors[server].node
         if not node.disk.is_stalled:
-            node.disk.synced += node.disk.unsynced
-            node.disk.unsynced.clear()
+            node.disk.sync()
         must_wait = bool(node.disk.unsynced)
         leaving = [Sent(server, to, what, self.now_ns) for to, what, waits in node.outbox if not (waits and must_wait)]
         node.outbox = [(to, what, waits) for to, what, waits in node.outbox if waits and must_wait]
