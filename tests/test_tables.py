@@ -76,7 +76,8 @@ LISTED = {
     "experiments/workloads": files_of(WORKLOADS.values()) | files_named(COMMANDS.values()),
     "experiments/cli": files_named(COMMANDS.values())
     | {"experiments/cli/manual_pages.py", "experiments/cli/formats_page.py"},  # `make docs` uses them
-    "benchmarks": files_named(BENCHES.values()),
+    "benchmarks": files_named(BENCHES.values())
+    | {f"benchmarks/blind/{path.name}" for path in (ROOT / "benchmarks/blind").glob("*_mistakes.py")},
 }
 """folder -> the files that its table lists, and those that lead to the rest."""
 
