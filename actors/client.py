@@ -50,6 +50,14 @@ class ClientSettings(Settings, frozen=True):
     stop_after_ns: int  # no operation starts later than this after the start
     prefix: str = ""  # of this workload's keys, where several workloads share a system
     any_server: bool = False  # `Actor.any_server` of the service that it calls
+    follows_order: bool = False  # whether only `StartOperation` starts operations
+
+
+class StartOperation(Message, frozen=True):
+    """Makes a client pool that follows an order send an operation to `server`."""
+
+    server: NodeId
+    call: Call | None  # None: the workload's next operation
 
 
 class Client(Caller):
@@ -78,9 +86,10 @@ class Client(Caller):
     }
 
     def __init_subclass__(cls) -> None:
-        """Add the handlers of the final phase, also to a subclass that defines its own `handlers` table."""
+        """Add the handlers of the run's own messages, also to a subclass that defines its own `handlers` table."""
         super().__init_subclass__()
-        cls.handlers = {StopOperations: cls.on_stop_operations, StartFinalReads: cls.on_final_reads, **cls.handlers}
+        final_phase = {StopOperations: cls.on_stop_operations, StartFinalReads: cls.on_final_reads}
+        cls.handlers = {StartOperation: cls.on_start_operation, **final_phase, **cls.handlers}
 
     def __init__(self, node: Node, settings: ClientSettings) -> None:
         super().__init__(node, settings, settings.workload)
@@ -120,6 +129,8 @@ class Client(Caller):
         """Begin the workload: all processes at once, or the first arrival."""
         now = self.started_ns = self.node.monotonic_ns()
         self.stop_ns = now + self.settings.stop_after_ns
+        if self.settings.follows_order:
+            return
         if not self.settings.workload.is_open:
             for slot in range(len(self.slots)):
                 self.begin(slot, now)
@@ -197,20 +208,9 @@ class Client(Caller):
 
     def begin(self, number: int, intended_ns: int) -> None:
         """Invoke the workload's next operation on the idle process in slot `number`."""
-        now = self.node.monotonic_ns()
-        if now >= self.stop_ns:
-            return
-        slot = self.slots[number]
-        settings = self.settings
-        call = self.next_call(slot)
-        hot = self.load.hot_share and self.hot.random() < self.load.hot_share
-        key = settings.prefix + (self.load.hot_key or call.key if hot else call.key)
-        self.issued += 1
-        command = _invoke(self, slot, call, key, intended_ns)
-        route = self.routes[""]
-        target = self.near_server() if self.reads_near(command) else self.choose(route, route.near)
-        slot.until_ns = now + settings.workload.timeout_ns
-        self.launch(slot, target, now)
+        if self.node.monotonic_ns() < self.stop_ns:
+            slot = self.slots[number]
+            _send_call(self, slot, self.next_call(slot), intended_ns)
 
     def next_call(self, slot: Slot) -> Call:
         """The workload's next operation for an idle process."""
@@ -278,6 +278,8 @@ class Client(Caller):
         if self.final_reads is not None:
             self._begin_final_read(self.slots[number], self.final_reads)
             return
+        if self.settings.follows_order:
+            return
         if not self.settings.workload.is_open:
             self.begin(number, now)
             return
@@ -295,6 +297,21 @@ class Client(Caller):
             number = self.places[process]
             self.slots[number].resting = False
             self.go_on(number)
+
+    def on_start_operation(self, _: NodeId, start: StartOperation) -> None:
+        """Start an operation on the first idle process. If all are busy, the one that has waited longest times out."""
+        if all(slot.open is not None or slot.resting for slot in self.slots):
+            oldest = min(self.slots, key=lambda slot: (slot.open is None, slot.until_ns))
+            if oldest.open is not None:
+                self.end(oldest, "no-leader" if oldest.target == NOBODY else "timed-out", None)
+        for number, slot in enumerate(self.slots):
+            if slot.open is None and not slot.resting:
+                self.routes[""].leader = start.server
+                if start.call is None:
+                    self.begin(number, self.node.monotonic_ns())
+                else:
+                    _send_call(self, slot, start.call, self.node.monotonic_ns())
+                return
 
     # the final phase
 
@@ -381,6 +398,7 @@ class Client(Caller):
         **Caller.handlers,
         Reply: on_reply,
         Load: on_load,
+        StartOperation: on_start_operation,
         StopOperations: on_stop_operations,
         StartFinalReads: on_final_reads,
     }
@@ -394,6 +412,19 @@ class Client(Caller):
     }
     quick: ClassVar = compiled("splitbrain.actors.quick_client.QUICK") or {}
     events: ClassVar[tuple[type[Event], ...]] = (Invoke, Return, Abandoned, Retried, Backlog)
+
+
+def _send_call(client: Client, slot: Slot, call: Call, intended_ns: int) -> None:
+    """Invoke a call on an idle process, and send its request."""
+    settings, load, now_ns = client.settings, client.load, client.node.monotonic_ns()
+    hot = load.hot_share and client.hot.random() < load.hot_share
+    key = settings.prefix + (load.hot_key or call.key if hot else call.key)
+    client.issued += 1
+    command = _invoke(client, slot, call, key, intended_ns)
+    route = client.routes[""]
+    target = client.near_server() if client.reads_near(command) else client.choose(route, route.near)
+    slot.until_ns = now_ns + settings.workload.timeout_ns
+    client.launch(slot, target, now_ns)
 
 
 def _invoke(client: Client, slot: Slot, call: Call, key: str, intended_ns: int) -> Command:

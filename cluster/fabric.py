@@ -20,6 +20,7 @@ from splitbrain.cluster.models.capacity import MachineModel
 from splitbrain.cluster.models.cpu import CpuModel
 from splitbrain.cluster.models.latency import Profile
 from splitbrain.cluster.models.nic import NicModel
+from splitbrain.cluster.order_steps import OrderStep
 from splitbrain.cluster.settings import TCP_TIMEOUT_NS, Transport
 from splitbrain.cluster.settings import HostLoss as HostLoss
 from splitbrain.cluster.steering import Turn
@@ -64,6 +65,7 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     host_loss: HostLoss = "fail"  # on Ray: what to do when a host is lost without a fault
     record: str = "events"  # a level of `splitbrain.cluster.journal.KEPT`
     script: tuple[Turn, ...] | None = None  # on Ray: the order of steps that hosts follow; None: any order
+    order: tuple[OrderStep, ...] | None = None  # on the simulator: the steps that make up the workload
     checked: bool = False  # check the actor's invariants after each handler; not on unsteered hosts
     faults: tuple[str, ...] = ()  # the names of the faults in the schedule; containers need hooks for some
 

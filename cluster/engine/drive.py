@@ -265,6 +265,16 @@ class DrivenNode:
         """When each timer that is set fires, in ns of the run."""
         return dict(sorted(self._deadlines.items()))
 
+    @property
+    def timer_deadlines(self) -> Mapping[str, int]:
+        """Like `deadlines`, but unsorted and not a copy."""
+        return self._deadlines
+
+    def wake_at(self, name: str, due_ns: int) -> int:
+        """Make a wake-up at `due_ns` the valid one of a timer. Returns `due_ns`."""
+        self._scheduled[name] = due_ns
+        return due_ns
+
     def deadline_of(self, name: str, scheduled_ns: int) -> int | None:
         """When the timer of a wake-up fires; None if it was cancelled, or another wake-up has replaced this one."""
         return self._deadlines.get(name) if self._scheduled.get(name) == scheduled_ns else None
@@ -353,6 +363,11 @@ class DrivenNode:
         while held and held[0][0] <= mark:
             freed.append(held.popleft()[1])
         return freed
+
+    def sync_at_once(self, at_once: bool) -> None:
+        """Change whether the disk takes no time."""
+        self.at_once = at_once
+        self._update_instant()
 
     def _update_instant(self) -> None:
         """Update `instant`, which stays False until all pending records are durable."""

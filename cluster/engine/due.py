@@ -4,7 +4,7 @@ from typing import Any, TypeAlias
 
 from splitbrain.actors.message import NodeId
 
-DELIVER, TIMER, SYNCED, SERVED, DETOURS, CALL, STOP, FAIL, TURN, TCP = range(10)
+DELIVER, TIMER, SYNCED, SERVED, DETOURS, CALL, STOP, FAIL, TURN, TCP, ORDER = range(11)
 
 Due: TypeAlias = tuple[int, int, int, NodeId, int, Any]
 """(time ns, sequence number, kind, node, sender, payload).

@@ -194,10 +194,15 @@ class MessageRecorder:
         self._write(now_ns, source, event)
 
     def buffered(self, source: NodeId, target: NodeId, message: Message, *, now_ns: int) -> Deferred:
-        """Record a message that enters a TCP connection. Returns its entry, for `resolved`."""
+        """Record a message that a TCP connection or an order holds. Returns its entry, for `resolved` or `arrives`."""
         self._defers_next = True
         self.sent(source, target, message, dues_ns=(), now_ns=now_ns)
         return self._deferred[-1]
+
+    def arrives(self, entry: Deferred, due_ns: int) -> None:
+        """Add an arrival time to a buffered message that may arrive again. Its entry waits until the run ends."""
+        assert isinstance(entry.event, MessageSent)
+        entry.event = msgspec.structs.replace(entry.event, due_ns=(*entry.event.due_ns, due_ns))
 
     def resolved(self, entry: Deferred, due_ns: int | None) -> None:
         """Add the arrival time to a buffered message, None if it never arrives, and write the entries that waited."""

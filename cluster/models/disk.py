@@ -199,6 +199,10 @@ class Disk:
         logs = {name: list(items) for name, items in self._image.logs.items()}
         return Stored(facts, logs, unshared(self._image.snapshot), dict(self._image.rotten))
 
+    def keep_only_durable(self) -> None:
+        """Make the next crash lose all unsynced records."""
+        self._gap = True
+
     def crash(self, draw: Random) -> Stored:
         """The disk's content after a crash: the durable records and a random number of the following ones.
 

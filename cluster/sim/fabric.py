@@ -91,8 +91,8 @@ def open_journals(folder: Path, setup: Setup, follow: Follow | None) -> Iterator
 def loop_of(
     setup: Setup, journal: Journal, director: Director, *, watched: bool = True, messages: Journal | None = None
 ) -> SimLoop:
-    """The fast loop for a setup, or the plain one if it is to record `messages`; `watched` as in `SimLoop`."""
-    if messages is None and not setup.has_real_time_programs:
+    """The fast loop for a setup, or the plain one for `messages` or an order; `watched` as in `SimLoop`."""
+    if messages is None and setup.order is None and not setup.has_real_time_programs:
         return (CheckedLoop if setup.checked else FastLoop)(setup, journal, director, watched=watched)
     loop = PlainLoop(setup, journal, director)
     loop.recorder = None if messages is None else MessageRecorder(messages)

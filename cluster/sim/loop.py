@@ -8,13 +8,14 @@ from splitbrain.actors.message import Event, Message, NodeId
 from splitbrain.actors.node import Stored
 from splitbrain.cluster.director import Director
 from splitbrain.cluster.engine.drive import DrivenNode
-from splitbrain.cluster.engine.due import CALL, DELIVER, SYNCED, Due
+from splitbrain.cluster.engine.due import CALL, DELIVER, ORDER, SYNCED, TIMER, Due
 from splitbrain.cluster.engine.loop import Loop
 from splitbrain.cluster.engine.progress_counter import COUNTED, ProgressCounter
 from splitbrain.cluster.fabric import Progress, Setup, with_director_data
 from splitbrain.cluster.journal import NOBODY, Journal
 from splitbrain.cluster.sim.digest import BULK, Digest, NoDigest
 from splitbrain.cluster.sim.interrupts import Interrupts
+from splitbrain.cluster.sim.order import Order
 from splitbrain.cluster.sim.pacer import Pacer
 
 WATCH_EVERY_S = 0.2
@@ -53,6 +54,7 @@ class SimLoop(Loop):
         self.most_bulks: int | None = None  # of BULK steps each; counted, so that a run is cut off at the same step
         self._bulks = 0
         self.pacer = Pacer(self) if setup.has_real_time_programs else None
+        self.order = None if setup.order is None else Order(self, setup.order)  # None again once it has ended
         journal.copy_to = self.digest.add_events
 
     def skip_digest(self) -> None:
@@ -63,7 +65,21 @@ class SimLoop(Loop):
     def forward(self, due_ns: int, source: NodeId, target: NodeId, message: Message) -> None:
         heapq.heappush(self.heap, (due_ns, self.number(), DELIVER, target, source, message))
 
+    def transmit(self, source: NodeId, target: NodeId, message: Message) -> None:
+        if self.order is None or source == target:
+            super().transmit(source, target, message)
+            return
+        self.sent += 1
+        self.order.hold(source, target, message)
+
+    def push_timer(self, due_ns: int, node: NodeId, name: str) -> None:
+        if self.order is None:
+            heapq.heappush(self.heap, (due_ns, self.number(), TIMER, node, due_ns, name))
+
     def start_sync(self, node: DrivenNode) -> None:
+        if self.order is not None:
+            self.order.hold_sync(node)
+            return
         due_ns = self.now_ns + self.sync_ns(node)
         self.push(due_ns, SYNCED, node.id, node.id, (node.incarnation, self.begin_sync(node)))
 
@@ -136,6 +152,10 @@ class SimLoop(Loop):
         self.schedule_director()
         return self._director.over and not was_over
 
+    def _call(self, kind: int) -> bool:
+        """Let the director or the order act. Returns whether that ends the workload now."""
+        return self.call_director() if kind == CALL else self.order is not None and self.order.advance()
+
     def start(self, node_id: NodeId, image: Stored | None = None, incarnation: int | None = None) -> None:
         try:
             super().start(node_id, image, incarnation)
@@ -159,8 +179,8 @@ class SimLoop(Loop):
             due = heapq.heappop(heap)
             steps.append(due)
             self.now_ns, _, kind, node, sender, what = due
-            if kind == CALL:
-                if self.call_director():
+            if kind in (CALL, ORDER):
+                if self._call(kind):
                     return
             else:
                 self.handle(kind, node, sender, what)
@@ -173,9 +193,9 @@ class SimLoop(Loop):
         due = heapq.heappop(self.heap)
         self.digest.steps.append(due)
         self.now_ns, _, kind, node, sender, what = due
-        if kind != CALL:
+        if kind not in (CALL, ORDER):
             self.handle(kind, node, sender, what)
-        elif self.call_director():
+        elif self._call(kind):
             return True
         if len(self.digest.steps) >= BULK:
             self.end_bulk(watch)

@@ -43,6 +43,8 @@ class Simulator:
         loop.schedule_director()
         for node in range(len(loop.setup.topology.regions)):
             loop.start(node)
+        if loop.order is not None:
+            loop.order.schedule()
 
     def run(self) -> bool:
         """Do a whole run: start, all phases, release. Returns whether it was interrupted.
@@ -117,6 +119,8 @@ class Simulator:
         """Let the director heal all faults, and begin the drain now, unless it has begun."""
         if self.phase < Phase.DRAIN:
             self.phase, self._phase_end_ns = Phase.DRAIN, self.loop.now_ns + self.loop.setup.drain_ns
+            if self.loop.order is not None and self.loop.setup.drain_ns:
+                self.loop.order.end()
             self._director.finish(self.loop.now_ns)
 
     def release(self) -> None:

@@ -307,6 +307,7 @@ def client_pools(plan: Plan) -> tuple[ActorSpec, ...]:
             stop_after_ns=plan.duration_ns,
             prefix=f"{plan.workloads[index].called}/" if sharing[targets[index]] > 1 else "",
             any_server=kinds[targets[index]].any_server,
+            follows_order=plan.order is not None,
         )
         of_workload = getattr(workloads[index], "client_type", None) if has_programs(plan) else None
         specs.append(ActorSpec(_on_fabric(of_workload or client_of(kinds[targets[index]]), plan), client))

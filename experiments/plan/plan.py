@@ -14,6 +14,7 @@ from splitbrain.chaos.schedule import Steady, Step
 from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
 from splitbrain.cluster.journal import RecordLevel
 from splitbrain.cluster.models.cpu import CpuModel
+from splitbrain.cluster.order_steps import OrderStep
 from splitbrain.cluster.settings import ClusterSettings
 from splitbrain.cluster.topology import ALONE
 from splitbrain.experiments.decoding import decode_json
@@ -89,6 +90,7 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     services: tuple[ServicePlan, ...] = ()  # where there are several; see `parts`
     workloads: tuple[WorkloadPlan, ...]
     chaos: tuple[Step, ...] = ()
+    order: tuple[OrderStep, ...] | None = None  # in place of the workloads' timing, the latencies and `chaos`
     steady_state: Steady | None = None
     stop_when: tuple[str, ...] = ()  # conditions that end the run early
     left_out: tuple[str, ...] = ()  # faults of mixes that the system can't do or does not claim to survive

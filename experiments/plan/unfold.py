@@ -16,6 +16,7 @@ from splitbrain.experiments.plan import ClaimPlan, ClusterSettings, PartPlan, Pl
 from splitbrain.experiments.spec import Point, Spec
 from splitbrain.experiments.spec.fields import values_of_keys
 from splitbrain.experiments.spec.models import CLUSTER_OTHERWISE, ExperimentFile, FinalFile, checks_of
+from splitbrain.experiments.spec.order import order_of
 from splitbrain.experiments.spec.parts import (
     ChosenSystem,
     NamedWorkload,
@@ -59,6 +60,7 @@ def _plans(point: Point, fabric: str) -> Iterator[Plan]:
         system=system_plan(system_of(file)),
         services=service_plans(file),
         workloads=tuple(map(workload_plan, workloads_of(file))),
+        order=order_of(file),
         check=tuple(checks),
         check_options={name: options for name, options in checks.items() if options},
         record=file.record,

@@ -4,6 +4,8 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Any
 
+from msgspec.structs import replace
+
 from splitbrain.chaos.controller import Controller
 from splitbrain.chaos.final_phase import FinalPhase
 from splitbrain.cluster.fabric import DiskModel, FabricResult, Progress, Setup, load_fabric
@@ -78,7 +80,7 @@ def setup_of(plan: Plan, *, name: str) -> Setup:
         raise BadRequest("invariants are assertions, which python -O removes; unset PYTHONOPTIMIZE, or leave -O out")
     plan = to_run(plan)
     topology = topology_of(plan)
-    return Setup(
+    setup = Setup(
         name=name,
         seed=plan.seed,
         topology=topology,
@@ -100,6 +102,21 @@ def setup_of(plan: Plan, *, name: str) -> Setup:
         record=plan.record,
         checked=checks_invariants(plan),
         faults=plan_faults(plan),
+    )
+    return setup if plan.order is None else _ordered(setup, plan)
+
+
+def _ordered(setup: Setup, plan: Plan) -> Setup:
+    """The setup of an order: its steps decide when things happen, and only a final phase follows the last one."""
+    return replace(
+        setup,
+        order=plan.order,
+        disk=DiskModel(fsync_ns=0),
+        cpu=None,
+        cpus={},
+        machine=None,
+        nic=None,
+        drain_ns=setup.drain_ns if plan.final else 0,
     )
 
 

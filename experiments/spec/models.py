@@ -50,6 +50,7 @@ MAX_NODES = 10_000
 MAX_REPEATS = 100_000
 MAX_CLAIMS = 100
 MAX_VARIED = 1_000  # most entries in `hunt.vary` and in the lists under `hunt`
+MAX_ORDER = 100_000  # steps
 NAME = r"^[A-Za-z0-9][A-Za-z0-9._-]{0,79}$"
 _Servers: TypeAlias = Annotated[int, msgspec.Meta(le=MAX_NODES)]
 OWN_SYSTEM: dict[str, Any] = {
@@ -241,6 +242,26 @@ class FinalFile(FileModel):
     )
 
 
+class OrderStepFile(FileModel):
+    """A step of an order, with exactly one of the first nine keys. A step that is not possible is skipped."""
+
+    deliver: str | None = key(default=None, description="a message's type; delivering it again duplicates it")
+    drop: str | None = key(default=None, description="a message's type; it does not arrive in the final phase either")
+    timer: str | None = key(default=None, description="a timer's name; the clock moves to its deadline")
+    request: str | None = key(default=None, description="a client's function, or next for its workload's next call")
+    crash: str | None = key(default=None, description="a server, which loses all writes that are not synced")
+    start: str | None = key(default=None, description="a server that has crashed")
+    stall: str | None = key(default=None, description="a server whose syncs don't end until sync names it")
+    sync: str | None = key(default=None, description="a server whose disk was stalled")
+    wait: Duration | None = key(default=None, description="time passes, and all that falls due is late")
+    from_: str | None = key(default=None, alias="from", description="a message's sender; a request's client, else c1")
+    to: str | None = key(default=None, description="the receiver of a message or a request")
+    nth: int = key(default=1, ge=1, le=MAX_WHOLE, description="which message of this type on this link")
+    node: str | None = key(default=None, description="whose timer it is")
+    key_: str = key(default="", alias="key", description="a request's key")
+    value: Any = key(default=None, description="a request's value")
+
+
 class ExperimentFile(FileModel):
     """The keys of a file; `file_model` adds those that depend on the tables."""
 
@@ -266,6 +287,11 @@ class ExperimentFile(FileModel):
     )
     repeat: int = key(default=1, ge=1, le=MAX_REPEATS, description="the number of runs; their seeds count up")
     chaos: Any = key(default=[], description="what is broken, and when: steps, a named mix, or both and more")
+    order: list[OrderStepFile] | None = key(
+        default=None,
+        max_length=MAX_ORDER,
+        description="every step of the run, in place of chaos and latencies; hunts write it, and the run ends with it",
+    )
     check: list[Any] = key(default=[], description="checkers that must find the run valid")
     expect: list[str] = key(default=[], description="what must hold, such as availability >= 95%")
     crash_points: Literal["all"] | None = key(

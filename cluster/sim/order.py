@@ -1,0 +1,200 @@
+"""Runs the nodes of a simulator in a given order of steps.
+
+Messages wait until a step delivers them, any number of times, and timers until a step fires them. Disks sync at once,
+unless a step has stalled them. A node's messages to itself arrive at once.
+
+Every order is a run that delays and pauses could also cause, with right clocks, so a right lease holds in it:
+
+- Each step takes `STEP_NS`. A timer never fires early: it moves the clock to its deadline, and all else is late.
+- A node takes its timers in the order of their deadlines, and before any message that was sent after the deadline, as
+  after a pause. A step first fires the timers that this rule requires.
+
+A step that is not possible, such as the delivery of a message that was never sent, is skipped. So any part of an order
+is an order, which shrinking relies on.
+"""
+
+from collections import deque
+from collections.abc import Iterable
+from typing import TYPE_CHECKING
+
+import msgspec
+
+from splitbrain.actors.client import StartOperation
+from splitbrain.actors.message import Message, NodeId
+from splitbrain.actors.workload import Call
+from splitbrain.cluster.engine.drive import DrivenNode
+from splitbrain.cluster.engine.due import DELIVER, ORDER, SYNCED, TIMER
+from splitbrain.cluster.engine.message_recorder import Deferred
+from splitbrain.cluster.journal import NOBODY
+from splitbrain.cluster.order_steps import OrderStep
+
+if TYPE_CHECKING:
+    from splitbrain.cluster.sim.loop import SimLoop
+
+STEP_NS = 1_000
+
+
+class Sent(msgspec.Struct, gc=False):
+    """A message that has left its node."""
+
+    delivery: OrderStep  # the step that delivers it
+    message: Message
+    sent_ns: int
+    is_pending: bool = True  # no step has delivered or dropped it
+    entry: Deferred | None = None  # of the recorder, which needs the times of its arrivals
+
+
+class Order:
+    """Holds a loop's messages, timers and syncs, and turns each step into entries of its heap."""
+
+    def __init__(self, loop: "SimLoop", steps: Iterable[OrderStep]) -> None:
+        self.sent: list[Sent] = []  # in the order of sending
+        self.skipped: list[OrderStep] = []  # steps that were not possible
+        self._loop = loop
+        self._steps = deque(steps)
+        self._by_kind: dict[tuple[NodeId, NodeId, str], list[Sent]] = {}  # by sender, receiver and type
+        self._syncs: dict[NodeId, tuple[int, int]] = {}  # the (incarnation, mark) of each stalled sync
+
+    # the loop's side
+
+    def hold(self, source: NodeId, target: NodeId, message: Message) -> None:
+        """Keep a message that a node has sent to another."""
+        name = type(message).__name__
+        alike = self._by_kind.get((source, target, name))
+        if alike is None:
+            alike = self._by_kind[source, target, name] = []
+        sent = Sent(OrderStep("deliver", target, source, name, len(alike) + 1), message, self._loop.now_ns)
+        alike.append(sent)
+        self.sent.append(sent)
+        if (recorder := self._loop.recorder) is not None:
+            sent.entry = recorder.buffered(source, target, message, now_ns=sent.sent_ns)
+
+    def hold_sync(self, node: DrivenNode) -> None:
+        """Begin a sync, which ends at once unless the disk is stalled."""
+        mark = node.incarnation, self._loop.begin_sync(node)
+        if node.at_once:
+            self._loop.push(self._loop.now_ns, SYNCED, node.id, node.id, mark)
+        else:
+            self._syncs[node.id] = mark
+
+    def schedule(self) -> None:
+        """Plan the next step, after all that the last one has caused."""
+        self._loop.push(self._loop.now_ns + STEP_NS, ORDER, NOBODY, NOBODY, None)
+
+    def advance(self) -> bool:
+        """Take the next step, or fire a timer that must come before it. Returns whether the order has ended."""
+        if not self._steps:
+            return True
+        step = self._steps[0]
+        if not self.is_possible(step):
+            self.skipped.append(self._steps.popleft())
+        else:
+            self.take(self.timer_before(step) or self._steps.popleft())
+        self.schedule()
+        return False
+
+    def end(self) -> None:
+        """Let the run go on by itself: servers restart, syncs end, timers fire, and pending messages arrive."""
+        loop = self._loop
+        loop.order = None
+        for node in loop.nodes.values():
+            self._sync(node)
+        timers = [(due_ns, node.id, name) for node in loop.nodes.values() for name, due_ns in node.deadlines().items()]
+        for due_ns, node_id, name in sorted(timers):  # before the messages, which are later still
+            loop.push_timer(loop.nodes[node_id].wake_at(name, max(due_ns, loop.now_ns)), node_id, name)
+        for sent in self.sent:
+            if sent.is_pending:
+                self._deliver(sent)
+        for node_id in loop.setup.topology.servers:
+            if node_id not in loop.nodes:
+                loop.start(node_id)
+
+    # steps
+
+    def find(self, step: OrderStep) -> Sent | None:
+        """The message that a step delivers or drops; None if it has not been sent."""
+        alike = self._by_kind.get((step.sender, step.node, step.name), ())
+        return alike[step.nth - 1] if 0 < step.nth <= len(alike) else None
+
+    def is_possible(self, step: OrderStep) -> bool:
+        """Whether a step can be taken now."""
+        node = self._loop.nodes.get(step.node)
+        match step.action:
+            case "deliver":
+                return node is not None and self.find(step) is not None
+            case "drop":
+                return self.find(step) is not None
+            case "timer":
+                return node is not None and step.name in node.timer_deadlines
+            case "crash":
+                return node is not None
+            case "start":
+                return node is None
+            case "stall":
+                return node is not None and node.at_once
+            case "sync":
+                return node is not None and not node.at_once
+        return True
+
+    def timer_before(self, step: OrderStep) -> OrderStep | None:
+        """The timer that must fire before a possible step, if there is one."""
+        nodes = self._loop.nodes
+        if step.action == "deliver":
+            sent = self.find(step)
+            assert sent is not None
+            return overdue_timer(nodes[step.node], sent.sent_ns)
+        if step.action == "timer":
+            return overdue_timer(nodes[step.node], nodes[step.node].timer_deadlines[step.name] - 1)
+        return overdue_timer(nodes[step.sender], self._loop.now_ns) if step.action == "request" else None
+
+    def take(self, step: OrderStep) -> None:
+        """Take a possible step that no timer must precede. The loop then handles the entries that are due."""
+        loop = self._loop
+        match step.action:
+            case "deliver" | "drop":
+                sent = self.find(step)
+                assert sent is not None
+                sent.is_pending = False
+                if step.action == "deliver":
+                    self._deliver(sent)
+            case "timer":
+                self._fire(loop.nodes[step.node], step.name)
+            case "request":
+                call = Call(step.name, step.key, step.value) if step.name else None
+                loop.hand(step.sender, StartOperation(step.node, call))
+            case "crash":
+                self._syncs.pop(step.node, None)
+                loop.nodes[step.node].disk.keep_only_durable()
+                loop.crash(step.node)
+            case "start":
+                loop.start(step.node)
+            case "stall":
+                loop.nodes[step.node].sync_at_once(False)
+            case "sync":
+                self._sync(loop.nodes[step.node])
+            case "wait":
+                loop.now_ns += step.time_ns
+
+    def _deliver(self, sent: Sent) -> None:
+        loop = self._loop
+        if loop.recorder is not None and sent.entry is not None:
+            loop.recorder.arrives(sent.entry, loop.now_ns)
+        loop.push(loop.now_ns, DELIVER, sent.delivery.node, sent.delivery.sender, sent.message)
+
+    def _fire(self, node: DrivenNode, name: str) -> None:
+        loop = self._loop
+        loop.now_ns = max(loop.now_ns, node.timer_deadlines[name])
+        loop.push(loop.now_ns, TIMER, node.id, node.wake_at(name, loop.now_ns), name)
+
+    def _sync(self, node: DrivenNode) -> None:
+        node.sync_at_once(True)
+        if (mark := self._syncs.pop(node.id, None)) is not None:
+            self._loop.push(self._loop.now_ns, SYNCED, node.id, node.id, mark)
+
+
+def overdue_timer(node: DrivenNode, time_ns: int) -> OrderStep | None:
+    """The step that fires a node's first timer, if that was due at `time_ns` or before."""
+    deadlines = node.timer_deadlines
+    if not deadlines or min(deadlines.values()) > time_ns:
+        return None
+    return OrderStep("timer", node.id, name=min(deadlines, key=deadlines.__getitem__))

@@ -1,0 +1,22 @@
+"""The checks that may judge an order."""
+
+from splitbrain.experiments.checkers import CHECKERS
+from splitbrain.experiments.checkers.checker import split_check_name
+
+SAFETY = frozenset(
+    """bank causal counter cursor-stability election-safety invariants ledger linearizable list-append long-fork
+    monotonic monotonic-reads monotonic-writes pram predicate raft-safety read-committed read-uncommitted
+    read-your-writes repeatable-read rw-register sequential serializable servers-up sessions snapshot-isolation streams
+    strict-serializable transfers-whole unique-ids values-written writes-follow-reads""".split()
+)
+"""The checkers that no delay can make fail. The others allow a system some time, or read which faults were injected."""
+
+
+def holds_in_any_order(check: str, *, has_final: bool) -> bool:
+    """Whether a right system passes a check however late its messages are, and wherever its run ends.
+
+    Args:
+        has_final: whether a final phase follows the order, in which the system recovers and is read.
+    """
+    name = split_check_name(check)[0]
+    return name in SAFETY or (has_final and CHECKERS[name].reads_the_end and CHECKERS[name].within_ns is None)

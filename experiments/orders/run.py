@@ -1,0 +1,163 @@
+"""A run on the simulator whose steps are chosen as it goes. A file with the same steps gives the same run."""
+
+from collections.abc import Iterable
+from heapq import heapify
+from types import TracebackType
+
+from msgspec.structs import replace
+
+from splitbrain.actors.message import Event, NodeId
+from splitbrain.actors.settings import SECOND
+from splitbrain.cluster.director import Director
+from splitbrain.cluster.engine.due import DELIVER, ORDER
+from splitbrain.cluster.fabric import FabricError, unwatched
+from splitbrain.cluster.journal import InvariantBroken, Journal
+from splitbrain.cluster.order_steps import OrderStep
+from splitbrain.cluster.sim.checked_loop import PlainLoop
+from splitbrain.cluster.sim.loop import CutOff
+from splitbrain.cluster.sim.order import STEP_NS, Order, Sent, overdue_timer
+from splitbrain.cluster.sim.simulation import Simulator
+from splitbrain.experiments.judge.verdicts import verdicts_of
+from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan.actors import with_plan
+from splitbrain.experiments.plan.programs import has_programs
+from splitbrain.experiments.recording.recorder import Recorder
+from splitbrain.experiments.run import runner
+from splitbrain.experiments.run.trial import CRASHED, MOST_BULKS
+
+LONGEST_NS = 30 * 24 * 3600 * SECOND
+"""The duration of a run whose steps are not known yet."""
+
+
+class Ended(Exception):
+    """An invariant is broken, or the run's director has ended it."""
+
+
+class Unwatching(Director):
+    """The director of a run that needs none."""
+
+    watches = ()
+
+
+class Subject:
+    """A system with its clients and checks: all that its runs have in common, prepared once."""
+
+    def __init__(self, plan: Plan) -> None:
+        """Take a plan with an empty order. All its checks must hold in any order."""
+        self.plan = replace(plan, duration_ns=LONGEST_NS)
+        self.setup = runner.setup_of(self.plan, name="order")
+        self.topology = self.setup.topology
+        self.needs_controller = has_programs(plan) or plan.final is not None
+        self.empty = with_plan(Recorder().told(self.topology, LONGEST_NS, 0), self.plan)
+
+
+class WatchingLoop(PlainLoop):
+    """A loop that notes whether an invariant is broken."""
+
+    is_broken = False
+
+    def publish(self, node: NodeId, event: Event) -> None:
+        if type(event) is InvariantBroken:
+            self.is_broken = True
+        super().publish(node, event)
+
+
+class OrderRun:
+    """One run. Take its steps inside a `with` block, which a failure ends early; then read `violated`."""
+
+    def __init__(self, subject: Subject, seed: int) -> None:
+        self.subject, self.seed = subject, seed
+        self.steps: list[OrderStep] = []  # all that were taken, with the timers that had to fire first
+        self.violated: set[str] = set()  # checkers, and CRASHED
+        self.decided: set[str] = set()  # the checkers that found it valid or invalid
+        self._journal = Journal(None, host="sim", origin_ns=0, record=subject.plan.record)
+        self._recorder = Recorder()
+        self._journal.follow, self._journal.holds_entries = self._recorder.take, False
+        director = runner.controller_of(replace(subject.plan, seed=seed)) if subject.needs_controller else Unwatching()
+        self.loop = WatchingLoop(replace(subject.setup, seed=seed), self._journal, director)
+        self.loop.skip_digest()
+        self.loop.most_bulks = MOST_BULKS
+        assert self.loop.order is not None
+        self.order: Order = self.loop.order
+        self._simulator = Simulator(self.loop, director)
+
+    def __enter__(self) -> "OrderRun":
+        return self
+
+    def start(self) -> None:
+        """Start all nodes. This is the first call in the block."""
+        self._simulator.start()
+        heap = self.loop.heap
+        heap[:] = (entry for entry in heap if entry[2] != ORDER)
+        heapify(heap)
+        self._settle()
+
+    def follow(self, steps: Iterable[OrderStep]) -> None:
+        """Take those of the steps that are possible."""
+        for step in steps:
+            self.take(step)
+
+    def take(self, step: OrderStep) -> None:
+        """Take a step, after the timers that must precede it; skip it if it is not possible."""
+        order, loop = self.order, self.loop
+        while order.is_possible(step):
+            loop.now_ns += STEP_NS
+            taken = order.timer_before(step) or step
+            self.steps.append(taken)
+            order.take(taken)
+            self._settle()
+            if taken is step:
+                return
+
+    def deliver(self, sent: Sent) -> None:
+        """A faster `take` for the delivery of a message to a running node."""
+        loop, step = self.loop, sent.delivery
+        if overdue_timer(loop.nodes[step.node], sent.sent_ns) is not None:
+            self.take(step)
+            return
+        loop.now_ns += STEP_NS
+        sent.is_pending = False
+        self.steps.append(step)
+        loop.handle(DELIVER, step.node, step.sender, sent.message)
+        if loop.heap or loop.is_broken:
+            self._settle()
+
+    def _settle(self) -> None:
+        """Handle all that is due now. Raises Ended."""
+        loop, heap, now_ns = self.loop, self.loop.heap, self.loop.now_ns
+        while heap and heap[0][0] <= now_ns:
+            if loop.step(unwatched):
+                raise Ended
+        loop.now_ns = now_ns
+        if loop.is_broken or now_ns > LONGEST_NS // 2:
+            raise Ended
+
+    def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, _: TracebackType | None) -> bool:
+        """Run the final phase, if there is one, and judge the run."""
+        try:
+            if error is None and self.subject.plan.final is not None:
+                self.order.schedule()
+                self._simulator.run_until(None)
+        except Exception as later:
+            error = later
+        finally:
+            self._simulator.release()
+        if error is not None and (isinstance(error, FabricError | MemoryError) or not isinstance(error, Exception)):
+            raise error
+        if not isinstance(error, CutOff):  # a partial run proves nothing
+            self._judge()
+        if error is not None and not isinstance(error, Ended | CutOff):
+            self.violated.add(CRASHED)
+        return True
+
+    def _judge(self) -> None:
+        subject = self.subject
+        self._journal.flush()
+        told = self._recorder.told(subject.topology, self.loop.now_ns, 0)
+        own = ("duration_ns", "end_ns", "history", "events", "reach", "final", "traffic")
+        recording = replace(subject.empty, **{name: getattr(told, name) for name in own})
+        for name, verdict in verdicts_of(subject.plan.check, recording).items():
+            if verdict.valid is False:
+                self.violated.add(name)
+            if verdict.valid != "unknown":
+                self.decided.add(name)
