@@ -32,7 +32,7 @@ WIDTH = 110
 MARK = re.compile(r"^# (violation|digest|written by): +(.*?) *$", re.MULTILINE)
 UNSHRUNK = re.compile(r"# Found in run .*\n# (.+?) failed: ")  # the header of a finding that was not shrunk
 STORY = "What happens:"
-LISTS = ("chaos", "check", "expect")
+LISTS = ("chaos", "check", "expect", "order")
 
 
 class Marks(msgspec.Struct, frozen=True):
@@ -88,14 +88,7 @@ def text_of(shrunk: Shrunk, path: Path, found: str = "") -> str:
 def head_of(shrunk: Shrunk, path: Path, found: str) -> Iterator[str]:
     """The header's lines: the violation, the events that led to it, the faults it needs, and how to replay it."""
     document = shrunk.document
-    exact = f" ({shrunk.like[0]})" if shrunk.like else ""
-    yield f"What goes wrong: {shrunk.violation}{exact} failed."
-    for part in shrunk.reason.split("; "):
-        yield from textwrap.wrap(part, WIDTH - 4, initial_indent="  ", subsequent_indent="    ")
-    if shrunk.violation != "invariants" and (rule := rule_of(shrunk.violation)):  # an invariant states its own rule
-        yield from textwrap.wrap(f"The rule: {rule}", WIDTH, subsequent_indent="  ")
-    yield ""
-    yield from textwrap.wrap(f"Setup: {_setting(document)}.", WIDTH, subsequent_indent="  ")
+    yield from verdict_lines(document, shrunk.violation, shrunk.reason, like=shrunk.like)
     yield STORY
     is_program, left_out = has_program(document), 0
     if is_program:
@@ -121,8 +114,24 @@ def head_of(shrunk: Shrunk, path: Path, found: str) -> Iterator[str]:
     if found:
         yield from textwrap.wrap(found, WIDTH)
     yield from textwrap.wrap(_shrink_summary(shrunk), WIDTH)
-    yield f"violation: {shrunk.violation}"
-    yield f"digest: {shrunk.digest}"
+    yield from mark_lines(shrunk.violation, shrunk.digest)
+
+
+def verdict_lines(document: Document, violation: str, reason: str, *, like: tuple[str, ...] = ()) -> Iterator[str]:
+    """The first lines of a header: what failed, and in which system. `like` has the exact property, if any."""
+    yield f"What goes wrong: {violation}{f' ({like[0]})' if like else ''} failed."
+    for part in reason.split("; "):
+        yield from textwrap.wrap(part, WIDTH - 4, initial_indent="  ", subsequent_indent="    ")
+    if violation != "invariants" and (rule := rule_of(violation)):  # an invariant states its own rule
+        yield from textwrap.wrap(f"The rule: {rule}", WIDTH, subsequent_indent="  ")
+    yield ""
+    yield from textwrap.wrap(f"Setup: {_setting(document)}.", WIDTH, subsequent_indent="  ")
+
+
+def mark_lines(violation: str, digest: str) -> Iterator[str]:
+    """The last lines of a header, which `marks_of` reads."""
+    yield f"violation: {violation}"
+    yield f"digest: {digest}"
     yield f"written by: splitbrain {own_version()}"
 
 
