@@ -1,0 +1,7 @@
+name: chain
+cluster: {nodes: 4}
+system: {use: chain.py:Chain}
+workload: {register: {clients: 6, rate: 50/s, keys: 3, timeout: 300ms}}
+duration: 3s
+chaos: everything
+check: [linearizable, invariants]

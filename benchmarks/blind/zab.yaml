@@ -1,0 +1,7 @@
+name: zab
+cluster: {nodes: 3}
+system: {use: zab.py:Zab}
+workload: {register: {clients: 6, rate: 50/s, keys: 3, timeout: 300ms}}
+duration: 3s
+chaos: everything
+check: [linearizable, invariants]
