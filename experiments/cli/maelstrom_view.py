@@ -82,7 +82,7 @@ def print_logs(done: Finished, recording: Recording, given: dict[str, Any]) -> N
 
 def _print_messages(done: Finished, *, sent: bool, received: bool) -> None:
     """Repeat the run to get its messages, whose contents no recording keeps."""
-    from splitbrain.experiments.counterexample.program_story import capture_lines  # lazy: few runs log messages
+    from splitbrain.experiments.maelstrom.line_capture import capture_lines  # lazy: few runs log messages
 
     lines, digest = ([], None) if done.summary.digest is None else capture_lines(done.plan)
     if digest is None or digest != done.summary.digest:

@@ -1,9 +1,11 @@
 """Describes faults in sentences, for the story of a run. A fault without an entry here is shown by name and detail."""
 
 import re
+from collections.abc import Iterator
 
+from splitbrain.cluster.journal import NodeStarted
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.recording import FaultRecord
+from splitbrain.experiments.recording import FaultRecord, Recording
 from splitbrain.experiments.recording.fault_details import plain_detail
 
 BEGINS = {
@@ -104,6 +106,25 @@ def beginning(fault: FaultRecord, topology: Topology) -> str:
 def ending(fault: FaultRecord, topology: Topology) -> str:
     """The end of a fault as a sentence: "the partition ends (n1 | n2, n3)"."""
     return _filled(ENDS.get(fault.fault, "the {noun} ends ({detail})"), fault, topology)
+
+
+def fault_sentences(recording: Recording) -> Iterator[tuple[int, str]]:
+    """(time in ns, sentence) for the start and end of each fault. An end that a restart shows is left out."""
+    started = {
+        (observed.time_ns, observed.node) for observed in recording.events if isinstance(observed.event, NodeStarted)
+    }
+    to_the_end = [fault.healed_ns for fault in recording.faults if (fault.healed_ns or 0) >= recording.duration_ns]
+    for fault in recording.faults:
+        yield fault.injected_ns, beginning(fault, recording.topology)
+        healed_ns = fault.healed_ns
+        if healed_ns is None or healed_ns in (fault.injected_ns, *to_the_end):
+            continue
+        if fault.fault == "crash":  # its nodes restart now, or when another fault that keeps them down ends
+            continue
+        if not fault.nodes or any((healed_ns, node) not in started for node in fault.nodes):
+            yield healed_ns, ending(fault, recording.topology)
+    if to_the_end:
+        yield min(filter(None, to_the_end)), "the workload ends, and all remaining faults end"
 
 
 def _filled(sentence: str, fault: FaultRecord, topology: Topology) -> str:

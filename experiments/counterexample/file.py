@@ -15,14 +15,13 @@ import msgspec
 import yaml
 
 from splitbrain.cluster.whole_files import write_atomically
+from splitbrain.experiments.counterexample.causal_story import causal_story
 from splitbrain.experiments.counterexample.document_services import DocumentService, services_in, system_name
 from splitbrain.experiments.counterexample.nearest import Nearest, nearest, needed
-from splitbrain.experiments.counterexample.program_story import program_story
 from splitbrain.experiments.counterexample.shrink import Progress, Shrunk, shrink
 from splitbrain.experiments.counterexample.shrink.paths import Document
 from splitbrain.experiments.counterexample.shrink.programs import has_program
 from splitbrain.experiments.counterexample.shrink.still_fails import OutOfBudget
-from splitbrain.experiments.counterexample.story import legend, story_of
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.reference import glossary
 from splitbrain.experiments.run.trial import Trial, plan_of, try_document
@@ -90,16 +89,9 @@ def head_of(shrunk: Shrunk, path: Path, found: str) -> Iterator[str]:
     document = shrunk.document
     yield from verdict_lines(document, shrunk.violation, shrunk.reason, like=shrunk.like)
     yield STORY
-    is_program, left_out = has_program(document), 0
-    if is_program:
-        lines, left_out = program_story(plan_of(document), shrunk.violations)
-    else:
-        lines = story_of(plan_of(document), shrunk.reason, violations=shrunk.violations)
-    yield from (f"  {row}" for line in lines for row in line.wrapped(WIDTH - 2))
-    if left_out:
-        yield f"Not shown: {counted(left_out, 'other message')}."
-    yield from legend([line.written() for line in lines])
+    yield from causal_story(plan_of(document), shrunk.violations)
     yield ""
+    is_program = has_program(document)
     near = None if is_program else nearest(document, shrunk.reason, violations=shrunk.violations)
     yield from _conditions(shrunk, near)
     yield ""

@@ -10,7 +10,7 @@ from typing import Literal, NamedTuple
 
 from splitbrain.actors.errors import meaning_of
 from splitbrain.actors.history import Operation, Retried
-from splitbrain.cluster.journal import NodePaused, NodeResumed, NodeStarted, NodeStopped
+from splitbrain.cluster.journal import NodePaused, NodeResumed, NodeStopped
 from splitbrain.experiments.checkers.final_state.transfers import changes_of
 from splitbrain.experiments.checkers.old_verdicts import violation_in
 from splitbrain.experiments.checkers.violation import Violation
@@ -22,7 +22,7 @@ from splitbrain.experiments.counterexample.event_words import (
     EventDescriber,
     election_weight,
 )
-from splitbrain.experiments.counterexample.fault_words import beginning, ending
+from splitbrain.experiments.counterexample.fault_words import fault_sentences
 from splitbrain.experiments.counterexample.focus import Focus, focus_on
 from splitbrain.experiments.counterexample.message_capture import CapturedMessage, answer_to, capture_messages, votes
 from splitbrain.experiments.counterexample.subjects import Trace, trace_of
@@ -115,7 +115,7 @@ def everything(
     trace = trace_of(recording, focus, heard)
     steps = (Line(step.time_ns, NAMED if step.is_named else FIRST, step.text, "trace") for step in trace.steps)
     lines = (
-        *fault_lines(recording),
+        *(Line(time_ns, FIRST, text, "fault") for time_ns, text in fault_sentences(recording)),
         *_votes(recording, focus, heard),
         *steps,
         *_events_and_operations(recording, focus, heard, trace),
@@ -158,25 +158,6 @@ def _votes(recording: Recording, named: Focus, heard: Sequence[CapturedMessage])
     for (voter, candidate, term), sent_ns in votes(heard).items():
         if (weight := election_weight(term, named)) < LAST:
             yield Line(sent_ns, weight, f"{name(voter)} votes for {name(candidate)} in term {term}")
-
-
-def fault_lines(recording: Recording) -> Iterator[Line]:
-    """The start and end of each fault. The end is left out if the restart of its nodes shows it."""
-    started = {
-        (observed.time_ns, observed.node) for observed in recording.events if isinstance(observed.event, NodeStarted)
-    }
-    to_the_end = [fault.healed_ns for fault in recording.faults if (fault.healed_ns or 0) >= recording.duration_ns]
-    for fault in recording.faults:
-        yield Line(fault.injected_ns, FIRST, beginning(fault, recording.topology), "fault")
-        healed_ns = fault.healed_ns
-        if healed_ns is None or healed_ns in (fault.injected_ns, *to_the_end):
-            continue
-        if fault.fault == "crash":  # its nodes restart now, or when another fault that keeps them down ends
-            continue
-        if not fault.nodes or any((healed_ns, node) not in started for node in fault.nodes):
-            yield Line(healed_ns, FIRST, ending(fault, recording.topology), "fault")
-    if to_the_end:
-        yield Line(min(filter(None, to_the_end)), FIRST, "the workload ends, and all remaining faults end", "fault")
 
 
 def _events_and_operations(

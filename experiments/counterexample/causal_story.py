@@ -1,0 +1,103 @@
+"""The story of a violation: the messages, calls, timers and faults that led to it, with their contents."""
+
+import re
+import textwrap
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from heapq import merge
+from itertools import groupby
+from typing import NamedTuple
+
+from splitbrain.experiments.checkers.violation import Violation
+from splitbrain.experiments.counterexample.fault_words import fault_sentences
+from splitbrain.experiments.counterexample.pruning import relevant_steps
+from splitbrain.experiments.counterexample.step_capture import execution_of
+from splitbrain.experiments.counterexample.step_words import StepWords
+from splitbrain.experiments.counterexample.steps import Execution, Step
+from splitbrain.experiments.counterexample.story_subject import Subject
+from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plurals import counted
+
+WIDTH = 108  # columns
+PLAIN_CRASH = re.compile(r"[\w, -]+ crash(es)?")  # the crash's own step says more
+
+NOTATION = {
+    r"(?m)^ *>": "The checker's message refers to the lines that are marked with >.",
+    r" -> .* =>": "a -> b: M => ... means that b handles the message M from a, and then what b does.",
+    r"\bc\d+/\d+:": "c1/4 means process 4 of client c1. A process sends one operation at a time.",
+}
+"""A pattern in a story -> the sentence that explains it."""
+
+
+class StoryLine(NamedTuple):
+    """A fault, a step, or equal steps of several nodes."""
+
+    time_ns: int
+    text: str
+    is_marked: bool = False
+
+
+def causal_story(plan: Plan, violations: Sequence[Violation], *, whole: bool = False) -> list[str]:
+    """Simulate a plan and tell what led to its violations, in rows of at most `WIDTH` columns.
+
+    The last rows say how many steps are left out, and explain the notation.
+
+    Args:
+        whole: tell every step, for a run that is minimal already.
+    """
+    return story_rows(execution_of(plan), violations, whole=whole)
+
+
+def story_rows(execution: Execution, violations: Sequence[Violation], *, whole: bool = False) -> list[str]:
+    """`causal_story` for a run that has been captured."""
+    subject = Subject(execution, violations)
+    steps = dict.fromkeys(_every_step(execution), 0) if whole else relevant_steps(execution, subject)
+    words = StepWords(execution, subject, {step.index for step in steps}, whole=whole)
+    end_ns = execution.steps[-1 if whole else subject.end].time_ns
+    faults = [
+        StoryLine(time_ns, text)
+        for time_ns, text in sorted(fault_sentences(execution.recording), key=lambda fault: fault[0])
+        if time_ns <= end_ns and not PLAIN_CRASH.fullmatch(text)
+    ]
+    lines = merge(faults, _lines(steps, subject, words, whole=whole), key=lambda line: line.time_ns)
+    rows = [row for line in lines for row in _wrapped(line, words.time(line.time_ns))]
+    notes = [sentence for pattern, sentence in NOTATION.items() if re.search(pattern, "\n".join(rows))]
+    if left_out := 0 if whole else subject.end + 1 - len(steps):
+        notes.insert(0, f"Not shown: {counted(left_out, 'other step')}. `splitbrain replay` shows them.")
+    return [*rows, *notes]
+
+
+def _every_step(execution: Execution) -> list[Step]:
+    """All steps but the first starts in which nothing is sent or saved."""
+    return [step for step in execution.steps if step.previous is not None or step.sent or step.writes]
+
+
+def _lines(steps: Mapping[Step, int], subject: Subject, words: StepWords, *, whole: bool) -> Iterator[StoryLine]:
+    """A line for each step, with the number of its repeats. Unless `whole`, equal successive steps share one."""
+
+    def likeness(step: Step) -> object:
+        return step if whole else (words.line(step, ""), step.index in subject.marked)
+
+    for _, equal in groupby(steps, key=likeness):
+        first, *others = equal
+        names = Counter[str]()
+        for step in (first, *others):
+            names[words.name(step)] += 1 + steps[step]
+        text, times = words.line(first, ", ".join(names)), min(names.values())
+        repeats = f" [{times} times]" if times > 1 else ""
+        yield StoryLine(first.time_ns, f"{text}{repeats}", first.index in subject.marked)
+
+
+def _wrapped(line: StoryLine, time: str) -> list[str]:
+    """A line in rows. A long one is broken before what the node does."""
+    head = f"  {'>' if line.is_marked else ' '}{time:>12}  "
+    indent = " " * (len(head) + 2)
+    cause, arrow, effects = line.text.partition(" => ")
+    parts = [line.text] if len(head + line.text) <= WIDTH or not arrow else [cause, f"=> {effects}"]
+    return [
+        row
+        for part, first in zip(parts, (head, indent), strict=False)
+        for row in textwrap.wrap(
+            part, WIDTH, initial_indent=first, subsequent_indent=f"{indent}   ", break_on_hyphens=False
+        )
+    ]

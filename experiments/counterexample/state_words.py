@@ -1,0 +1,114 @@
+"""Describes in words what a step wrote to the disk and changed in its server's attributes."""
+
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
+from typing import Any
+
+from splitbrain.actors.message import NodeId
+from splitbrain.experiments.counterexample.state_changes import Attribute, Change
+from splitbrain.experiments.counterexample.steps import Execution, Step
+from splitbrain.experiments.counterexample.value_words import ValueWords, part_hints
+
+MOST_ATTRIBUTES = 6  # of a server's state
+FEWEST_SIGHTINGS = 4  # before an attribute's number is taken for a node
+
+
+class StateWords:
+    """Describes the writes and changes of one run."""
+
+    def __init__(self, execution: Execution, words: ValueWords) -> None:
+        self._execution, self._words = execution, words
+        self._guessed = _guessed_hints(execution.steps)
+        self._changing = {change.path for step in execution.steps for change in step.changes}
+
+    def writes(self, step: Step, instructions: Iterable[tuple[Any, ...]]) -> Iterator[str]:
+        """A clause for each write; all saved facts share one."""
+        facts: dict[str, Any] = {}
+        clauses = []
+        for instruction in instructions:
+            match instruction:
+                case ("save", saved):
+                    facts |= saved
+                case ("append", log, items):
+                    clauses.append(f"appends {self._words.value(items[0] if len(items) == 1 else items)} to {log}")
+                case ("cut", log, length):
+                    clauses.append(f"cuts {log} to length {length}")
+                case ("snapshot", *_):
+                    clauses.append("saves a snapshot")
+        if facts:
+            yield f"saves {self._facts(step, facts)}"
+        yield from clauses
+
+    def found(self, step: Step) -> str:
+        """What a node found on its disk when it started."""
+        parts = [
+            self._facts(step, rest[0])
+            if kind == "save"
+            else f"{rest[0]} of length {len(rest[1])}"
+            if rest[1:]
+            else "a snapshot"
+            for kind, *rest in step.found
+        ]
+        return ", ".join(parts) or "an empty disk"
+
+    def state(self, step: Step) -> str:
+        """The server's first few attributes after a step that are single values and not constant."""
+        scalars = [
+            (name, value)
+            for name in self._execution.hints[step.node] or step.state
+            if isinstance(value := step.state.get(name, ()), int | str | None)
+            and (name,) in self._changing
+            and not name.endswith("_ns")
+        ]
+        return self._facts(step, dict(scalars[:MOST_ATTRIBUTES]))
+
+    def change(self, step: Step, change: Change) -> str:
+        """A change: "held[k1]=5 (was 4)"."""
+        path, hint = str(change.path[0]), self._hint(step, change.path[0])
+        for part in change.path[1:]:
+            if isinstance(part, Attribute):
+                path, hint = f"{path}.{part}", None
+            else:
+                key_hint, hint = part_hints(hint)
+                path = f"{path}[{self._words.value(part, key_hint)}]"
+        name = str(change.path[-1])
+        before, after = (self._words.named(name, value, hint) for value in (change.before, change.after))
+        return {
+            "set": f"{path}={after} (was {before})",
+            "put": f"{path}={after}",
+            "delete": f"deletes {path}",
+            "add": f"{path} += {after}",
+            "remove": f"{path} -= {before}",
+        }[change.kind]
+
+    def _facts(self, step: Step, facts: dict[str, Any]) -> str:
+        return ", ".join(self._words.field(name, value, self._hint(step, name)) for name, value in facts.items())
+
+    def _hint(self, step: Step, name: str) -> Any:
+        return self._execution.hints[step.node].get(name) or self._guessed.get(name)
+
+
+def _guessed_hints(steps: Iterable[Step]) -> dict[str, Any]:
+    """Types for the undeclared attributes that hold nodes: each number put there was the sender or the node itself."""
+    sightings: dict[tuple[str, Any], list[int | None]] = defaultdict(list)  # None: another number
+    for step in steps:
+        nodes = {step.node, step.received.sender if step.received else step.node}
+        for change in step.changes:
+            for hint, numbers in _places(change):
+                sightings[change.path[0], hint] += [n if n in nodes else None for n in numbers if type(n) is int]
+    return {
+        name: hint
+        for (name, hint), seen in sightings.items()
+        if None not in seen and len(seen) >= FEWEST_SIGHTINGS and len(set(seen)) > 1
+    }
+
+
+def _places(change: Change) -> Iterator[tuple[Any, Iterable[Any]]]:
+    """(the attribute's type if these values are nodes, the values) for each place where a change puts some."""
+    depth, after = len(change.path), change.after
+    if depth == 2 and change.kind == "put":
+        yield dict[NodeId, Any], change.path[1:]
+    if depth == 1 and isinstance(after, int):
+        yield NodeId, (after,)
+    if depth <= 2 and isinstance(after, frozenset):
+        yield set[NodeId] if depth == 1 else dict[Any, set[NodeId]], after

@@ -1,0 +1,232 @@
+"""Reruns a plan to get its steps with their contents, which no recording keeps."""
+
+from collections import defaultdict
+from collections.abc import Sequence
+from typing import Any
+
+from splitbrain.actors.message import Event, Message, NodeId
+from splitbrain.actors.node import Node
+from splitbrain.actors.programs.process import ProcessActor
+from splitbrain.cluster.engine.drive import DetachedWorld, DrivenNode
+from splitbrain.cluster.engine.message_recorder import Deferred, MessageRecorder, RecordingNode
+from splitbrain.cluster.failures import FabricError
+from splitbrain.cluster.journal import DiskFailed, InvariantBroken, Journal, NodeStopped
+from splitbrain.cluster.models.disk import unshared
+from splitbrain.cluster.sim.fabric import code_that_failed, loop_of
+from splitbrain.cluster.sim.loop import CutOff
+from splitbrain.cluster.sim.simulation import Simulator
+from splitbrain.experiments.counterexample.state_changes import StateWatch
+from splitbrain.experiments.counterexample.steps import Execution, Sent, Step
+from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan import actors as plan_actors
+from splitbrain.experiments.recording.recorder import Recorder
+from splitbrain.experiments.run import runner
+from splitbrain.experiments.run.trial import MOST_BULKS
+
+
+def execution_of(plan: Plan) -> Execution:
+    """Simulate a plan and return its steps. Raises FabricError if its programs can't be started."""
+    setup, controller = runner.setup_of(plan, name="steps"), runner.controller_of(plan)
+    capture, recorder = StepCapture(setup.topology.servers), Recorder()
+    journal = _ReportingJournal(capture, plan.record)
+    journal.follow, journal.holds_entries = recorder.take, False
+    loop = loop_of(setup, journal, controller, messages=_no_journal())
+    loop.recorder, loop.most_bulks, failure = capture, MOST_BULKS, ""
+    try:
+        if Simulator(loop, controller).run():
+            raise KeyboardInterrupt
+    except CutOff:
+        pass
+    except FabricError:
+        raise
+    except Exception as error:
+        failure = code_that_failed(error, loop) or f"{type(error).__name__}: {error}"
+    journal.flush()
+    recording = plan_actors.with_plan(recorder.told(setup.topology, plan.duration_ns, plan.warm_up_ns), plan)
+    return Execution(capture.steps, recording, [spec.kind.volatile for spec in setup.actors], failure)
+
+
+def _no_journal() -> Journal:
+    journal = Journal(None, host="sim", origin_ns=0)
+    journal.holds_entries = False
+    return journal
+
+
+class StepCapture(MessageRecorder):
+    """A recorder that keeps each step with its input and all its effects."""
+
+    def __init__(self, servers: Sequence[NodeId]) -> None:
+        super().__init__(_no_journal())
+        self.steps: list[Step] = []
+        self._handling: dict[NodeId, Step] = {}  # each node's last start, message or timer
+        self._servers = servers
+        self._last: dict[NodeId, int] = {}
+        self._started: dict[NodeId, int] = {}  # each node's last start
+        self._nodes: dict[NodeId, DrivenNode] = {}
+        self._watches: dict[NodeId, StateWatch] = {}
+        self._setters: dict[tuple[NodeId, str], int] = {}
+        self._disk_failures: dict[NodeId, list[Event]] = defaultdict(list)
+        self._sends: dict[tuple[int, NodeId, NodeId], list[Sent]] = defaultdict(list)  # see `_key`
+        self._dues_ns: dict[Sent, Sequence[int]] = {}
+        self._leaving: Sent | None = None
+        self._in_tcp: dict[int, Sent] = {}  # by the identity of the entry, which the base class keeps alive
+
+    def _add(self, node: NodeId, kind: Any, now_ns: int) -> Step:
+        step = Step(len(self.steps), now_ns, node, kind, self._last.get(node))
+        self.steps.append(step)
+        self._last[node] = step.index
+        return step
+
+    def _add_handler(self, node: NodeId, kind: str, now_ns: int) -> Step:
+        driven = self._nodes[node]
+        is_watched = kind != "start" and node in self._servers and not isinstance(driven.actor, ProcessActor)
+        if is_watched and node not in self._watches:
+            self._watches[node] = StateWatch(driven.actor)
+        step = self._handling[node] = self._add(node, kind, now_ns)
+        step.clock_ns = driven.monotonic_ns()
+        return step
+
+    # steps
+
+    def starts(self, node: DrivenNode, now_ns: int) -> Node:
+        super().starts(node, now_ns)
+        self._nodes[node.id] = node
+        self._watches.pop(node.id, None)
+        step, stored = self._add_handler(node.id, "start", now_ns), node.disk.load()
+        self._started[node.id] = step.index
+        step.found += [("save", stored.facts)] if stored.facts else []
+        step.found += [("append", log, tuple(items)) for log, items in stored.logs.items() if items]
+        step.found += [] if stored.snapshot is None else [("snapshot", stored.snapshot)]
+        return _WriteReportingNode(node, self)
+
+    def handles(self, node: NodeId, sender: NodeId, message: Message, *, now_ns: int) -> None:
+        super().handles(node, sender, message, now_ns=now_ns)
+        handled, step = self._steps[node], self._add_handler(node, "message", now_ns)
+        sends = [send for send in self._sends.get(_key(message, sender, node), ()) if send.left_ns is not None]
+        step.received = min(
+            sends or [Sent(message, sender, node)],
+            key=lambda send: (handled.due_ns not in self._dues_ns.get(send, ()), send.is_dropped, len(send.deliveries)),
+        )
+        step.received.deliveries.append(step.index)
+        step.trigger, step.arrived_ns = step.received.step, handled.arrived_ns
+
+    def fires(self, node: NodeId, timer: str, *, now_ns: int) -> None:
+        super().fires(node, timer, now_ns=now_ns)
+        step = self._add_handler(node, "timer", now_ns)
+        step.timer, step.trigger = timer, self._setters.pop((node, timer), None)
+
+    def ended(self, node: NodeId, now_ns: int) -> None:
+        if (watch := self._watches.get(node)) is not None:
+            step = self._handling[node]
+            step.changes, step.state = watch.changes(), watch.state
+
+    def sync_ended(self, node: NodeId, now_ns: int) -> None:
+        self._add(node, "sync", now_ns)
+
+    def published(self, node: NodeId, event: Event, now_ns: int) -> None:
+        """Note an event of the journal: the engine's own events don't pass through `emits`."""
+        if isinstance(event, InvariantBroken):
+            self._handling[node].events.append(event)
+        elif isinstance(event, DiskFailed):
+            self._disk_failures[node].append(event)
+        elif isinstance(event, NodeStopped):
+            step = self._add(node, "crash", now_ns)
+            step.lost, step.events = self._nodes[node].disk.unsynced(), self._disk_failures.pop(node, [])
+
+    def _running(self, node: DrivenNode) -> Step | None:
+        """The step that gets a node's effects; None after its end, when only its `finally` blocks run."""
+        return None if isinstance(node.world, DetachedWorld) else self._handling[node.id]
+
+    # effects
+
+    def asks(self, node: DrivenNode, target: NodeId, message: Message) -> None:
+        if (step := self._running(node)) is not None:
+            super().asks(node, target, message)
+            step.sent.append(Sent(message, node.id, target, step.index))
+            self._sends[_key(message, node.id, target)].append(step.sent[-1])
+
+    def sets(self, node: NodeId, timer: str) -> None:
+        if (step := self._running(self._nodes[node])) is not None:
+            self._setters[node, timer] = step.index
+
+    def emits(self, node: DrivenNode, event: Event) -> None:
+        if (step := self._running(node)) is not None:
+            step.events.append(event)
+
+    def writes(self, node: DrivenNode, *instruction: Any) -> None:
+        """Note a write to the disk."""
+        if (step := self._running(node)) is not None:
+            step.writes.append(instruction)
+
+    # the network
+
+    def sent(self, source: NodeId, target: NodeId, message: Message, *, dues_ns: Sequence[int], now_ns: int) -> None:
+        super().sent(source, target, message, dues_ns=dues_ns, now_ns=now_ns)
+        send = self._leaving = self._leave(source, target, message, now_ns)
+        self._dues_ns[send], send.is_dropped = dues_ns, not dues_ns
+
+    def sent_itself(self, node: NodeId, message: Message, *, now_ns: int) -> None:
+        super().sent_itself(node, message, now_ns=now_ns)
+        self._leave(node, node, message, now_ns)
+
+    def buffered(self, source: NodeId, target: NodeId, message: Message, *, now_ns: int) -> Deferred:
+        entry = super().buffered(source, target, message, now_ns=now_ns)
+        assert self._leaving is not None
+        self._in_tcp[id(entry)] = self._leaving
+        return entry
+
+    def resolved(self, entry: Deferred, due_ns: int | None) -> None:
+        send = self._in_tcp.pop(id(entry), None)
+        if send is not None and due_ns is not None:
+            self._dues_ns[send], send.is_dropped = (due_ns,), False
+        super().resolved(entry, due_ns)
+
+    def _leave(self, source: NodeId, target: NodeId, message: Message, now_ns: int) -> Sent:
+        sends = self._sends.get(_key(message, source, target), ())
+        since = self._started[source]
+        waiting = (send for send in sends if send.left_ns is None and (send.step or 0) >= since)
+        send = next(waiting, None) or Sent(message, source, target)
+        send.left_ns = now_ns
+        return send
+
+
+def _key(message: Message, sender: NodeId, receiver: NodeId) -> tuple[int, NodeId, NodeId]:
+    """The simulator passes a message by reference, and its `Sent` keeps it alive, so its identity finds it."""
+    return id(message), sender, receiver
+
+
+class _WriteReportingNode(RecordingNode):
+    """Also reports the writes to the disk."""
+
+    def __init__(self, node: DrivenNode, capture: StepCapture) -> None:
+        super().__init__(node, capture)
+        self._capture = capture
+        del self.save, self.append, self.cut, self.snapshot  # the base class binds the node's own
+
+    def save(self, **facts: Any) -> None:
+        self._capture.writes(self._node, "save", unshared(facts))
+        self._node.save(**facts)
+
+    def append(self, log: str, items: Sequence[Any]) -> None:
+        self._capture.writes(self._node, "append", log, tuple(items))
+        self._node.append(log, items)
+
+    def cut(self, log: str, length: int) -> None:
+        self._capture.writes(self._node, "cut", log, length)
+        self._node.cut(log, length)
+
+    def snapshot(self, state: Any, *, log: str, drop: int) -> None:
+        self._capture.writes(self._node, "snapshot", unshared(state), log, drop)
+        self._node.snapshot(state, log=log, drop=drop)
+
+
+class _ReportingJournal(Journal):
+    """Passes each event to the capture at once, so that it falls between the right steps."""
+
+    def __init__(self, capture: StepCapture, record: str) -> None:
+        super().__init__(None, host="sim", origin_ns=0, record=record)
+        self._capture = capture
+
+    def write(self, time_ns: int, node: NodeId, item: Event) -> None:
+        self._capture.published(node, item, time_ns)
+        super().write(time_ns, node, item)

@@ -1,0 +1,224 @@
+"""Describes a step in words: what reached the node, and what the node did."""
+
+from collections.abc import Collection, Iterable, Iterator
+
+import msgspec
+
+from splitbrain.actors.election import RoleChanged
+from splitbrain.actors.errors import meaning_of
+from splitbrain.actors.events.logs import Committed, LogChanged
+from splitbrain.actors.history import Invoke, Retried, Return
+from splitbrain.actors.message import Event, Message
+from splitbrain.actors.programs import lines
+from splitbrain.actors.request import Redirect, Reply, Request
+from splitbrain.actors.service import Service
+from splitbrain.cluster.journal import DiskFailed, InvariantBroken
+from splitbrain.cluster.models.corrupted import Corrupted
+from splitbrain.experiments.counterexample.pruning import rank_of
+from splitbrain.experiments.counterexample.state_words import StateWords
+from splitbrain.experiments.counterexample.steps import Execution, Sent, Step
+from splitbrain.experiments.counterexample.story_subject import Subject, content_of
+from splitbrain.experiments.counterexample.value_words import ValueWords
+from splitbrain.experiments.printable import one_line
+
+MOST_CHANGES = 3  # of a step; twice as many in a whole story
+MOST_CLAUSES = 3  # for each of a step's writes, events and messages
+LONGEST_BODY = 140  # characters of a program's message
+IMPLIED = (Invoke, Return, Retried, *Service.events, LogChanged, InvariantBroken)
+"""The events that only repeat what a line says in other words."""
+
+
+class StepWords:
+    """Describes the steps of one story. A message has its contents where it is handled, or else where it is sent."""
+
+    def __init__(self, execution: Execution, subject: Subject, shown: Collection[int], *, whole: bool) -> None:
+        self._execution, self._subject, self._shown, self._whole = execution, subject, shown, whole
+        self._words = ValueWords(execution, [*subject.values, *filter(None, [subject.key]), *(subject.field or ())[1:]])
+        self._states = StateWords(execution, self._words)
+        self._late = execution.late_deliveries()
+
+    def time(self, time_ns: int) -> str:
+        """A time in ms. In a whole story steps may be a microsecond apart."""
+        return f"{time_ns / 1e6:.{3 if self._whole else 1}f} ms"
+
+    def name(self, step: Step) -> str:
+        """The name of the step's node."""
+        if step.received is not None and isinstance(step.received.message, lines.Line):
+            return one_line(lines.ENVELOPE.decode(step.received.message.text).dest)
+        return self._words.node(step.node)
+
+    def line(self, step: Step, names: str) -> str:
+        """A step in one line. `names` stands for its node, and for others that have taken an equal step."""
+        if step.kind == "crash":
+            return self._crash(step, names)
+        if step.kind == "sync":
+            return f"{names}: the disk has synced"
+        if ends := list(self._operations(step)):
+            return "; ".join((*ends, *self._sends(step), *self._failures(step)))
+        effects = (*self._writes(step), *self._changes(step), *self._events(step), *self._sends(step))
+        done = "; ".join((*effects, *self._state(step), *self._failures(step)))
+        if step.received is not None:
+            return f"{self._delivery(step, step.received, names)}{' => ' if done else ''}{done}"
+        return f"{self._timer_or_start(step, names)}{' => ' if done else ''}{done}"
+
+    # what reached the node
+
+    def _delivery(self, step: Step, received: Sent, names: str) -> str:
+        message, notes = received.message, []
+        sender = "the operator" if received.sender < 0 else self._words.node(received.sender)
+        if isinstance(message, lines.Line) and received.sender not in self._execution.recording.topology.servers:
+            sender = one_line(lines.ENVELOPE.decode(message.text).src)
+        if received.deliveries[0] != step.index:
+            notes.append("a duplicate")
+        if step.index in self._late and step.trigger is not None:
+            notes.append(f"sent at {self.time(self._execution.steps[step.trigger].time_ns)}")
+            if step.arrived_ns < step.time_ns:
+                notes.append(f"waiting since {self.time(step.arrived_ns)}")
+        text = f"{sender} -> {names}: {self._message(message)}"
+        return f"{text} ({', '.join(notes)})" if notes else text
+
+    def _timer_or_start(self, step: Step, names: str) -> str:
+        if step.kind == "timer":
+            return f"{names}: a sleep ends" if step.timer == "sleep" else f"{names}: timer {one_line(step.timer)} fires"
+        if step.previous is None:
+            return f"{names} {_verb('start', names)}"
+        return f"{names} {_verb('restart', names)} with {self._states.found(step)}"
+
+    def _crash(self, step: Step, names: str) -> str:
+        causes = [f" because the disk failed: {event.reason}" for event in step.events if isinstance(event, DiskFailed)]
+        lost = _few(list(self._states.writes(step, (write for record in step.lost for write in record))))
+        text = f"{names} {_verb('crash', names)}{''.join(causes)}"
+        return f"{text}; not yet synced, and lost: {'; '.join(lost)}" if lost else text
+
+    def _message(self, message: Message) -> str:
+        match message:
+            case Request(command):
+                return self._words.value(command)
+            case Reply() | Redirect():
+                command = self._subject.work.commands.get((message.process, message.serial))
+                call = "a request" if command is None else self._words.value(command)
+                return f"the answer to {call}: {self._answer(message)}"
+            case lines.Line():
+                return _body(message)
+            case Corrupted(kind):
+                return f"a corrupted {kind}"
+        return self._words.value(message)
+
+    def _answer(self, message: Reply | Redirect) -> str:
+        if isinstance(message, Redirect):
+            return "not here" if message.leader is None else f"ask {self._words.node(message.leader)}"
+        if message.error is not None:
+            return one_line(message.error)
+        command = self._subject.work.commands.get((message.process, message.serial))
+        is_read = command is not None and command.function in ("read", "get")
+        return "ok" if message.value is None and not is_read else self._words.value(message.value)
+
+    def _operations(self, step: Step) -> Iterator[str]:
+        """The starts and ends of operations in a client's step."""
+        for event, index in self._subject.work.ends.get(step.index, ()):
+            is_named = index in self._subject.named
+            is_unknown = isinstance(event, Return) and event.outcome == "info" and index in self._subject.operations
+            if self._whole or is_named or is_unknown:
+                operation = self._execution.recording.history[index]
+                call = self._words.call(operation.function, operation.key, operation.value)
+                what = "begins" if isinstance(event, Invoke) else self._outcome(event, operation.function)
+                noun = "txn" if operation.function == "txn" else "operation"
+                yield f"{self._words.node(step.node)}/{event.process}: {call} {what} ({noun} {index})"
+
+    def _outcome(self, end: Return, function: str) -> str:
+        if end.outcome == "info":
+            meaning = meaning_of(end.error)
+            return f"has an unknown outcome: {meaning.meaning if meaning else one_line(end.error or 'no answer')}"
+        if end.outcome == "fail":
+            return f"fails: {one_line(end.error or '')}"
+        is_plain = end.value is None and function not in ("read", "get")
+        return "succeeds" if is_plain else f"returns {self._words.value(end.value)}"
+
+    # what it did
+
+    def _writes(self, step: Step) -> list[str]:
+        ours = [write for write in step.writes if self._whole or not self._subject.is_other_value(write)]
+        return _few(list(self._states.writes(step, ours or step.writes)))
+
+    def _changes(self, step: Step) -> list[str]:
+        """The most telling changes. Those of the lowest rank are shown only if there is nothing else to tell."""
+        written = {name for kind, what, *_ in step.writes if kind != "snapshot" for name in _names(what)}
+        is_told = bool(step.writes or self._events(step) or any(map(self._subject.has_change, step.changes)))
+        ranked = []
+        for index, change in enumerate(step.changes):
+            rank = rank_of(change, step, self._subject)
+            if change.path[0] not in written and (self._whole or (rank is not None and rank <= 2 - is_told)):
+                ranked.append((3 if rank is None else rank, index))
+        chosen = sorted(index for _, index in sorted(ranked)[: MOST_CHANGES * (1 + self._whole)])
+        return [self._states.change(step, step.changes[index]) for index in chosen]
+
+    def _state(self, step: Step) -> list[str]:
+        """The server's state, if it answers an operation that the checker names."""
+        answers = (send for send in step.sent if isinstance(send.message, Reply))
+        is_named = any(self._subject.work.of(send) & self._subject.named for send in answers)
+        state = self._states.state(step) if is_named else ""
+        return [f"it has {state}"] if state else []
+
+    def _events(self, step: Step) -> list[str]:
+        events = (event for event in step.events if not isinstance(event, IMPLIED))
+        return _few([self._event(event) for event in events if step.kind != "start"])
+
+    def _event(self, event: Event) -> str:
+        match event:
+            case RoleChanged(role, term):
+                return f"becomes {role} in term {term}"
+            case Committed(_, index):
+                return f"commits up to index {index}"
+        return f"emits {self._words.value(event)}"
+
+    def _sends(self, step: Step) -> list[str]:
+        """Answers, and the messages that no line shows arriving, if that is because they never do."""
+        answers, receivers = [], dict[str, list[str]]()
+        ours = [send for send in step.sent if self._subject.has_message(send)]
+        neutral = [send for send in step.sent if not self._subject.is_other_message(send)]
+        for send in step.sent if self._whole else ours or neutral:
+            fate, receiver = self._fate(send), self._words.node(send.receiver)
+            if isinstance(send.message, Reply | Redirect):
+                answers.append(f"answers {receiver}: {self._answer(send.message)}{fate}")
+            elif fate or (self._whole and not isinstance(send.message, Request)):
+                is_told = any(index in self._shown for other in step.sent if other.message == send.message
+                              for index in other.deliveries)  # fmt: skip
+                kind = content_of(send.message).get("type") if isinstance(send.message, lines.Line) else None
+                text = one_line(str(kind or type(send.message).__name__)) if is_told else self._message(send.message)
+                receivers.setdefault(text, []).append(f"{receiver}{fate}")
+        return [*_few(answers), *_few([f"sends {text} to {', '.join(names)}" for text, names in receivers.items()])]
+
+    def _fate(self, send: Sent) -> str:
+        if send.deliveries:
+            return "" if send.deliveries[0] <= self._subject.end or not self._whole else " (under way)"
+        if send.left_ns is None:
+            return " (never leaves: waits for the disk)"
+        return " (lost)" if send.is_dropped else " (never handled)"
+
+    def _failures(self, step: Step) -> Iterable[str]:
+        broken = [f"ASSERTION FAILS: {event.invariant}" for event in step.events if isinstance(event, InvariantBroken)]
+        has_raised = self._execution.failure and step is self._execution.steps[-1]
+        return map(one_line, [*broken, f"RAISES {self._execution.failure}"] if has_raised else broken)
+
+
+def _verb(verb: str, names: str) -> str:
+    return verb if ", " in names else f"{verb}es" if verb.endswith("sh") else f"{verb}s"
+
+
+def _names(written: str | dict[str, object]) -> Iterable[str]:
+    """The name of a log, or those of saved facts."""
+    return [written] if isinstance(written, str) else written
+
+
+def _few(clauses: list[str]) -> list[str]:
+    if len(clauses) <= MOST_CLAUSES:
+        return clauses
+    return [*clauses[: MOST_CLAUSES - 1], f"and {len(clauses) - MOST_CLAUSES + 1} more"]
+
+
+def _body(line: lines.Line) -> str:
+    """A program's message as its type and the JSON of its other fields."""
+    fields = content_of(line)
+    kind = fields.pop("type", "")
+    text = one_line(f"{kind} {msgspec.json.encode(fields).decode() if fields else ''}".strip())
+    return text if len(text) <= LONGEST_BODY else f"{text[:LONGEST_BODY]}..."

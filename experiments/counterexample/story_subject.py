@@ -1,0 +1,254 @@
+"""Finds what a violation is about in a run's steps: some operations, a key, a slot or a log entry."""
+
+import re
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Any
+
+import msgspec
+
+from splitbrain.actors.election import RoleChanged
+from splitbrain.actors.events.logs import Committed, Compacted, LogChanged, StateSummed
+from splitbrain.actors.history import Operation
+from splitbrain.actors.message import Message, NodeId
+from splitbrain.actors.programs import lines
+from splitbrain.cluster.journal import InvariantBroken
+from splitbrain.experiments.checkers.violation import Violation
+from splitbrain.experiments.counterexample.focus import focus_on
+from splitbrain.experiments.counterexample.operation_steps import OperationSteps
+from splitbrain.experiments.counterexample.state_changes import Attribute, Change
+from splitbrain.experiments.counterexample.steps import Execution, Sent, Step
+from splitbrain.experiments.counterexample.subjects import trace_of
+from splitbrain.experiments.counterexample.value_words import atoms
+
+MOST_SOURCES = 2  # operations that wrote what the named ones returned
+MOST_OF_A_KEY = 4  # operations
+NUMBERING = ("msg_id", "in_reply_to")  # fields of a program's messages
+
+
+class Subject:
+    """What the violations that a verdict's reason describes are about.
+
+    Attributes:
+        marked: the steps that the checker's message refers to.
+        operations: the history indexes of the operations that it names, and of those that explain them.
+        sources: those of `operations` that only wrote a value that matters.
+        end: the index of the last step that can have led to the violation.
+    """
+
+    def __init__(self, execution: Execution, violations: Sequence[Violation]) -> None:
+        self._execution, self.work = execution, OperationSteps(execution)
+        self._violations = [violation for violation in violations if violation.in_reason]
+        focus = self._focus = focus_on(violations, execution.recording)
+        self.values = focus.values
+        self.key: str | None = None
+        self.field: tuple[str, int] | None = None  # of messages: ("slot", 5)
+        self._is_field_a_key = False  # servers keep their state by it, so other values are other subjects
+        trace = trace_of(execution.recording, focus, ())
+        commands = [self.work.commands[name] for name in focus.commands if name in self.work.commands]
+        self.named = focus.operations | trace.named
+        self.operations = {*self.named, *trace.related, *self.work.named_in(commands)}
+        self.sources = set(self._sources()) - self.operations
+        self.operations |= self.sources
+        self._of_entries = set(self._entry_steps())
+        failing = self._failing_step()
+        self.marked = {*self._ends_of_named(), *self._leaders(), *self._last_of_entries()}
+        if failing is not None:
+            self.marked.add(failing.index)
+            self._take_from(failing)
+        elif not self.operations and not self._of_entries:
+            self.key = min(focus.keys, default=None)
+        self.end = failing.index if failing else max(self.marked, default=len(execution.steps) - 1)
+        self.operations.update(self._carriers())
+
+    def has_step(self, step: Step) -> bool:
+        """Whether a step is about the subject."""
+        if step.index in self._of_entries or any(self.has_change(change) for change in step.changes):
+            return True
+        ends = self.work.ends.get(step.index, ())
+        return any(index in self.operations for _, index in ends) or any(map(self.has_message, _messages(step)))
+
+    def has_message(self, send: Sent) -> bool:
+        """Whether a message is about the subject."""
+        if self._carries(send.message):
+            return True
+        return not self._has_other_value(send.message) and not self.operations.isdisjoint(self.work.of(send))
+
+    def has_change(self, change: Change) -> bool:
+        """Whether a change is one of the subject's key or slot."""
+        keys = keys_of(change)
+        return self.key in keys or (self.field is not None and self._is_field_a_key and self.field[1] in keys[:1])
+
+    def is_other_value(self, value: Any) -> bool:
+        """Whether a value holds commands, and none of the subject's operations."""
+        operations = self.work.named_in(value)
+        return bool(operations) and operations.isdisjoint(self.operations)
+
+    def is_other_step(self, step: Step) -> bool:
+        """Whether a step is only about other operations or slots. One about none, such as a vote, is not."""
+        is_about_any = self.work.of_step[step.index] or any(map(self.is_other_message, _messages(step)))
+        return bool(is_about_any) and not self.has_step(step)
+
+    def is_other_message(self, send: Sent) -> bool:
+        """As `is_other_step`."""
+        return bool(self.work.of(send) or self._has_other_value(send.message)) and not self.has_message(send)
+
+    def _carries(self, message: Message) -> bool:
+        if isinstance(message, lines.Line):
+            return any(atom in self.values[:1] for atom in atoms(list(content_of(message).values())))
+        if self.field is not None:
+            return getattr(message, self.field[0], None) == self.field[1]
+        return self.key is not None and self.key in atoms(message)
+
+    def _has_other_value(self, message: Message) -> bool:
+        if self.field is None or not self._is_field_a_key:
+            return False
+        name, value = self.field
+        return bool(getattr(message, name, value) != value)
+
+    # what the checker names
+
+    def _ends_of_named(self) -> Iterator[int]:
+        return (step for step, ends in self.work.ends.items() if any(index in self.named for _, index in ends))
+
+    def _sources(self) -> list[int]:
+        """The last operations that wrote a value which the checker names, or else which a named one returned."""
+        history = self._execution.recording.history
+        named = [history[index] for index in self.named]
+        values = set(atoms(self.values[:1] or [_returned(operation) for operation in named]))
+        keys = {operation.key for operation in named} | self._focus.keys
+        until_ns = max((operation.ended_ns or operation.invoke_ns for operation in named), default=None)
+        return [
+            index
+            for index, operation in enumerate(history)
+            if (self.values or operation.key in keys)
+            and (until_ns is None or operation.invoke_ns <= until_ns)
+            and operation.outcome != "fail"
+            and _written(operation) in values
+        ][-MOST_SOURCES:]
+
+    def _steps_in_time(self) -> Iterator[Step]:
+        until_ns = max((violation.time_ns or 0 for violation in self._violations), default=0)
+        return (step for step in self._execution.steps if not until_ns or step.time_ns <= until_ns)
+
+    def _leaders(self) -> Iterator[int]:
+        for step in self._steps_in_time() if self._focus.terms else ():
+            if any(is_election(event) and event.term in self._focus.terms for event in step.events):
+                yield step.index
+
+    def _entry_steps(self) -> Iterator[int]:
+        """The steps that write, commit or apply the log entries that the checker names."""
+        indexes, committed = self._focus.indices, dict[NodeId, int]()
+        for step in self._steps_in_time() if indexes else ():
+            if step.kind == "start":
+                committed[step.node] = 0
+                continue
+            for event in step.events:
+                match event:
+                    case LogChanged(after, entries):
+                        span = range(after, after + len(entries))
+                    case Committed(_, index):
+                        span, committed[step.node] = range(committed[step.node], index), index
+                    case Compacted(_, index, True):
+                        span = range(index)
+                    case StateSummed(index):
+                        span = range(index - 1, index)
+                    case _:
+                        continue
+                if any(index - 1 in span for index in indexes):
+                    yield step.index
+
+    def _last_of_entries(self) -> Iterable[int]:
+        steps, name = self._execution.steps, self._execution.recording.topology.name
+        last = {name(steps[index].node): index for index in sorted(self._of_entries)}
+        nodes = {node for violation in self._violations for node in violation.nodes}
+        return [index for node, index in last.items() if node in nodes or not nodes]
+
+    # a broken invariant or an exception
+
+    def _failing_step(self) -> Step | None:
+        steps = self._execution.steps
+        if any(violation.text == self._execution.failure != "" for violation in self._violations):
+            return next(step for step in reversed(steps) if step.kind not in ("crash", "sync"))
+        properties = {violation.property for violation in self._violations}
+        broken = ((step, event) for step in steps for event in step.events if isinstance(event, InvariantBroken))
+        return next((step for step, event in broken if event.invariant in properties), None)
+
+    def _take_from(self, step: Step) -> None:
+        """Take the key or the numbered field that the failure's text names first, or else by which the step stores."""
+        text = " ".join(event.invariant for event in step.events if isinstance(event, InvariantBroken))
+        text = text or self._execution.failure
+        stored = [key for change in step.changes for key in keys_of(change)[:1]]
+        places: list[tuple[int, str | tuple[str, int]]] = []
+        for key in stored:
+            if isinstance(key, str) and (found := re.search(rf"(?<!\w){re.escape(key)}(?!\w)", text)):
+                places.append((found.start(), key))
+        for name, value in (field for send in _messages(step) for field in _numbers(send.message)):
+            if found := re.search(rf"\b{name}[ =]{value}\b", text):
+                places.append((found.start(), (name, value)))
+            elif value in stored and name in self._fields_that_are_keys():
+                places.append((len(text), (name, value)))
+        first = min(places, key=lambda place: place[0], default=(0, None))[1]
+        if isinstance(first, tuple):
+            self.field, self._is_field_a_key = first, first[0] in self._fields_that_are_keys()
+        elif first is not None:
+            self.key = first
+        else:
+            self.operations.update(sorted(self.work.of_step[step.index])[-MOST_OF_A_KEY:])
+            self.key = next((key for key in stored if isinstance(key, str)), None)
+
+    def _fields_that_are_keys(self) -> set[str]:
+        """The fields whose number is nearly always a key that changes, if the message's handler changes any."""
+        balance: dict[str, int] = {}
+        for step in self._execution.steps:
+            stored = [key for change in step.changes for key in keys_of(change)[:1]]
+            for name, value in _numbers(step.received.message) if step.received and stored else ():
+                balance[name] = balance.get(name, 0) + (1 if value in stored else -2)
+        return {name for name, count in balance.items() if count > 0}
+
+    def _carriers(self) -> list[int]:
+        """The last operations that have changed the subject's key or slot."""
+        found: dict[int, None] = {}
+        for step in self._execution.steps[: self.end + 1] if self.key or self._is_field_a_key else ():
+            if step.writes or any(map(self.has_change, step.changes)):
+                sends = [send for send in _messages(step) if self._carries(send.message)]
+                found |= dict.fromkeys(index for send in sends for index in sorted(self.work.of(send)))
+        return list(found)[-MOST_OF_A_KEY:]
+
+
+def is_election(event: Any) -> bool:
+    """Whether an event says that its node has become a leader, of its service or of a group."""
+    return any(isinstance(part, RoleChanged) and part.role == "leader" for part in (event, getattr(event, "event", 0)))
+
+
+def keys_of(change: Change) -> list[Any]:
+    """The keys in a change's path, without its attributes."""
+    return [part for part in change.path if not isinstance(part, Attribute)]
+
+
+def content_of(line: lines.Line) -> dict[str, Any]:
+    """The body of a program's message, without the numbers that match replies to requests."""
+    body = lines.BODY.decode(lines.ENVELOPE.decode(line.text).body)
+    return {key: value for key, value in body.items() if key not in NUMBERING}
+
+
+def _messages(step: Step) -> list[Sent]:
+    return step.sent if step.received is None else [step.received, *step.sent]
+
+
+def _numbers(message: Message) -> Iterator[tuple[str, int]]:
+    """The fields of a message that are numbers, except nodes."""
+    fields = ((field, getattr(message, field.name)) for field in msgspec.structs.fields(message))
+    return ((field.name, value) for field, value in fields if type(value) is int and field.type is int)
+
+
+def _returned(operation: Operation) -> Any:
+    """What an operation shows of its key: what it read, or what a compare-and-set expected."""
+    return (
+        operation.value[0] if operation.function == "cas" and isinstance(operation.value, tuple) else operation.result
+    )
+
+
+def _written(operation: Operation) -> Any:
+    if not isinstance(operation.value, tuple):
+        return operation.value
+    return operation.value[-1 if operation.function == "cas" else 0] if operation.value else None
