@@ -43,7 +43,8 @@ def causal_story(plan: Plan, violations: Sequence[Violation], *, whole: bool = F
     The last rows say how many steps are left out, and explain the notation.
 
     Args:
-        whole: tell every step, for a run that is minimal already.
+        whole: tell every step up to the violation, for a run that is minimal already. What a run with an `order` does
+            by itself after that order is still pruned.
     """
     return story_rows(execution_of(plan), violations, whole=whole)
 
@@ -51,9 +52,9 @@ def causal_story(plan: Plan, violations: Sequence[Violation], *, whole: bool = F
 def story_rows(execution: Execution, violations: Sequence[Violation], *, whole: bool = False) -> list[str]:
     """`causal_story` for a run that has been captured."""
     subject = Subject(execution, violations)
-    steps = dict.fromkeys(_every_step(execution), 0) if whole else relevant_steps(execution, subject)
+    steps = _every_step(execution, subject) if whole else relevant_steps(execution, subject)
     words = StepWords(execution, subject, {step.index for step in steps}, whole=whole)
-    end_ns = execution.steps[-1 if whole else subject.end].time_ns
+    end_ns = execution.steps[subject.end].time_ns
     faults = [
         StoryLine(time_ns, text)
         for time_ns, text in sorted(fault_sentences(execution.recording), key=lambda fault: fault[0])
@@ -62,14 +63,20 @@ def story_rows(execution: Execution, violations: Sequence[Violation], *, whole: 
     lines = merge(faults, _lines(steps, subject, words, whole=whole), key=lambda line: line.time_ns)
     rows = [row for line in lines for row in _wrapped(line, words.time(line.time_ns))]
     notes = [sentence for pattern, sentence in NOTATION.items() if re.search(pattern, "\n".join(rows))]
-    if left_out := 0 if whole else subject.end + 1 - len(steps):
+    if left_out := sum(step not in steps and not _is_idle_start(step) for step in execution.steps[: subject.end + 1]):
         notes.insert(0, f"Not shown: {counted(left_out, 'other step')}. `splitbrain replay` shows them.")
     return [*rows, *notes]
 
 
-def _every_step(execution: Execution) -> list[Step]:
-    """All steps but the first starts in which nothing is sent or saved."""
-    return [step for step in execution.steps if step.previous is not None or step.sent or step.writes]
+def _every_step(execution: Execution, subject: Subject) -> dict[Step, int]:
+    steps = execution.steps[: subject.end + 1]
+    every = {step: 0 for step in steps if not step.is_after_order and not _is_idle_start(step)}
+    later = relevant_steps(execution, subject) if steps[-1].is_after_order else {}
+    return every | {step: repeats for step, repeats in later.items() if step.is_after_order}
+
+
+def _is_idle_start(step: Step) -> bool:
+    return step.previous is None and not step.sent and not step.writes
 
 
 def _lines(steps: Mapping[Step, int], subject: Subject, words: StepWords, *, whole: bool) -> Iterator[StoryLine]:

@@ -1,7 +1,7 @@
 """Reruns a plan to get its steps with their contents, which no recording keeps."""
 
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Any
 
 from splitbrain.actors.message import Event, Message, NodeId
@@ -13,7 +13,7 @@ from splitbrain.cluster.failures import FabricError
 from splitbrain.cluster.journal import DiskFailed, InvariantBroken, Journal, NodeStopped
 from splitbrain.cluster.models.disk import unshared
 from splitbrain.cluster.sim.fabric import code_that_failed, loop_of
-from splitbrain.cluster.sim.loop import CutOff
+from splitbrain.cluster.sim.loop import CutOff, SimLoop
 from splitbrain.cluster.sim.simulation import Simulator
 from splitbrain.experiments.counterexample.state_changes import StateWatch
 from splitbrain.experiments.counterexample.steps import Execution, Sent, Step
@@ -27,10 +27,11 @@ from splitbrain.experiments.run.trial import MOST_BULKS
 def execution_of(plan: Plan) -> Execution:
     """Simulate a plan and return its steps. Raises FabricError if its programs can't be started."""
     setup, controller = runner.setup_of(plan, name="steps"), runner.controller_of(plan)
-    capture, recorder = StepCapture(setup.topology.servers), Recorder()
+    capture = StepCapture(setup.topology.servers, lambda: setup.order is not None and loop.order is None)
+    recorder = Recorder()
     journal = _ReportingJournal(capture, plan.record)
     journal.follow, journal.holds_entries = recorder.take, False
-    loop = loop_of(setup, journal, controller, messages=_no_journal())
+    loop: SimLoop = loop_of(setup, journal, controller, messages=_no_journal())
     loop.recorder, loop.most_bulks, failure = capture, MOST_BULKS, ""
     try:
         if Simulator(loop, controller).run():
@@ -55,11 +56,11 @@ def _no_journal() -> Journal:
 class StepCapture(MessageRecorder):
     """A recorder that keeps each step with its input and all its effects."""
 
-    def __init__(self, servers: Sequence[NodeId]) -> None:
+    def __init__(self, servers: Sequence[NodeId], has_order_ended: Callable[[], bool]) -> None:
         super().__init__(_no_journal())
         self.steps: list[Step] = []
         self._handling: dict[NodeId, Step] = {}  # each node's last start, message or timer
-        self._servers = servers
+        self._servers, self._has_order_ended = servers, has_order_ended
         self._last: dict[NodeId, int] = {}
         self._started: dict[NodeId, int] = {}  # each node's last start
         self._nodes: dict[NodeId, DrivenNode] = {}
@@ -67,12 +68,12 @@ class StepCapture(MessageRecorder):
         self._setters: dict[tuple[NodeId, str], int] = {}
         self._disk_failures: dict[NodeId, list[Event]] = defaultdict(list)
         self._sends: dict[tuple[int, NodeId, NodeId], list[Sent]] = defaultdict(list)  # see `_key`
-        self._dues_ns: dict[Sent, Sequence[int]] = {}
+        self._dues_ns: dict[Sent, list[int]] = {}
         self._leaving: Sent | None = None
-        self._in_tcp: dict[int, Sent] = {}  # by the identity of the entry, which the base class keeps alive
+        self._buffered: dict[int, Sent] = {}  # by the identity of the entry, which the base class keeps alive
 
     def _add(self, node: NodeId, kind: Any, now_ns: int) -> Step:
-        step = Step(len(self.steps), now_ns, node, kind, self._last.get(node))
+        step = Step(len(self.steps), now_ns, node, kind, self._last.get(node), self._has_order_ended())
         self.steps.append(step)
         self._last[node] = step.index
         return step
@@ -163,7 +164,7 @@ class StepCapture(MessageRecorder):
     def sent(self, source: NodeId, target: NodeId, message: Message, *, dues_ns: Sequence[int], now_ns: int) -> None:
         super().sent(source, target, message, dues_ns=dues_ns, now_ns=now_ns)
         send = self._leaving = self._leave(source, target, message, now_ns)
-        self._dues_ns[send], send.is_dropped = dues_ns, not dues_ns
+        self._dues_ns[send], send.is_dropped = list(dues_ns), not dues_ns
 
     def sent_itself(self, node: NodeId, message: Message, *, now_ns: int) -> None:
         super().sent_itself(node, message, now_ns=now_ns)
@@ -172,13 +173,15 @@ class StepCapture(MessageRecorder):
     def buffered(self, source: NodeId, target: NodeId, message: Message, *, now_ns: int) -> Deferred:
         entry = super().buffered(source, target, message, now_ns=now_ns)
         assert self._leaving is not None
-        self._in_tcp[id(entry)] = self._leaving
+        self._buffered[id(entry)], self._leaving.is_dropped = self._leaving, False
         return entry
 
+    def arrives(self, entry: Deferred, due_ns: int) -> None:
+        self._dues_ns[self._buffered[id(entry)]].append(due_ns)
+
     def resolved(self, entry: Deferred, due_ns: int | None) -> None:
-        send = self._in_tcp.pop(id(entry), None)
-        if send is not None and due_ns is not None:
-            self._dues_ns[send], send.is_dropped = (due_ns,), False
+        if due_ns is not None:
+            self.arrives(entry, due_ns)
         super().resolved(entry, due_ns)
 
     def _leave(self, source: NodeId, target: NodeId, message: Message, now_ns: int) -> Sent:

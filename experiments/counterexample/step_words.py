@@ -189,11 +189,11 @@ class StepWords:
         return [*_few(answers), *_few([f"sends {text} to {', '.join(names)}" for text, names in receivers.items()])]
 
     def _fate(self, send: Sent) -> str:
-        if send.deliveries:
-            return "" if send.deliveries[0] <= self._subject.end or not self._whole else " (under way)"
+        if send.deliveries and (send.deliveries[0] <= self._subject.end or not self._whole):
+            return ""
         if send.left_ns is None:
-            return " (never leaves: waits for the disk)"
-        return " (lost)" if send.is_dropped else " (never handled)"
+            return " (never leaves: it waits for the disk)"
+        return " (lost)" if send.is_dropped else " (not delivered)"
 
     def _failures(self, step: Step) -> Iterable[str]:
         broken = [f"ASSERTION FAILS: {event.invariant}" for event in step.events if isinstance(event, InvariantBroken)]

@@ -35,6 +35,7 @@ class Step(msgspec.Struct, eq=False):
     node: NodeId
     kind: Literal["message", "timer", "start", "crash", "sync"]
     previous: int | None  # the same node's step before this one
+    is_after_order: bool = False  # the run had an `order`, which has ended
     trigger: int | None = None  # the step that sent the message or set the timer
     received: Sent | None = None
     arrived_ns: int = 0  # of the message; before `time_ns` if it waited for a pause or for the CPU
