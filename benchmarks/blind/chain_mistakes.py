@@ -74,4 +74,12 @@ MISTAKES: tuple[type[Actor], ...] = (
     DropsOnlyInMemory,
     RemovesLastCompleteReplica,
 )
-RELEASED_CPU_S: dict[str, float | None] = {}
+RELEASED_CPU_S: dict[str, float | None] = {
+    "ChecksNeighbourNotEpoch": 49.6,
+    "TrustsOldHeartbeat": 53.5,
+    "MissesItsRemoval": 12.7,
+    "AnnouncesBeforeSync": None,
+    "ForwardsBeforeSync": 6.6,
+    "ForgetsCatchingUp": 3.5,
+    "DropsOnlyInMemory": 0.8,
+}

@@ -71,4 +71,12 @@ MISTAKES: tuple[type[Actor], ...] = (
     ReloadsCache,
     LoadsEarlierContents,
 )
-RELEASED_CPU_S: dict[str, float | None] = {}
+RELEASED_CPU_S: dict[str, float | None] = {
+    "CountsFromArrival": None,
+    "ForgetsLeaseAtRestart": 2.6,
+    "SavesFenceOnlyWithWrites": 30.8,
+    "ReleasesByName": None,
+    "RenewsAfterRelease": 46.5,
+    "GrantsBeforeSync": 9.6,
+    "ReloadsCache": None,
+}

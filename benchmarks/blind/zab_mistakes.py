@@ -72,4 +72,12 @@ MISTAKES: tuple[type[Actor], ...] = (
     CommitsBeforeSynchronised,
     TruncatesOnlyInMemory,
 )
-RELEASED_CPU_S: dict[str, float | None] = {}
+RELEASED_CPU_S: dict[str, float | None] = {
+    "ChoosesByLastZxid": 1.4,
+    "ForgetsAcceptedEpoch": None,
+    "PromisesEpochTwice": 15.8,
+    "AcksNewLeaderBeforeSync": 53.7,
+    "SynchronisesAgain": None,
+    "CountsEarlierPromise": 55.4,
+    "CommitsBeforeSynchronised": 25.5,
+}
