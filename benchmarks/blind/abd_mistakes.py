@@ -79,4 +79,13 @@ MISTAKES: tuple[type[Actor], ...] = (
     KnowsOnlyLastWrite,
     LogsOlderCopies,
 )
-RELEASED_CPU_S: dict[str, float | None] = {}
+RELEASED_CPU_S: dict[str, float | None] = {
+    "CountsAnswers": 1.4,
+    "TagFromQueryAlone": None,
+    "PhaseIdsStartAgain": 3.6,
+    "CounterFromCopies": None,
+    "AcksKnownTagAtOnce": None,
+    "AnswersQueryAtOnce": None,
+    "KnowsOnlyLastWrite": None,
+    "LogsOlderCopies": None,
+}

@@ -89,4 +89,13 @@ MISTAKES: tuple[type[Actor], ...] = (
     AcksRepeatedCommitAtOnce,
     AnswersInquiryAtOnce,
 )
-RELEASED_CPU_S: dict[str, float | None] = {}
+RELEASED_CPU_S: dict[str, float | None] = {
+    "GivesUpInDoubt": None,
+    "PresumesAbortWhileVoting": 1.6,
+    "CountsAcks": 2.7,
+    "CommitsWhoeverHoldsTheLock": 1.0,
+    "IdsStartAgain": 3.4,
+    "RetryKeepsItsId": 1.5,
+    "AcksRepeatedCommitAtOnce": 8.3,
+    "AnswersInquiryAtOnce": None,
+}

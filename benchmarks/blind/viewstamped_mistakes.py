@@ -79,4 +79,13 @@ MISTAKES: tuple[type[Actor], ...] = (
     SavesViewWhenNormal,
     NewStateReplacesSuffix,
 )
-RELEASED_CPU_S: dict[str, float | None] = {}
+RELEASED_CPU_S: dict[str, float | None] = {
+    "LongestLogWins": 4.5,
+    "ClientTableOfExecuted": None,
+    "StartsViewAgain": 19.5,
+    "TruncatesBeforeTransfer": None,
+    "TakesStateOfOldView": None,
+    "PreparesBeforeSync": 3.3,
+    "SavesViewWhenNormal": 11.0,
+    "NewStateReplacesSuffix": 1.6,
+}
