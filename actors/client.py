@@ -128,9 +128,10 @@ class Client(Caller):
     def start(self) -> None:
         """Begin the workload: all processes at once, or the first arrival."""
         now = self.started_ns = self.node.monotonic_ns()
-        self.stop_ns = now + self.settings.stop_after_ns
         if self.settings.follows_order:
+            self.stop_ns = FOREVER  # so that no operation depends on the run's duration
             return
+        self.stop_ns = now + self.settings.stop_after_ns
         if not self.settings.workload.is_open:
             for slot in range(len(self.slots)):
                 self.begin(slot, now)
@@ -228,6 +229,8 @@ class Client(Caller):
     def near_server(self) -> NodeId:
         """A random server near the client, avoiding the one that last failed to answer."""
         route = self.routes[""]
+        if self.settings.follows_order and route.leader is not None:
+            return route.leader  # the one that the step has named
         return one_of(self.choices, self.awake(route, route.near) or route.near)
 
     def request_for(self, slot: Slot, now_ns: int) -> Message:
@@ -298,20 +301,24 @@ class Client(Caller):
             self.slots[number].resting = False
             self.go_on(number)
 
+    # the steps of an order
+
+    def slots_for(self, server: NodeId) -> list[int]:
+        """The indexes of the slots that may call a server, and that don't pause."""
+        return [number for number, slot in enumerate(self.slots) if not slot.resting and server in self.node.peers]
+
     def on_start_operation(self, _: NodeId, start: StartOperation) -> None:
         """Start an operation on the first idle process. If all are busy, the one that has waited longest times out."""
-        if all(slot.open is not None or slot.resting for slot in self.slots):
-            oldest = min(self.slots, key=lambda slot: (slot.open is None, slot.until_ns))
-            if oldest.open is not None:
-                self.end(oldest, "no-leader" if oldest.target == NOBODY else "timed-out", None)
-        for number, slot in enumerate(self.slots):
-            if slot.open is None and not slot.resting:
-                self.routes[""].leader = start.server
-                if start.call is None:
-                    self.begin(number, self.node.monotonic_ns())
-                else:
-                    _send_call(self, slot, start.call, self.node.monotonic_ns())
-                return
+        slots = self.slots
+        number = min(self.slots_for(start.server), key=lambda n: -1 if slots[n].open is None else slots[n].until_ns)
+        slot, now_ns = slots[number], self.node.monotonic_ns()
+        if slot.open is not None:
+            self.end(slot, "no-leader" if slot.target == NOBODY else "timed-out", None)
+        self.routes[""].leader = start.server
+        if start.call is None:
+            self.begin(number, now_ns)
+        else:
+            _send_call(self, slot, start.call, now_ns)
 
     # the final phase
 

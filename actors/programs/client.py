@@ -51,6 +51,9 @@ class ProgramClient(Client):
         near = self.routes[""].near
         return near[number % len(near)]
 
+    def slots_for(self, server: NodeId) -> list[int]:
+        return [number for number in super().slots_for(server) if self.server_of(number) == server]
+
     def on_server_ready(self, _: NodeId, ready: ServerReady) -> None:
         """Let a server's clients begin, so that no operation times out while it starts."""
         if ready.server in self.starting and self.final_reads is None:

@@ -23,6 +23,12 @@ class Line(Message, frozen=True):
     is_catching_up: bool = False  # between servers: the sender is working off lines that a fault has held back
 
     @property
+    def body_type(self) -> str:
+        """The type in its body, such as broadcast_ok; Line if it has none."""
+        kind = BODY.decode(ENVELOPE.decode(self.text).body).get("type")
+        return kind if kind and isinstance(kind, str) else "Line"
+
+    @property
     def is_of_service(self) -> bool:
         """On a link of a client node: whether a service sends or receives it, rather than a client."""
         envelope = ENVELOPE.decode(self.text)

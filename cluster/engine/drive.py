@@ -275,6 +275,10 @@ class DrivenNode:
         self._scheduled[name] = due_ns
         return due_ns
 
+    def forget_wake_ups(self) -> None:
+        """Forget the wake-ups that the loop did not put into its heap, so that `set_timer` requests new ones."""
+        self._scheduled.clear()
+
     def deadline_of(self, name: str, scheduled_ns: int) -> int | None:
         """When the timer of a wake-up fires; None if it was cancelled, or another wake-up has replaced this one."""
         return self._deadlines.get(name) if self._scheduled.get(name) == scheduled_ns else None

@@ -71,7 +71,12 @@ def result_of(loop: SimLoop, digest: str, *, wall_s: float, interrupted: bool = 
             too_small=pacer.is_too_late,
         )
     return FabricResult(
-        digest=digest, messages=loop.delivered, wall_s=wall_s, virtual_s=loop.now_ns / 1e9, interrupted=interrupted
+        digest=digest,
+        messages=loop.delivered,
+        wall_s=wall_s,
+        virtual_s=loop.now_ns / 1e9,
+        interrupted=interrupted,
+        notes=loop.notes,
     )
 
 

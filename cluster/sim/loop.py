@@ -55,6 +55,7 @@ class SimLoop(Loop):
         self._bulks = 0
         self.pacer = Pacer(self) if setup.has_real_time_programs else None
         self.order = None if setup.order is None else Order(self, setup.order)  # None again once it has ended
+        self.notes: tuple[str, ...] = ()  # on the steps of the order that were not taken
         journal.copy_to = self.digest.add_events
 
     def skip_digest(self) -> None:

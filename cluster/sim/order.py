@@ -6,21 +6,21 @@ unless a step has stalled them. A node's messages to itself arrive at once.
 Every order is a run that delays and pauses could also cause, with right clocks, so a right lease holds in it:
 
 - Each step takes `STEP_NS`. A timer never fires early: it moves the clock to its deadline, and all else is late.
-- A node takes its timers in the order of their deadlines, and before any message that was sent after the deadline, as
-  after a pause. A step first fires the timers that this rule requires.
+- A node takes its timers in the order of their deadlines, and before any message that another node sent after the
+  deadline, as after a pause. A step first fires the timers that this rule requires.
 
-A step that is not possible, such as the delivery of a message that was never sent, is skipped. So any part of an order
-is an order, which shrinking relies on.
+A step that is not possible, such as the delivery of a message that was never sent, is skipped and takes no time. So any
+part of an order is an order, which shrinking relies on.
 """
 
-from collections import deque
-from collections.abc import Iterable
+from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
 import msgspec
 
-from splitbrain.actors.client import StartOperation
+from splitbrain.actors.client import Client, StartOperation
 from splitbrain.actors.message import Message, NodeId
+from splitbrain.actors.programs.lines import Line
 from splitbrain.actors.workload import Call
 from splitbrain.cluster.engine.drive import DrivenNode
 from splitbrain.cluster.engine.due import DELIVER, ORDER, SYNCED, TIMER
@@ -32,6 +32,7 @@ if TYPE_CHECKING:
     from splitbrain.cluster.sim.loop import SimLoop
 
 STEP_NS = 1_000
+SHOWN = 5  # skipped steps that a note lists
 
 
 class Sent(msgspec.Struct, gc=False):
@@ -47,11 +48,12 @@ class Sent(msgspec.Struct, gc=False):
 class Order:
     """Holds a loop's messages, timers and syncs, and turns each step into entries of its heap."""
 
-    def __init__(self, loop: "SimLoop", steps: Iterable[OrderStep]) -> None:
+    def __init__(self, loop: "SimLoop", steps: Sequence[OrderStep]) -> None:
         self.sent: list[Sent] = []  # in the order of sending
-        self.skipped: list[OrderStep] = []  # steps that were not possible
         self._loop = loop
-        self._steps = deque(steps)
+        self._steps = steps
+        self._next = 0  # the index of the next step
+        self._skipped: list[int] = []  # the indexes of the steps that were not possible
         self._by_kind: dict[tuple[NodeId, NodeId, str], list[Sent]] = {}  # by sender, receiver and type
         self._syncs: dict[NodeId, tuple[int, int]] = {}  # the (incarnation, mark) of each stalled sync
 
@@ -59,7 +61,7 @@ class Order:
 
     def hold(self, source: NodeId, target: NodeId, message: Message) -> None:
         """Keep a message that a node has sent to another."""
-        name = type(message).__name__
+        name = message.body_type if type(message) is Line else type(message).__name__
         alike = self._by_kind.get((source, target, name))
         if alike is None:
             alike = self._by_kind[source, target, name] = []
@@ -77,21 +79,47 @@ class Order:
         else:
             self._syncs[node.id] = mark
 
-    def schedule(self) -> None:
+    def schedule(self, after_ns: int = STEP_NS) -> None:
         """Plan the next step, after all that the last one has caused."""
-        self._loop.push(self._loop.now_ns + STEP_NS, ORDER, NOBODY, NOBODY, None)
+        self._loop.push(self._loop.now_ns + after_ns, ORDER, NOBODY, NOBODY, None)
 
     def advance(self) -> bool:
-        """Take the next step, or fire a timer that must come before it. Returns whether the order has ended."""
-        if not self._steps:
+        """Take the next step, or fire a timer that must come before it. Returns whether the order has ended.
+
+        It leaves the clock to the loop, which may have to stop before a deadline or the end of a wait.
+        """
+        loop, steps = self._loop, self._steps
+        while self._next < len(steps) and not self.is_possible(steps[self._next]):
+            self._skipped.append(self._next)
+            self._next += 1
+        if self._next == len(steps):
             return True
-        step = self._steps[0]
-        if not self.is_possible(step):
-            self.skipped.append(self._steps.popleft())
-        else:
-            self.take(self.timer_before(step) or self._steps.popleft())
-        self.schedule()
+        timer = self.timer_before(steps[self._next])
+        step = timer or steps[self._next]
+        if step.action == "timer" and (left_ns := loop.nodes[step.node].timer_deadlines[step.name] - loop.now_ns) > 0:
+            self.schedule(left_ns)
+            return False
+        self._next += timer is None
+        if step.action != "wait":
+            self.take(step)
+        self.schedule(step.time_ns + STEP_NS)
         return False
+
+    def notes(self) -> Iterator[str]:
+        """What a user must know of the steps that were not taken, at the end of the workload."""
+        total, skipped = len(self._steps), self._skipped
+        if skipped:
+            numbers = ", ".join(str(index + 1) for index in skipped[:SHOWN]) + (", ..." if skipped[SHOWN:] else "")
+            which = f"was not possible and was skipped: step {numbers}"
+            if len(skipped) > 1:
+                which = f"were not possible and were skipped: steps {numbers}"
+            yield f"{len(skipped):,} of the order's {total:,} steps {which}"
+        if self._next < total and self._loop.now_ns >= self._loop.setup.duration_ns:
+            yield f"`duration` ended the order before step {self._next + 1} of {total}; make it longer"
+
+    def pending(self) -> list[Sent]:
+        """The messages that no step has delivered or dropped, in the order of sending."""
+        return [sent for sent in self.sent if sent.is_pending]
 
     def end(self) -> None:
         """Let the run go on by itself: servers restart, syncs end, timers fire, and pending messages arrive."""
@@ -99,12 +127,12 @@ class Order:
         loop.order = None
         for node in loop.nodes.values():
             self._sync(node)
+            node.forget_wake_ups()
         timers = [(due_ns, node.id, name) for node in loop.nodes.values() for name, due_ns in node.deadlines().items()]
         for due_ns, node_id, name in sorted(timers):  # before the messages, which are later still
             loop.push_timer(loop.nodes[node_id].wake_at(name, max(due_ns, loop.now_ns)), node_id, name)
-        for sent in self.sent:
-            if sent.is_pending:
-                self._deliver(sent)
+        for sent in self.pending():
+            self._deliver(sent)
         for node_id in loop.setup.topology.servers:
             if node_id not in loop.nodes:
                 loop.start(node_id)
@@ -126,6 +154,9 @@ class Order:
                 return self.find(step) is not None
             case "timer":
                 return node is not None and step.name in node.timer_deadlines
+            case "request":
+                client = self._loop.nodes[step.sender].actor
+                return isinstance(client, Client) and bool(client.slots_for(step.node))
             case "crash":
                 return node is not None
             case "start":
@@ -154,9 +185,11 @@ class Order:
             case "deliver" | "drop":
                 sent = self.find(step)
                 assert sent is not None
-                sent.is_pending = False
                 if step.action == "deliver":
                     self._deliver(sent)
+                else:
+                    loop.dropped += sent.is_pending
+                sent.is_pending = False
             case "timer":
                 self._fire(loop.nodes[step.node], step.name)
             case "request":

@@ -24,7 +24,7 @@ class Pending(msgspec.Struct, frozen=True, kw_only=True, repr_omit_defaults=True
     """
 
     kind: Literal["message", "timer", "sync", "fault", "turn", "detour"]
-    time_ns: int | None  # when it is due; None: it waits in a mailbox or a TCP buffer, or for a condition
+    time_ns: int | None  # when it is due; None: it waits in a mailbox or TCP buffer, for a condition or an order
     node: str | None = None  # the receiver of a message, the owner of a timer or a disk
     name: str = ""  # of the message's class, the timer or the fault
     sender: str | None = None  # of a message; None if a fault has sent it
@@ -75,6 +75,15 @@ def pending_of(loop: SimLoop) -> list[Pending]:
         waiting.append(_message(loop, None, target, source, message))
     for source, target, message in loop.tcp.held() if loop.tcp is not None else ():
         waiting.append(_message(loop, None, target, source, message))
+    if loop.order is not None:
+        for sent in loop.order.pending():
+            waiting.append(_message(loop, None, sent.delivery.node, sent.delivery.sender, sent.message))
+        held = (
+            Pending(kind="timer", time_ns=None, node=loop.setup.topology.name(node_id), name=name)
+            for node_id, node in sorted(loop.nodes.items())
+            for name in node.deadlines()
+        )
+        waiting += [timer for timer in held if (timer.node, timer.name) not in timers]
     return [entry for *_, entry in sorted(timed, key=lambda item: item[:2])] + waiting
 
 

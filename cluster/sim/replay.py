@@ -238,6 +238,12 @@ def snapshot_of(loop: Rerun, node_id: NodeId) -> NodeSnapshot:
         for source, target, message in (loop.tcp.held() if loop.tcp is not None else ())
         if target == node_id
     ]
+    in_flight += [
+        f"held by the order from {name(sent.delivery.sender)} (nth: {sent.delivery.nth}): "
+        + _message_text(sent.message, name)
+        for sent in (loop.order.pending() if isinstance(loop, ReplayLoop) and loop.order is not None else ())
+        if sent.delivery.node == node_id
+    ]
     node = loop.nodes.get(node_id)
     if node is None:
         disk = on_disk(loop.disk_left(node_id), unsynced=0)

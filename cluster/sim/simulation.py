@@ -119,8 +119,10 @@ class Simulator:
         """Let the director heal all faults, and begin the drain now, unless it has begun."""
         if self.phase < Phase.DRAIN:
             self.phase, self._phase_end_ns = Phase.DRAIN, self.loop.now_ns + self.loop.setup.drain_ns
-            if self.loop.order is not None and self.loop.setup.drain_ns:
-                self.loop.order.end()
+            if (order := self.loop.order) is not None:
+                self.loop.notes = tuple(order.notes())
+                if self.loop.setup.drain_ns:
+                    order.end()
             self._director.finish(self.loop.now_ns)
 
     def release(self) -> None:

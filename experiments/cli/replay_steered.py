@@ -54,6 +54,8 @@ def steered_again(plan: Plan, asked: SteerOptions, *, looks: bool) -> Answer:
         raise BadRequest("--steer: the simulator keeps its order by itself; add --fabric ray")
     if looks:
         raise BadRequest("--steer: --until, --node, --around and --watch look into the simulator; leave them out")
+    if plan.order is not None:
+        raise BadRequest("--steer: only the simulator can follow `order`; leave out --fabric ray and --steer")
     if has_programs(plan):
         raise BadRequest("--steer can't keep the order of a program's timers; use `splitbrain run --fabric ray`")
     return answer(plan, run_steered(plan, address=asked.address))

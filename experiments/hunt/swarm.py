@@ -161,6 +161,9 @@ def _swarm(tree: Tree, sets: Mapping[str, str], mutant: str | None, variant: str
             continue
         cell = set_again(written, sets)
         has_chaos = "chaos" in (document := cell.tree.plain())
+        if document.get("order") is not None:
+            why = "an order is one run, which `splitbrain replay` repeats; leave it out to hunt"
+            raise InvalidFile([cell.tree.problem(("order",), why)])
         if not has_chaos and not has_program(document):
             cell = cell._replace(tree=merged(cell.tree, assigned("chaos", DEFAULT_MIX)))
             notes.append(f"the file has no chaos, so faults are drawn from the mix {DEFAULT_MIX}; chaos: [] means none")

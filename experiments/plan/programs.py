@@ -45,7 +45,7 @@ def on_best_clock(plan: Plan, run: Callable[[Plan, str | None], T]) -> T:
     Args:
         run: gets the plan with its clock, and a note that says why that is not the virtual one.
 
-    Raises: CannotStep if the plan has clock faults, and virtual time fails.
+    Raises: CannotStep if the plan has clock faults or an order, and virtual time fails.
     """
     clock_faults = [step.fault for step in every_step(plan.chaos) if step.fault in CLOCK_FAULTS]
     if FABRIC_TABLE[plan.fabric].is_real_time and not clock_faults:
@@ -53,6 +53,8 @@ def on_best_clock(plan: Plan, run: Callable[[Plan, str | None], T]) -> T:
     try:
         return run(with_clock(plan, "virtual"), None)
     except CannotStep as error:
+        if plan.order is not None:
+            raise CannotStep(error.reason, "an order needs virtual time, so leave it out") from error
         if clock_faults:
             raise CannotStep(error.reason, f"{clock_faults[0]} needs virtual time, so leave it out") from error
         note = f"the run was done in real time, because the program can't run in virtual time: {error.reason}"

@@ -16,10 +16,11 @@ from splitbrain.experiments.judge import named_checkers
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan import actors as plan_actors
-from splitbrain.experiments.plan.programs import has_programs
+from splitbrain.experiments.plan.programs import clock_of, has_programs
 from splitbrain.experiments.spec import fields
 from splitbrain.experiments.spec.fault_support import FaultSupport
 from splitbrain.experiments.spec.models import MAX_NODES
+from splitbrain.experiments.spec.order import why_no_order
 from splitbrain.experiments.spec.parts import ChosenSystem
 from splitbrain.experiments.spec.program_command import why_not_executable
 from splitbrain.experiments.spec.quantities import LONGEST_NS
@@ -33,6 +34,7 @@ def problems(plan: Plan) -> Iterator[str]:
         yield from _times_and_cluster(plan)
         yield from _parts(plan)
         yield from _unsupported(plan)
+        yield from _order(plan)
         yield from _checks_and_claims(plan)
     except KeyError as error:
         yield f"{error} is not known here"
@@ -107,6 +109,25 @@ def _unsupported(plan: Plan) -> Iterator[str]:
     support = FaultSupport(plan.fabric, systems, plan_actors.topology_of(plan))
     faults = ((step.name, fault) for step in every_step(plan.chaos) if (fault := fault_of(step)))
     yield from dict.fromkeys(filter(None, (support.refusal(name, fault) for name, fault in faults)))
+
+
+def _order(plan: Plan) -> Iterator[str]:
+    if plan.order is None:
+        return
+    if (reason := why_no_order(plan.fabric, clock_of(plan))) is not None:
+        yield reason
+    if plan.chaos or plan.crash_points or plan.warm_up_ns or plan.cluster.transport == "tcp":
+        yield "an order can't go with chaos, crash_points, a warm-up or transport: tcp"
+    topology = plan_actors.topology_of(plan)
+    for number, step in enumerate(plan.order, 1):
+        if step.action == "wait":
+            is_valid = 0 <= step.time_ns <= LONGEST_NS
+        else:
+            is_valid = step.action in ("deliver", "drop", "timer") or step.node in topology.servers
+            is_valid &= step.time_ns == 0 and (step.action != "request" or step.sender in topology.clients)
+        if not is_valid:
+            yield f"step {number} of the order has a wrong node or time"
+            return
 
 
 def _wrong(name: str, settings: Settings) -> Iterator[str]:

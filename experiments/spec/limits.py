@@ -120,7 +120,8 @@ def check_limits(file: ExperimentFile, fabric: str = SIMULATOR) -> Iterator[Find
     """The limits that an otherwise valid file exceeds on a fabric."""
     schedule = schedule_of(file)
     steps = list(every_step(schedule))
-    length_ns = 0 if schedule.stop_when or FABRIC_TABLE[fabric].is_real_time else file.duration
+    may_end_early = schedule.stop_when or file.order is not None
+    length_ns = 0 if may_end_early or FABRIC_TABLE[fabric].is_real_time else file.duration
     final_ns = file.final.wait + file.final.timeout if file.final else 0
     for system, regions in zip(systems_of(file).values(), placed(file).values(), strict=True):
         scale = Scale(len(regions), length_ns and length_ns + final_ns)

@@ -19,6 +19,7 @@ from splitbrain.experiments.spec.idle_settings import idle_settings
 from splitbrain.experiments.spec.limits import check_limits
 from splitbrain.experiments.spec.models import ExperimentFile, file_model
 from splitbrain.experiments.spec.points import FOLDED, MAX_UNFOLDED, Combination, combinations, variant_names
+from splitbrain.experiments.spec.order import check_order_fabric
 from splitbrain.experiments.spec.problem import InvalidFile, Problem, path_text
 from splitbrain.experiments.spec.real_checks import fabric_for
 from splitbrain.experiments.spec.relative_paths import file_in, resolve_paths
@@ -143,6 +144,7 @@ def validate(
         return None, sorted(combined, key=lambda problem: problem.line)
     errors = list(islice(check_file(file, variants), MAX_PROBLEMS))
     fabric = fabric if errors else fabric_for(file, fabric)
+    errors = errors or list(check_order_fabric(file, fabric))
     errors = errors or list(islice(check_support(file, fabric), MAX_PROBLEMS))
     errors = errors or list(islice(check_limits(file, fabric), MAX_PROBLEMS))
     problems = [tree.problem(_as_written(tree, path), message) for path, message in errors]

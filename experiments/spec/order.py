@@ -6,12 +6,15 @@ from typing import Any, get_args
 import msgspec
 
 from splitbrain.actors.message import NodeId, Value
+from splitbrain.actors.programs.process import Clock, ProcessActor
 from splitbrain.actors.unchanging import with_tuples
+from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
 from splitbrain.cluster.order_steps import Action, OrderStep
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.spec.models import ExperimentFile, OrderStepFile
-from splitbrain.experiments.spec.parts import regions_of, systems_of, topology_of, workloads_of
+from splitbrain.experiments.spec.name_checks import functions_of
+from splitbrain.experiments.spec.parts import NamedWorkload, regions_of, systems_of, topology_of, workloads_of
 from splitbrain.experiments.spec.problem import Finding
 from splitbrain.experiments.spec.real_checks import is_real
 from splitbrain.experiments.spec.setting_text import duration_text
@@ -31,7 +34,7 @@ FURTHER_KEYS = {
 
 def check_order(file: ExperimentFile) -> Iterator[Finding]:
     """Errors in a file's order. The systems and workloads must be valid."""
-    if file.order is None or (ids := _ids(file)) is None:
+    if file.order is None or (topology := _topology(file)) is None:
         return
     if any(map(is_real, systems_of(file).values())):
         yield ("order",), "only the simulator can follow an order, and these servers are real"
@@ -40,11 +43,50 @@ def check_order(file: ExperimentFile) -> Iterator[Finding]:
     for key in ("chaos", "crash_points", "warm_up"):
         if getattr(file, key):
             yield (key,), f"an order has all steps of its run; leave {key} out, or order"
+    ids, workloads = _ids(topology), _workloads_of_clients(file)
     for number, step in enumerate(file.order):
-        yield from ((("order", number, *key), text) for key, text in _step_errors(step, ids, len(regions_of(file))))
+        errors = list(_step_errors(step, ids, topology.server_count))
+        if not errors and step.request is not None:
+            request = _planned(step, ids)
+            errors += _request_errors(request, file, topology, workloads[request.sender - topology.server_count])
+        yield from ((("order", number, *key), text) for key, text in errors)
 
 
-def _step_errors(step: OrderStepFile, ids: dict[str, NodeId], servers: int) -> Iterator[tuple[tuple[str, ...], str]]:
+def check_order_fabric(file: ExperimentFile, fabric: str) -> Iterator[Finding]:
+    """An error if a valid file's order can't be followed on this fabric, or with the clock of its programs."""
+    if file.order is not None:
+        system = next(iter(systems_of(file).values()))
+        clock = getattr(system.settings, "clock", None) if issubclass(system.kind, ProcessActor) else None
+        if (reason := why_no_order(fabric, clock)) is not None:
+            yield ("order",), reason
+
+
+def why_no_order(fabric: str, clock: Clock | None) -> str | None:
+    """Why a run on this fabric, with this clock of programs, can't follow an order; None if it can."""
+    if fabric != SIMULATOR:
+        return f"only the simulator can follow an order, not {FABRIC_TABLE[fabric].title}; use --fabric {SIMULATOR}"
+    return "an order needs virtual time; leave `clock: real` out" if clock == "real" else None
+
+
+def _request_errors(
+    step: OrderStep, file: ExperimentFile, topology: Topology, workload: NamedWorkload
+) -> Iterator[Finding]:
+    service = topology.service_of(step.sender)
+    if topology.service_of(step.node) != service:
+        yield ("to",), f"{topology.name(step.sender)} calls only {service}; name one of its servers, or another client"
+    system = systems_of(file).get(service)
+    if system is None or not step.name:
+        return
+    is_program = issubclass(system.kind, ProcessActor)
+    if step.name == "txn" and workload.kind.functions == ("txn",) and not is_program:
+        yield ("request",), f"the workload draws its transactions; write request: {NEXT_CALL}"
+        return
+    functions = workload.kind.functions if is_program else functions_of(system)
+    if functions and step.name not in functions:
+        yield ("request",), f"there is no function {step.name!r}; {did_you_mean(step.name, (*functions, NEXT_CALL))}"
+
+
+def _step_errors(step: OrderStepFile, ids: dict[str, NodeId], servers: int) -> Iterator[Finding]:
     given = {key: value for key, value in step.model_dump(exclude_none=True).items() if key != "nth" or value != 1}
     given = {key: value for key, value in given.items() if key != "key" or value}
     actions = [action for action in ACTIONS if action in given]
@@ -61,6 +103,8 @@ def _step_errors(step: OrderStepFile, ids: dict[str, NodeId], servers: int) -> I
             yield (key,), f"there is no node {given[key]!r}; {did_you_mean(given[key], ids)}"
         elif key in given and (must_be_client or must_be_server) and (ids[given[key]] < servers) != must_be_server:
             yield (key,), f"name a {'server' if must_be_server else 'client node'} here"
+    if action == "request" and given[action] in ("", NEXT_CALL):
+        yield from (((key,), f"name a function to give a {key}") for key in ("key", "value") if key in given)
     try:
         msgspec.convert(step.value, Value)
     except msgspec.ValidationError:
@@ -69,8 +113,9 @@ def _step_errors(step: OrderStepFile, ids: dict[str, NodeId], servers: int) -> I
 
 def order_of(file: ExperimentFile) -> tuple[OrderStep, ...] | None:
     """The steps of a valid file's order; None if it has none."""
-    if file.order is None or (ids := _ids(file)) is None:
+    if file.order is None or (topology := _topology(file)) is None:
         return None
+    ids = _ids(topology)
     return tuple(_planned(step, ids) for step in file.order)
 
 
@@ -114,10 +159,19 @@ def _with_lists(value: Any) -> Any:
     return list(map(_with_lists, value)) if isinstance(value, tuple | list) else value
 
 
-def _ids(file: ExperimentFile) -> dict[str, NodeId] | None:
-    """The id of each server and client node, by its name; None if the servers' placement is invalid."""
-    if (topology := topology_of(file)) is None:
-        return None
+def _workloads_of_clients(file: ExperimentFile) -> list[NamedWorkload]:
+    """The workload of each client node."""
     regions = len(set(regions_of(file)))
-    clients = sum(min(regions, workload.settings.clients) for workload in workloads_of(file))
-    return {topology.name(node): node for node in range(topology.server_count + clients)}
+    return [workload for workload in workloads_of(file) for _ in range(min(regions, workload.settings.clients))]
+
+
+def _topology(file: ExperimentFile) -> Topology | None:
+    """A file's servers and client nodes, the latter without regions; None if the servers' placement is invalid."""
+    if (servers := topology_of(file)) is None:
+        return None
+    asked = tuple(workload.service or next(iter(servers.services)) for workload in _workloads_of_clients(file))
+    return msgspec.structs.replace(servers, regions=(*servers.regions, *[""] * len(asked)), asked=asked)
+
+
+def _ids(topology: Topology) -> dict[str, NodeId]:
+    return {topology.name(node): node for node in range(len(topology.regions))}
