@@ -7,7 +7,7 @@ SAFETY = frozenset(
     """bank causal counter cursor-stability election-safety invariants ledger linearizable list-append long-fork
     monotonic monotonic-reads monotonic-writes pram predicate raft-safety read-committed read-uncommitted
     read-your-writes repeatable-read rw-register sequential serializable servers-up sessions snapshot-isolation streams
-    strict-serializable transfers-whole unique-ids values-written writes-follow-reads""".split()
+    strict-serializable transfers-whole unique-ids values-written writes-follow-reads""".split()  # noqa: SIM905
 )
 """The checkers that no delay can make fail. The others allow a system some time, or read which faults were injected."""
 

@@ -70,6 +70,7 @@ class OrderRun:
         self.steps: list[OrderStep] = []  # all that were taken, with the timers that had to fire first
         self.violated: set[str] = set()  # checkers, and CRASHED
         self.decided: set[str] = set()  # the checkers that found it valid or invalid
+        self.recording = subject.empty  # until it is judged
         self._journal = Journal(None, host="sim", origin_ns=0, record=subject.plan.record)
         self._recorder = Recorder()
         self._journal.follow, self._journal.holds_entries = self._recorder.take, False
@@ -135,7 +136,7 @@ class OrderRun:
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, _: TracebackType | None) -> bool:
         """Run the final phase, if there is one, and judge the run."""
         try:
-            if error is None and self.subject.plan.final is not None:
+            if (error is None or isinstance(error, Ended)) and self.subject.plan.final is not None:  # as in a file
                 self.order.schedule()
                 self._simulator.run_until(None)
         except Exception as later:
@@ -155,8 +156,8 @@ class OrderRun:
         self._journal.flush()
         told = self._recorder.told(subject.topology, self.loop.now_ns, 0)
         own = ("duration_ns", "end_ns", "history", "events", "reach", "final", "traffic")
-        recording = replace(subject.empty, **{name: getattr(told, name) for name in own})
-        for name, verdict in verdicts_of(subject.plan.check, recording).items():
+        self.recording = replace(subject.empty, **{name: getattr(told, name) for name in own})
+        for name, verdict in verdicts_of(subject.plan.check, self.recording).items():
             if verdict.valid is False:
                 self.violated.add(name)
             if verdict.valid != "unknown":

@@ -18,8 +18,8 @@ from splitbrain.experiments.spec.further_errors import check_remainder
 from splitbrain.experiments.spec.idle_settings import idle_settings
 from splitbrain.experiments.spec.limits import check_limits
 from splitbrain.experiments.spec.models import ExperimentFile, file_model
-from splitbrain.experiments.spec.points import FOLDED, MAX_UNFOLDED, Combination, combinations, variant_names
 from splitbrain.experiments.spec.order import check_order_fabric
+from splitbrain.experiments.spec.points import FOLDED, MAX_UNFOLDED, Combination, combinations, variant_names
 from splitbrain.experiments.spec.problem import InvalidFile, Problem, path_text
 from splitbrain.experiments.spec.real_checks import fabric_for
 from splitbrain.experiments.spec.relative_paths import file_in, resolve_paths
