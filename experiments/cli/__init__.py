@@ -37,6 +37,7 @@ COMMANDS = {
     "rm": "splitbrain.experiments.cli.rm:rm",
     "gc": "splitbrain.experiments.cli.gc:gc",
     "hunt": "splitbrain.experiments.cli.hunt:hunt_command",
+    "explore": "splitbrain.experiments.cli.explore:explore_command",
     "maelstrom": "splitbrain.experiments.cli.maelstrom:maelstrom",
     "mystery": "splitbrain.experiments.cli.mystery:mystery_command",
     "replay": "splitbrain.experiments.cli.replay:replay_command",
@@ -71,6 +72,7 @@ HELP = {  # kept here, so that --help need not import the commands
     "rm": "Remove runs.",
     "gc": "Remove runs that were cut off, or that are old.",
     "hunt": "Try random fault schedules until a check fails.",
+    "explore": "Try every order of messages, timers and crashes within bounds.",
     "maelstrom": "Test a program that speaks Maelstrom's protocol, with Maelstrom's options.",
     "mystery": "Show how a system with a hidden bug fails, as an exercise.",
     "replay": "Replay a run up to a given time, and inspect its nodes.",
@@ -91,6 +93,7 @@ HELP = {  # kept here, so that --help need not import the commands
 SECTIONS = {
     "Main commands": ("run", "report", "compare", "new", "hunt", "list", "explain"),
     "Inspect a run": ("show", "replay", "why", "trace", "check"),
+    "Check all orders": ("explore",),
     "Explore settings": ("sweep", "size", "place", "tip"),
     "Learn and teach": ("claims", "mystery", "maelstrom"),
     "Manage runs": ("tag", "note", "sql", "rm", "gc"),

@@ -1,0 +1,155 @@
+"""`splitbrain explore`: try every order of a small cluster's steps."""
+
+import sys
+import time
+from collections.abc import Callable, Iterator
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+import click
+import msgspec
+from rich.console import Console
+
+from splitbrain.experiments.cli.durations import option_ns
+from splitbrain.experiments.cli.output import (
+    FABRIC_FAILED,
+    INTERRUPTED,
+    NOT_OK,
+    OK,
+    Answer,
+    answering,
+    console,
+    experiment_argument,
+    interrupt_on_signals,
+    store_option,
+)
+from splitbrain.experiments.cli.whole_number import WholeNumber
+from splitbrain.experiments.explore.exploring import Explored, Found, explore
+from splitbrain.experiments.explore.search import Limits, Search
+from splitbrain.experiments.explore.target import Bounds, read_target
+from splitbrain.experiments.plurals import counted
+from splitbrain.experiments.printable import one_line
+from splitbrain.experiments.run.request import Changes, overrides
+from splitbrain.experiments.short_path import near
+
+PROGRESS_EVERY_S = 5.0
+MOST = 1000  # of each kind of step
+STOPS = {
+    "budget": "the time ran out; raise --budget, or lower the bounds",
+    "states": "it reached --states; raise that, or lower the bounds",
+    "interrupt": "it was interrupted",
+}
+
+
+def _bound(name: str, text: str) -> Callable[[Callable[..., Any]], Callable[..., Any]]:
+    default = getattr(Bounds(), name)
+    return click.option(f"--{name}", type=WholeNumber(0, MOST), default=default, show_default=True, help=text)
+
+
+@click.command("explore")
+@experiment_argument
+@click.option("--servers", type=WholeNumber(1), help="Short for --set cluster.nodes=N.")
+@_bound("requests", "The most requests of clients, each to any server.")
+@_bound("crashes", "The most crashes, each with a restart.")
+@_bound("duplicates", "The most messages that arrive again.")
+@_bound("timers", "The most timers that fire, of servers and clients.")
+@_bound("losses", "With --final, the most messages that don't arrive in that phase either.")
+@click.option("--depth", type=WholeNumber(0), help="The most steps of all kinds; by default any number.")
+@click.option("--final", is_flag=True, help="Run the file's final phase from each state, which is far slower.")
+@click.option("--budget", metavar="TIME", default="60s", show_default=True, help="Give up after this time.")
+@click.option(
+    "--states",
+    type=WholeNumber(1),
+    default=Limits().states,
+    show_default=True,
+    help="Give up at about this many states, of some 400 bytes each.",
+)
+@click.option("--set", "sets", multiple=True, metavar="PATH=VALUE", help="Set one value of the file.")
+@click.option("--variant", help="The variant to explore, if the file has several.")
+@store_option
+@answering
+def explore_command(file: Path, store: Path, **options: Any) -> Answer:
+    """Try every order of messages, timers and crashes within bounds.
+
+    \b
+    splitbrain explore mine.yaml --servers 3 --requests 2 --crashes 1 --timers 0
+    splitbrain explore hunt-raft --servers 3 --requests 1 --depth 8
+
+    Any message may be late or never arrive. Equal states are merged, and shorter orders come first. The shortest order
+    that fails is saved as a file for `splitbrain replay`. Exits 0 if the checks hold within the bounds, 1 if one fails,
+    3 if the search did not finish or can't tell.
+    """
+    sets = dict(overrides(Changes(sets=options["sets"])))
+    if options["servers"] is not None:
+        sets["cluster.nodes"] = str(options["servers"])
+    bounds = Bounds(**{name: options[name] for name in Bounds.__struct_fields__})
+    budget_s = option_ns("--budget", options["budget"]) / 1e9
+    target = read_target(file, bounds, sets=sets, variant=options["variant"], has_final=options["final"])
+    interrupt_on_signals()
+    outcome = explore(target, Limits(time.monotonic() + budget_s, options["states"]), store, _progress())
+    code = {True: OK, False: NOT_OK, None: INTERRUPTED if outcome.stop == "interrupt" else FABRIC_FAILED}[outcome.holds]
+    return Answer(msgspec.to_builtins(outcome), partial(_view, outcome=outcome), code)
+
+
+def _progress() -> Callable[[Search], None]:
+    """A callback that prints the search's progress every few seconds."""
+    stderr, printed_s = console(sys.stderr), time.monotonic()
+
+    def report(search: Search) -> None:
+        nonlocal printed_s
+        if (now_s := time.monotonic()) - printed_s >= PROGRESS_EVERY_S:
+            printed_s = now_s
+            stderr.print(f"{counted(len(search.parents), 'state')}, depth {search.depth}")
+
+    return report
+
+
+def _view(out: Console, outcome: Explored) -> None:
+    lines = [
+        *(_verdict_lines(outcome) if outcome.found is None else _found_lines(outcome.found)),
+        "",
+        *_scope_lines(outcome),
+        *(f"note: {note}" for note in outcome.notes),
+    ]
+    for line in lines:
+        out.print(line, soft_wrap=True)
+
+
+def _found_lines(found: Found) -> Iterator[str]:
+    yield f"{found.violation} failed: {one_line(found.reason)}"
+    yield "the shortest order that fails:" if found.order else "it fails before the first step"
+    for step in found.order:
+        yield "  " + one_line(", ".join(f"{key}: {value}" for key, value in step.items()))
+    yield f"replay: splitbrain replay {near(Path(found.file))}"
+
+
+def _verdict_lines(outcome: Explored) -> Iterator[str]:
+    checks = ", ".join(outcome.checks)
+    if outcome.holds:
+        yield f"finished: {checks} passed in every order within the bounds"
+    elif outcome.stop in STOPS:
+        yield f"not finished: {STOPS[outcome.stop]}"
+        if checks and not outcome.unconfirmed:
+            yield f"{checks} passed in every order of up to {counted(outcome.depth, 'step')}"
+    else:
+        yield "can't tell: no failure was confirmed, but not every order was judged"
+    if outcome.unconfirmed:
+        yield (
+            f"not confirmed: {counted(outcome.unconfirmed, 'order')} failed in the search, where steps take no time, "
+            "but not on the simulator; what follows them was not tried"
+        )
+    for check in outcome.never_judged:
+        yield f"never checked: {check} was unknown in every order"
+
+
+def _scope_lines(outcome: Explored) -> Iterator[str]:
+    bounds = outcome.bounds
+    given = {name: getattr(bounds, name) for name in bounds.__struct_fields__ if name != "losses" or outcome.has_final}
+    most = ", ".join(f"{name} {value}" for name, value in given.items() if value is not None)
+    late = "late" if outcome.has_final else "late or lost"
+    yield f"bounds: servers {outcome.servers}, {most}; any message may be {late}"
+    for number, calls in enumerate(outcome.calls, 1):
+        yield f"request {number}: {one_line(' or '.join(calls))}"
+    yield f"searched: {counted(outcome.states, 'state')}, {counted(outcome.steps, 'step')}, depth {outcome.depth}"
+    yield from (f"assumed: {assumption}" for assumption in outcome.assumptions if outcome.found is None)

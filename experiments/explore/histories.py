@@ -1,0 +1,75 @@
+"""The sequences of events that checkers read. Each is judged once, and known by a number."""
+
+from msgspec.structs import replace
+
+from splitbrain.actors.election import RoleChanged
+from splitbrain.actors.history import OF_OPERATIONS, Return
+from splitbrain.actors.message import Event, NodeId
+from splitbrain.cluster.sim.order import STEP_NS
+from splitbrain.experiments.checkers import CHECKERS
+from splitbrain.experiments.judge.verdicts import verdicts_of
+from splitbrain.experiments.orders.checks import holds_in_any_order
+from splitbrain.experiments.orders.run import Subject
+from splitbrain.experiments.recording.recorder import Recorder
+
+EMPTY = 0
+READS: dict[str, tuple[type[Event], ...]] = {
+    "invariants": (),
+    "linearizable": OF_OPERATIONS,
+    "election-safety": (RoleChanged,),
+}
+"""The events that a checker reads. One that is not listed may read any, unless it takes only a history."""
+
+
+def events_read_by(checks: tuple[str, ...]) -> frozenset[type[Event]] | None:
+    """The events that these checks read before a final phase; None if that is not known."""
+    events: set[type[Event]] = set()
+    for check in checks:
+        if check in READS:
+            events.update(READS[check])
+        elif check in CHECKERS and CHECKERS[check].of_run is None:
+            events.update(OF_OPERATIONS)
+        elif holds_in_any_order(check, has_final=False):
+            return None
+    return frozenset(events)
+
+
+class Histories:
+    """A tree of histories. The checkers see the order of the events, and not their times."""
+
+    def __init__(self, subject: Subject, events: list[tuple[NodeId, Event]]) -> None:
+        """Args:
+        events: each event with its node, at its number; it grows during the search.
+        """
+        self.invalid: set[int] = set()
+        self.decided: set[str] = set()  # the checks that found some history valid or invalid
+        self.has_success = False  # whether some operation has returned ok
+        self._subject, self._events = subject, events
+        self._checks = [
+            check for check in subject.plan.check if check != "invariants" and holds_in_any_order(check, has_final=False)
+        ]
+        self._all: list[tuple[int, ...]] = [()]
+        self._next: dict[tuple[int, tuple[int, ...]], int] = {}
+
+    def after(self, history: int, events: tuple[int, ...]) -> int:
+        """The history that continues `history` with these events."""
+        longer = self._next.get((history, events))
+        if longer is None:
+            longer = self._next[history, events] = len(self._all)
+            self._all.append(self._all[history] + events)
+            self._judge(longer)
+        return longer
+
+    def _judge(self, history: int) -> None:
+        subject, recorder = self._subject, Recorder()
+        entries = [(at * STEP_NS, *self._events[event]) for at, event in enumerate(self._all[history], 1)]
+        recorder.take(entries)
+        told = recorder.told(subject.topology, (len(entries) + 1) * STEP_NS, 0)
+        own = ("duration_ns", "end_ns", "history", "events", "reach")
+        recording = replace(subject.empty, **{name: getattr(told, name) for name in own})
+        for check, verdict in verdicts_of(self._checks, recording).items():
+            if verdict.valid is False:
+                self.invalid.add(history)
+            if verdict.valid != "unknown":
+                self.decided.add(check)
+        self.has_success |= any(isinstance(event, Return) and event.outcome == "ok" for _, _, event in entries)

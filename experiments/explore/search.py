@@ -1,0 +1,126 @@
+"""Breadth-first search of a space. The first failure that the simulator confirms has the fewest steps."""
+
+import time
+from collections.abc import Callable
+from typing import Literal, NamedTuple, TypeAlias
+
+from splitbrain.cluster.order_steps import OrderStep
+from splitbrain.experiments.explore.space import Move, Space, State
+from splitbrain.experiments.orders.run import OrderRun
+
+Stop: TypeAlias = Literal["finished", "violation", "budget", "states", "interrupt"]
+LOOK_EVERY = 64  # states between two looks at the budget
+
+
+class Limits(NamedTuple):
+    """When a search gives up."""
+
+    until_s: float | None = None  # by `time.monotonic`
+    states: int = 5_000_000
+
+
+class Failure(NamedTuple):
+    """An order that fails on the simulator."""
+
+    steps: list[OrderStep]
+    violation: str
+
+
+class NeedsStalls(Exception):
+    """A server has used `send_unsaved`, so the search must begin again in a space with stalls."""
+
+
+class Search:
+    """One search. Its attributes tell how far it has got."""
+
+    def __init__(self, space: Space, limits: Limits, watch: Callable[["Search"], None] = lambda _: None) -> None:
+        self.space = space
+        self.parents: dict[State, State | None] = {}  # all states so far
+        self.steps = 0  # that were taken, also to known states
+        self.depth = 0  # all orders of up to this many steps are checked
+        self.is_cut_by_depth = False
+        self.unconfirmed = 0  # steps that fail in the space, and not on the simulator
+        self.unjudged = 0  # final phases that no check could judge
+        self.decided: set[str] = set()  # the checks that found a run on the simulator valid or invalid
+        self.failure: Failure | None = None
+        self._limits, self._watch = limits, watch
+        self._has_final = space.target.subject.plan.final is not None
+
+    def run(self) -> Stop:
+        """Search until one of the reasons to stop. Raises NeedsStalls."""
+        try:
+            return self._run()
+        except KeyboardInterrupt:
+            return "interrupt"
+        finally:
+            self.space.transitions.end()
+
+    def _run(self) -> Stop:
+        first = self.space.first()
+        if self._fails([]):
+            return "violation"
+        if first is None:
+            self.unconfirmed += 1
+            return "finished"
+        self.parents[first] = None
+        level = [first]
+        while level and self.depth != self.space.target.bounds.depth:
+            following: list[State] = []
+            for index, state in enumerate(level):
+                if (self._has_final or index % LOOK_EVERY == 0) and (stop := self._reason_to_stop()):
+                    return stop
+                if self._expand(state, following):
+                    return "violation"
+            self._check_stalls()
+            level = following
+            self.depth += bool(level)
+        self.is_cut_by_depth = bool(level)
+        return "finished"
+
+    def _expand(self, state: State, following: list[State]) -> bool:
+        """Add the new states after `state` to `following`. Returns whether a step fails."""
+        parents = self.parents
+        for move, after in self.space.moves(state):
+            self.steps += 1
+            if after is None:
+                self._check_stalls()
+                if self._fails([*self._path_to(state), move]):
+                    return True
+                self.unconfirmed += 1
+            elif after not in parents:
+                parents[after] = state
+                following.append(after)
+                if self._has_final and self._fails(self._path_to(after)):
+                    return True
+        return False
+
+    def _reason_to_stop(self) -> Stop | None:
+        self._check_stalls()
+        self._watch(self)
+        if self._limits.until_s is not None and time.monotonic() >= self._limits.until_s:
+            return "budget"
+        return "states" if len(self.parents) >= self._limits.states else None
+
+    def _check_stalls(self) -> None:
+        space = self.space
+        if space.transitions.sends_unsaved and space.target.bounds.crashes and not space.stalls:
+            raise NeedsStalls
+
+    def _path_to(self, state: State) -> list[Move]:
+        path = []
+        while (parent := self.parents[state]) is not None:
+            path.append(next(move for move, after in self.space.moves(parent) if after == state))
+            state = parent
+        return path[::-1]
+
+    def _fails(self, path: list[Move]) -> bool:
+        """Whether a path fails on the simulator. If so, it becomes `failure`."""
+        subject = self.space.target.subject
+        with OrderRun(subject, subject.plan.seed) as run:
+            run.start()
+            run.follow(self.space.steps_of(path))
+        self.decided |= run.decided
+        self.unjudged += self._has_final and not run.decided
+        if run.violated:
+            self.failure = Failure(run.steps, min(run.violated))
+        return bool(run.violated)

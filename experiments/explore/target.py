@@ -1,0 +1,158 @@
+"""What is explored: one configuration of a file, with bounds that fit its systems' fault model."""
+
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+from typing import Any, NamedTuple
+
+import msgspec
+from msgspec.structs import replace
+
+from splitbrain.actors.client import ClientSettings
+from splitbrain.actors.message import NodeId
+from splitbrain.actors.workload import Call
+from splitbrain.cluster.streams import stream
+from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.checkers.checker import split_check_name
+from splitbrain.experiments.near_words import did_you_mean
+from splitbrain.experiments.orders.checks import holds_in_any_order
+from splitbrain.experiments.orders.counterexample import ordered
+from splitbrain.experiments.orders.run import LONGEST_NS, Subject
+from splitbrain.experiments.plan.programs import has_programs
+from splitbrain.experiments.run.trial import plan_of
+from splitbrain.experiments.spec.load import read_extended, set_again, spec_of, with_overrides
+from splitbrain.experiments.spec.models import checks_of
+from splitbrain.experiments.spec.parts import systems_of
+from splitbrain.experiments.spec.points import combinations, variant_names
+from splitbrain.experiments.spec.real_checks import is_real
+from splitbrain.experiments.spec.setting_text import duration_text
+
+SAMPLED_CALLS = 500
+DELAYS = ("delay", "jitter", "pause", "partition", "loss")
+"""The faults that make a message or a timer late, as an order does when its clock moves."""
+
+
+class Bounds(msgspec.Struct, frozen=True, kw_only=True):
+    """The most steps of each kind in one order."""
+
+    requests: int = 2
+    crashes: int = 0
+    losses: int = 0  # they matter only for a final phase, in which all other messages arrive
+    duplicates: int = 0
+    timers: int = 1
+    depth: int | None = None  # all steps together
+
+
+class Target(NamedTuple):
+    """A system with the choices that its orders have."""
+
+    document: dict[str, Any]  # with an empty order
+    subject: Subject
+    bounds: Bounds
+    calls: list[list[tuple[NodeId, Call]]]  # for the first request, the second and so on: (client node, call)
+    crashing: tuple[NodeId, ...]  # the servers that may crash
+    longest_ns: int  # the clock stays at or below this
+    notes: tuple[str, ...]  # where it differs from the file, or from the bounds that were asked for
+
+
+def read_target(
+    path: Path, bounds: Bounds, *, sets: Mapping[str, str], variant: str | None = None, has_final: bool = False
+) -> Target:
+    """Read a file for exploring.
+
+    Args:
+        has_final: whether the file's final phase follows each order.
+
+    Raises: InvalidFile; BadRequest if it has several configurations, or can't be explored.
+    """
+    document, file = _configuration(path, sets, variant)
+    if any(map(is_real, systems_of(file).values())):
+        raise BadRequest(f"{path}: real servers can't be explored; use `splitbrain hunt`")
+    if has_final and file.final is None:
+        raise BadRequest(f"--final: {path} has no final phase; add the key `final`")
+    if not has_final:
+        document.pop("final", None)
+    checks = {name: holds_in_any_order(name, has_final=has_final) for name in checks_of(file)}
+    if not any(checks.values()):
+        raise BadRequest(f"{path} has no check that holds in any order; add one, such as invariants or linearizable")
+    document = ordered(document, [_entry(name, options) for name, options in checks_of(file).items() if checks[name]])
+    plan = plan_of(document)
+    if has_programs(plan):
+        raise BadRequest(f"{path}: the state of a program can't be read, so it can't be explored; use `splitbrain hunt`")
+    notes = [f"{name} is not checked: late messages alone can fail it" for name in checks if not checks[name]]
+    if bounds.losses and not has_final:
+        notes.append("--losses matters only with --final; without it, any number of messages may never arrive")
+        bounds = replace(bounds, losses=0)
+    subject = Subject(plan)
+    calls = [list(_calls(subject, number)) for number in range(1, bounds.requests + 1)]
+    return _within_model(Target(document, subject, bounds, calls, (), LONGEST_NS // 4, tuple(notes)))
+
+
+def _configuration(path: Path, sets: Mapping[str, str], variant: str | None) -> tuple[dict[str, Any], Any]:
+    """The document and the model of the one configuration that is chosen."""
+    tree = read_extended(path)
+    known = variant_names(with_overrides(tree, sets))
+    if variant is not None and variant not in known:
+        raise BadRequest(f"--variant {variant}: {path} has no such variant; {did_you_mean(variant, known)}")
+    spec = spec_of(tree, path, sets, chosen=variant)
+    points = [point for point in spec.points if variant in (None, point.variant)]
+    if len(points) > 1:
+        remedy = f"choose with --variant: {', '.join(known)}" if known and variant is None else "take out its matrix"
+        raise BadRequest(f"{path} has {len(points)} configurations, and one is explored at a time; {remedy}")
+    cell = next(cell for cell in combinations(with_overrides(tree, sets)) if variant in (None, cell.variant))
+    document = set_again(cell, sets).tree.plain()
+    if isinstance(document.get("seed"), list):
+        document["seed"] = document["seed"][0]
+    return document, points[0].file
+
+
+def _entry(check: str, options: dict[str, Any]) -> Any:
+    """A check as a file writes it."""
+    name, service = split_check_name(check)
+    options = options | ({} if service is None else {"of": service})
+    return {name: options} if options else name
+
+
+def _calls(subject: Subject, number: int) -> Iterator[tuple[NodeId, Call]]:
+    """The choices for a request: each function of each workload, on its lowest key so that the requests conflict."""
+    workloads: set[str] = set()
+    for client in subject.topology.clients:
+        settings = subject.setup.actors[client].settings
+        assert isinstance(settings, ClientSettings)
+        if settings.name not in workloads:
+            workloads.add(settings.name)
+            rng = stream(subject.plan.seed, "explore", settings.name, number)
+            drawn = [settings.workload.call(rng, number, {}) for _ in range(SAMPLED_CALLS)]
+            for function in sorted({call.function for call in drawn}):
+                yield client, min((call for call in drawn if call.function == function), key=lambda call: call.key)
+
+
+def _within_model(target: Target) -> Target:
+    """The target without the faults that one of its systems does not claim to survive."""
+    setup, bounds, longest_ns, notes = target.subject.setup, target.bounds, target.longest_ns, list(target.notes)
+    crashing: list[NodeId] = []
+    for servers in setup.topology.services.values():
+        kind, settings = setup.actors[servers[0]].kind, setup.actors[servers[0]].settings
+        faults = ("crash", "restart", "duplicate", "reorder", *DELAYS)
+        beyond = {fault for fault in faults if fault in kind.beyond_model or kind.why_unsupported(fault, settings)}
+        no_claim = f"{kind.__name__} does not claim to survive"
+        if "reorder" in beyond:
+            raise BadRequest(f"{no_claim} reordered messages, so it can't be explored; use `splitbrain hunt`")
+        if beyond.isdisjoint(("crash", "restart")):
+            crashing += servers
+        elif bounds.crashes:
+            notes.append(f"{no_claim} a restart, so its servers don't crash")
+        if (most := kind.most_down(settings)) is not None and most < bounds.crashes:
+            bounds = replace(bounds, crashes=max(most, 0))
+            notes.append(f"--crashes is lowered to {bounds.crashes}: {no_claim} more")
+        if "duplicate" in beyond and bounds.duplicates:
+            bounds = replace(bounds, duplicates=0)
+            notes.append(f"--duplicates is lowered to 0: {no_claim} any")
+        if not beyond.isdisjoint(DELAYS) and (bounds.timers or bounds.losses):
+            bounds = replace(bounds, timers=0, losses=0)
+            notes.append(f"--timers and --losses are lowered to 0: {no_claim} late or lost messages")
+        for bound in kind.bounds(settings):
+            if bound.fault in (*DELAYS, "reorder") and bound.field.endswith("_ns") and bound.most < longest_ns:
+                longest_ns = int(bound.most)
+                notes.append(f"no timer fires after {duration_text(longest_ns)}: {bound.because}")
+    bounds = bounds if crashing else replace(bounds, crashes=0)
+    return target._replace(bounds=bounds, crashing=tuple(crashing), longest_ns=longest_ns, notes=tuple(notes))
