@@ -24,6 +24,7 @@ PLAIN_CRASH = re.compile(r"[\w, -]+ crash(es)?")  # the crash's own step says mo
 NOTATION = {
     r"(?m)^ *>": "The checker's message refers to the lines that are marked with >.",
     r" -> .* =>": "a -> b: M => ... means that b handles the message M from a, and then what b does.",
+    r"\[\d+ +times]": "[3 times] marks the first of 3 equal steps.",
     r"\bc\d+/\d+:": "c1/4 means process 4 of client c1. A process sends one operation at a time.",
 }
 """A pattern in a story -> the sentence that explains it."""

@@ -6,6 +6,8 @@ the steps that did something to the subject, and other changes of the servers in
 slots, steps that changed nothing, and repeats are left out.
 """
 
+from bisect import bisect
+from collections import defaultdict
 from collections.abc import Hashable, Iterable, Iterator
 from typing import Any
 
@@ -34,7 +36,8 @@ def rank_of(change: Change, step: Step, subject: Subject) -> int | None:
     if subject.has_change(change):
         return 0
     name, depth = str(change.path[-1]), len(change.path)
-    is_timing = name.endswith("_ns") and ("timeout" in name or change.after == step.clock_ns)
+    is_deadline = depth == 1 and "timeout" not in name and change.after != step.clock_ns
+    is_timing = any(str(part).endswith("_ns") for part in change.path) and not is_deadline
     if depth > 2 or is_timing or change.kind in ("delete", "remove") or subject.is_other_value(change):
         return None
     return 1 if depth == 1 and isinstance(change.after, bool) else 2
@@ -48,6 +51,10 @@ class _Selection:
         self._late = execution.late_deliveries()
         self._kept: set[int] = set()
         self._repeats: dict[int, list[int]] = {}
+        self._starts: dict[NodeId, list[int]] = defaultdict(list)
+        for step in self._steps:
+            if step.kind == "start":
+                self._starts[step.node].append(step.index)
 
     def made(self) -> dict[Step, int]:
         steps, subject = self._steps, self._subject
@@ -72,7 +79,13 @@ class _Selection:
         subject, ended = self._subject, set[int]()
         for step in self._steps:
             ours = subject.work.of_step[step.index] & subject.operations
-            if not (ours and ours <= ended) and subject.has_step(step) and self._has_effect(step):
+            only_reads_key = subject.work.of_step[step.index] and not ours and not self._stores(step)
+            if (
+                not (ours and ours <= ended)
+                and not (subject.key and only_reads_key)
+                and subject.has_step(step)
+                and self._has_effect(step)
+            ):
                 yield step
             for send in step.sent if not subject.values else ():
                 if (
@@ -134,11 +147,10 @@ class _Selection:
     def _is_decisive(self, step: Step) -> bool:
         """Whether a step stores something of the subject, answers for it, or sends it in vain."""
         sends = [send for send in step.sent if self._subject.has_message(send)]
-        return bool(
-            step.writes
-            or any(map(self._subject.has_change, step.changes))
-            or any(isinstance(send.message, Reply) or self._is_lost(send) for send in sends)
-        )
+        return self._stores(step) or any(isinstance(send.message, Reply) or self._is_lost(send) for send in sends)
+
+    def _stores(self, step: Step) -> bool:
+        return bool(step.writes) or any(map(self._subject.has_change, step.changes))
 
     def _is_lost(self, send: Sent) -> bool:
         return not send.deliveries and bool(self._subject.work.of(send) or isinstance(send.message, Line))
@@ -166,27 +178,30 @@ class _Selection:
         return [step for step in elected if services.count(service_of(step.node)) > 1 or not self._subject.operations]
 
     def _other_changes(self, past: Iterable[int]) -> list[Step]:
-        """The last steps in which the servers involved saved something or changed their roles, for no operation."""
-        kept = [self._steps[index] for index in self._kept]
-        nodes = {step.node for step in kept} or set(self._servers)
+        """The last steps in which the servers involved changed their roles or modes, for no other operation."""
+        nodes = {self._steps[index].node for index in self._kept} or set(self._servers)
         steps = (self._steps[index] for index in sorted(past) if index not in self._kept)
-        changing = (
-            step
-            for step in steps
-            if step.node in nodes and step.node in self._servers and step.kind in ("message", "timer")
-            if _changes_role(step) or (step.writes and not self._subject.is_other_step(step))
-        )
+        changing = (step for step in steps if step.node in nodes and self._changes_mode(step))
         return self._without_repeats(changing)[-MOST_OTHER_CHANGES:]
 
+    def _changes_mode(self, step: Step) -> bool:
+        """Beside operations, a save or a flag alone is too weak a sign: gossip makes many."""
+        if step.kind == "start" or self._subject.is_other_step(step):
+            return False
+        is_renamed = any(len(change.path) == 1 and isinstance(change.after, str) for change in step.changes)
+        signs = (_changes_role(step), bool(step.writes))
+        return is_renamed or (all(signs) if self._subject.operations else any(signs))
+
     def _without_repeats(self, steps: Iterable[Step]) -> list[Step]:
-        """The first of the steps in which a node gets the same input and does the same."""
+        """The first of the steps in which one incarnation gets the same input and does the same."""
         first: dict[Hashable, Step] = {}
         for step in steps:
             received = step.received and (step.received.sender, _content(step.received.message))
             sends = (send for send in step.sent if not self._subject.is_other_message(send))
             outputs = tuple((send.receiver, _content(send.message), not send.deliveries) for send in sends)
             changes = [change for change in step.changes if self._subject.has_change(change)]
-            earlier = first.setdefault((step.node, step.timer, received, outputs, repr((step.writes, changes))), step)
+            life = step.node, bisect(self._starts[step.node], step.index)
+            earlier = first.setdefault((life, step.timer, received, outputs, repr((step.writes, changes))), step)
             if earlier is not step:
                 self._repeats.setdefault(earlier.index, []).append(step.index)
         return list(first.values())

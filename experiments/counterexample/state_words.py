@@ -10,6 +10,7 @@ from splitbrain.experiments.counterexample.steps import Execution, Step
 from splitbrain.experiments.counterexample.value_words import ValueWords, part_hints
 
 MOST_ATTRIBUTES = 6  # of a server's state
+FEW_FACTS = 2
 FEWEST_SIGHTINGS = 4  # before an attribute's number is taken for a node
 
 
@@ -72,7 +73,9 @@ class StateWords:
                 key_hint, hint = part_hints(hint)
                 path = f"{path}[{self._words.value(part, key_hint)}]"
         name = str(change.path[-1])
-        before, after = (self._words.named(name, value, hint) for value in (change.before, change.after))
+        before, after = (
+            self._words.short(self._words.named(name, item, hint)) for item in (change.before, change.after)
+        )
         return {
             "set": f"{path}={after} (was {before})",
             "put": f"{path}={after}",
@@ -82,7 +85,12 @@ class StateWords:
         }[change.kind]
 
     def _facts(self, step: Step, facts: dict[str, Any]) -> str:
-        return ", ".join(self._words.field(name, value, self._hint(step, name)) for name, value in facts.items())
+        """Named values. Of many, only those of the story's key are shown, or else the first ones."""
+        names = list(facts)
+        if len(names) > MOST_ATTRIBUTES:
+            names = (list(filter(self._words.is_wanted, names)) or names)[:FEW_FACTS]
+        texts = [self._words.short(self._words.field(name, facts[name], self._hint(step, name))) for name in names]
+        return ", ".join(texts) + (f" and {len(facts) - len(names)} more" if len(names) < len(facts) else "")
 
     def _hint(self, step: Step, name: str) -> Any:
         return self._execution.hints[step.node].get(name) or self._guessed.get(name)

@@ -7,6 +7,7 @@ import msgspec
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.errors import meaning_of
 from splitbrain.actors.events.logs import Committed, LogChanged
+from splitbrain.actors.events.replicas import Held
 from splitbrain.actors.history import Invoke, Retried, Return
 from splitbrain.actors.message import Event, Message
 from splitbrain.actors.programs import lines
@@ -24,7 +25,7 @@ from splitbrain.experiments.printable import one_line
 MOST_CHANGES = 3  # of a step; twice as many in a whole story
 MOST_CLAUSES = 3  # for each of a step's writes, events and messages
 LONGEST_BODY = 140  # characters of a program's message
-IMPLIED = (Invoke, Return, Retried, *Service.events, LogChanged, InvariantBroken)
+IMPLIED = (Invoke, Return, Retried, *Service.events, LogChanged, Held, InvariantBroken)
 """The events that only repeat what a line says in other words."""
 
 
@@ -143,7 +144,9 @@ class StepWords:
     def _changes(self, step: Step) -> list[str]:
         """The most telling changes. Those of the lowest rank are shown only if there is nothing else to tell."""
         written = {name for kind, what, *_ in step.writes if kind != "snapshot" for name in _names(what)}
-        is_told = bool(step.writes or self._events(step) or any(map(self._subject.has_change, step.changes)))
+        is_told = bool(step.writes or step.sent or self._events(step)) or any(
+            map(self._subject.has_change, step.changes)
+        )
         ranked = []
         for index, change in enumerate(step.changes):
             rank = rank_of(change, step, self._subject)
@@ -173,7 +176,7 @@ class StepWords:
 
     def _sends(self, step: Step) -> list[str]:
         """Answers, and the messages that no line shows arriving, if that is because they never do."""
-        answers, receivers = [], dict[str, list[str]]()
+        answers, receivers = [], dict[tuple[str, str], list[str]]()
         ours = [send for send in step.sent if self._subject.has_message(send)]
         neutral = [send for send in step.sent if not self._subject.is_other_message(send)]
         for send in step.sent if self._whole else ours or neutral:
@@ -185,8 +188,9 @@ class StepWords:
                               for index in other.deliveries)  # fmt: skip
                 kind = content_of(send.message).get("type") if isinstance(send.message, lines.Line) else None
                 text = one_line(str(kind or type(send.message).__name__)) if is_told else self._message(send.message)
-                receivers.setdefault(text, []).append(f"{receiver}{fate}")
-        return [*_few(answers), *_few([f"sends {text} to {', '.join(names)}" for text, names in receivers.items()])]
+                receivers.setdefault((text, fate), []).append(receiver)
+        sends = [f"sends {text} to {', '.join(names)}{fate}" for (text, fate), names in receivers.items()]
+        return [*answers, *sends] if self._whole else [*_few(answers), *_few(sends)]
 
     def _fate(self, send: Sent) -> str:
         if send.deliveries and (send.deliveries[0] <= self._subject.end or not self._whole):

@@ -1,4 +1,4 @@
-"""Summarises a run in the few lines that help most to find its bug."""
+"""Summarises a run by its events and operations, for exercises and to compare two runs. See also `causal_story`."""
 
 import re
 import textwrap

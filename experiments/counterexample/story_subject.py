@@ -20,7 +20,8 @@ from splitbrain.experiments.counterexample.steps import Execution, Sent, Step
 from splitbrain.experiments.counterexample.subjects import trace_of
 from splitbrain.experiments.counterexample.value_words import atoms
 
-MOST_SOURCES = 2  # operations that wrote what the named ones returned
+MOST_SOURCES = 3  # operations that wrote what the named ones returned
+FEW_VALUES = 3  # of more that are returned, only the one that the checker names is followed
 MOST_OF_A_KEY = 4  # operations
 NUMBERING = ("msg_id", "in_reply_to")  # fields of a program's messages
 
@@ -111,10 +112,11 @@ class Subject:
         return (step for step, ends in self.work.ends.items() if any(index in self.named for _, index in ends))
 
     def _sources(self) -> list[int]:
-        """The last operations that wrote a value which the checker names, or else which a named one returned."""
+        """The last operations that wrote a value which the checker names, or which a named one returned."""
         history = self._execution.recording.history
         named = [history[index] for index in self.named]
-        values = set(atoms(self.values[:1] or [_returned(operation) for operation in named]))
+        returned = set(atoms([_returned(operation) for operation in named]))
+        values = {*atoms(self.values[:1]), *(returned if not self.values or len(returned) <= FEW_VALUES else ())}
         keys = {operation.key for operation in named} | self._focus.keys
         until_ns = max((operation.ended_ns or operation.invoke_ns for operation in named), default=None)
         return [

@@ -19,6 +19,7 @@ from splitbrain.experiments.printable import one_line
 MS = 1_000_000
 MOST_ITEMS = 4  # of a list, unless its text is short
 SHORT, LONGEST = 40, 60  # characters: a list that is not cut; a text
+LONGEST_VALUE = 160  # characters
 DEEPEST = 6
 FEWEST_CLOCK_NS, MOST_AHEAD_NS = 10 * MS, 3_600_000 * MS
 
@@ -50,7 +51,9 @@ class ValueWords:
                 return f"{(value % WALL_CLOCK_AT_START_NS) / MS:.1f} ms"
             case float() | int() | None:
                 return str(value)
-            case str() | bytes():
+            case bytes():
+                return f"<{len(value)} bytes>"
+            case str():
                 return _text(value)
             case _ if depth > DEEPEST:
                 return "..."
@@ -86,6 +89,14 @@ class ValueWords:
         if name.endswith("_ns") and type(value) is int:
             return f"{(value - WALL_CLOCK_AT_START_NS if _is_date(value) else value) / MS:.1f} ms"
         return self.value(value, hint, depth)
+
+    def short(self, text: str) -> str:
+        """The text of a value, cut if it is long."""
+        return text if len(text) <= LONGEST_VALUE else f"{text[:LONGEST_VALUE]}..."
+
+    def is_wanted(self, name: str) -> bool:
+        """Whether a word of a fact's name is a wanted value: "key k1"."""
+        return any(word in self._wanted for word in name.split())
 
     def _container(self, value: Any, hint: Any, depth: int) -> str:
         if isinstance(value, dict):
@@ -162,9 +173,9 @@ def _is_date(time_ns: int) -> bool:
     return abs(time_ns - WALL_CLOCK_AT_START_NS) < WALL_CLOCK_AT_START_NS // 100
 
 
-def _text(value: str | bytes) -> str:
+def _text(value: str) -> str:
     """A text, in quotes unless it is a word that can't be taken for another value."""
-    if isinstance(value, str) and value.isidentifier() and value not in ("None", "True", "False"):
+    if value.isidentifier() and value not in ("None", "True", "False"):
         return value if len(value) <= LONGEST else f"{value[:LONGEST]}..."
     return repr(value) if len(value) <= LONGEST else f"{value[:LONGEST]!r}..."
 

@@ -1,0 +1,162 @@
+"""A story shows the steps that led to a violation, with their contents, and leaves the others out."""
+
+import re
+
+import pytest
+from support.command import SMALL
+
+from splitbrain.experiments.counterexample.causal_story import WIDTH, causal_story
+from splitbrain.experiments.counterexample.step_capture import execution_of
+from splitbrain.experiments.run import runner
+from splitbrain.experiments.run.trial import plan_of, run_in_memory, try_plan
+from splitbrain.experiments.spec.document import parse
+
+CODE = """
+from splitbrain.actors.message import Message
+from splitbrain.actors.node import Actor
+from splitbrain.actors.request import Request
+from splitbrain.actors.service import Refused, Service
+
+
+class Lock(Service):
+    def start(self):
+        self.held = {}
+
+    def on_acquire(self, key):
+        now = self.node.monotonic_ns()
+        if self.held.get(key, 0) > now:
+            raise Refused("held")
+        self.held[key] = now + 100_000_000
+
+
+class Api(Service):
+    async def on_pay(self, key, number):
+        order = f"order{number}" if self.node.monotonic_ns() < 300_000_000 else "last"
+        await self.call("lock", "acquire", order)
+        await self.call("bank", "charge", order)
+
+
+class Bank(Service):
+    def start(self):
+        self.charges = {}
+
+    def on_charge(self, order):
+        self.charges[order] = self.charges.get(order, 0) + 1
+
+    def check(self):
+        for order, count in self.charges.items():
+            assert count == 1, f"{order} was charged twice"
+
+
+class Add(Message, frozen=True):
+    amount: int
+
+
+class Counter(Actor):
+    def start(self):
+        self.total = self.node.load().facts.get("total", 0)
+        self.node.set_timer("add", 100_000_000 * (1 + self.node.id))
+
+    def on_timer(self):
+        self.node.send(1, Add(5))
+
+    def on_add(self, peer, add):
+        self.total += add.amount
+        self.node.save(total=self.total)
+
+    def check(self):
+        assert self.total <= 5, "added twice"
+
+    handlers = {Add: on_add, Request: lambda *_: None}
+    timers = {"add": on_timer}
+"""
+PAYMENTS = """
+name: payments
+services: {api: {use: "CODE:Api"}, lock: {use: "CODE:Lock"}, bank: {use: "CODE:Bank"}}
+workload: {calls: {clients: 2, rate: 60/s, mix: {pay: 100%}}}
+duration: 600ms
+check: [invariants]
+"""
+ORDER = """
+name: order
+cluster: {nodes: 2}
+system: {use: "CODE:Counter"}
+workload: {register: {clients: 1}}
+duration: 2s
+check: [invariants]
+order:
+  - {timer: add, node: n1}
+  - {stall: n2}
+  - {deliver: Add, from: n1, to: n2}
+  - {crash: n2}
+  - {start: n2}
+  - {deliver: Add, from: n1, to: n2}
+  - {deliver: Add, from: n1, to: n2}
+"""
+STALE = """
+name: stale
+cluster: {nodes: 3, latency: lan}
+system: {dynamo: {r: 1, w: 1}}
+workload: {register: {clients: 4, rate: 60/s, keys: 2}}
+duration: 1500ms
+chaos: [{at: 200ms, partition: {isolate: n1}, for: 1s}]
+check: [linearizable]
+"""
+
+
+def plan_in(text):
+    return plan_of(parse(text, "story.yaml").plain())
+
+
+@pytest.fixture
+def story(tmp_path):
+    def told(text, *, whole=False):
+        code = tmp_path / "told.py"
+        code.write_text(CODE)
+        plan = plan_in(text.replace("CODE", str(code)))
+        (violations,) = try_plan(plan, with_digest=False).violations.values()
+        rows = causal_story(plan, violations, whole=whole)
+        assert max(map(len, rows)) <= WIDTH
+        return " ".join(" ".join(rows).split())
+
+    return told
+
+
+def test_a_double_charge_shows_the_expired_lease_and_both_charges(story):
+    told = story(PAYMENTS)
+    (first_ms,) = re.findall(r"acquire\(last\) => held\[last]=([\d.]+) ms; answers api1: ok", told)
+    (again_ms,) = re.findall(rf"([\d.]+) ms api1 -> lock1: acquire\(last\) => \S+ ms \(was {first_ms} ms\)", told)
+    assert float(again_ms) >= float(first_ms)
+    assert told.count("api1 -> bank1: charge(last)") == 2
+    assert re.search(r"ASSERTION FAILS: last was charged twice Not shown: \d+ other steps", told)
+    assert "order" not in told
+
+
+def test_an_order_is_told_whole_with_its_lost_write_and_its_duplicates(story):
+    told = re.sub(r"[\d.]+ ms ", "", story(ORDER, whole=True))
+    assert told.startswith(
+        "n1: timer add fires => sends Add to n2 "
+        "n1 -> n2: Add(amount=5) => saves total=5 "
+        "n2 crashes; not yet synced, and lost: saves total=5 "
+        "n2 restarts with an empty disk "
+        "n1 -> n2: Add(amount=5) (a duplicate) => saves total=5 "
+        "> n1 -> n2: Add(amount=5) (a duplicate) => saves total=10; ASSERTION FAILS: added twice"
+    )
+    assert "Not shown" not in told
+
+
+def test_a_stale_read_shows_the_lost_replication_of_its_key_only(story):
+    told = story(STALE)
+    assert len(set(re.findall(r"\bk\d\b", told))) == 1
+    assert "a partition separates n1" in told
+    assert re.search(r"sends WriteReplica.*\(lost\)", told)
+
+
+def test_the_steps_are_those_of_the_run_and_follow_their_causes():
+    plan = plan_in(SMALL)
+    execution, ran = execution_of(plan), run_in_memory(plan, runner.controller_of(plan))
+    assert list(execution.recording.history) == list(ran.recording.history)
+    deliveries = [step for step in execution.steps if step.received is not None]
+    assert len(deliveries) == ran.messages
+    assert all(cause < step.index for step in execution.steps for cause in step.causes)
+    assert all(step.received in execution.steps[step.trigger].sent for step in deliveries)
