@@ -87,12 +87,15 @@ class Losses:
             remaining = [slot for slot in outage.hosts if not slot.lost]
             if remaining and all(slot.actor is not None and slot.name not in silent for slot in remaining):
                 self._end(outage)
+        quiet = self._fleet.lookout.silent() | silent  # the hosts of a machine gave their last answers a ping apart
         unreachable = [
-            slot for slot in self._fleet.slots.values() if slot.name in silent and not self._is_in_outage(slot)
+            slot for slot in self._fleet.slots.values() if slot.name in quiet and not self._is_in_outage(slot)
         ]
         for _, hosts in groupby(sorted(unreachable, key=_machine), key=_machine):
             together = tuple(hosts)
-            since_ns = min(silent[slot.name] for slot in together) - self._fleet.origin_ns
+            if not any(slot.name in silent for slot in together):
+                continue
+            since_ns = min(quiet[slot.name] for slot in together) - self._fleet.origin_ns
             outage = self._begin(together, since_ns, silent=True)
             if self._setup.host_loss == "fail":
                 self._fleet.fail(
