@@ -1,12 +1,14 @@
-"""`splitbrain replay` of a counterexample: whether it still fails, and whether the digest is the same."""
+"""`splitbrain replay` of a counterexample: whether it still fails and how, and whether the digest is the same."""
 
 from pathlib import Path
 
 from rich.console import Console
 
 from splitbrain.experiments.cli.output import NOT_OK, OK, Answer
-from splitbrain.experiments.counterexample.file import Marks, marks_of, own_version
-from splitbrain.experiments.run.trial import Trial
+from splitbrain.experiments.counterexample.causal_story import causal_story
+from splitbrain.experiments.counterexample.file import STORY, Marks, marks_of, own_version
+from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.run.trial import try_plan
 
 
 def marks_in(target: str) -> Marks | None:
@@ -15,13 +17,17 @@ def marks_in(target: str) -> Marks | None:
     return marks_of(path.read_text(errors="replace")) if path.is_file() and path.suffix != ".json" else None
 
 
-def counterexample_again(marks: Marks, trial: Trial) -> Answer:
-    """Whether a counterexample still fails, and whether it is the same run."""
+def counterexample_again(marks: Marks, plan: Plan) -> Answer:
+    """Whether a counterexample still fails, with the story of this run, and whether it is the same run."""
+    trial = try_plan(plan)
     same = trial.digest == marks.digest if marks.digest else None
     fails = marks.violation in trial.violated
     lines = [f"{name} failed: {reason}" for name, reason in sorted(trial.reasons.items())]
     if not fails:
         lines.append(f"{marks.violation} no longer fails")
+    is_told = fails and marks.digest  # a finding that was not shrunk is too long
+    story = causal_story(plan, trial.violations.get(marks.violation, ())) if is_told else []
+    lines += ["", STORY, *story, ""] if story else []
     run = f"{trial.messages:,} messages, digest {trial.digest}"
     if same is None:
         lines.append(f"{run}: there is no recorded digest to compare with")
@@ -42,6 +48,7 @@ def counterexample_again(marks: Marks, trial: Trial) -> Answer:
         "violation": marks.violation,
         "fails": fails,
         "violated": trial.reasons,
+        "story": story,
     }
     return Answer(document, view, NOT_OK if trial.violated else OK)
 

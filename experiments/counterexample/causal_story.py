@@ -19,6 +19,7 @@ from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plurals import counted
 
 WIDTH = 108  # columns
+LONGEST_WHOLE = 80  # steps of an order
 PLAIN_CRASH = re.compile(r"[\w, -]+ crash(es)?")  # the crash's own step says more
 
 NOTATION = {
@@ -38,20 +39,13 @@ class StoryLine(NamedTuple):
     is_marked: bool = False
 
 
-def causal_story(plan: Plan, violations: Sequence[Violation], *, whole: bool = False) -> list[str]:
+def causal_story(plan: Plan, violations: Sequence[Violation]) -> list[str]:
     """Simulate a plan and tell what led to its violations, in rows of at most `WIDTH` columns.
 
-    The last rows say how many steps are left out, and explain the notation.
-
-    Args:
-        whole: tell every step up to the violation, for a run that is minimal already. What a run with an `order` does
-            by itself after that order is still pruned.
+    A short order is taken to be shrunk, and is told whole. The last rows say how many steps are left out, and explain
+    the notation.
     """
-    return story_rows(execution_of(plan), violations, whole=whole)
-
-
-def story_rows(execution: Execution, violations: Sequence[Violation], *, whole: bool = False) -> list[str]:
-    """`causal_story` for a run that has been captured."""
+    execution, whole = execution_of(plan), plan.order is not None and len(plan.order) <= LONGEST_WHOLE
     subject = Subject(execution, violations)
     steps = _every_step(execution, subject) if whole else relevant_steps(execution, subject)
     words = StepWords(execution, subject, {step.index for step in steps}, whole=whole)
@@ -65,7 +59,8 @@ def story_rows(execution: Execution, violations: Sequence[Violation], *, whole: 
     rows = [row for line in lines for row in _wrapped(line, words.time(line.time_ns))]
     notes = [sentence for pattern, sentence in NOTATION.items() if re.search(pattern, "\n".join(rows))]
     if left_out := sum(step not in steps and not _is_idle_start(step) for step in execution.steps[: subject.end + 1]):
-        notes.insert(0, f"Not shown: {counted(left_out, 'other step')}. `splitbrain replay` shows them.")
+        others = counted(left_out, "other step")
+        notes.insert(0, f"Not shown: {others}. `splitbrain replay FILE --around TIME` shows them.")
     return [*rows, *notes]
 
 

@@ -9,6 +9,7 @@ from splitbrain.actors.settings import SECOND
 from splitbrain.cluster.order_steps import OrderStep
 from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments.counterexample import file
+from splitbrain.experiments.counterexample.causal_story import causal_story
 from splitbrain.experiments.orders.run import OrderRun, Subject
 from splitbrain.experiments.run.trial import Trial, plan_of, try_plan
 from splitbrain.experiments.spec.order import written
@@ -56,6 +57,8 @@ def save_order(document: Mapping[str, Any], path: Path, *, violation: str, origi
 
 def _head(document: Mapping[str, Any], trial: Trial, path: Path, violation: str, origin: str) -> Iterator[str]:
     yield from file.verdict_lines(dict(document), violation, trial.reasons[violation])
+    yield file.STORY
+    yield from causal_story(plan_of(document), trial.violations.get(violation, ()))
     yield ""
     yield "Each step of `order` below is a delivery, a timer, a request or a fault. Other messages are late or lost."
     yield "To replay it (exit code 1 if it still fails, 0 if it passes):"

@@ -3,10 +3,12 @@
 import re
 
 import pytest
-from support.command import SMALL
+from support.command import SMALL, splitbrain
 
 from splitbrain.experiments.counterexample.causal_story import WIDTH, causal_story
+from splitbrain.experiments.counterexample.file import story_in
 from splitbrain.experiments.counterexample.step_capture import execution_of
+from splitbrain.experiments.orders.counterexample import save_order
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.trial import plan_of, run_in_memory, try_plan
 from splitbrain.experiments.spec.document import parse
@@ -110,12 +112,12 @@ def plan_in(text):
 
 @pytest.fixture
 def story(tmp_path):
-    def told(text, *, whole=False):
+    def told(text):
         code = tmp_path / "told.py"
         code.write_text(CODE)
         plan = plan_in(text.replace("CODE", str(code)))
         (violations,) = try_plan(plan, with_digest=False).violations.values()
-        rows = causal_story(plan, violations, whole=whole)
+        rows = causal_story(plan, violations)
         assert max(map(len, rows)) <= WIDTH
         return " ".join(" ".join(rows).split())
 
@@ -133,7 +135,7 @@ def test_a_double_charge_shows_the_expired_lease_and_both_charges(story):
 
 
 def test_an_order_is_told_whole_with_its_lost_write_and_its_duplicates(story):
-    told = re.sub(r"[\d.]+ ms ", "", story(ORDER, whole=True))
+    told = re.sub(r"[\d.]+ ms ", "", story(ORDER))
     assert told.startswith(
         "n1: timer add fires => sends Add to n2 "
         "n1 -> n2: Add(amount=5) => saves total=5 "
@@ -160,3 +162,14 @@ def test_the_steps_are_those_of_the_run_and_follow_their_causes():
     assert len(deliveries) == ran.messages
     assert all(cause < step.index for step in execution.steps for cause in step.causes)
     assert all(step.received in execution.steps[step.trigger].sent for step in deliveries)
+
+
+def test_a_saved_order_has_its_story_and_a_replay_tells_it_again(tmp_path):
+    (tmp_path / "told.py").write_text(CODE)
+    document = parse(ORDER.replace("CODE", str(tmp_path / "told.py")), "story.yaml").plain() | {"seed": 1}
+    save_order(document, path := tmp_path / "found.yaml", violation="invariants", origin="Found by a test.")
+    rows = story_in(path.read_text())
+    assert any("Add(amount=5)" in row for row in rows)
+    replayed = splitbrain("replay", path, store=tmp_path / "runs")
+    assert replayed.code == 1
+    assert "\n".join(rows) in replayed.out

@@ -96,7 +96,7 @@ def test_its_comments_say_what_went_wrong_who_did_what_and_what_it_takes(file):
 
 
 def test_replay_shows_the_step_in_which_they_part(file):
-    (line,) = [line for line in file.read_text().splitlines() if "--around" in line]
+    (line,) = [line for line in file.read_text().splitlines() if "--around '#" in line]
     number = line.split("'")[1]
     said = splitbrain("replay", str(file), "--around", number)
     (at,) = [line for line in said.out.splitlines() if line.startswith(">")]
