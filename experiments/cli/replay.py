@@ -49,6 +49,7 @@ from splitbrain.experiments.plan.repeatable import why_not_repeatable
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.request import Changes, plans_of
+from splitbrain.experiments.run.trial import try_plan
 from splitbrain.experiments.store import StoredRun
 
 LONG = 400  # characters
@@ -106,7 +107,7 @@ def replay_command(
     if not flight and (reason := why_not_repeatable(plan)) is not None:
         warn(f"{reason}: this is another run of its plan, whose times, states and verdicts may differ")
     elif marks is not None and not inspects:
-        return counterexample_again(marks, plan)
+        return counterexample_again(marks, try_plan(plan), plan)
     elif inspects and has_programs(plan):
         warn("a program may not repeat its run; `splitbrain replay` without options tests that")
     if inspects and not flight:

@@ -8,7 +8,7 @@ from splitbrain.experiments.cli.output import NOT_OK, OK, Answer
 from splitbrain.experiments.counterexample.causal_story import causal_story
 from splitbrain.experiments.counterexample.file import STORY, Marks, marks_of, own_version
 from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.run.trial import try_plan
+from splitbrain.experiments.run.trial import Trial
 
 
 def marks_in(target: str) -> Marks | None:
@@ -17,16 +17,15 @@ def marks_in(target: str) -> Marks | None:
     return marks_of(path.read_text(errors="replace")) if path.is_file() and path.suffix != ".json" else None
 
 
-def counterexample_again(marks: Marks, plan: Plan) -> Answer:
-    """Whether a counterexample still fails, with the story of this run, and whether it is the same run."""
-    trial = try_plan(plan)
+def counterexample_again(marks: Marks, trial: Trial, plan: Plan | None = None) -> Answer:
+    """Whether a counterexample still fails, and whether it is the same run. Given its plan, also its story."""
     same = trial.digest == marks.digest if marks.digest else None
     fails = marks.violation in trial.violated
     lines = [f"{name} failed: {reason}" for name, reason in sorted(trial.reasons.items())]
     if not fails:
         lines.append(f"{marks.violation} no longer fails")
     is_told = fails and marks.digest  # a finding that was not shrunk is too long
-    story = causal_story(plan, trial.violations.get(marks.violation, ())) if is_told else []
+    story = causal_story(plan, trial.violations.get(marks.violation, ())) if is_told and plan else []
     lines += ["", STORY, *story, ""] if story else []
     run = f"{trial.messages:,} messages, digest {trial.digest}"
     if same is None:

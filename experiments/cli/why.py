@@ -34,6 +34,8 @@ def why(target: str, store: Path) -> Answer:
     use_kept_code(target, store)
     plan = plans_of(target, store, Changes(fabric=SIMULATOR)).plans[0]
     require_emulated(plan, "why", "run it with and without a fault as variants, and use `splitbrain compare`")
+    if plan.order is not None:
+        raise BadRequest(f"{target} has an order, not a schedule of faults; `splitbrain replay` shows its steps")
     if not plan.chaos:
         raise BadRequest(f"{target} has no fault in its schedule; there is nothing to leave out")
     if (reason := why_not_repeated(plan)) is not None:

@@ -3,11 +3,12 @@
 import re
 import textwrap
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from heapq import merge
 from itertools import groupby
 from typing import NamedTuple
 
+from splitbrain.cluster.journal import InvariantBroken
 from splitbrain.experiments.checkers.violation import Violation
 from splitbrain.experiments.counterexample.fault_words import fault_sentences
 from splitbrain.experiments.counterexample.pruning import relevant_steps
@@ -57,18 +58,38 @@ def causal_story(plan: Plan, violations: Sequence[Violation]) -> list[str]:
     ]
     lines = merge(faults, _lines(steps, subject, words, whole=whole), key=lambda line: line.time_ns)
     rows = [row for line in lines for row in _wrapped(line, words.time(line.time_ns))]
+    if whole and any(isinstance(event, InvariantBroken) for event in execution.steps[subject.end].events):
+        rows += [row for state in words.last_states() for row in textwrap.wrap(state, WIDTH, subsequent_indent="  ")]
     notes = [sentence for pattern, sentence in NOTATION.items() if re.search(pattern, "\n".join(rows))]
     if left_out := sum(step not in steps and not _is_idle_start(step) for step in execution.steps[: subject.end + 1]):
         others = counted(left_out, "other step")
         notes.insert(0, f"Not shown: {others}. `splitbrain replay FILE --around TIME` shows them.")
-    return [*rows, *notes]
+    return [*rows, *notes, *_numbers_of_nodes(execution, steps)]
+
+
+def _numbers_of_nodes(execution: Execution, steps: Iterable[Step]) -> list[str]:
+    """A note on the ids of nodes, if servers with peers have attributes whose types are not declared."""
+    topology = execution.recording.topology
+    changing = {step.node for step in steps if step.changes}
+    if not any(len(topology.peers(node)) > 1 and not execution.hints[node] for node in changing):
+        return []
+    numbers = ", ".join(f"{node} is {topology.name(node)}" for node in range(len(topology.regions)))
+    return textwrap.wrap(f"Where the code keeps a node as a number, {numbers}.", WIDTH, max_lines=2, placeholder=" ...")
 
 
 def _every_step(execution: Execution, subject: Subject) -> dict[Step, int]:
     steps = execution.steps[: subject.end + 1]
-    every = {step: 0 for step in steps if not step.is_after_order and not _is_idle_start(step)}
+    every = {step: 0 for step in steps if not (step.is_after_order or _is_idle_start(step) or _is_in_vain(step))}
+    every |= {step: 0 for step in steps if step.index in subject.marked}
     later = relevant_steps(execution, subject) if steps[-1].is_after_order else {}
-    return every | {step: repeats for step, repeats in later.items() if step.is_after_order}
+    every |= {step: repeats for step, repeats in later.items() if step.is_after_order}
+    return dict(sorted(every.items(), key=lambda item: item[0].index))
+
+
+def _is_in_vain(step: Step) -> bool:
+    """Whether a step is a server's timer that only sends messages that never arrive, such as heartbeats."""
+    is_only_sending = step.kind == "timer" and step.state and not (step.changes or step.writes or step.events)
+    return bool(is_only_sending and step.sent) and not any(send.deliveries for send in step.sent)
 
 
 def _is_idle_start(step: Step) -> bool:

@@ -17,7 +17,7 @@ from splitbrain.actors.programs.lines import Line
 from splitbrain.actors.request import Redirect, Reply, Request
 from splitbrain.experiments.counterexample.state_changes import Change
 from splitbrain.experiments.counterexample.steps import Execution, Sent, Step
-from splitbrain.experiments.counterexample.story_subject import Subject, content_of, is_election
+from splitbrain.experiments.counterexample.story_subject import Subject, content_of, elections_in
 
 MOST_STEPS = 28  # besides faults; the deliveries of one broadcast count as one
 MOST_ELECTIONS = 2
@@ -173,7 +173,7 @@ class _Selection:
     def _elections(self, past: Iterable[int]) -> list[Step]:
         """The steps that made a leader, in the services where that happened more than once or is all there is."""
         service_of = self._execution.recording.topology.service_of
-        elected = [step for index in sorted(past) if any(map(is_election, (step := self._steps[index]).events))]
+        elected = [step for index in sorted(past) if elections_in(step := self._steps[index])]
         services = [service_of(step.node) for step in elected]
         return [step for step in elected if services.count(service_of(step.node)) > 1 or not self._subject.operations]
 

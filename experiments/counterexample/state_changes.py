@@ -53,7 +53,12 @@ class StateWatch:
     def changes(self) -> list[Change]:
         """What has changed since the last call."""
         before, self.state = self.state, _copy(self._actor, self.state, 0)
-        return list(_differences((), before, self.state))
+        return differences(before, self.state)
+
+
+def differences(before: Attributes, after: Attributes) -> list[Change]:
+    """The changes from one copy of an actor's state to another."""
+    return list(_differences((), before, after))
 
 
 def _copy(value: Any, earlier: Any, depth: int) -> Any:

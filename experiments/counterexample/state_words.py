@@ -1,5 +1,6 @@
 """Describes in words what a step wrote to the disk and changed in its server's attributes."""
 
+import re
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from typing import Any
@@ -7,11 +8,16 @@ from typing import Any
 from splitbrain.actors.message import NodeId
 from splitbrain.experiments.counterexample.state_changes import Attribute, Change
 from splitbrain.experiments.counterexample.steps import Execution, Step
-from splitbrain.experiments.counterexample.value_words import ValueWords, part_hints
+from splitbrain.experiments.counterexample.value_words import ValueWords, atoms, part_hints
 
 MOST_ATTRIBUTES = 6  # of a server's state
 FEW_FACTS = 2
 FEWEST_SIGHTINGS = 4  # before an attribute's number is taken for a node
+NAMES_OF_NODES = {
+    NodeId: re.compile(r"(leader|primary|coordinator|owner|holder)(_id)?|voted(_for)?"),
+    set[NodeId]: re.compile(r"votes|voters|acks|promises"),
+}
+"""A type -> the names of attributes for which one sighting is enough."""
 
 
 class StateWords:
@@ -50,7 +56,7 @@ class StateWords:
             else "a snapshot"
             for kind, *rest in step.found
         ]
-        return ", ".join(parts) or "an empty disk"
+        return f"{', '.join(parts)} on its disk" if parts else "an empty disk"
 
     def state(self, step: Step) -> str:
         """The server's first few attributes after a step that are single values and not constant."""
@@ -76,10 +82,12 @@ class StateWords:
         before, after = (
             self._words.short(self._words.named(name, item, hint)) for item in (change.before, change.after)
         )
+        if step.received is not None and change.after is step.received.message:
+            after = "this message"
         return {
             "set": f"{path}={after} (was {before})",
             "put": f"{path}={after}",
-            "delete": f"deletes {path}",
+            "delete": f"no {path} (was {before})" if step.kind == "start" else f"deletes {path}",
             "add": f"{path} += {after}",
             "remove": f"{path} -= {before}",
         }[change.kind]
@@ -97,18 +105,38 @@ class StateWords:
 
 
 def _guessed_hints(steps: Iterable[Step]) -> dict[str, Any]:
-    """Types for the undeclared attributes that hold nodes: each number put there was the sender or the node itself."""
-    sightings: dict[tuple[str, Any], list[int | None]] = defaultdict(list)  # None: another number
+    """Types for the undeclared attributes that hold nodes: each number put there was the sender or the node itself.
+
+    Terms, slots and counts are small numbers too. So a number is no evidence if a message of the step has it, or if it
+    has grown by one.
+    """
+    sightings: dict[tuple[str, Any], list[int]] = defaultdict(list)
+    refuted = set()
     for step in steps:
         nodes = {step.node, step.received.sender if step.received else step.node}
         for change in step.changes:
-            for hint, numbers in _places(change):
-                sightings[change.path[0], hint] += [n if n in nodes else None for n in numbers if type(n) is int]
+            for hint, values in _places(change):
+                place, numbers = (change.path[0], hint), {value for value in values if type(value) is int}
+                if not numbers <= nodes:
+                    refuted.add(place)
+                elif numbers and place not in refuted:
+                    sightings[place] += numbers - _explained(step, change)
     return {
         name: hint
         for (name, hint), seen in sightings.items()
-        if None not in seen and len(seen) >= FEWEST_SIGHTINGS and len(set(seen)) > 1
+        if (name, hint) not in refuted
+        and (_names_nodes(name, hint) or (len(seen) >= FEWEST_SIGHTINGS and len(set(seen)) > 1))
     }
+
+
+def _names_nodes(name: str, hint: Any) -> bool:
+    return hint in NAMES_OF_NODES and NAMES_OF_NODES[hint].fullmatch(name) is not None
+
+
+def _explained(step: Step, change: Change) -> set[int | str]:
+    """The numbers that a change may have from elsewhere than a node's id."""
+    messages = [send.message for send in (step.received, *step.sent) if send is not None]
+    return {*atoms(messages), *([change.before + 1] if type(change.before) is int else [])}
 
 
 def _places(change: Change) -> Iterator[tuple[Any, Iterable[Any]]]:

@@ -15,7 +15,7 @@ from splitbrain.cluster.models.disk import unshared
 from splitbrain.cluster.sim.fabric import code_that_failed, loop_of
 from splitbrain.cluster.sim.loop import CutOff, SimLoop
 from splitbrain.cluster.sim.simulation import Simulator
-from splitbrain.experiments.counterexample.state_changes import StateWatch
+from splitbrain.experiments.counterexample.state_changes import Attributes, StateWatch, differences
 from splitbrain.experiments.counterexample.steps import Execution, Sent, Step
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan import actors as plan_actors
@@ -43,8 +43,11 @@ def execution_of(plan: Plan) -> Execution:
     except Exception as error:
         failure = code_that_failed(error, loop) or f"{type(error).__name__}: {error}"
     journal.flush()
+    for server in setup.topology.servers:
+        capture.watch(server)
     recording = plan_actors.with_plan(recorder.told(setup.topology, plan.duration_ns, plan.warm_up_ns), plan)
-    return Execution(capture.steps, recording, [spec.kind.volatile for spec in setup.actors], failure)
+    hints = [spec.kind.volatile for spec in setup.actors]
+    return Execution(capture.steps, recording, hints, failure, has_order=setup.order is not None)
 
 
 def _no_journal() -> Journal:
@@ -65,6 +68,7 @@ class StepCapture(MessageRecorder):
         self._started: dict[NodeId, int] = {}  # each node's last start
         self._nodes: dict[NodeId, DrivenNode] = {}
         self._watches: dict[NodeId, StateWatch] = {}
+        self._crashed_with: dict[NodeId, Attributes] = {}
         self._setters: dict[tuple[NodeId, str], int] = {}
         self._disk_failures: dict[NodeId, list[Event]] = defaultdict(list)
         self._sends: dict[tuple[int, NodeId, NodeId], list[Sent]] = defaultdict(list)  # see `_key`
@@ -79,20 +83,29 @@ class StepCapture(MessageRecorder):
         return step
 
     def _add_handler(self, node: NodeId, kind: str, now_ns: int) -> Step:
-        driven = self._nodes[node]
-        is_watched = kind != "start" and node in self._servers and not isinstance(driven.actor, ProcessActor)
-        if is_watched and node not in self._watches:
-            self._watches[node] = StateWatch(driven.actor)
+        if kind != "start":
+            self.watch(node)
         step = self._handling[node] = self._add(node, kind, now_ns)
-        step.clock_ns = driven.monotonic_ns()
+        step.clock_ns = self._nodes[node].monotonic_ns()
         return step
+
+    def watch(self, node: NodeId) -> None:
+        """Begin to watch a server, and note the state that its start has left. No hook follows a start."""
+        actor = getattr(self._nodes.get(node), "actor", None)  # a constructor may have raised
+        if node in self._watches or node not in self._servers or actor is None or isinstance(actor, ProcessActor):
+            return
+        watch = self._watches[node] = StateWatch(actor)
+        start = self.steps[self._started[node]]
+        start.state = watch.state
+        start.forgotten = differences(self._crashed_with.get(node, watch.state), watch.state)
 
     # steps
 
     def starts(self, node: DrivenNode, now_ns: int) -> Node:
         super().starts(node, now_ns)
         self._nodes[node.id] = node
-        self._watches.pop(node.id, None)
+        if (watch := self._watches.pop(node.id, None)) is not None:
+            self._crashed_with[node.id] = watch.state
         step, stored = self._add_handler(node.id, "start", now_ns), node.disk.load()
         self._started[node.id] = step.index
         step.found += [("save", stored.facts)] if stored.facts else []
@@ -131,6 +144,7 @@ class StepCapture(MessageRecorder):
         elif isinstance(event, DiskFailed):
             self._disk_failures[node].append(event)
         elif isinstance(event, NodeStopped):
+            self.watch(node)
             step = self._add(node, "crash", now_ns)
             step.lost, step.events = self._nodes[node].disk.unsynced(), self._disk_failures.pop(node, [])
 

@@ -1,6 +1,7 @@
 """Describes a step in words: what reached the node, and what the node did."""
 
 from collections.abc import Collection, Iterable, Iterator
+from typing import Any
 
 import msgspec
 
@@ -24,8 +25,10 @@ from splitbrain.experiments.printable import one_line
 
 MOST_CHANGES = 3  # of a step; twice as many in a whole story
 MOST_CLAUSES = 3  # for each of a step's writes, events and messages
+MOST_IN_WHOLE = 8  # writes of a step, or changes of a restart, in a whole story
 LONGEST_BODY = 140  # characters of a program's message
-IMPLIED = (Invoke, Return, Retried, *Service.events, LogChanged, Held, InvariantBroken)
+OF_ALL = {"lost": "all lost", "not delivered": "none delivered"}  # a fate that several messages share
+IMPLIED: tuple[type[Event], ...] = (Invoke, Return, Retried, *Service.events, LogChanged, Held, InvariantBroken)
 """The events that only repeat what a line says in other words."""
 
 
@@ -37,10 +40,11 @@ class StepWords:
         self._words = ValueWords(execution, [*subject.values, *filter(None, [subject.key]), *(subject.field or ())[1:]])
         self._states = StateWords(execution, self._words)
         self._late = execution.late_deliveries()
+        self._most = MOST_IN_WHOLE if whole else MOST_CLAUSES
 
     def time(self, time_ns: int) -> str:
-        """A time in ms. In a whole story steps may be a microsecond apart."""
-        return f"{time_ns / 1e6:.{3 if self._whole else 1}f} ms"
+        """A time in ms. The steps of an order may be a microsecond apart."""
+        return f"{time_ns / 1e6:.{3 if self._execution.has_order else 1}f} ms"
 
     def name(self, step: Step) -> str:
         """The name of the step's node."""
@@ -56,11 +60,18 @@ class StepWords:
             return f"{names}: the disk has synced"
         if ends := list(self._operations(step)):
             return "; ".join((*ends, *self._sends(step), *self._failures(step)))
-        effects = (*self._writes(step), *self._changes(step), *self._events(step), *self._sends(step))
-        done = "; ".join((*effects, *self._state(step), *self._failures(step)))
+        effects = (*self._forgotten(step), *self._writes(step), *self._changes(step), *self._events(step))
+        done = "; ".join((*effects, *self._sends(step), *self._state(step), *self._failures(step)))
         if step.received is not None:
             return f"{self._delivery(step, step.received, names)}{' => ' if done else ''}{done}"
         return f"{self._timer_or_start(step, names)}{' => ' if done else ''}{done}"
+
+    def last_states(self) -> Iterator[str]:
+        """A sentence for each server that is running at the end of the story, and whose state has single values."""
+        last = {step.node: step for step in self._execution.steps[: self._subject.end + 1] if step.kind != "sync"}
+        for node, step in sorted(last.items()):
+            if state := self._states.state(step):
+                yield f"Now {self._words.node(node)} has {state}."
 
     # what reached the node
 
@@ -70,9 +81,12 @@ class StepWords:
         if isinstance(message, lines.Line) and received.sender not in self._execution.recording.topology.servers:
             sender = one_line(lines.ENVELOPE.decode(message.text).src)
         if received.deliveries[0] != step.index:
-            notes.append("a duplicate")
-        if step.index in self._late and step.trigger is not None:
-            notes.append(f"sent at {self.time(self._execution.steps[step.trigger].time_ns)}")
+            first_ns = self._execution.steps[received.deliveries[0]].time_ns
+            notes.append(f"a duplicate of the one at {self.time(first_ns)}")
+        elif step.index in self._late and step.trigger is not None:
+            notes.append(f"late: sent at {self.time(self._execution.steps[step.trigger].time_ns)}")
+            if crashed := self._execution.crashed_between(step.trigger, step.index) & {received.sender, step.node}:
+                notes.append(f"before {' and '.join(map(self._words.node, sorted(crashed)))} crashed")
             if step.arrived_ns < step.time_ns:
                 notes.append(f"waiting since {self.time(step.arrived_ns)}")
         text = f"{sender} -> {names}: {self._message(message)}"
@@ -87,7 +101,7 @@ class StepWords:
 
     def _crash(self, step: Step, names: str) -> str:
         causes = [f" because the disk failed: {event.reason}" for event in step.events if isinstance(event, DiskFailed)]
-        lost = _few(list(self._states.writes(step, (write for record in step.lost for write in record))))
+        lost = _few(list(self._states.writes(step, (write for record in step.lost for write in record))), self._most)
         text = f"{names} {_verb('crash', names)}{''.join(causes)}"
         return f"{text}; not yet synced, and lost: {'; '.join(lost)}" if lost else text
 
@@ -96,8 +110,8 @@ class StepWords:
             case Request(command):
                 return self._words.value(command)
             case Reply() | Redirect():
-                command = self._subject.work.commands.get((message.process, message.serial))
-                call = "a request" if command is None else self._words.value(command)
+                asked = self._subject.work.commands.get((message.process, message.serial))
+                call = "a request" if asked is None else self._words.value(asked)
                 return f"the answer to {call}: {self._answer(message)}"
             case lines.Line():
                 return _body(message)
@@ -137,13 +151,21 @@ class StepWords:
 
     # what it did
 
+    def _forgotten(self, step: Step) -> list[str]:
+        """What a restart has changed in memory; first, or only, what is also on the disk or of the subject."""
+        stored = _names_in(step.found)
+        telling = [change for change in step.forgotten if change.path[0] in stored or self._subject.has_change(change)]
+        others = [change for change in step.forgotten if self._whole and change not in telling]
+        clauses = [self._states.change(step, change) for change in (*telling, *others)]
+        return [f"in memory it now has {', '.join(_few(clauses, self._most))}"] if clauses else []
+
     def _writes(self, step: Step) -> list[str]:
         ours = [write for write in step.writes if self._whole or not self._subject.is_other_value(write)]
-        return _few(list(self._states.writes(step, ours or step.writes)))
+        return _few(list(self._states.writes(step, ours or step.writes)), self._most)
 
     def _changes(self, step: Step) -> list[str]:
         """The most telling changes. Those of the lowest rank are shown only if there is nothing else to tell."""
-        written = {name for kind, what, *_ in step.writes if kind != "snapshot" for name in _names(what)}
+        written = _names_in(step.writes)
         is_told = bool(step.writes or step.sent or self._events(step)) or any(
             map(self._subject.has_change, step.changes)
         )
@@ -176,28 +198,29 @@ class StepWords:
 
     def _sends(self, step: Step) -> list[str]:
         """Answers, and the messages that no line shows arriving, if that is because they never do."""
-        answers, receivers = [], dict[tuple[str, str], list[str]]()
+        answers, receivers = [], dict[str, dict[str, str]]()
         ours = [send for send in step.sent if self._subject.has_message(send)]
         neutral = [send for send in step.sent if not self._subject.is_other_message(send)]
         for send in step.sent if self._whole else ours or neutral:
             fate, receiver = self._fate(send), self._words.node(send.receiver)
             if isinstance(send.message, Reply | Redirect):
-                answers.append(f"answers {receiver}: {self._answer(send.message)}{fate}")
+                answers.append(f"answers {receiver}: {self._answer(send.message)}{fate and f' ({fate})'}")
             elif fate or (self._whole and not isinstance(send.message, Request)):
                 is_told = any(index in self._shown for other in step.sent if other.message == send.message
                               for index in other.deliveries)  # fmt: skip
                 kind = content_of(send.message).get("type") if isinstance(send.message, lines.Line) else None
                 text = one_line(str(kind or type(send.message).__name__)) if is_told else self._message(send.message)
-                receivers.setdefault((text, fate), []).append(receiver)
-        sends = [f"sends {text} to {', '.join(names)}{fate}" for (text, fate), names in receivers.items()]
+                fates = receivers.setdefault(text, {})
+                fates[receiver] = fates.get(receiver, fate) and fate
+        sends = [_sending(text, fates) for text, fates in receivers.items()]
         return [*answers, *sends] if self._whole else [*_few(answers), *_few(sends)]
 
     def _fate(self, send: Sent) -> str:
         if send.deliveries and (send.deliveries[0] <= self._subject.end or not self._whole):
             return ""
         if send.left_ns is None:
-            return " (never leaves: it waits for the disk)"
-        return " (lost)" if send.is_dropped else " (not delivered)"
+            return "never leaves, as it waits for the disk"
+        return "lost" if send.is_dropped else "not delivered"
 
     def _failures(self, step: Step) -> Iterable[str]:
         broken = [f"ASSERTION FAILS: {event.invariant}" for event in step.events if isinstance(event, InvariantBroken)]
@@ -209,15 +232,25 @@ def _verb(verb: str, names: str) -> str:
     return verb if ", " in names else f"{verb}es" if verb.endswith("sh") else f"{verb}s"
 
 
-def _names(written: str | dict[str, object]) -> Iterable[str]:
-    """The name of a log, or those of saved facts."""
-    return [written] if isinstance(written, str) else written
+def _names_in(instructions: Iterable[tuple[Any, ...]]) -> set[str]:
+    """The names of the logs and facts that some instructions for a disk write."""
+    written = (what for kind, what, *_ in instructions if kind != "snapshot")
+    return {name for what in written for name in ([what] if isinstance(what, str) else what)}
 
 
-def _few(clauses: list[str]) -> list[str]:
-    if len(clauses) <= MOST_CLAUSES:
-        return clauses
-    return [*clauses[: MOST_CLAUSES - 1], f"and {len(clauses) - MOST_CLAUSES + 1} more"]
+def _few(clauses: list[str], most: int = MOST_CLAUSES) -> list[str]:
+    return clauses if len(clauses) <= most else [*clauses[: most - 1], f"and {len(clauses) - most + 1} more"]
+
+
+def _sending(text: str, fates: dict[str, str]) -> str:
+    """A message to some receivers, with what became of it. `fates` has "" for those that get it."""
+    by_fate: dict[str, list[str]] = {}
+    for receiver, fate in fates.items():
+        by_fate.setdefault(fate, []).append(receiver)
+    notes = [f"{', '.join(receivers)}: {fate}" for fate, receivers in by_fate.items() if fate]
+    if len(by_fate) == 1:
+        notes = [OF_ALL.get(fate, fate) if len(fates) > 1 else fate for fate in by_fate if fate]
+    return f"sends {text} to {', '.join(fates)}" + (f" ({'; '.join(notes)})" if notes else "")
 
 
 def _body(line: lines.Line) -> str:

@@ -47,7 +47,8 @@ class Step(msgspec.Struct, eq=False):
     lost: list[Record] = []  # of a crash: the writes that had not been synced
     events: list[Event] = []  # those that it emitted, and a broken invariant
     changes: list[Change] = []  # of a server's attributes
-    state: dict[str, Any] = {}  # a copy of those attributes after a message or a timer
+    state: dict[str, Any] = {}  # a copy of those attributes after a start, a message or a timer
+    forgotten: list[Change] = []  # of a restart: how they differ from those before the crash
 
     @property
     def causes(self) -> list[int]:
@@ -62,6 +63,7 @@ class Execution(msgspec.Struct, frozen=True):
     recording: Recording
     hints: list[Mapping[str, Any]]  # for each node, the declared types of its attributes
     failure: str = ""  # the exception that a node's code raised in the last step, in words
+    has_order: bool = False
 
     def past_of(self, indexes: Iterable[int]) -> set[int]:
         """These steps, and all that happen before one of them (Lamport, 1978)."""
@@ -72,18 +74,32 @@ class Execution(msgspec.Struct, frozen=True):
                 pending += self.steps[index].causes
         return past
 
+    def crashed_between(self, first: int, last: int) -> set[NodeId]:
+        """The nodes that crash between two steps."""
+        return {step.node for step in self.steps[first:last] if step.kind == "crash"}
+
     def late_deliveries(self) -> set[int]:
-        """The steps whose message took unusually long for its link, or comes from before its sender's crash."""
+        """The steps whose message took unusually long for its link, or comes from before its sender's crash.
+
+        Within an order a delivery takes no time, so a message is late if time has passed, if a later one has overtaken
+        it, or if its receiver has crashed meanwhile.
+        """
         by_link: dict[frozenset[NodeId], list[tuple[int, int]]] = defaultdict(list)
         crashes: dict[NodeId, int] = {}
+        newest: dict[tuple[NodeId, NodeId], int] = {}  # link -> the last step whose message has arrived on it
         late = set()
         for step in self.steps:
             if step.kind == "crash":
                 crashes[step.node] = step.index
             elif step.received is not None and step.trigger is not None:
                 delay_ns = step.time_ns - self.steps[step.trigger].time_ns
-                by_link[frozenset((step.received.sender, step.node))].append((step.index, delay_ns))
+                link = step.received.sender, step.node
+                newest[link] = max(newest.get(link, -1), step.trigger)
                 if crashes.get(step.received.sender, -1) > step.trigger:
+                    late.add(step.index)
+                if not self.has_order or step.is_after_order:
+                    by_link[frozenset(link)].append((step.index, delay_ns))
+                elif delay_ns > LATE_NS or max(newest[link], crashes.get(step.node, -1)) > step.trigger:
                     late.add(step.index)
         for delays in by_link.values():
             most_ns = 2 * median_low(delay_ns for _, delay_ns in delays) + LATE_NS

@@ -134,7 +134,7 @@ class Subject:
 
     def _leaders(self) -> Iterator[int]:
         for step in self._steps_in_time() if self._focus.terms else ():
-            if any(is_election(event) and event.term in self._focus.terms for event in step.events):
+            if any(election.term in self._focus.terms for election in elections_in(step)):
                 yield step.index
 
     def _entry_steps(self) -> Iterator[int]:
@@ -217,9 +217,10 @@ class Subject:
         return list(found)[-MOST_OF_A_KEY:]
 
 
-def is_election(event: Any) -> bool:
-    """Whether an event says that its node has become a leader, of its service or of a group."""
-    return any(isinstance(part, RoleChanged) and part.role == "leader" for part in (event, getattr(event, "event", 0)))
+def elections_in(step: Step) -> list[RoleChanged]:
+    """The events which say that a step has made its node a leader, of its service or of a group."""
+    events = (getattr(event, "event", event) for event in step.events)
+    return [event for event in events if isinstance(event, RoleChanged) and event.role == "leader"]
 
 
 def keys_of(change: Change) -> list[Any]:

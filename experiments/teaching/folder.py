@@ -7,6 +7,7 @@ import msgspec
 from splitbrain.cluster.whole_files import draft_of_folder, write_atomically
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.counterexample import file as counterexample
+from splitbrain.experiments.counterexample.causal_story import causal_story
 from splitbrain.experiments.counterexample.resolve import resolve_document
 from splitbrain.experiments.counterexample.shrink.paths import Document, replaced, without
 from splitbrain.experiments.counterexample.story import story_of
@@ -92,12 +93,13 @@ def _sheet(document: Document, trial: Trial, mistake: Mistake | None, hints: lis
     """The evidence of a run."""
     violation = min(trial.violated)
     reason = trial.reasons[violation]
-    story = story_of(plan_of(document), reason, violations=trial.violations.get(violation, ()), most=LINES)
+    plan, violations = plan_of(document), trial.violations.get(violation, ())
+    story = story_of(plan, reason, violations=violations, most=LINES)
     return Sheet(
         system=_what_runs(document),
         violation=violation,
         reason=reason,
-        story=[line.written() for line in story],
+        story=[line.written() for line in story] if plan.order is None else causal_story(plan, violations),
         last_ms=max((line.time_ns for line in story), default=0) / 1e6,
         suspects=mistake.suspects.named if mistake else {},
         answers=[fingerprint(name) for name in mistake.suspects.guilty] if mistake else [],
@@ -116,7 +118,8 @@ def _what_runs(document: Document) -> str:
 
 def _files(document: Document, trial: Trial, mistake: Mistake | None) -> dict[str, bytes]:
     """Name -> content of the experiment, the wrong code, and the user's files that they need."""
-    document = {key: value for key, value in document.items() if key not in LEFT_OUT and value != []}
+    empty = [key for key, value in document.items() if value == [] and key != "order"]
+    document = {key: value for key, value in document.items() if key not in (*LEFT_OUT, *empty)}
     packing = packed(document if mistake is None else without(document, mistake.place))
     document, user_files = {"name": "mystery", **packing.document}, dict(packing.files)
     files = {}

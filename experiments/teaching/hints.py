@@ -22,6 +22,18 @@ def hints_of(document: Document, trial: Trial, suspects: Suspects) -> Iterator[s
     violation = min(trial.violated)
     if rule := rule_of(violation):
         yield f"{violation} failed. Its rule is: {rule}"
+    if document.get("order") is None:
+        yield from _of_faults(document, trial, violation)
+    else:
+        yield "Look for a message that is late, duplicated or not delivered, and for what a restart loses."
+    if len(suspects.named) >= ENOUGH:
+        innocent = [name for name in suspects.named if name not in suspects.guilty]
+        stream(document["seed"], "hints").shuffle(innocent)
+        left = sorted([*suspects.guilty, *innocent[: max(1, len(innocent) // 3)]])
+        yield f"It is one of these: {', '.join(left)}."
+
+
+def _of_faults(document: Document, trial: Trial, violation: str) -> Iterator[str]:
     if not document.get("chaos"):
         yield "The failure needs no fault at all."
     elif names := needed(document):
@@ -32,8 +44,3 @@ def hints_of(document: Document, trial: Trial, suspects: Suspects) -> Iterator[s
         yield f"A similar run passes: the one {near.change}."
         if near.here:
             yield f"This happens in the failing run, but not in the similar run that passes: {near.here}"
-    if len(suspects.named) >= ENOUGH:
-        innocent = [name for name in suspects.named if name not in suspects.guilty]
-        stream(document["seed"], "hints").shuffle(innocent)
-        left = sorted([*suspects.guilty, *innocent[: max(1, len(innocent) // 3)]])
-        yield f"It is one of these: {', '.join(left)}."

@@ -68,7 +68,7 @@ def _lines(sheet: Sheet) -> Iterator[str]:
     yield ""
     yield from (f"    {line}" for line in sheet.story)
     yield ""
-    if notation := legend(sheet.story):
+    if notation := [sentence for sentence in legend(sheet.story) if sentence not in sheet.story]:
         yield from (f"- {sentence}" for sentence in notation)
         yield ""
     if sheet.suspects:

@@ -3,7 +3,7 @@
 import re
 
 import pytest
-from support.command import SMALL, splitbrain
+from support.command import SMALL, refused, splitbrain
 
 from splitbrain.experiments.counterexample.causal_story import WIDTH, causal_story
 from splitbrain.experiments.counterexample.file import story_in
@@ -12,6 +12,8 @@ from splitbrain.experiments.orders.counterexample import save_order
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.trial import plan_of, run_in_memory, try_plan
 from splitbrain.experiments.spec.document import parse
+from splitbrain.experiments.teaching.folder import hand_out
+from splitbrain.experiments.teaching.sheet import unfold
 
 CODE = """
 from splitbrain.actors.message import Message
@@ -57,6 +59,7 @@ class Add(Message, frozen=True):
 class Counter(Actor):
     def start(self):
         self.total = self.node.load().facts.get("total", 0)
+        self.leader, self.term = None, 0
         self.node.set_timer("add", 100_000_000 * (1 + self.node.id))
 
     def on_timer(self):
@@ -64,6 +67,7 @@ class Counter(Actor):
 
     def on_add(self, peer, add):
         self.total += add.amount
+        self.leader, self.term = peer, self.node.id
         self.node.save(total=self.total)
 
     def check(self):
@@ -135,23 +139,40 @@ def test_a_double_charge_shows_the_expired_lease_and_both_charges(story):
 
 
 def test_an_order_is_told_whole_with_its_lost_write_and_its_duplicates(story):
-    told = re.sub(r"[\d.]+ ms ", "", story(ORDER))
+    told = re.sub(r"[\d.]+ ms ", "", re.sub(r"at [\d.]+ ms", "at T", story(ORDER)))
     assert told.startswith(
         "n1: timer add fires => sends Add to n2 "
-        "n1 -> n2: Add(amount=5) => saves total=5 "
+        "n1 -> n2: Add(amount=5) => saves total=5; leader=n1 (was None); term=1 (was 0) "
         "n2 crashes; not yet synced, and lost: saves total=5 "
-        "n2 restarts with an empty disk "
-        "n1 -> n2: Add(amount=5) (a duplicate) => saves total=5 "
-        "> n1 -> n2: Add(amount=5) (a duplicate) => saves total=10; ASSERTION FAILS: added twice"
+        "n2 restarts with an empty disk => in memory it now has total=0 (was 5), leader=None (was n1), term=0 (was 1) "
+        "n1 -> n2: Add(amount=5) (a duplicate of the one at T) => saves total=5; leader=n1 (was None); term=1 (was 0) "
+        "> n1 -> n2: Add(amount=5) (a duplicate of the one at T) => saves total=10; ASSERTION FAILS: added twice "
+        "Now n1 has total=0, leader=None, term=0. Now n2 has total=10, leader=n1, term=1."
     )
     assert "Not shown" not in told
+
+
+def test_an_order_says_which_message_was_late_and_which_never_arrived(story):
+    steps = """order:
+  - {timer: add, node: n1}
+  - {request: write, key: k, value: 3, to: n1}
+  - {crash: n1}
+  - {deliver: Add, from: n1, to: n2}
+  - {start: n1}
+  - {timer: add, node: n1}
+  - {wait: 20ms}
+  - {deliver: Add, from: n1, to: n2, nth: 2}
+"""
+    told = story(ORDER.partition("order:")[0] + steps)
+    assert "sends write(k, 3) to n1 (not delivered)" in told
+    assert "n1 -> n2: Add(amount=5) (late: sent at 100.000 ms, before n1 crashed)" in told
 
 
 def test_a_stale_read_shows_the_lost_replication_of_its_key_only(story):
     told = story(STALE)
     assert len(set(re.findall(r"\bk\d\b", told))) == 1
     assert "a partition separates n1" in told
-    assert re.search(r"sends WriteReplica.*\(lost\)", told)
+    assert re.search(r"sends WriteReplica.*lost\)", told)
 
 
 def test_the_steps_are_those_of_the_run_and_follow_their_causes():
@@ -164,12 +185,28 @@ def test_the_steps_are_those_of_the_run_and_follow_their_causes():
     assert all(step.received in execution.steps[step.trigger].sent for step in deliveries)
 
 
-def test_a_saved_order_has_its_story_and_a_replay_tells_it_again(tmp_path):
+@pytest.fixture
+def saved(tmp_path):
     (tmp_path / "told.py").write_text(CODE)
     document = parse(ORDER.replace("CODE", str(tmp_path / "told.py")), "story.yaml").plain() | {"seed": 1}
     save_order(document, path := tmp_path / "found.yaml", violation="invariants", origin="Found by a test.")
-    rows = story_in(path.read_text())
+    return path
+
+
+def test_a_saved_order_has_its_story_and_a_replay_tells_it_again(saved, tmp_path):
+    rows = story_in(saved.read_text())
     assert any("Add(amount=5)" in row for row in rows)
-    replayed = splitbrain("replay", path, store=tmp_path / "runs")
+    replayed = splitbrain("replay", saved, store=tmp_path / "runs")
     assert replayed.code == 1
     assert "\n".join(rows) in replayed.out
+
+
+def test_a_mystery_of_an_order_has_its_story_and_does_not_deny_its_crash(saved, tmp_path):
+    sheet = hand_out(parse(saved.read_text(), "found.yaml").plain(), tmp_path / "sheet", suspects=3)
+    assert sheet.story == story_in(saved.read_text())
+    assert not any("no fault" in unfold(hint) for hint in sheet.hints)
+    assert splitbrain("replay", tmp_path / "sheet/mystery.yaml", "--json", store=tmp_path / "runs").document["same"]
+
+
+def test_why_refuses_an_order(saved, tmp_path):
+    assert "has an order" in refused(splitbrain("why", saved, store=tmp_path / "runs"))
