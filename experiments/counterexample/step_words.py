@@ -67,8 +67,10 @@ class StepWords:
         return f"{self._timer_or_start(step, names)}{' => ' if done else ''}{done}"
 
     def last_states(self) -> Iterator[str]:
-        """A sentence for each server that is running at the end of the story, and whose state has single values."""
-        last = {step.node: step for step in self._execution.steps[: self._subject.end + 1] if step.kind != "sync"}
+        """A sentence for the story's last node and each of its running peers, if their states have single values."""
+        steps = self._execution.steps[: self._subject.end + 1]
+        peers = self._execution.recording.topology.peers(steps[-1].node)
+        last = {step.node: step for step in steps if step.node in peers and step.kind != "sync"}
         for node, step in sorted(last.items()):
             if state := self._states.state(step):
                 yield f"Now {self._words.node(node)} has {state}."

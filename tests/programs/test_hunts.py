@@ -76,7 +76,7 @@ def test_a_lost_message_shrinks_to_its_story():
     value = re.search(r"lacks (\d+)", said.out)[1]
     assert len(story) <= 10
     assert any(f'broadcast {{"message":{value}}}' in row for row in story)
-    assert re.search(rf"sends gossip \S+:{value}}} to n\d \(lost\)", " ".join(said.out.split()))
+    assert re.search(rf"sends gossip \S+:{value}}}+ to n\d \(lost\)", " ".join(said.out.split()))
     again = splitbrain("replay", path)
     assert (again.code, "the same run" in again.out) == (1, True)
 
