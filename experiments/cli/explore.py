@@ -57,6 +57,7 @@ def _bound(name: str, text: str) -> Callable[[Callable[..., Any]], Callable[...,
 @_bound("losses", "With --final, the most messages that don't arrive in that phase either.")
 @click.option("--depth", type=WholeNumber(0), help="The most steps of all kinds; by default any number.")
 @click.option("--final", is_flag=True, help="Run the file's final phase from each state, which is far slower.")
+@click.option("--exact-time", is_flag=True, help="Let each step take 1 us, as in a replay. Far fewer states are equal.")
 @click.option("--budget", metavar="TIME", default="60s", show_default=True, help="Give up after this time.")
 @click.option(
     "--states",
@@ -74,7 +75,7 @@ def explore_command(file: Path, store: Path, **options: Any) -> Answer:
 
     \b
     splitbrain explore mine.yaml --servers 3 --requests 2 --crashes 1 --timers 0
-    splitbrain explore hunt-raft --servers 3 --requests 1 --depth 8
+    splitbrain explore hunt-raft --variant paper --servers 3 --requests 1 --timers 2 --depth 6
 
     Any message may be late or never arrive. Equal states are merged, and shorter orders come first. The shortest order
     that fails is saved as a file for `splitbrain replay`. Exits 0 if the checks hold within the bounds, 1 if one fails,
@@ -85,7 +86,14 @@ def explore_command(file: Path, store: Path, **options: Any) -> Answer:
         sets["cluster.nodes"] = str(options["servers"])
     bounds = Bounds(**{name: options[name] for name in Bounds.__struct_fields__})
     budget_s = option_ns("--budget", options["budget"]) / 1e9
-    target = read_target(file, bounds, sets=sets, variant=options["variant"], has_final=options["final"])
+    target = read_target(
+        file,
+        bounds,
+        sets=sets,
+        variant=options["variant"],
+        has_final=options["final"],
+        has_exact_time=options["exact_time"],
+    )
     interrupt_on_signals()
     outcome = explore(target, Limits(time.monotonic() + budget_s, options["states"]), store, _progress())
     code = {True: OK, False: NOT_OK, None: INTERRUPTED if outcome.stop == "interrupt" else FABRIC_FAILED}[outcome.holds]
@@ -118,7 +126,8 @@ def _view(out: Console, outcome: Explored) -> None:
 
 def _found_lines(found: Found) -> Iterator[str]:
     yield f"{found.violation} failed: {one_line(found.reason)}"
-    yield "the shortest order that fails:" if found.order else "it fails before the first step"
+    heading = "the shortest order that fails:" if found.is_shortest else "an order that fails; a shorter one may exist:"
+    yield heading if found.order else "it fails without any step"
     for step in found.order:
         yield "  " + one_line(", ".join(f"{key}: {value}" for key, value in step.items()))
     yield f"replay: splitbrain replay {near(Path(found.file))}"
@@ -135,9 +144,10 @@ def _verdict_lines(outcome: Explored) -> Iterator[str]:
     else:
         yield "can't tell: no failure was confirmed, but not every order was judged"
     if outcome.unconfirmed:
+        remedy = "" if outcome.has_exact_time else "; try --exact-time"
         yield (
-            f"not confirmed: {counted(outcome.unconfirmed, 'order')} failed in the search, where steps take no time, "
-            "but not on the simulator; what follows them was not tried"
+            f"not confirmed: {counted(outcome.unconfirmed, 'order')} failed in the search but not on the simulator, "
+            f"and what follows was not tried{remedy}"
         )
     for check in outcome.never_judged:
         yield f"never checked: {check} was unknown in every order"
@@ -152,4 +162,4 @@ def _scope_lines(outcome: Explored) -> Iterator[str]:
     for number, calls in enumerate(outcome.calls, 1):
         yield f"request {number}: {one_line(' or '.join(calls))}"
     yield f"searched: {counted(outcome.states, 'state')}, {counted(outcome.steps, 'step')}, depth {outcome.depth}"
-    yield from (f"assumed: {assumption}" for assumption in outcome.assumptions if outcome.found is None)
+    yield from (f"not covered: {case}" for case in outcome.not_covered if outcome.found is None)

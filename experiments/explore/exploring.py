@@ -6,11 +6,9 @@ from pathlib import Path
 
 import msgspec
 
-from splitbrain.actors.message import NodeId
-from splitbrain.actors.workload import Call
 from splitbrain.experiments.explore.search import Failure, Limits, NeedsStalls, Search, Stop
 from splitbrain.experiments.explore.space import Space
-from splitbrain.experiments.explore.target import Bounds, Target
+from splitbrain.experiments.explore.target import Bounds, Choice, Target
 from splitbrain.experiments.orders.counterexample import document_of, save_order
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.store import StoreError
@@ -23,6 +21,7 @@ class Found(msgspec.Struct, frozen=True, kw_only=True):
 
     violation: str
     reason: str
+    is_shortest: bool  # a crash with its restart counts as one step
     order: list[dict[str, object]]  # as in the file
     file: str
 
@@ -30,7 +29,7 @@ class Found(msgspec.Struct, frozen=True, kw_only=True):
 class Explored(msgspec.Struct, frozen=True, kw_only=True):
     """The result of an exploration."""
 
-    holds: bool | None  # within the bounds and assumptions; None: the search can't tell
+    holds: bool | None  # within the bounds, and apart from `not_covered`; None: the search can't tell
     stop: Stop
     found: Found | None
     checks: list[str]  # those that judged some order
@@ -38,6 +37,7 @@ class Explored(msgspec.Struct, frozen=True, kw_only=True):
     servers: int
     bounds: Bounds
     has_final: bool
+    has_exact_time: bool
     calls: list[list[str]]  # the choices for each request
     states: int
     steps: int
@@ -45,12 +45,12 @@ class Explored(msgspec.Struct, frozen=True, kw_only=True):
     is_cut_by_depth: bool
     unconfirmed: int  # steps that failed in the search, and not on the simulator
     cpu_s: float
-    assumptions: list[str]
+    not_covered: list[str]
     notes: list[str]
 
 
 def explore(target: Target, limits: Limits, store: Path, watch: Callable[[Search], None] = lambda _: None) -> Explored:
-    """Search all orders of a target, and save the shortest that fails under `store`. Raises StoreError."""
+    """Search all orders of a target, and save the shortest that fails under `store`. Raises StoreError, BadRequest."""
     began_s = time.process_time()
     search, stop = searched(target, limits, watch)
     found = None if search.failure is None else _saved(target, search.failure, store)
@@ -67,6 +67,7 @@ def explore(target: Target, limits: Limits, store: Path, watch: Callable[[Search
         servers=target.subject.topology.server_count,
         bounds=target.bounds,
         has_final=plan.final is not None,
+        has_exact_time=target.has_exact_time,
         calls=[list(map(_call_text, calls)) for calls in target.calls],
         states=len(search.parents),
         steps=search.steps,
@@ -74,7 +75,7 @@ def explore(target: Target, limits: Limits, store: Path, watch: Callable[[Search
         is_cut_by_depth=search.is_cut_by_depth,
         unconfirmed=unconfirmed,
         cpu_s=round(time.process_time() - began_s, 2),
-        assumptions=list(_assumptions(search)),
+        not_covered=list(_not_covered(search)),
         notes=[*target.notes, *(() if found else _notes(search))],
     )
 
@@ -101,25 +102,39 @@ def _saved(target: Target, failure: Failure, store: Path) -> Found | None:
         raise StoreError(f"can't write {path}: {error.strerror}; choose another --store") from error
     if failure.violation not in trial.violated:
         return None
-    reason = trial.reasons[failure.violation]
-    return Found(violation=failure.violation, reason=reason, order=document["order"], file=str(path))
+    return Found(
+        violation=failure.violation,
+        reason=trial.reasons[failure.violation],
+        is_shortest=failure.is_shortest,
+        order=document["order"],
+        file=str(path),
+    )
 
 
-def _call_text(choice: tuple[NodeId, Call]) -> str:
-    call = choice[1]
+def _call_text(choice: Choice) -> str:
+    if (call := choice.call) is None:
+        return "the workload's next transaction"
     return " ".join(filter(None, (call.function, call.key, "" if call.value is None else repr(call.value))))
 
 
-def _assumptions(search: Search) -> Iterator[str]:
-    transitions, plan = search.space.transitions, search.space.target.subject.plan
-    yield "a node's messages to itself arrive at once, and a disk is slow only before a crash"
-    yield "time passes only when a timer fires, and all clocks are right"
-    if transitions.reads_clock:
-        yield "servers read the clock: no other times were tried than 0 and the deadlines of timers"
+def _not_covered(search: Search) -> Iterator[str]:
+    """What a real run may do, and no order of this search did."""
+    transitions, target = search.space.transitions, search.space.target
+    yield "other requests, operators' commands, and faults of clocks and disks; the file's `chaos` is not used"
+    yield "a delay or a crash between a node's message to itself and its arrival"
+    if target.bounds.crashes and transitions.read_by_peers:
+        yield "`check_with_peers` while a server is down: a crashed server restarts at once"
+    if transitions.reads_clock and target.has_exact_time:
+        yield "other times: servers read the clock, which moved only by 1 us a step and to the deadlines of timers"
+    elif transitions.reads_clock:
+        yield (
+            "other times: servers read the clock, which moved only to the deadlines of timers; "
+            "with --exact-time each step moves it"
+        )
     if transitions.draws:
-        yield f"servers draw random numbers: only those of seed {plan.seed} were tried; --set seed=N tries others"
-    if plan.final is not None:
-        yield "the final phase ran once from each state, with the file's latencies"
+        yield f"other random numbers than those of seed {target.subject.plan.seed}; try --set seed=N"
+    if target.subject.plan.final is not None:
+        yield "other orders within the final phase: it ran once from each state, with the file's latencies"
 
 
 def _notes(search: Search) -> Iterator[str]:

@@ -24,7 +24,7 @@ def fingerprint(value: Any) -> bytes | None:
     reader = _Reader()
     try:
         reader.read(value)
-    except (TypeError, ValueError, RecursionError):
+    except Exception:  # `__reduce_ex__` may raise anything
         return None
     return blake2b(repr(reader.tokens).encode(), digest_size=16).digest()
 
@@ -35,7 +35,7 @@ class _Reader:
         self._seen: dict[int, tuple[int, Any]] = {}  # address -> (its number, the object, which keeps the address)
 
     def read(self, value: Any) -> None:
-        """Add the tokens of a value. Raises TypeError if it can't be read."""
+        """Add the tokens of a value. Raises some exception if it can't be read."""
         kind = type(value)
         if kind in ATOMS or isinstance(value, Enum):
             self.tokens.append(value)
@@ -53,7 +53,7 @@ class _Reader:
 
     def _read_parts(self, value: Any) -> None:
         parts = _parts(value)
-        self.tokens.append([type(value).__qualname__, len(parts)])
+        self.tokens.append([type(value).__module__, type(value).__qualname__, len(parts)])
         for part in parts:
             self.read(part)
 

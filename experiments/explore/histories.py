@@ -22,14 +22,14 @@ READS: dict[str, tuple[type[Event], ...]] = {
 
 
 def events_read_by(checks: tuple[str, ...]) -> frozenset[type[Event]] | None:
-    """The events that these checks read before a final phase; None if that is not known."""
+    """The events that these checks read; None if that is not known. States that differ in them are not merged."""
     events: set[type[Event]] = set()
     for check in checks:
         if check in READS:
             events.update(READS[check])
         elif check in CHECKERS and CHECKERS[check].of_run is None:
             events.update(OF_OPERATIONS)
-        elif holds_in_any_order(check, has_final=False):
+        else:
             return None
     return frozenset(events)
 
@@ -45,9 +45,8 @@ class Histories:
         self.decided: set[str] = set()  # the checks that found some history valid or invalid
         self.has_success = False  # whether some operation has returned ok
         self._subject, self._events = subject, events
-        self._checks = [
-            check for check in subject.plan.check if check != "invariants" and holds_in_any_order(check, has_final=False)
-        ]
+        checks = (check for check in subject.plan.check if holds_in_any_order(check, has_final=False))
+        self._checks = [check for check in checks if check != "invariants"]
         self._all: list[tuple[int, ...]] = [()]
         self._next: dict[tuple[int, tuple[int, ...]], int] = {}
 

@@ -103,7 +103,9 @@ class LoneNode:
             if not self._own:
                 return
             if between is not None:
+                reads_clock = self.reads_clock
                 between(self.node.actor)
+                self.reads_clock = reads_clock  # a copy of the actor holds the time
             self.node.take_message(self._id, self._own.popleft())
         raise Endless
 

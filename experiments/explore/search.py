@@ -1,4 +1,4 @@
-"""Breadth-first search of a space. The first failure that the simulator confirms has the fewest steps."""
+"""Breadth-first search of a space. The first failure has the fewest steps; the simulator must confirm it."""
 
 import time
 from collections.abc import Callable
@@ -9,7 +9,6 @@ from splitbrain.experiments.explore.space import Move, Space, State
 from splitbrain.experiments.orders.run import OrderRun
 
 Stop: TypeAlias = Literal["finished", "violation", "budget", "states", "interrupt"]
-LOOK_EVERY = 64  # states between two looks at the budget
 
 
 class Limits(NamedTuple):
@@ -24,6 +23,7 @@ class Failure(NamedTuple):
 
     steps: list[OrderStep]
     violation: str
+    is_shortest: bool
 
 
 class NeedsStalls(Exception):
@@ -47,7 +47,7 @@ class Search:
         self._has_final = space.target.subject.plan.final is not None
 
     def run(self) -> Stop:
-        """Search until one of the reasons to stop. Raises NeedsStalls."""
+        """Search until one of the reasons to stop. Raises NeedsStalls, and BadRequest."""
         try:
             return self._run()
         except KeyboardInterrupt:
@@ -66,8 +66,8 @@ class Search:
         level = [first]
         while level and self.depth != self.space.target.bounds.depth:
             following: list[State] = []
-            for index, state in enumerate(level):
-                if (self._has_final or index % LOOK_EVERY == 0) and (stop := self._reason_to_stop()):
+            for state in level:
+                if stop := self._reason_to_stop():
                     return stop
                 if self._expand(state, following):
                     return "violation"
@@ -84,13 +84,13 @@ class Search:
             self.steps += 1
             if after is None:
                 self._check_stalls()
-                if self._fails([*self._path_to(state), move]):
+                if self._fails([*self.path_to(state), move]):
                     return True
                 self.unconfirmed += 1
             elif after not in parents:
                 parents[after] = state
                 following.append(after)
-                if self._has_final and self._fails(self._path_to(after)):
+                if self._has_final and self._fails(self.path_to(after)):
                     return True
         return False
 
@@ -106,7 +106,8 @@ class Search:
         if space.transitions.sends_unsaved and space.target.bounds.crashes and not space.stalls:
             raise NeedsStalls
 
-    def _path_to(self, state: State) -> list[Move]:
+    def path_to(self, state: State) -> list[Move]:
+        """The moves that first led to a state."""
         path = []
         while (parent := self.parents[state]) is not None:
             path.append(next(move for move, after in self.space.moves(parent) if after == state))
@@ -116,11 +117,13 @@ class Search:
     def _fails(self, path: list[Move]) -> bool:
         """Whether a path fails on the simulator. If so, it becomes `failure`."""
         subject = self.space.target.subject
+        steps = self.space.steps_of(path)
         with OrderRun(subject, subject.plan.seed) as run:
             run.start()
-            run.follow(self.space.steps_of(path))
+            run.follow(steps)
         self.decided |= run.decided
         self.unjudged += self._has_final and not run.decided
         if run.violated:
-            self.failure = Failure(run.steps, min(run.violated))
+            is_shortest = not self.unconfirmed and len(run.steps) <= len(steps)  # the simulator may add timers
+            self.failure = Failure(run.steps, min(run.violated), is_shortest)
         return bool(run.violated)

@@ -2,8 +2,12 @@
 
 A state has the nodes' states, the messages in flight, the history, the clock, and what is left of each bound.
 
-Time is exact, except that steps take none: only a timer moves the clock, to its deadline. A message waits for the
-timers of its receiver that were overdue when it was sent. Timers with equal deadlines fire in any order.
+A timer moves the clock to its deadline. Other steps take no time, so that different orders meet in equal states, unless
+the target has exact time. A message waits for the timers of its receiver that were overdue when it was sent. Timers
+with equal deadlines fire in any order.
+
+A delivery that has no effect is left out: any message may stay in flight for ever, so the state before it has all the
+futures of the state after it. That is not so if steps take time, or if a final phase delivers the rest.
 
 A crash and the next start are one step, since a server that is down looks like one whose messages and timers are late.
 A crash before a sync looks like one before the handler, unless the server uses `send_unsaved`. Only then may a disk
@@ -17,7 +21,9 @@ import msgspec
 
 from splitbrain.actors.client import StartOperation
 from splitbrain.actors.message import NodeId
+from splitbrain.actors.workload import Call
 from splitbrain.cluster.order_steps import OrderStep
+from splitbrain.cluster.sim.order import STEP_NS
 from splitbrain.experiments.explore.histories import EMPTY, Histories, events_read_by
 from splitbrain.experiments.explore.lone_node import Input
 from splitbrain.experiments.explore.target import Target
@@ -58,6 +64,8 @@ class Space:
         """
         self.target, self.stalls = target, stalls
         subject = target.subject
+        self._step_ns = STEP_NS if target.has_exact_time else 0
+        self._takes_all = target.has_exact_time or subject.plan.final is not None  # also deliveries without an effect
         self.transitions = Transitions(subject.setup, events_read_by(subject.plan.check))
         self.histories = Histories(subject, self.transitions.events)
         self._envelopes: Numbered[Envelope] = Numbered()
@@ -81,21 +89,27 @@ class Space:
             return None
         bounds = self.target.bounds
         left = Left(bounds.requests, bounds.crashes, bounds.losses, bounds.duplicates, bounds.timers)
-        flying = [self._envelope(Envelope(*sent, frozenset())) for start in self._starts for sent in start.sent]
+        locals_, flying = tuple(start.local for start in self._starts), tuple[int, ...]()
+        for start in self._starts:
+            flying += self._envelopes_of(start, locals_, 0)
         events = tuple(event for start in self._starts for event in start.events)
         history = self.histories.after(EMPTY, events) if events else EMPTY
-        return tuple(start.local for start in self._starts), tuple(sorted(flying)), history, 0, left
+        return locals_, tuple(sorted(flying)), history, 0, left
 
     def moves(self, state: State) -> Iterator[tuple[Move, State | None]]:
         """Each possible step, with the state that it leads to."""
-        locals_, flying, history, now_ns, left = state
+        locals_, flying, history, now_ns, left = state = self._later(state)
         for index, number in enumerate(flying):
             if index and flying[index - 1] == number:
                 continue
             envelope, rest = self._envelopes[number], flying[:index] + flying[index + 1 :]
             node, given = envelope.receiver, envelope.given
             if not envelope.waits_for:
-                yield ("deliver", node, given), self._after((locals_, rest, history, now_ns, left), node, given)
+                arrived = locals_, rest, history, now_ns, left
+                after = self._after(arrived, node, given)
+                if after == arrived and not self._takes_all:
+                    continue
+                yield ("deliver", node, given), after
                 if left.duplicates:
                     fewer = left._replace(duplicates=left.duplicates - 1)
                     yield ("duplicate", node, given), self._after((*state[:4], fewer), node, given)
@@ -110,6 +124,10 @@ class Space:
             if timers and (left.timers or timers[0][0] <= now_ns):
                 yield from self._timer_moves(state, node, timers)
 
+    def _later(self, state: State) -> State:
+        """The state after the time of one step."""
+        return (*state[:3], state[3] + self._step_ns, state[4]) if self._step_ns else state
+
     def _request_moves(self, state: State) -> Iterator[tuple[Move, State | None]]:
         locals_, _, _, now_ns, left = state
         fewer = left._replace(requests=left.requests - 1)
@@ -119,12 +137,12 @@ class Space:
 
     def _crash_moves(self, state: State) -> Iterator[tuple[Move, State | None]]:
         locals_, left = state[0], state[4]
-        spent = (*state[:4], left._replace(crashes=left.crashes - 1))
+        spent = (*state[:4], left._replace(crashes=left.crashes - 1))  # a restart takes the time of a second step
         for server in self.target.crashing:
             if self.transitions.locals[locals_[server]].is_stalled:  # the stall has counted as the crash
-                yield ("restart", server, self._restart), self._after(state, server, self._restart)
+                yield ("restart", server, self._restart), self._after(self._later(state), server, self._restart)
             elif left.crashes:
-                yield ("restart", server, self._restart), self._after(spent, server, self._restart)
+                yield ("restart", server, self._restart), self._after(self._later(spent), server, self._restart)
                 if self.stalls:
                     yield ("stall", server, self._stall), self._after(spent, server, self._stall)
 
@@ -168,16 +186,22 @@ class Space:
             old = self._envelopes[number]
             if old.waits_for and old.receiver == node:
                 numbers[index] = self._envelope(Envelope(node, old.given, old.waits_for - transition.changed_timers))
-        for receiver, given in transition.sent:
-            if 0 <= receiver < len(locals_):
-                numbers.append(self._envelope(Envelope(receiver, given, self._overdue(locals_[receiver], now_ns))))
-        return tuple(sorted(numbers))
+        return tuple(sorted((*numbers, *self._envelopes_of(transition, locals_, now_ns))))
+
+    def _envelopes_of(self, transition: Transition, locals_: tuple[int, ...], now_ns: int) -> tuple[int, ...]:
+        return tuple(
+            self._envelope(Envelope(receiver, given, self._overdue(locals_[receiver], now_ns)))
+            for receiver, given in transition.sent
+            if 0 <= receiver < len(locals_)
+        )
 
     def _overdue(self, local: int, now_ns: int) -> frozenset[str]:
+        """The timers that fire before a message sent now. If steps take no time, one that is just due may be later."""
         timers = self.transitions.locals[local].timers
         if not timers or timers[0][0] > now_ns:
             return frozenset()
-        return frozenset(name for due_ns, name, is_immediate in timers if due_ns < now_ns or is_immediate)
+        last_ns = now_ns if self._step_ns else now_ns - 1
+        return frozenset(name for due_ns, name, is_immediate in timers if due_ns <= last_ns or is_immediate)
 
     def _envelope(self, envelope: Envelope) -> int:
         return self._envelopes.number(envelope, envelope)
@@ -191,11 +215,12 @@ class Space:
         now_ns = 0
         for action, node, given in path:
             what = self.transitions.inputs[given].what
+            now_ns += self._step_ns * (2 if action == "restart" else 1)
             match action:
                 case "deliver" | "duplicate" | "drop":
                     steps.append(numbering.step(action, node, given))
                 case "request":
-                    call = what.call
+                    call = what.call or Call("", "", None)
                     steps.append(OrderStep("request", what.server, node, call.function, key=call.key, value=call.value))
                 case "timer":
                     steps.append(OrderStep("timer", node, name=what))

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from splitbrain.actors.client import ClientSettings
 from splitbrain.actors.message import NodeId
+from splitbrain.actors.programs.process import ProcessActor
 from splitbrain.actors.workload import Call
 from splitbrain.cluster.streams import stream
 from splitbrain.experiments.bad_request import BadRequest
@@ -17,10 +18,10 @@ from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.orders.checks import holds_in_any_order
 from splitbrain.experiments.orders.counterexample import ordered
 from splitbrain.experiments.orders.run import LONGEST_NS, Subject
-from splitbrain.experiments.plan.programs import has_programs
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.run.trial import plan_of
 from splitbrain.experiments.spec.load import read_extended, set_again, spec_of, with_overrides
-from splitbrain.experiments.spec.models import checks_of
+from splitbrain.experiments.spec.models import ExperimentFile, checks_of
 from splitbrain.experiments.spec.parts import systems_of
 from splitbrain.experiments.spec.points import combinations, variant_names
 from splitbrain.experiments.spec.real_checks import is_real
@@ -42,88 +43,134 @@ class Bounds(msgspec.Struct, frozen=True, kw_only=True):
     depth: int | None = None  # all steps together
 
 
+class Choice(NamedTuple):
+    """A request that a client node may make."""
+
+    client: NodeId
+    call: Call | None  # None: the one that the client draws next
+
+
 class Target(NamedTuple):
     """A system with the choices that its orders have."""
 
     document: dict[str, Any]  # with an empty order
     subject: Subject
     bounds: Bounds
-    calls: list[list[tuple[NodeId, Call]]]  # for the first request, the second and so on: (client node, call)
+    has_exact_time: bool  # whether each step takes time, as on the simulator
+    calls: list[list[Choice]]  # for the first request, the second and so on
     crashing: tuple[NodeId, ...]  # the servers that may crash
     longest_ns: int  # the clock stays at or below this
     notes: tuple[str, ...]  # where it differs from the file, or from the bounds that were asked for
 
 
 def read_target(
-    path: Path, bounds: Bounds, *, sets: Mapping[str, str], variant: str | None = None, has_final: bool = False
+    path: Path,
+    bounds: Bounds,
+    *,
+    sets: Mapping[str, str],
+    variant: str | None = None,
+    has_final: bool = False,
+    has_exact_time: bool = False,
 ) -> Target:
     """Read a file for exploring.
 
     Args:
         has_final: whether the file's final phase follows each order.
+        has_exact_time: whether each step takes time, so that far fewer states are equal.
 
     Raises: InvalidFile; BadRequest if it has several configurations, or can't be explored.
     """
     document, file = _configuration(path, sets, variant)
-    if any(map(is_real, systems_of(file).values())):
-        raise BadRequest(f"{path}: real servers can't be explored; use `splitbrain hunt`")
+    if (reason := _why_not(file)) is not None:
+        raise BadRequest(f"{path}: {reason}")
     if has_final and file.final is None:
         raise BadRequest(f"--final: {path} has no final phase; add the key `final`")
     if not has_final:
         document.pop("final", None)
     checks = {name: holds_in_any_order(name, has_final=has_final) for name in checks_of(file)}
+    notes = [_why_unchecked(name) for name in checks if not checks[name]]
     if not any(checks.values()):
-        raise BadRequest(f"{path} has no check that holds in any order; add one, such as invariants or linearizable")
+        why = f" ({'; '.join(notes)})" if notes else ""
+        raise BadRequest(f"{path} has no check to explore{why}; add one such as invariants or linearizable")
     document = ordered(document, [_entry(name, options) for name, options in checks_of(file).items() if checks[name]])
-    plan = plan_of(document)
-    if has_programs(plan):
-        raise BadRequest(f"{path}: the state of a program can't be read, so it can't be explored; use `splitbrain hunt`")
-    notes = [f"{name} is not checked: late messages alone can fail it" for name in checks if not checks[name]]
     if bounds.losses and not has_final:
         notes.append("--losses matters only with --final; without it, any number of messages may never arrive")
         bounds = replace(bounds, losses=0)
-    subject = Subject(plan)
-    calls = [list(_calls(subject, number)) for number in range(1, bounds.requests + 1)]
-    return _within_model(Target(document, subject, bounds, calls, (), LONGEST_NS // 4, tuple(notes)))
+    subject = Subject(plan_of(document))
+    pools = _first_pools(subject)
+    bounds = bounds if pools else replace(bounds, requests=0)
+    notes += (
+        f"{subject.topology.name(client)} has {counted(len(pool.processes), 'client')}: if all are busy, a request "
+        "makes the oldest open one time out; raise the workload's `clients`"
+        for client, pool in pools.items()
+        if len(pool.processes) < bounds.requests
+    )
+    calls = [list(_choices(pools, subject.plan.seed, number)) for number in range(1, bounds.requests + 1)]
+    return _within_model(Target(document, subject, bounds, has_exact_time, calls, (), LONGEST_NS // 4, tuple(notes)))
 
 
-def _configuration(path: Path, sets: Mapping[str, str], variant: str | None) -> tuple[dict[str, Any], Any]:
+def _why_not(file: ExperimentFile) -> str | None:
+    """Why a file can't be explored, with a remedy; None if it can."""
+    systems = systems_of(file).values()
+    if any(map(is_real, systems)):
+        return "real servers can't be explored, because their steps can't be chosen; use `splitbrain run`"
+    if any(issubclass(system.kind, ProcessActor) for system in systems):
+        return "a program can't be explored, because its state can't be read; use `splitbrain hunt`"
+    if file.cluster.model_dump()["transport"] == "tcp":
+        return "explore reorders messages, which `transport: tcp` rules out; leave that out, or use `splitbrain hunt`"
+    return None
+
+
+def _why_unchecked(check: str) -> str:
+    if holds_in_any_order(check, has_final=True):
+        return f"{check} is checked only with --final"
+    return f"{check} is not checked: late messages alone can fail it"
+
+
+def _configuration(path: Path, sets: Mapping[str, str], variant: str | None) -> tuple[dict[str, Any], ExperimentFile]:
     """The document and the model of the one configuration that is chosen."""
     tree = read_extended(path)
     known = variant_names(with_overrides(tree, sets))
     if variant is not None and variant not in known:
         raise BadRequest(f"--variant {variant}: {path} has no such variant; {did_you_mean(variant, known)}")
+    if variant is None and len(known) > 1:
+        raise BadRequest(f"{path} has {len(known)} variants; choose one with --variant: {', '.join(known)}")
     spec = spec_of(tree, path, sets, chosen=variant)
     points = [point for point in spec.points if variant in (None, point.variant)]
     if len(points) > 1:
-        remedy = f"choose with --variant: {', '.join(known)}" if known and variant is None else "take out its matrix"
-        raise BadRequest(f"{path} has {len(points)} configurations, and one is explored at a time; {remedy}")
+        raise BadRequest(f"{path} has {len(points)} configurations, and one is explored at a time; take out its matrix")
     cell = next(cell for cell in combinations(with_overrides(tree, sets)) if variant in (None, cell.variant))
     document = set_again(cell, sets).tree.plain()
-    if isinstance(document.get("seed"), list):
-        document["seed"] = document["seed"][0]
-    return document, points[0].file
+    return document | {"seed": points[0].file.seed[0]}, points[0].file
 
 
 def _entry(check: str, options: dict[str, Any]) -> Any:
     """A check as a file writes it."""
     name, service = split_check_name(check)
-    options = options | ({} if service is None else {"of": service})
-    return {name: options} if options else name
+    return {name: options | ({} if service is None else {"of": service})} if options else check
 
 
-def _calls(subject: Subject, number: int) -> Iterator[tuple[NodeId, Call]]:
-    """The choices for a request: each function of each workload, on its lowest key so that the requests conflict."""
-    workloads: set[str] = set()
+def _first_pools(subject: Subject) -> dict[NodeId, ClientSettings]:
+    """The first client node of each workload."""
+    pools: dict[NodeId, ClientSettings] = {}
     for client in subject.topology.clients:
         settings = subject.setup.actors[client].settings
         assert isinstance(settings, ClientSettings)
-        if settings.name not in workloads:
-            workloads.add(settings.name)
-            rng = stream(subject.plan.seed, "explore", settings.name, number)
-            drawn = [settings.workload.call(rng, number, {}) for _ in range(SAMPLED_CALLS)]
-            for function in sorted({call.function for call in drawn}):
-                yield client, min((call for call in drawn if call.function == function), key=lambda call: call.key)
+        if all(settings.name != other.name for other in pools.values()):
+            pools[client] = settings
+    return pools
+
+
+def _choices(pools: Mapping[NodeId, ClientSettings], seed: int, number: int) -> Iterator[Choice]:
+    """The choices for a request: each function of each workload, on its lowest key so that the requests conflict."""
+    for client, pool in pools.items():
+        if pool.workload.functions == ("txn",):  # an order can't spell out a transaction
+            yield Choice(client, None)
+            continue
+        rng = stream(seed, "explore", pool.name, number)
+        drawn = [pool.workload.call(rng, number, {}) for _ in range(SAMPLED_CALLS)]
+        for function in sorted({call.function for call in drawn}):
+            yield Choice(client, min((call for call in drawn if call.function == function), key=lambda call: call.key))
 
 
 def _within_model(target: Target) -> Target:

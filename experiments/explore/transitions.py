@@ -13,6 +13,7 @@ from splitbrain.actors.node import Actor
 from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.journal import InvariantBroken
 from splitbrain.cluster.sim.copies import detached
+from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.explore.fingerprint import fingerprint
 from splitbrain.experiments.explore.lone_node import Input, LoneNode
 
@@ -41,6 +42,7 @@ class Local(NamedTuple):
     past: tuple[tuple[int, int], ...]  # the (input, time in ns) that first led to it
     timers: tuple[tuple[int, str, bool], ...]  # see `LoneNode.timers`
     is_stalled: bool
+    digest: bytes | None
     kept: LoneNode | None  # a node in this state, if invariants read it
 
 
@@ -66,11 +68,13 @@ class Transitions:
         self.locals: Numbered[Local] = Numbered()
         self.inputs: Numbered[Input] = Numbered()
         self.events: Numbered[tuple[NodeId, Event]] = Numbered()
-        self.reads_clock = self.draws = self.sends_unsaved = self.has_unread_states = False  # of any server so far
+        self.reads_clock = self.sends_unsaved = self.has_unread_states = False  # of any server so far
+        self.draws = False  # whether any node has drawn a random number
         self.read_by_peers = _read_by_peers(setup)
         self._setup, self._read_events = setup, read_events
         self._known: dict[tuple[int, int, int], Transition] = {}
         self._peers_hold: dict[tuple[int, int, tuple[int, ...]], bool] = {}
+        self._repeated = {UNBORN}  # the states that were reached again by repeating their inputs
         self._count = 0
 
     def input_number(self, given: Input) -> int:
@@ -86,13 +90,11 @@ class Transitions:
         return transition
 
     def compute(self, node: NodeId, local: int, given: int, now_ns: int) -> Transition:
-        """Like `of`, but it always runs the node. Only this accepts the state UNBORN."""
+        """Like `of`, but it always runs the node. Only this accepts the state UNBORN. Raises as `_node_in`."""
         past = () if local == UNBORN else self.locals[local].past
-        lone, is_kept, between = LoneNode(self._setup, node), node in self.read_by_peers, list[Actor]()
+        lone, is_kept, between = self._node_in(node, local), node in self.read_by_peers, list[Actor]()
         self._count += 1
         try:
-            for earlier, then_ns in past:
-                lone.take(self.inputs[earlier], then_ns)
             lone.take(self.inputs[given], now_ns, (lambda actor: between.append(detached(actor))) if is_kept else None)
         except MemoryError:
             raise
@@ -100,9 +102,8 @@ class Transitions:
             lone.end()
             return Transition(self._count, local, fails=True)
         digest = lone.digest()
-        if node < self._setup.topology.server_count:
-            self._note(lone, digest)
-        state = Local((*past, (given, now_ns)), lone.timers(), not lone.node.at_once, lone if is_kept else None)
+        self._note(node, lone, digest)
+        state = Local((*past, (given, now_ns)), lone.timers(), not lone.node.at_once, digest, lone if is_kept else None)
         after = self.locals.number(state, digest and (node, digest))
         read = [event for event in lone.events if self._read_events is None or type(event) in self._read_events]
         transition = Transition(
@@ -118,11 +119,32 @@ class Transitions:
             lone.end()
         return transition
 
-    def _note(self, lone: LoneNode, digest: bytes | None) -> None:
-        self.reads_clock |= lone.reads_clock
-        self.sends_unsaved |= lone.sends_unsaved
+    def _node_in(self, node: NodeId, local: int) -> LoneNode:
+        """A new node in a state. Raises BadRequest if the same inputs don't lead there again."""
+        lone = LoneNode(self._setup, node)
+        try:
+            for given, then_ns in () if local == UNBORN else self.locals[local].past:
+                lone.take(self.inputs[given], then_ns)
+            is_same = local in self._repeated or lone.digest() == self.locals[local].digest
+        except MemoryError:
+            raise
+        except Exception:
+            is_same = False
+        if not is_same:
+            lone.end()
+            raise BadRequest(
+                f"{self._setup.topology.name(node)} reached another state when its steps were repeated, so it can't be "
+                "explored; keep all state in the actor, and take the time and random numbers from `self.node`"
+            )
+        self._repeated.add(local)
+        return lone
+
+    def _note(self, node: NodeId, lone: LoneNode, digest: bytes | None) -> None:
         self.draws = self.draws or bool(lone.drawn())
-        self.has_unread_states |= digest is None and not lone.node.dirty
+        if node < self._setup.topology.server_count:
+            self.reads_clock |= lone.reads_clock
+            self.sends_unsaved |= lone.sends_unsaved
+            self.has_unread_states |= digest is None and not lone.node.dirty
 
     def peers_hold(self, node: NodeId, transition: Transition, locals_: tuple[int, ...], now_ns: int) -> bool:
         """Whether `check_with_peers` passes after each handler of a transition, which has led to `locals_`."""
@@ -130,12 +152,13 @@ class Transitions:
         key = transition.number, now_ns, locals_[servers[0] : servers[-1] + 1]
         holds = self._peers_hold.get(key)
         if holds is None:
+            lones = {server: kept for server in servers if (kept := self.locals[locals_[server]].kept) is not None}
             peers = {}
-            for server in servers:
-                if (kept := self.locals[locals_[server]].kept) is not None:
-                    kept.now_ns, peers[server] = now_ns, kept.node.actor
+            for server, lone in lones.items():
+                lone.now_ns, peers[server] = now_ns, lone.node.actor
             actors = (*transition.between, peers[node])
             holds = self._peers_hold[key] = all(_passes(actor, peers | {node: actor}) for actor in actors)
+            self.reads_clock = self.reads_clock or any(lone.reads_clock for lone in lones.values())
         return holds
 
     def end(self) -> None:

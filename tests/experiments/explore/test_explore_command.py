@@ -1,0 +1,187 @@
+"""`splitbrain explore`: what it finds, what it says holds, and what it refuses."""
+
+import signal
+
+import pytest
+from support import explored
+from support.command import refused, splitbrain, write
+from support.explored import READS_AND_WRITES, Counts, file_of
+from support.paxos import ForgetsVote, Paxos
+
+from splitbrain.experiments.cli import explore as command
+
+SERVICES = f"""\
+name: small
+services:
+  web: {{nodes: 1, use: '{explored.__file__}:Proxy'}}
+  db: {{nodes: 1, use: '{explored.__file__}:Store'}}
+workload: {READS_AND_WRITES}
+duration: 1s
+check: [linearizable]
+"""
+KEPT = ("--servers", 3, "--set", "check=[writes-kept]")
+HASTY = SERVICES.replace(":Proxy", ":HastyProxy")
+
+
+@pytest.fixture
+def explore(tmp_path):
+    """Calls the command on a file, or on a class with the keywords of `file_of`."""
+
+    def call(subject, *options, **keys):
+        path = file_of(tmp_path, subject, **keys) if isinstance(subject, type) else subject
+        return splitbrain("explore", path, "--timers", 0, *options, store=tmp_path / "runs")
+
+    kept = {number: signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM)}
+    yield call
+    for number, handler in kept.items():
+        signal.signal(number, handler)
+
+
+@pytest.fixture
+def failing(explore, tmp_path):
+    """Like `explore`, and returns the actions of the shortest failing order, after it has replayed the file."""
+
+    def call(subject, *options, **keys):
+        said = explore(subject, *options, "--json", **keys)
+        found = said.document["found"]
+        assert (said.code, said.document["holds"], found["is_shortest"]) == (1, False, True)
+        replayed = splitbrain("replay", found["file"], store=tmp_path / "runs")
+        assert replayed.code == 1
+        assert found["violation"] in replayed.out
+        return [next(iter(step)) for step in found["order"]]
+
+    return call
+
+
+def test_it_says_what_holds_and_what_it_has_not_covered(explore):
+    said = explore(Paxos, "--requests", 1, "--crashes", 1)
+    lines = said.out.splitlines()
+    assert (said.code, lines[0]) == (0, "finished: invariants passed in every order within the bounds")
+    assert "bounds: servers 2, requests 1, crashes 1, duplicates 0, timers 0; any message may be late or lost" in lines
+    assert "request 1: write k1 1" in lines
+    assert "not covered: `check_with_peers` while a server is down: a crashed server restarts at once" in lines
+    assert "clock," not in said.out
+    assert "random" not in said.out
+
+
+@pytest.mark.long
+def test_paxos_holds_with_three_servers_two_proposers_and_a_restart(explore):
+    assert explore(Paxos, "--crashes", 1, "--budget", "30m", servers=3).code == 0
+
+
+@pytest.mark.long
+def test_an_acceptor_that_forgets_its_vote_is_found(explore, failing):
+    """Each proposer needs a request, its delivery, and four messages."""
+    assert len(failing(ForgetsVote, "--crashes", 1, "--budget", "30m", servers=3)) == 2 * 6 + 2
+    assert explore(ForgetsVote, "--budget", "30m", servers=3).code == 0
+
+
+def test_a_bound_that_a_failure_needs(explore, failing):
+    assert explore(explored.HearsOnce).code == 0
+    assert explore(explored.HearsOnce, "--duplicates", 1, "--depth", 3).code == 0
+    assert failing(explored.HearsOnce, "--duplicates", 1) == ["request", "deliver", "deliver", "deliver"]
+
+
+def test_a_handler_that_raises_is_a_failure(failing):
+    assert failing(explored.Raises) == ["request", "deliver", "deliver"]
+
+
+def test_equal_servers_with_different_histories_are_not_merged(failing):
+    actions = failing(explored.Forgets, servers=1, workload=READS_AND_WRITES, check="linearizable")
+    assert actions == ["request", "deliver", "deliver"] * 2
+
+
+def test_servers_that_differ_only_in_a_random_stream_are_not_merged(explore, failing):
+    assert len(failing(explored.Draws, servers=1)) == 4
+    assert "not covered: other random numbers than those of seed 1" in explore(explored.Draws, "--requests", 1).out
+
+
+def test_a_server_that_sends_before_its_sync_may_crash_in_between(failing):
+    actions = failing(explored.TellsUnsaved, "--requests", 1, "--crashes", 1)
+    assert sorted(actions) == ["crash", "deliver", "deliver", "request", "stall", "start"]
+
+
+def test_it_says_that_the_clock_stood_still_and_exact_time_moves_it(explore, failing):
+    said = explore(explored.Stamps)
+    assert said.code == 0
+    assert "not covered: other times: servers read the clock" in said.out
+    assert len(failing(explored.Stamps, "--exact-time")) == 4
+
+
+def test_a_failure_that_the_simulator_does_not_confirm_is_neither_reported_nor_hidden(explore, tmp_path):
+    said = explore(explored.UniqueStamps)
+    assert said.code == 3
+    assert "not confirmed" in said.out
+    assert "passed" not in said.out
+    assert not (tmp_path / "runs" / "found").exists()
+    assert explore(explored.UniqueStamps, "--exact-time").code == 0
+
+
+@pytest.mark.slow
+def test_services_are_explored_through_their_coroutines(explore, failing, tmp_path):
+    assert explore(write(tmp_path, SERVICES)).code == 0
+    assert failing(write(tmp_path, HASTY)).count("request") == 2
+
+
+def test_a_final_phase_finds_what_only_a_loss_breaks(explore, failing, tmp_path):
+    path = write(tmp_path, HASTY + "final: {wait: 1s}\n")
+    assert explore(path, "--final", "--requests", 1).code == 0
+    assert "drop" in failing(path, "--final", "--requests", 1, "--losses", 1)
+
+
+def test_a_check_that_judged_nothing_has_not_passed(explore):
+    said = explore(explored.Forgets, check="linearizable")
+    assert said.code == 3
+    assert "never checked: linearizable" in said.out
+
+
+@pytest.mark.parametrize(("option", "stop"), [(("--states", 20), "states"), (("--budget", "1us"), "budget")])
+def test_a_search_that_gives_up_claims_only_the_depth_that_it_has_finished(explore, option, stop):
+    said = explore(Paxos, *option, "--json")
+    assert (said.code, said.document["holds"], said.document["stop"]) == (3, None, stop)
+    assert explore(Paxos, "--depth", said.document["depth"], "--json").document["states"] <= said.document["states"]
+
+
+def test_an_interrupt_ends_with_what_was_checked(explore, monkeypatch):
+    monkeypatch.setattr(command, "PROGRESS_EVERY_S", 0)
+    said = explore(explored.Interrupted)
+    assert said.code == 130
+    assert said.out.startswith("not finished: it was interrupted\ninvariants passed in every order of up to 2 steps\n")
+    assert "states, depth 2" in said.err
+
+
+def test_it_says_if_too_few_clients_limit_the_orders(explore):
+    assert "note: c1 has 2 clients: if all are busy" in explore(Counts, "--requests", 3, "--depth", 1).out
+
+
+@pytest.mark.parametrize(
+    ("subject", "options", "words"),
+    [
+        ("real-etcd", ("--variant", "linearizable"), "real servers can't be explored"),
+        ("hunt-raft", (), "choose one with --variant: sticky, paper"),
+        ("hunt-raft", ("--variant", "papr"), "paper"),
+        (Counts, ("--set", "cluster.transport=tcp"), "`transport: tcp` rules out"),
+        (Counts, ("--set", "check=[liveness]"), "late messages alone can fail it"),
+        (Counts, ("--set", "system=dynamo", "--set", "workload=siblings", *KEPT), "is checked only with --final"),
+        (Counts, ("--final",), "has no final phase"),
+        (Counts, ("--crashes", -1), "--crashes"),
+        (explored.SharesCounter, (), "reached another state when its steps were repeated"),
+    ],
+)
+def test_it_refuses_what_it_cannot_explore(explore, subject, options, words):
+    assert words in " ".join(refused(explore(subject, *options)).split())
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "system",
+    [
+        "cluster: {nodes: 3}\nsystem: raft\nworkload: register\ncheck: [linearizable, raft-safety, invariants]",
+        "services: {db: {nodes: 1, raft: {}}}\nworkload: register\ncheck: [election-safety of db]",
+        "services: {db: {transactions: {}}}\nworkload: list-append\ncheck: [read-committed]",
+    ],
+)
+def test_built_in_systems_are_not_accused(explore, tmp_path, system):
+    path = write(tmp_path, f"name: small\nduration: 1s\n{system}")
+    document = explore(path, "--requests", 1, "--timers", 1, "--depth", 3, "--json").document
+    assert (document["stop"], document["unconfirmed"]) == ("finished", 0)
