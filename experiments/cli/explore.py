@@ -74,8 +74,8 @@ def explore_command(file: Path, store: Path, **options: Any) -> Answer:
     """Try every order of messages, timers and crashes within bounds.
 
     \b
-    splitbrain explore mine.yaml --servers 3 --requests 2 --crashes 1 --timers 0
-    splitbrain explore hunt-raft --variant paper --servers 3 --requests 1 --timers 2 --depth 6
+    splitbrain explore hunt-raft --variant paper --servers 3 --requests 1 --depth 5
+    splitbrain explore hunt-raft --variant paper --servers 2 --requests 0 --crashes 1
 
     Any message may be late or never arrive. Equal states are merged, and shorter orders come first. The shortest order
     that fails is saved as a file for `splitbrain replay`. Exits 0 if the checks hold within the bounds, 1 if one fails,

@@ -133,6 +133,8 @@ def _not_covered(search: Search) -> Iterator[str]:
         )
     if transitions.draws:
         yield f"other random numbers than those of seed {target.subject.plan.seed}; try --set seed=N"
+    if transitions.shares_values:
+        yield "the effects of a mutable value that nodes share; it was taken for a cache"
     if target.subject.plan.final is not None:
         yield "other orders within the final phase: it ran once from each state, with the file's latencies"
 

@@ -14,6 +14,7 @@ from typing import Any
 from msgspec import Struct
 
 from splitbrain.actors.settings import Settings
+from splitbrain.actors.state.ring import Ring
 from splitbrain.cluster.checked_values import CheckingNode
 from splitbrain.cluster.engine.drive import DrivenNode
 from splitbrain.cluster.sim.copies import ATOMS
@@ -73,6 +74,8 @@ def _parts(value: Any) -> Any:
         return sorted(value, key=repr)
     if isinstance(value, Struct):
         return [*(getattr(value, name) for name in value.__struct_fields__), getattr(value, "__dict__", None)]
+    if kind is Ring:  # the rest is a cache that all nodes share
+        return value.members, value.layout
     if kind is Random:
         _, words, gauss = value.getstate()
         return hash(words), gauss  # of 625 integers, and so the same in every process

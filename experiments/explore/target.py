@@ -16,12 +16,13 @@ from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.checkers.checker import split_check_name
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.orders.checks import holds_in_any_order
-from splitbrain.experiments.orders.counterexample import ordered
+from splitbrain.experiments.orders.counterexample import TIMED_KEYS, ordered
 from splitbrain.experiments.orders.run import LONGEST_NS, Subject
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.run.trial import plan_of
 from splitbrain.experiments.spec.load import read_extended, set_again, spec_of, with_overrides
 from splitbrain.experiments.spec.models import ExperimentFile, checks_of
+from splitbrain.experiments.spec.overrides import without
 from splitbrain.experiments.spec.parts import systems_of
 from splitbrain.experiments.spec.points import combinations, variant_names
 from splitbrain.experiments.spec.real_checks import is_real
@@ -128,20 +129,19 @@ def _why_unchecked(check: str) -> str:
 
 
 def _configuration(path: Path, sets: Mapping[str, str], variant: str | None) -> tuple[dict[str, Any], ExperimentFile]:
-    """The document and the model of the one configuration that is chosen."""
-    tree = read_extended(path)
-    known = variant_names(with_overrides(tree, sets))
+    """The document and the model of the chosen configuration. The keys that an order replaces need not be valid."""
+    whole = with_overrides(read_extended(path), sets)
+    known = variant_names(whole)
     if variant is not None and variant not in known:
         raise BadRequest(f"--variant {variant}: {path} has no such variant; {did_you_mean(variant, known)}")
     if variant is None and len(known) > 1:
         raise BadRequest(f"{path} has {len(known)} variants; choose one with --variant: {', '.join(known)}")
-    spec = spec_of(tree, path, sets, chosen=variant)
-    points = [point for point in spec.points if variant in (None, point.variant)]
-    if len(points) > 1:
-        raise BadRequest(f"{path} has {len(points)} configurations, and one is explored at a time; take out its matrix")
-    cell = next(cell for cell in combinations(with_overrides(tree, sets)) if variant in (None, cell.variant))
-    document = set_again(cell, sets).tree.plain()
-    return document | {"seed": points[0].file.seed[0]}, points[0].file
+    cells = [cell for cell in combinations(whole) if variant in (None, cell.variant)]
+    if len(cells) > 1:
+        raise BadRequest(f"{path} has {len(cells)} configurations, and one is explored at a time; take out its matrix")
+    tree = without(set_again(cells[0], sets).tree, (*TIMED_KEYS, "order", "size"))
+    file = spec_of(tree, path, {}).points[0].file
+    return tree.plain() | {"seed": file.seed[0]}, file
 
 
 def _entry(check: str, options: dict[str, Any]) -> Any:

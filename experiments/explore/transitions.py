@@ -70,6 +70,7 @@ class Transitions:
         self.events: Numbered[tuple[NodeId, Event]] = Numbered()
         self.reads_clock = self.sends_unsaved = self.has_unread_states = False  # of any server so far
         self.draws = False  # whether any node has drawn a random number
+        self.shares_values = False  # whether a node holds a value that has changed without it
         self.read_by_peers = _read_by_peers(setup)
         self._setup, self._read_events = setup, read_events
         self._known: dict[tuple[int, int, int], Transition] = {}
@@ -120,24 +121,33 @@ class Transitions:
         return transition
 
     def _node_in(self, node: NodeId, local: int) -> LoneNode:
-        """A new node in a state. Raises BadRequest if the same inputs don't lead there again."""
+        """A new node in a state. Raises BadRequest if the same inputs lead to a different state each time."""
+        lone = self._repeat(node, local)
+        if local not in self._repeated and (digest := lone.digest()) != self.locals[local].digest:
+            lone.end()
+            lone, self.shares_values = self._repeat(node, local), True  # a shared cache is filled by now
+            if lone.digest() != digest:
+                raise self._unrepeatable(node, lone)
+        self._repeated.add(local)
+        return lone
+
+    def _repeat(self, node: NodeId, local: int) -> LoneNode:
         lone = LoneNode(self._setup, node)
         try:
             for given, then_ns in () if local == UNBORN else self.locals[local].past:
                 lone.take(self.inputs[given], then_ns)
-            is_same = local in self._repeated or lone.digest() == self.locals[local].digest
         except MemoryError:
             raise
-        except Exception:
-            is_same = False
-        if not is_same:
-            lone.end()
-            raise BadRequest(
-                f"{self._setup.topology.name(node)} reached another state when its steps were repeated, so it can't be "
-                "explored; keep all state in the actor, and take the time and random numbers from `self.node`"
-            )
-        self._repeated.add(local)
+        except Exception as error:
+            raise self._unrepeatable(node, lone) from error
         return lone
+
+    def _unrepeatable(self, node: NodeId, lone: LoneNode) -> BadRequest:
+        lone.end()
+        return BadRequest(
+            f"{self._setup.topology.name(node)} reached another state when its steps were repeated, so it can't be "
+            "explored; keep all state in the actor, and take the time and random numbers from `self.node`"
+        )
 
     def _note(self, node: NodeId, lone: LoneNode, digest: bytes | None) -> None:
         self.draws = self.draws or bool(lone.drawn())

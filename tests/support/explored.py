@@ -148,6 +148,17 @@ class SharesCounter(Counts):
         self.heard = (next(self.numbers),)
 
 
+class SharesCache(Counts):
+    squares: ClassVar = {}
+
+    def start(self):
+        super().start()
+        self.cache = self.squares
+
+    def tell(self, number):
+        super().tell(self.cache.setdefault(number, number * number))
+
+
 class Interrupted(Counts):
     def on_note(self, sender, note):
         raise KeyboardInterrupt

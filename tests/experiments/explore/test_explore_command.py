@@ -150,6 +150,16 @@ def test_an_interrupt_ends_with_what_was_checked(explore, monkeypatch):
     assert "states, depth 2" in said.err
 
 
+def test_it_says_that_nodes_share_a_value(explore):
+    assert "not covered: the effects of a mutable value that nodes share" in explore(explored.SharesCache).out
+    assert "share" not in explore(Counts).out
+
+
+def test_the_files_chaos_need_not_fit_the_smaller_cluster(explore):
+    chaos = "chaos: [{at: 100ms, crash: {nodes: n5}}]\n"
+    assert explore(Counts, "--servers", 2, servers=5, more=chaos).code == 0
+
+
 def test_it_says_if_too_few_clients_limit_the_orders(explore):
     assert "note: c1 has 2 clients: if all are busy" in explore(Counts, "--requests", 3, "--depth", 1).out
 
