@@ -270,6 +270,11 @@ class DrivenNode:
         """Like `deadlines`, but unsorted and not a copy."""
         return self._deadlines
 
+    @property
+    def waits_for_sync(self) -> bool:
+        """Whether the barrier holds some of its messages or events."""
+        return bool(self._held)
+
     def wake_at(self, name: str, due_ns: int) -> int:
         """Make a wake-up at `due_ns` the valid one of a timer. Returns `due_ns`."""
         self._scheduled[name] = due_ns

@@ -144,6 +144,11 @@ class Order:
         alike = self._by_kind.get((step.sender, step.node, step.name), ())
         return alike[step.nth - 1] if 0 < step.nth <= len(alike) else None
 
+    def is_overtaken(self, sent: Sent) -> bool:
+        """Whether a later message of the same type was sent on the same link."""
+        step = sent.delivery
+        return len(self._by_kind[step.sender, step.node, step.name]) > step.nth
+
     def is_possible(self, step: OrderStep) -> bool:
         """Whether a step can be taken now."""
         node = self._loop.nodes.get(step.node)

@@ -1,0 +1,35 @@
+"""The state of servers with its numbers abstracted, so that runs which differ only in how far they got are alike."""
+
+from collections.abc import Iterable, Sized
+from enum import Enum
+from typing import Any
+
+from splitbrain.actors.node import Actor
+
+PLAIN = frozenset((bool, int, float, str, type(None)))
+
+
+def outline(actor: Actor) -> dict[str, Any]:
+    """An actor's attributes: plain values and tuples as they are, collections by size, and no other objects."""
+    outlined = {}
+    for name, value in getattr(actor, "__dict__", {}).items():
+        if type(value) in PLAIN or type(value) is tuple or isinstance(value, Enum):
+            outlined[name] = value
+        elif isinstance(value, Sized):
+            outlined[name] = len(value)
+    return outlined
+
+
+def abstract_state(actors: Iterable[Actor]) -> tuple[tuple[int, ...], ...]:
+    """For each server, the rank of each attribute among all servers. Which server is which does not matter."""
+    outlines = list(map(outline, actors))
+    names = dict.fromkeys(name for one in outlines for name in one)
+    return tuple(sorted(zip(*(_ranks([one.get(name) for one in outlines]) for name in names), strict=True)))
+
+
+def _ranks(values: list[Any]) -> list[int]:
+    """For each value, the number of smaller ones; if they have no order, the negative number of equal ones."""
+    try:
+        return list(map(sorted(values).index, values))
+    except (TypeError, ValueError):
+        return [-sum(other is value or (type(other) in PLAIN and other == value) for other in values) for value in values]

@@ -1,0 +1,68 @@
+"""What a search of orders has learned: for each feature, the shortest way to it."""
+
+from random import Random
+from typing import NamedTuple
+
+import msgspec
+
+MOST_TURNS = 150  # of a way that is kept: going on from it first takes all its turns again
+MOST_FEATURES = 50_000
+
+
+class Leg(NamedTuple):
+    """A part of a random walk."""
+
+    seed: int
+    turns: int
+    is_restyled: bool = True  # False: it keeps the style of the leg before
+
+
+class Recipe(NamedTuple):
+    """All that decides an order: a walk with the same recipe takes the same steps."""
+
+    hunt_seed: int  # it has drawn the settings of the system
+    legs: tuple[Leg, ...]
+
+    @property
+    def turns(self) -> int:
+        """The turns of all legs."""
+        return sum(leg.turns for leg in self.legs)
+
+    def until(self, turn: int) -> "Recipe":
+        """The recipe that ends with a turn of the last leg."""
+        *earlier, last = self.legs
+        return Recipe(self.hunt_seed, (*earlier, last._replace(turns=last.turns - (self.turns - turn))))
+
+
+class Way(msgspec.Struct, array_like=True, gc=False):
+    """The shortest known way to a feature."""
+
+    recipe: Recipe
+    turns: int
+    runs: int = 1  # that have reached the feature, or were planned from it
+
+
+class Corpus(msgspec.Struct):
+    """Ways, by feature."""
+
+    ways: dict[int, Way] = {}
+
+    def add(self, recipe: Recipe, features: dict[int, int]) -> None:
+        """Add the features that a run has reached in its last leg."""
+        ways, last_turn = self.ways, min(recipe.turns, MOST_TURNS)
+        first_turn = recipe.turns - recipe.legs[-1].turns + 1
+        for feature, turn in features.items():
+            if (way := ways.get(feature)) is not None:
+                way.runs += turn >= first_turn
+                if first_turn <= turn <= min(way.turns - 1, last_turn):
+                    way.recipe, way.turns = recipe.until(turn), turn
+            elif first_turn <= turn <= last_turn and len(ways) < MOST_FEATURES:
+                ways[feature] = Way(recipe.until(turn), turn)
+
+    def draw(self, rng: Random, count: int) -> list[Recipe]:
+        """Recipes to go on from. The fewer runs have reached a feature, the likelier it is."""
+        ways = list(self.ways.values())
+        drawn = rng.choices(ways, [way.runs**-2 for way in ways], k=count) if ways else []
+        for way in drawn:
+            way.runs += 1
+        return [way.recipe for way in drawn]

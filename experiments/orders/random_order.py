@@ -1,0 +1,52 @@
+"""Draws recipes of orders, and runs them."""
+
+from collections.abc import Sequence
+from random import Random
+from typing import NamedTuple
+
+from splitbrain.experiments.orders.corpus import Leg, Recipe
+from splitbrain.experiments.orders.coverage import Coverage
+from splitbrain.experiments.orders.fault_model import FaultModel
+from splitbrain.experiments.orders.probes import Probes
+from splitbrain.experiments.orders.run import OrderRun, Subject
+from splitbrain.experiments.orders.style import draw_style
+from splitbrain.experiments.orders.walk import Walk
+
+TURNS = (70, 160, 160, 320)  # of an order that starts from nothing
+FURTHER_TURNS = 70  # of one that goes on from another
+CALM_TURNS = 20
+GOES_ON = 0.5  # the share of orders that go on from another
+
+
+class Walked(NamedTuple):
+    """A run that is over, and what it has reached."""
+
+    run: OrderRun
+    coverage: Coverage
+
+
+def draw_recipe(rng: Random, hunt_seed: int, kept: Sequence[Recipe]) -> Recipe:
+    """A recipe that goes on from one of `kept`, or starts from nothing with the settings of `hunt_seed`."""
+    seed = rng.getrandbits(40)
+    if kept and rng.random() < GOES_ON:
+        recipe = rng.choice(kept)
+        return recipe._replace(legs=(*recipe.legs, Leg(seed, FURTHER_TURNS, is_restyled=rng.random() < 0.5)))
+    return Recipe(hunt_seed, (Leg(seed, rng.choice(TURNS)),))
+
+
+def walk_recipe(subject: Subject, model: FaultModel, recipe: Recipe, probes: Probes) -> Walked:
+    """Run a recipe, inside the `with` block of the subject's probes."""
+    rng = Random(recipe.legs[0].seed)
+    run = OrderRun(subject, recipe.legs[0].seed)
+    coverage = Coverage(run, probes)
+    with run:
+        run.start()
+        walk = Walk(run, model, coverage, rng)
+        for number, leg in enumerate(recipe.legs):
+            if number:
+                rng.seed(leg.seed)
+            if leg.is_restyled:
+                walk.restyle(draw_style(rng))
+            walk.go(leg.turns)
+        walk.end(CALM_TURNS)
+    return Walked(run, coverage)
