@@ -109,8 +109,9 @@ def hunt(
     shrink_runs: int | None = None,
     variant: str | None = None,
     reruns: int = 3,
+    orders: int | None = None,
 ) -> HuntResult:
-    """Search seeds and fault schedules for runs that violate a property, and shrink what is found.
+    """Search fault schedules and orders of steps for runs that violate a property, and shrink what is found.
 
     Args:
         experiment: a file, or the name of a built-in experiment.
@@ -126,6 +127,7 @@ def hunt(
         shrink_runs: the most runs to spend on shrinking a finding; by default 2,000, and for a program 120.
         variant: search this variant only; by default each seed draws one.
         reruns: how often to run a failing schedule of real servers again.
+        orders: how many orders to try with each run; by default 12 or more for your own classes, else 1.
 
     Raises: the errors of `run`. KeyboardInterrupt comes after the findings so far are saved.
     """
@@ -142,8 +144,9 @@ def hunt(
     _check_range("seed", seed, 0, MAX_SEED)
     _check_range("shrink_runs", 0 if shrink_runs is None else shrink_runs, 0)
     _check_range("reruns", reruns, 0)
+    _check_range("orders", 0 if orders is None else orders, 0)
     sets = {path: str(value) for path, value in (sets or {}).items()}
-    effort = Effort(runs=runs, until_found=until_found, budget_s=budget_s, jobs=jobs, address=address, reruns=reruns)
+    effort = Effort(runs, until_found, budget_s=budget_s, jobs=jobs, address=address, reruns=reruns, orders=orders)
     with UserImports(), running_code_of(folder_of(experiment, Path(store))):
         target = read_target(experiment_file(Path(experiment)), sets=sets, mutant=mutant, variant=variant)
         outcome = search(target, effort, Path(store), first=seed, shrink_runs=shrink_runs, told=lambda _: None)

@@ -19,7 +19,7 @@ def map_tasks(
     """Apply a function to each item, in one Ray task per item.
 
     Args:
-        items: may be endless; a few are read ahead.
+        items: may be endless; a few are read ahead. An iterator that has none is tried again after a result.
         address: of a running Ray cluster; None starts one on this machine.
 
     Yields: (index of the item, its result or the exception that its task raised), in order of completion.

@@ -33,8 +33,9 @@ from splitbrain.experiments.counterexample.file import story_in
 from splitbrain.experiments.counterexample.shrink import Progress as Shrinking
 from splitbrain.experiments.counterexample.shrink.shrinking import BUDGET_RUNS, PROGRAM_BUDGET_RUNS
 from splitbrain.experiments.folding import print_to_stderr
-from splitbrain.experiments.hunt.findings import Finding
+from splitbrain.experiments.hunt.findings import STEPS, Finding
 from splitbrain.experiments.hunt.hunting import HuntResult, hunt, idle_in, read_target
+from splitbrain.experiments.hunt.order_tally import OrderReport
 from splitbrain.experiments.hunt.programs import SOME_OK
 from splitbrain.experiments.hunt.search import MAX_JOBS, RERUNS, Effort, HuntTarget, Progress
 from splitbrain.experiments.plurals import counted
@@ -44,7 +45,9 @@ from splitbrain.experiments.spec import load_spec
 
 PROGRESS_EVERY_S = 5.0
 SHOWN = 5  # findings or lost runs that are listed
+SHOWN_UNREACHED = 12
 RUNS = 1000
+MOST_ORDERS = 10_000
 PROGRAM_BUDGET = "60s"
 
 
@@ -55,6 +58,11 @@ class NothingChecked(BadRequest):
 @click.command("hunt")
 @experiment_argument
 @click.option("--runs", type=WholeNumber(1), help=f"Maximum runs, one per seed; default: {RUNS}.")
+@click.option(
+    "--orders",
+    type=WholeNumber(0, MOST_ORDERS),
+    help="Orders of steps to try with each run; by default 12 or more for your own classes, else 1. 0: none.",
+)
 @click.option("--until-found", is_flag=True, help="Stop at the first run that fails.")
 @click.option("--seed", type=WholeNumber(0, 1 << 62), default=0, show_default=True, help="The first seed.")
 @click.option(
@@ -88,16 +96,16 @@ class NothingChecked(BadRequest):
 @store_option
 @answering
 def hunt_command(file: Path, store: Path, **options: Any) -> Answer:
-    """Search seeds and schedules for a run that violates a property.
+    """Search fault schedules and orders of steps for a run that violates a property.
 
     \b
     splitbrain hunt hunt-raft --runs 500
     splitbrain hunt hunt-raft --mutant local-read --until-found
 
     Each seed picks values for what the file leaves open: faults, their times, strengths and targets, and the settings
-    under `hunt: vary`. A file without `chaos:` gets the mix `standard`. Each finding is saved as a file, which on the
-    simulator reproduces it. Exits 1 if something was found, 2 if no run could be checked, 3 if nothing
-    was found and runs were lost.
+    under `hunt: vary`. A file without `chaos:` gets the mix `standard`. The seed then tries orders: which message comes
+    next, which timer fires, who restarts. Each finding is saved as a file, which on the simulator reproduces it. Exits
+    1 if something was found, 2 if no run could be checked, 3 if nothing was found and runs were lost.
 
     For a program, a seed also picks the clients, the rate, the length and the latency, and a file without `chaos:` gets
     partitions. Without --runs and --budget, its hunt ends at the first finding or after 60 s.
@@ -118,6 +126,7 @@ def hunt_command(file: Path, store: Path, **options: Any) -> Answer:
         jobs=options["jobs"],
         address=options["address"],
         reruns=options["reruns"],
+        orders=options["orders"],
     )
     return hunt_answer(
         target, effort, store, first=options["seed"], resume=options["resume"], shrink_runs=options["shrink_runs"]
@@ -174,7 +183,9 @@ def _progress(stderr: Console, runs: int) -> Callable[[Progress], None]:
             return
         printed_s = now_s
         rate = (progress.done - began) / (now_s - began_s)
-        stderr.print(f"{progress.done:,} of {runs:,} runs  {_rate(rate)}  {len(progress.found)} found", soft_wrap=True)
+        orders = f"  {counted(progress.orders.orders, 'order')}" if progress.orders.orders else ""
+        found = f"{len(progress.found)} found"
+        stderr.print(f"{progress.done:,} of {runs:,} runs  {_rate(rate)}{orders}  {found}", soft_wrap=True)
 
     return report
 
@@ -190,9 +201,8 @@ def _shrinking(stderr: Console) -> Callable[[Shrinking], None]:
         nonlocal printed_s
         if (now_s := time.monotonic()) - printed_s >= PROGRESS_EVERY_S:
             printed_s = now_s
-            stderr.print(
-                f"shrinking: {counted(progress.runs, 'run')}, {counted(progress.faults, 'fault')} left", soft_wrap=True
-            )
+            left = counted(progress.faults, "step" if progress.doing == STEPS else "fault")
+            stderr.print(f"shrinking: {counted(progress.runs, 'run')}, {left} left", soft_wrap=True)
 
     return report
 
@@ -201,7 +211,8 @@ def _view(out: Console, outcome: HuntResult, with_stories: bool) -> None:
     status = "interrupted; --resume continues" if outcome.interrupted else f"{len(outcome.found)} found"
     status += f", {len(outcome.lost):,} lost" if outcome.lost else ""
     runs, faults = counted(outcome.runs, "run"), counted(outcome.faults, "fault")
-    out.print(f"{runs}, {_rate(outcome.runs_s)}, {faults}: {status}")
+    orders = f", {counted(outcome.orders.orders, 'order')}" if outcome.orders.orders else ""
+    out.print(f"{runs}, {_rate(outcome.runs_s)}, {faults}{orders}: {status}")
     for finding in outcome.found[:SHOWN]:
         out.print()
         for line in _finding_lines(finding, with_story=with_stories):
@@ -227,14 +238,33 @@ def _view(out: Console, outcome: HuntResult, with_stories: bool) -> None:
         out.print(f"note: {note}", soft_wrap=True)
     for line in () if outcome.found else outcome.never_seen:  # of no interest once something was found
         out.print(f"never seen: {line}", soft_wrap=True)
+    for line in () if outcome.found else _tried_lines(outcome.orders):
+        out.print(line, soft_wrap=True)
+
+
+def _tried_lines(report: OrderReport) -> Iterator[str]:
+    """What a hunt that found nothing has covered."""
+    if report.states:
+        shown = dict(min(report.states, key=lambda at: abs(at[0] - share * report.orders)) for share in (0.1, 0.5, 1))
+        counts = ", ".join(f"{states:,} after {counted(orders, 'order')}" for orders, states in shown.items())
+        yield f"distinct states: {counts}"
+        yield "  still growing: a longer hunt would reach more" if report.states_grow else "  hardly growing any more"
+    if report.unreached:
+        yield "never reached:"
+        yield from (f"  {part}" for part in report.unreached[:SHOWN_UNREACHED])
+    if len(report.unreached) > SHOWN_UNREACHED:
+        yield f"  and {len(report.unreached) - SHOWN_UNREACHED} more, which --json lists"
+    yield from (f"note: {note}" for note in report.notes)
 
 
 def _finding_lines(finding: Finding, *, with_story: bool) -> Iterator[str]:
     file, variant = Path(finding.file), f", variant {finding.variant}" if finding.variant else ""
     yield f"seed {finding.seed}, run {finding.runs:,}{variant}: {finding.violation} failed"
     yield f"  {finding.reason}"
-    before, tried = counted(finding.faults_before, "fault"), counted(finding.shrink_runs, "run")
-    shrunk = f"shrunk from {before} to {finding.faults_after} in {tried}"
+    before, after = counted(finding.faults_before, "fault"), finding.faults_after
+    if finding.steps_before:
+        before, after = f"an order of {counted(finding.steps_before, 'step')}", finding.steps_after
+    shrunk = f"shrunk from {before} to {after} in {counted(finding.shrink_runs, 'run')}"
     yield f"  {shrunk}" if finding.shrink_runs else f"  {before}, not shrunk"
     if finding.note:
         yield f"  {finding.note}"

@@ -7,6 +7,7 @@ from typing import Any
 import msgspec
 from msgspec.structs import replace
 
+from splitbrain.cluster.order_steps import OrderStep
 from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments.counterexample import file as counterexample
 from splitbrain.experiments.counterexample.resolve import resolve_document
@@ -14,6 +15,9 @@ from splitbrain.experiments.counterexample.shrink import DoesNotFail, Progress
 from splitbrain.experiments.counterexample.shrink.still_fails import SERVERS_UP, OutOfBudget
 from splitbrain.experiments.hunt.adversaries.table import OF_ANSWERS
 from splitbrain.experiments.hunt.search import Attempt, HuntTarget, drawn_for, variant_for
+from splitbrain.experiments.orders.counterexample import document_of, save_order
+from splitbrain.experiments.orders.run import Subject
+from splitbrain.experiments.orders.shrink import shrink_order
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.printable import one_line
 from splitbrain.experiments.run.trial import plan_of_drawn, why_not_repeated
@@ -22,6 +26,7 @@ from splitbrain.experiments.spec.relative_paths import resolve_paths
 from splitbrain.experiments.store import StoreError
 
 FOLDER = "found"
+STEPS = "steps"  # what the shrinker of an order reports that it is doing
 NOT_REPEATABLE = "Real servers are not repeatable, so another run of this file may pass."
 
 
@@ -42,6 +47,8 @@ class Finding(msgspec.Struct, frozen=True, kw_only=True):
     run: str = ""  # with real servers: the folder of the run that failed
     reruns: int = 0  # with real servers: how often its file was run again
     failed_again: int = 0  # in how many of those runs the same check or expectation failed
+    steps_before: int = 0  # if it is an order, whose faults are its crashes and losses: its steps when it was found
+    steps_after: int = 0  # and in the file
 
 
 def keep(
@@ -65,13 +72,15 @@ def keep(
 
     Raises: StoreError if the store can't be written to.
     """
-    document = _document_of(target, attempt.seed)
+    document = _document_of(target, attempt)
     finding = _finding_of(target, attempt, runs, store / FOLDER / f"{document['name']}.yaml")
     hunted = f"{target.swarm.name} (variant {finding.variant})" if finding.variant else target.swarm.name
     origin = f"Found in run {runs:,} of a hunt with {hunted}, with seed {attempt.seed}."
     try:
         if attempt.run:
             return _keep_real(finding, document, origin, rerun)
+        if attempt.order is not None:
+            return _keep_order(finding, document, origin, shrink_runs=shrink_runs, on_progress=told)
         return _keep_simulated(finding, document, origin, shrink_runs=shrink_runs, on_progress=told)
     except OSError as error:
         raise StoreError(f"{finding.file} can't be written: {error.strerror or error}") from error
@@ -133,9 +142,51 @@ def _keep_simulated(
     return replace(finding, note=f"{finding.note} {why}".strip())
 
 
-def _document_of(target: HuntTarget, seed: int) -> dict[str, Any]:
-    """The document of a seed. Files from the command line get absolute paths too, so that it replays in any folder."""
-    named = {**drawn_for(target, seed), "name": name_of(target, seed)}
+def _keep_order(
+    finding: Finding,
+    document: dict[str, Any],
+    origin: str,
+    *,
+    shrink_runs: int,
+    on_progress: Callable[[Progress], None] | None,
+) -> Finding:
+    """Write a document with an order, and then the shrunk one. Raises OSError."""
+    path, violation, plan = Path(finding.file), finding.violation, plan_of_drawn(document)
+    steps = plan.order or ()
+    faults = _faults_in(steps)
+    finding = replace(finding, faults_before=faults, faults_after=faults, steps_before=len(steps))
+    finding = replace(finding, steps_after=len(steps))
+    if violation not in save_order(document, path, violation=violation, origin=origin).violated:
+        note = "Not shrunk: it passed when it was run again, so the system is not deterministic."
+        _write(finding, document, f"{origin} {note}")
+        return replace(finding, note=note, is_repeatable=False)
+    if not shrink_runs:
+        return finding
+
+    def watch(runs: int, length: int) -> None:
+        if on_progress is not None:
+            on_progress(Progress(runs, length, STEPS))
+
+    subject = Subject(replace(plan, order=()))
+    shrunk = shrink_order(subject, plan.seed, steps, violation=violation, budget_runs=shrink_runs, watch=watch)
+    end = "no single step can be removed" if shrunk.is_minimal else "shrinking was stopped early"
+    origin += f" Shrunk from {counted(len(steps), 'step')} to {len(shrunk.steps)}; {end}."
+    trial = save_order(
+        document_of(document, subject, plan.seed, shrunk.steps), path, violation=violation, origin=origin
+    )
+    if violation not in trial.violated:
+        return replace(finding, note="Not shrunk: the shorter order passed when it was run again.")
+    finding = replace(finding, reason=trial.reasons[violation], shrink_runs=shrunk.runs)
+    return replace(finding, faults_after=_faults_in(shrunk.steps), steps_after=len(shrunk.steps))
+
+
+def _faults_in(steps: Iterable[OrderStep]) -> int:
+    return sum(step.action in ("crash", "drop") for step in steps)
+
+
+def _document_of(target: HuntTarget, attempt: Attempt) -> dict[str, Any]:
+    """The failing document. Files from the command line get absolute paths too, so that it replays in any folder."""
+    named = {**(attempt.order or drawn_for(target, attempt.seed)), "name": name_of(target, attempt.seed)}
     document: dict[str, Any] = resolve_paths(tree_of(named, "<finding>"), Path()).plain()
     return document
 
@@ -159,7 +210,7 @@ def _keep_real(
 
 def _write(finding: Finding, document: dict[str, Any], origin: str) -> Finding:
     """Write a document that is not shrunk, and return the finding with its number of faults. Raises OSError."""
-    path, faults = Path(finding.file), len(document["chaos"])
+    path, faults = Path(finding.file), len(document.get("chaos", ()))
     path.parent.mkdir(parents=True, exist_ok=True)
     header = f"# {origin}\n# {finding.violation} failed: {one_line(finding.reason)}\n"
     write_atomically(path, (header + counterexample.yaml_of(document)).encode())

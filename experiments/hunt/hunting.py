@@ -17,6 +17,7 @@ from splitbrain.experiments.counterexample.shrink.shrinking import BUDGET_RUNS, 
 from splitbrain.experiments.counterexample.shrink.still_fails import SERVERS_UP
 from splitbrain.experiments.hunt import saved_progress
 from splitbrain.experiments.hunt.findings import Finding, keep
+from splitbrain.experiments.hunt.order_tally import OrderReport
 from splitbrain.experiments.hunt.programs import SERVERS_ANSWER
 from splitbrain.experiments.hunt.properties import judges_of
 from splitbrain.experiments.hunt.real_runs import real_runs
@@ -48,6 +49,7 @@ class HuntResult(msgspec.Struct, frozen=True, kw_only=True):
     never_judged: dict[str, str] = {}  # checker -> why; its verdict was unknown in every run
     judged: bool = True  # False: every checker's verdict was unknown in every run, or every run was cut off
     notes: tuple[str, ...] = ()  # remarks on the faults that were drawn
+    orders: OrderReport = msgspec.field(default_factory=OrderReport)  # what the search of orders has tried
 
 
 def read_target(
@@ -216,6 +218,7 @@ def _result(
         never_judged=progress.never_judged,
         judged=_has_judged(progress),
         notes=_notes(target, progress),
+        orders=progress.orders.report(),
     )
 
 

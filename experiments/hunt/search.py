@@ -1,23 +1,30 @@
 """The search: tries the documents of consecutive seeds, on all cores or a cluster, until one fails.
 
 Seeds are tried in chunks and their results are processed in seed order. So the number of workers does not
-change what a hunt finds: it always reports the lowest failing seed.
+change what a hunt finds: it always reports the lowest failing seed. A seed has one run with timed faults, and if that
+passes, some orders (`orders.py`).
 """
 
 import time
-from collections.abc import Callable, Generator, Iterator
-from contextlib import closing
+from collections.abc import Callable, Generator, Iterator, Sequence
+from contextlib import closing, nullcontext
 from functools import partial
+from itertools import count
 from typing import Any, NamedTuple, TypeAlias
 
 import msgspec
+from msgspec.structs import replace
 
 from splitbrain.cluster.available_cores import cores
 from splitbrain.cluster.fabric import map_function
 from splitbrain.cluster.streams import stream
 from splitbrain.experiments.counterexample.shrink.programs import with_longer_wait
 from splitbrain.experiments.counterexample.shrink.still_fails import SERVERS_UP, without_mutant
+from splitbrain.experiments.hunt.order_space import why_no_orders
+from splitbrain.experiments.hunt.order_tally import ROUND_SHARE, OrderTally, SeedOrders
+from splitbrain.experiments.hunt.orders import OrderSearch
 from splitbrain.experiments.hunt.swarm import Swarm, draw_document, draw_space
+from splitbrain.experiments.orders.corpus import Recipe
 from splitbrain.experiments.run.collecting import collect_last_run, own_process, seldom_collected
 from splitbrain.experiments.run.pool import in_pools
 from splitbrain.experiments.run.trial import Trial, plan_of_drawn, try_plan
@@ -33,6 +40,7 @@ CHUNK = 8  # seeds per batch of a worker process
 RERUNS = 3
 MAX_JOBS = 1_024  # processes; more would change no result
 CLUSTER_CHUNK = 64  # seeds per batch of a Ray task
+BATCHES_PER_ROUND = 8  # at least, if there are orders, since the next round waits for the last batch
 
 
 class Attempt(msgspec.Struct, frozen=True, kw_only=True):
@@ -50,6 +58,8 @@ class Attempt(msgspec.Struct, frozen=True, kw_only=True):
     unknown: dict[str, str] = {}  # checker -> why it could not judge the run
     decided: tuple[str, ...] = ()  # the checkers that found it valid or invalid
     run: str = ""  # the folder of a failing run of real servers
+    order: dict[str, Any] | None = None  # the document of a failing order; None if the seed's own run failed
+    orders: SeedOrders | None = None  # what its orders reached, until `Progress` has taken that
 
     @property
     def is_found(self) -> bool:
@@ -82,6 +92,8 @@ class SeedBatch(NamedTuple):
     seeds: range
     unseen: tuple[str, ...]  # lines of `sometimes` that no run has satisfied yet
     until_found: bool
+    orders: int | None = 0  # as in `Effort`
+    kept: Sequence[Recipe] = ()  # the orders to go on from
 
 
 def try_seeds(batch: SeedBatch) -> list[Attempt]:
@@ -90,7 +102,7 @@ def try_seeds(batch: SeedBatch) -> list[Attempt]:
     unseen = dict.fromkeys(batch.unseen)
     with seldom_collected():
         for seed in batch.seeds:
-            attempts.append(try_seed(batch.target, seed, tuple(unseen)))
+            attempts.append(try_seed(batch.target, seed, tuple(unseen), orders=batch.orders, kept=batch.kept))
             collect_last_run()
             for line in attempts[-1].met:
                 unseen.pop(line, None)
@@ -136,14 +148,32 @@ def _draw(target: HuntTarget, seed: int) -> tuple[int, dict[str, Any], Any]:
     return drawing_seed, document, file
 
 
-def try_seed(target: HuntTarget, seed: int, unseen: tuple[str, ...] = ()) -> Attempt:
-    """Draw the document of a seed and run it. If it fails, run it with the correct code too."""
-    document, file = read_for(target, seed)
-    plan = plan_of_drawn(document, file)
+def try_seed(
+    target: HuntTarget, seed: int, unseen: tuple[str, ...] = (), *, orders: int | None = 0, kept: Sequence[Recipe] = ()
+) -> Attempt:
+    """Draw the document of a seed and run it, and then its orders. `orders` and `kept` are as in `SeedBatch`."""
+    drawing_seed, document, file = _draw(target, seed)
+    space, plan = draw_space(target.swarm, drawing_seed), plan_of_drawn(document, file)
     if target.properties is not None:  # only these are judged
-        plan = msgspec.structs.replace(plan, check=tuple(name for name in plan.check if name in target.properties))
-    trial = try_plan(plan, with_digest=False, sometimes=unseen)
-    trial = _confirmed(trial, document) if trial.violated else trial
+        plan = replace(plan, check=tuple(name for name in plan.check if name in target.properties))
+    why_not = "" if orders == 0 else why_no_orders(space, file, is_requested=orders is not None)
+    order_search = OrderSearch(space, document, file, target.properties) if why_not is None else None
+    with nullcontext() if order_search is None else order_search.probes:
+        trial = try_plan(plan, with_digest=False, sometimes=unseen)
+        attempt = _attempt(target, seed, document, _confirmed(trial, document) if trial.violated else trial)
+        if order_search is None or attempt.violated or trial.note is not None:
+            why_not = why_not or (trial.note and "a program can't run in virtual time")
+            return replace(attempt, orders=SeedOrders(why_not=why_not)) if why_not else attempt
+        failing = order_search.try_orders(seed, orders or order_search.default_count(trial), kept)
+    if failing is not None:
+        failed = _attempt(target, seed, *failing)
+        attempt = replace(attempt, violated=failed.violated, right_violated=failed.right_violated)
+        attempt = replace(attempt, order=failing.document if failed.violated else None)
+    return replace(attempt, orders=order_search.tried)
+
+
+def _attempt(target: HuntTarget, seed: int, document: dict[str, Any], trial: Trial) -> Attempt:
+    """The result of a document's run. If that has failed, the document is run with the correct code too."""
     relevant = {name for name in trial.violated if target.properties is None or name in target.properties}
     also_without_mutant: frozenset[str] = frozenset()
     if relevant and (twin := without_mutant(document)) is not None:
@@ -168,7 +198,7 @@ def _confirmed(trial: Trial, document: dict[str, Any]) -> Trial:
     if longer is None or SERVERS_UP in trial.violated:
         return trial
     again = try_plan(plan_of_drawn(longer), with_digest=True)  # a run with a digest is never cut off
-    return msgspec.structs.replace(trial, violated=trial.violated & again.violated)
+    return replace(trial, violated=trial.violated & again.violated)
 
 
 class Progress(msgspec.Struct, kw_only=True):
@@ -184,9 +214,13 @@ class Progress(msgspec.Struct, kw_only=True):
     faults: int = 0
     decided: list[str] = []  # the checkers that have judged some run
     never_judged: dict[str, str] = {}  # the other checkers -> why the first run could not be judged
+    orders: OrderTally = msgspec.field(default_factory=OrderTally)
 
     def take(self, attempt: Attempt) -> None:
-        """Add the result of the next seed."""
+        """Add the result of the next seed. A failing order is kept only if it is the first to break a property."""
+        self.orders.take(attempt.orders or SeedOrders(), self.done + 1)
+        attempt = replace(attempt, orders=None)
+        is_known = attempt.order is not None and any(attempt.violated.keys() <= x.violated.keys() for x in self.found)
         self.decided += [name for name in attempt.decided if name not in self.decided]
         unknown = attempt.unknown | self.never_judged
         self.never_judged = {name: why for name, why in unknown.items() if name not in self.decided}
@@ -199,7 +233,7 @@ class Progress(msgspec.Struct, kw_only=True):
             self.lost.append(attempt)
         if attempt.accuses_the_right:
             self.accused.append(attempt)
-        if attempt.is_found:
+        if attempt.is_found and not is_known:
             self.found.append(attempt)
 
 
@@ -212,6 +246,7 @@ class Effort(NamedTuple):
     jobs: int | None = None  # processes; None: one per core
     address: str | None = None  # of a Ray cluster
     reruns: int = RERUNS  # of a failing schedule of real servers
+    orders: int | None = 0  # for each seed; None: a number that suits the system
 
 
 Outcomes: TypeAlias = Callable[[Iterator[SeedBatch]], Iterator[tuple[int, Any]]]
@@ -235,17 +270,9 @@ def search(
     Raises: KeyboardInterrupt; splitbrain.cluster.fabric.FabricError if the Ray cluster is unavailable.
     """
     deadline_s = None if effort.budget_s is None else time.monotonic() + effort.budget_s
-    last = progress.first + effort.runs
     chunk = 1 if real or target.swarm.has_programs else CHUNK if effort.address is None else CLUSTER_CHUNK
-
-    def tasks() -> Iterator[SeedBatch]:
-        for start in range(progress.first + progress.done, last, chunk):
-            if deadline_s is not None and time.monotonic() >= deadline_s:
-                return
-            unseen = tuple(line for line in target.swarm.sometimes if line not in progress.seen)
-            yield SeedBatch(target, range(start, min(start + chunk, last)), unseen, effort.until_found)
-
-    with closing(_in_order(tasks(), real or partial(_outcomes, effort=effort, chunk=chunk))) as attempts:
+    batches = _Batches(target, progress, effort._replace(orders=0) if real else effort, chunk, deadline_s)
+    with closing(_in_order(batches, real or partial(_outcomes, effort=effort, chunk=chunk))) as attempts:
         for attempt in attempts:
             progress.take(attempt)
             told(progress)
@@ -255,18 +282,37 @@ def search(
                 return
 
 
+class _Batches(Iterator[SeedBatch]):
+    """The batches of a hunt. With orders, it has no next one at the end of a round, until `progress` is there too."""
+
+    def __init__(
+        self, target: HuntTarget, progress: Progress, effort: Effort, chunk: int, deadline_s: float | None
+    ) -> None:
+        self._target, self._progress, self._effort = target, progress, effort
+        self._chunk, self._deadline_s = chunk, deadline_s
+        self._issued = progress.done  # seeds
+        progress.orders.round_end = max(progress.orders.round_end, progress.done + 1)  # saved by an earlier release
+
+    def __next__(self) -> SeedBatch:
+        progress, effort, start = self._progress, self._effort, self._issued
+        end = min(start + self._chunk, effort.runs)
+        if effort.orders != 0:
+            end = min(end, start + max(1, start // (ROUND_SHARE * BATCHES_PER_ROUND)), progress.orders.round_end)
+        if end <= start or (self._deadline_s is not None and time.monotonic() >= self._deadline_s):
+            raise StopIteration
+        self._issued = end
+        unseen = tuple(line for line in self._target.swarm.sometimes if line not in progress.seen)
+        seeds = range(progress.first + start, progress.first + end)
+        return SeedBatch(self._target, seeds, unseen, effort.until_found, effort.orders, progress.orders.kept)
+
+
 def _in_order(tasks: Iterator[SeedBatch], outcomes: Outcomes) -> Generator[Attempt, None, None]:
     """The attempts in seed order, whichever worker finishes first."""
     submitted: dict[int, SeedBatch] = {}
     waiting: dict[int, list[Attempt]] = {}
-    next_index = 0
-
-    def noted() -> Iterator[SeedBatch]:
-        for index, batch in enumerate(tasks):
-            submitted[index] = batch
-            yield batch
-
-    for index, outcome in outcomes(noted()):
+    next_index, indexes = 0, count()
+    noted = map(lambda batch: submitted.setdefault(next(indexes), batch), tasks)  # noqa: C417 (a generator would end)
+    for index, outcome in outcomes(noted):
         seeds = submitted.pop(index).seeds
         lost = isinstance(outcome, Exception)
         waiting[index] = [Attempt(seed=seed, violated={}, lost=str(outcome)) for seed in seeds] if lost else outcome
@@ -276,7 +322,9 @@ def _in_order(tasks: Iterator[SeedBatch], outcomes: Outcomes) -> Generator[Attem
 
 
 def _outcomes(tasks: Iterator[SeedBatch], effort: Effort, chunk: int) -> Iterator[tuple[int, Any]]:
-    jobs = min(effort.jobs or cores(), max(2, -(-effort.runs // chunk)), MAX_JOBS)  # a pool starts them all at once
+    jobs = min(
+        effort.jobs or cores(), max(2, -(-effort.runs // (chunk if effort.orders == 0 else 1))), MAX_JOBS
+    )  # a pool starts them all at once
     if effort.address is not None:
         return map_function(_try_seeds_on_ray, tasks, address=effort.address)
     if jobs > 1:

@@ -32,4 +32,6 @@ def _ranks(values: list[Any]) -> list[int]:
     try:
         return list(map(sorted(values).index, values))
     except (TypeError, ValueError):
-        return [-sum(other is value or (type(other) in PLAIN and other == value) for other in values) for value in values]
+        return [
+            -sum(other is value or (type(other) in PLAIN and other == value) for other in values) for value in values
+        ]

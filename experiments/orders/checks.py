@@ -1,5 +1,7 @@
 """The checks that may judge an order."""
 
+from typing import Any
+
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.checkers.checker import split_check_name
 
@@ -20,3 +22,9 @@ def holds_in_any_order(check: str, *, has_final: bool) -> bool:
     """
     name = split_check_name(check)[0]
     return name in SAFETY or (has_final and CHECKERS[name].reads_the_end and CHECKERS[name].within_ns is None)
+
+
+def entry_of(check: str, options: dict[str, Any]) -> Any:
+    """A check as a file writes it."""
+    name, service = split_check_name(check)
+    return {name: options | ({} if service is None else {"of": service})} if options else check

@@ -20,7 +20,7 @@ class Leg(NamedTuple):
 class Recipe(NamedTuple):
     """All that decides an order: a walk with the same recipe takes the same steps."""
 
-    hunt_seed: int  # it has drawn the settings of the system
+    settings: int  # a checksum of the system's settings
     legs: tuple[Leg, ...]
 
     @property
@@ -31,7 +31,7 @@ class Recipe(NamedTuple):
     def until(self, turn: int) -> "Recipe":
         """The recipe that ends with a turn of the last leg."""
         *earlier, last = self.legs
-        return Recipe(self.hunt_seed, (*earlier, last._replace(turns=last.turns - (self.turns - turn))))
+        return Recipe(self.settings, (*earlier, last._replace(turns=last.turns - (self.turns - turn))))
 
 
 class Way(msgspec.Struct, array_like=True, gc=False):

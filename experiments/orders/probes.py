@@ -41,8 +41,8 @@ class Probes:
     """The probes of the modules that define some classes of actors. Built-in classes get none."""
 
     def __init__(self, kinds: Iterable[type[Actor]]) -> None:
-        names = (base.__module__ for kind in kinds for base in kind.__mro__ if issubclass(base, Actor))
-        users = (sys.modules.get(name) for name in dict.fromkeys(names) if name.partition(".")[0] != "splitbrain")
+        bases = (base for kind in kinds for base in kind.__mro__ if issubclass(base, Actor) and is_users(base))
+        users = map(sys.modules.get, dict.fromkeys(base.__module__ for base in bases))
         self._modules = {module: _probed(module, index) for index, module in enumerate(filter(None, users))}
         self.blocks = {number: block for probed in self._modules.values() for number, block in probed.blocks.items()}
         self.sends_unsaved = not self._modules or any(probed.sends_unsaved for probed in self._modules.values())
@@ -60,6 +60,11 @@ class Probes:
             vars(module)[PROBE] = bool  # a suspended coroutine may still run its probed code
             for function, code, _ in probed.functions:
                 function.__code__ = code
+
+
+def is_users(kind: type) -> bool:
+    """Whether a class is not built in."""
+    return kind.__module__.partition(".")[0] != "splitbrain"
 
 
 @lru_cache(maxsize=32)

@@ -25,13 +25,13 @@ class Walked(NamedTuple):
     coverage: Coverage
 
 
-def draw_recipe(rng: Random, hunt_seed: int, kept: Sequence[Recipe]) -> Recipe:
-    """A recipe that goes on from one of `kept`, or starts from nothing with the settings of `hunt_seed`."""
+def draw_recipe(rng: Random, settings: int, kept: Sequence[Recipe]) -> Recipe:
+    """A recipe that goes on from one of `kept`, which all have these settings, or starts from nothing."""
     seed = rng.getrandbits(40)
     if kept and rng.random() < GOES_ON:
         recipe = rng.choice(kept)
         return recipe._replace(legs=(*recipe.legs, Leg(seed, FURTHER_TURNS, is_restyled=rng.random() < 0.5)))
-    return Recipe(hunt_seed, (Leg(seed, rng.choice(TURNS)),))
+    return Recipe(settings, (Leg(seed, rng.choice(TURNS)),))
 
 
 def walk_recipe(subject: Subject, model: FaultModel, recipe: Recipe, probes: Probes) -> Walked:

@@ -8,6 +8,7 @@ from splitbrain.actors.client import Client
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.workload import Workload
 from splitbrain.cluster.order_steps import OrderStep
+from splitbrain.experiments.orders.probes import is_users
 from splitbrain.experiments.orders.run import OrderRun
 
 READ = "read"
@@ -49,5 +50,5 @@ def _workload_of(client: Client, keys: int) -> Workload | None:
     kind, workload = type(client), client.settings.workload
     if kind.begin is not Client.begin or kind.next_call is not Client.next_call or workload.functions == ("txn",):
         return None
-    is_built_in = type(workload).__module__.startswith("splitbrain.")
-    return replace(workload, keys=keys) if is_built_in and getattr(workload, "keys", 0) > keys else workload
+    has_more_keys = not is_users(type(workload)) and getattr(workload, "keys", 0) > keys
+    return replace(workload, keys=keys) if has_more_keys else workload

@@ -20,7 +20,7 @@ from splitbrain.cluster.sim.simulation import Simulator
 from splitbrain.experiments.judge.verdicts import verdicts_of
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import with_plan
-from splitbrain.experiments.plan.programs import has_programs
+from splitbrain.experiments.plan.programs import has_programs, with_clock
 from splitbrain.experiments.recording.recorder import Recorder
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.trial import CRASHED, MOST_BULKS
@@ -44,7 +44,7 @@ class Subject:
 
     def __init__(self, plan: Plan) -> None:
         """Take a plan with an empty order. All its checks must hold in any order."""
-        self.plan = replace(plan, duration_ns=LONGEST_NS)
+        self.plan = replace(with_clock(plan, "virtual") if has_programs(plan) else plan, duration_ns=LONGEST_NS)
         self.setup = runner.setup_of(self.plan, name="order")
         self.topology = self.setup.topology
         self.needs_controller = has_programs(plan) or plan.final is not None

@@ -313,7 +313,7 @@ class Walk:
                 minority[index] = self._rng.choice(others or [node])
 
     def _restart(self, node: NodeId) -> None:
-        if node in self._crashing:
+        if node in self._crashing and node in self._nodes:
             self._coverage.note_crash(node)
             self._run.take(OrderStep("crash", node))
             self._run.take(OrderStep("start", node))

@@ -36,7 +36,7 @@ def in_pools(function: Callable[[T], Any], items: Iterable[T], workers: int) -> 
     """Apply a function to each item, in one of several processes.
 
     Args:
-        items: may be endless; only a few are taken ahead.
+        items: may be endless; only a few are taken ahead. An iterator that has none is tried again after a result.
 
     Yields: (index of the item, its result, or the exception that it ended with), in the order in which they end.
     Raises: KeyboardInterrupt, after the running items have ended and been yielded; BadRequest if there is too little

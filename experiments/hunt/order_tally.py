@@ -1,0 +1,122 @@
+"""What the orders of a hunt have reached: by seed, in total, and as the user sees it."""
+
+from pathlib import Path
+
+import msgspec
+
+from splitbrain.cluster.streams import stream
+from splitbrain.experiments.orders.corpus import Corpus, Recipe
+from splitbrain.experiments.orders.unreached import Part
+from splitbrain.experiments.short_path import near
+
+FIRST_ROUND = 8  # seeds
+ROUND_SHARE = 8  # a later round has this part of the seeds before it, if that is more
+KEPT_FOR_STEPS, KEPT_FOR_STATES = 140, 60  # recipes that a round goes on from
+MOST_STATES = 200_000
+GROWING = 0.01  # the share of new states in the last quarter of the orders, above which they still grow
+
+
+class Reached(msgspec.Struct, frozen=True):
+    """The features of one order, each with its turn."""
+
+    recipe: Recipe
+    steps: dict[int, int]
+    states: dict[int, int]
+
+
+class SeedOrders(msgspec.Struct, kw_only=True):
+    """The orders of one seed."""
+
+    why_not: str = ""  # why there are none
+    count: int = 0
+    steps: int = 0
+    unconfirmed: int = 0  # orders that failed, but not again as a file
+    reached: list[Reached] = []  # of those that passed
+    parts: list[tuple[Part, bool]] = []  # of the user's code, and whether the seed's run or orders reached them
+    hint: str = ""  # on invariants
+
+
+class OrderReport(msgspec.Struct, frozen=True, kw_only=True):
+    """What the search of orders has tried."""
+
+    orders: int = 0
+    steps: int = 0
+    states: list[tuple[int, int]] = []  # (orders so far, distinct abstract states); empty for programs
+    states_grow: bool = False  # whether the last quarter of the orders still reached new states
+    unreached: list[str] = []  # lines, messages and timers of the user's code that no run reached
+    notes: list[str] = []
+
+
+class OrderTally(msgspec.Struct, kw_only=True):
+    """The orders of all seeds so far.
+
+    Seeds form rounds, and the orders of a round go on only from those of earlier rounds. So the number of workers does
+    not change them.
+    """
+
+    round_end: int = FIRST_ROUND  # the number of seeds after this round
+    kept: list[Recipe] = []  # that this round goes on from
+    orders: int = 0
+    steps: int = 0
+    unconfirmed: int = 0
+    by_steps: Corpus = msgspec.field(default_factory=Corpus)
+    by_states: Corpus = msgspec.field(default_factory=Corpus)
+    states: set[int] = set()
+    growth: list[tuple[int, int]] = []  # at the end of each round
+    reached: set[Part] = set()
+    missed: set[Part] = set()
+    notes: list[str] = []
+
+    def take(self, tried: SeedOrders, seeds: int) -> None:
+        """Add the orders of the next seed, which makes `seeds` in all."""
+        self.orders += tried.count
+        self.steps += tried.steps
+        self.unconfirmed += tried.unconfirmed
+        for reached in tried.reached:
+            self.by_steps.add(reached.recipe, reached.steps)
+            self.by_states.add(reached.recipe, reached.states)
+            self.states.update(reached.states if len(self.states) < MOST_STATES else ())
+        for part, is_reached in tried.parts:
+            (self.reached if is_reached else self.missed).add(part)
+        why_not = tried.why_not and f"no orders are tried where {tried.why_not}"
+        self.notes += [note for note in (why_not, tried.hint) if note and note not in self.notes]
+        if seeds >= self.round_end:
+            rng = stream(seeds, "hunt", "kept")
+            self.kept = self.by_steps.draw(rng, KEPT_FOR_STEPS) + self.by_states.draw(rng, KEPT_FOR_STATES)
+            self.growth.append((self.orders, len(self.states)))
+            self.round_end = seeds + max(FIRST_ROUND, seeds // ROUND_SHARE)
+
+    def report(self) -> OrderReport:
+        """The summary."""
+        growth = list(dict.fromkeys([*self.growth, (self.orders, len(self.states))])) if self.states else []
+        before = max((states for orders, states in growth if orders <= 0.75 * self.orders), default=0)
+        notes = [note if self.orders else note.replace(" where ", ", because ", 1) for note in self.notes]
+        if self.unconfirmed:
+            notes.append(f"{self.unconfirmed:,} failing orders passed when run again; is the system deterministic?")
+        if len(self.states) >= MOST_STATES:
+            notes.append(f"states are counted only up to {MOST_STATES:,}")
+        return OrderReport(
+            orders=self.orders,
+            steps=self.steps,
+            states=growth,
+            states_grow=len(self.states) - before > GROWING * len(self.states) or len(self.states) >= MOST_STATES,
+            unreached=list(map(_in_words, _joined(self.missed - self.reached))),
+            notes=notes,
+        )
+
+
+def _joined(parts: set[Part]) -> list[Part]:
+    """The parts in the order of their lines, with adjacent lines of a function as one."""
+    joined: list[Part] = []
+    for part in sorted(parts, key=lambda part: (part.file, part.first_line, part)):
+        if joined and part.kind == "lines" and joined[-1][:3] == part[:3] and part.first_line <= joined[-1][-1] + 1:
+            joined[-1] = joined[-1]._replace(last_line=max(part.last_line, joined[-1].last_line))
+        else:
+            joined.append(part)
+    return joined
+
+
+def _in_words(part: Part) -> str:
+    lines = f"{part.first_line}" + (f"-{part.last_line}" if part.last_line > part.first_line else "")
+    what = {"lines": "in {}", "message": "no {} was received", "timer": "the timer {} never fired"}
+    return f"{near(Path(part.file))}:{lines}: {what.get(part.kind, '{} was never called').format(part.name)}"
