@@ -34,11 +34,18 @@ def text_of(node):
     return repr((values, sorted(node.disk.load().facts.items()), node.incarnation, node.deadlines()))
 
 
+def envelope_of(run, sent):
+    """A message in flight, with the timers that must fire before it."""
+    receiver = run.loop.nodes[sent.delivery.node]
+    overdue = [name for name, due_ns in receiver.deadlines().items() if due_ns <= sent.sent_ns]
+    return repr((receiver.id, sent.delivery.sender, sent.message, overdue))
+
+
 def next_moves(run, target, left):
     """(the bound that it spends, steps) of each move that the simulator can take without firing a timer first."""
     moves, alike = [], set()
     for sent in run.order.sent:
-        if (kind := (sent.delivery.node, sent.delivery.sender, sent.message, sent.is_pending)) not in alike:
+        if (kind := (envelope_of(run, sent), sent.is_pending)) not in alike:
             alike.add(kind)
             moves.append((None if sent.is_pending else "duplicates", [sent.delivery]))
     for server in target.subject.topology.servers:
@@ -56,9 +63,7 @@ def outcome_of(target, steps, left):
         run.start()
         run.follow(steps)
         nodes = tuple(text_of(node) for _, node in sorted(run.loop.nodes.items()))
-        pending = tuple(
-            sorted(repr((one.delivery.node, one.delivery.sender, one.message)) for one in run.order.pending())
-        )
+        pending = tuple(sorted(envelope_of(run, sent) for sent in run.order.pending()))
         outcome = Reached(nodes, pending, run.loop.now_ns, tuple(left.values())), next_moves(run, target, left)
     assert (run.steps, run.violated) == (steps, set())
     return outcome

@@ -27,7 +27,7 @@ FILE = """\
 name: ring
 cluster: {{nodes: {servers}}}
 system:
-  use: '{path}:OperatedRing'
+  use: '{path}:{kind}'
   with: {{n: {n}, r: 1, w: 1, spares: {spares}, partitions: 4, tokens: 2, ring_delay: 10ms, anti_entropy: none,
     hinted_handoff: false, probe_every: 200ms, probe_timeout: 100ms}}
 workload: {{use: '{path}:Script', with: {{clients: 1, script: '{script}'}}}}
@@ -37,10 +37,10 @@ check: [invariants]
 """
 
 
-def ring_file(folder, script, *, servers, spares=0, n=1):
+def ring_file(folder, script, *, servers, spares=0, n=1, kind="OperatedRing"):
     """Write the experiment file of a script."""
     path = folder / "ring.yaml"
-    path.write_text(FILE.format(path=__file__, script=script, servers=servers, spares=spares, n=n))
+    path.write_text(FILE.format(path=__file__, script=script, servers=servers, spares=spares, n=n, kind=kind))
     return path
 
 
@@ -104,3 +104,10 @@ class OperatedRing(Dynamo):
 
     handlers: ClassVar = {**Dynamo.handlers, Bury: on_bury, Tell: on_tell}
     timers: ClassVar = {**Dynamo.timers, "clean": on_clean}
+
+
+class NeverReturns(OperatedRing):
+    """A mutant: no server rejoins an empty ring."""
+
+    def stay(self):
+        pass
