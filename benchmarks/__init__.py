@@ -5,6 +5,7 @@ of a ratio are measured in the same run. Read `commands.py` first, a short examp
 """
 
 BENCHES = {
+    "blind": "splitbrain.benchmarks.blind_hunt:figures",
     "check": "splitbrain.benchmarks.check:figures",
     "commands": "splitbrain.benchmarks.commands:figures",
     "dynamo": "splitbrain.benchmarks.dynamo:figures",
@@ -32,5 +33,5 @@ SCALES = {"sim": "splitbrain.benchmarks.sim_scale:scale"}
 WITH_PEERS = {"raft": "pysyncobj", "ray": "pysyncobj"}
 """Benchmarks that can also measure another implementation, and the module that this needs."""
 
-WITH_BUDGET = ("hunt",)
-"""Benchmarks whose duration can be set."""
+WITH_BUDGET = ("hunt", "blind")
+"""The benchmarks of hunts, whose duration, runs and seed can be set."""

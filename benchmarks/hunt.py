@@ -7,6 +7,8 @@ correct code passes.
 
 With `--runs` each mutant has that many runs and no time limit, so that the counts are the same on any machine. Nothing
 is shrunk then.
+
+The zoo has adversaries that were written for it. So the blind set (`blind_hunt.py`) is hunted too, and reported apart.
 """
 
 import math
@@ -18,6 +20,7 @@ from pathlib import Path
 from statistics import median
 from typing import NamedTuple, TypeVar
 
+from splitbrain.benchmarks import blind_hunt
 from splitbrain.chaos.zoo import huntable
 from splitbrain.cluster.available_cores import cores
 from splitbrain.experiments.hunt.findings import keep
@@ -31,6 +34,7 @@ from splitbrain.experiments.teaching.mystery import HUNTED
 T = TypeVar("T")
 
 BUDGET_S = 540.0
+ZOO_SHARE = 0.75
 MOST_RUNS = 1_000_000
 SHRINK_RUNS = 2_000
 FEWEST_SHRINK_RUNS = 10  # with a smaller budget, shrinking is skipped
@@ -59,14 +63,22 @@ class MutantTask(NamedTuple):
 
 
 def figures(
-    progress: Callable[[str], None], *, budget_s: float = BUDGET_S, first: int = FIRST_SEED, runs: int | None = None
+    progress: Callable[[str], None], *, budget_s: float | None = None, first: int = FIRST_SEED, runs: int | None = None
 ) -> dict[str, float]:
-    """Hunt every mutant for an equal share of the time, then shrink the failing runs in the time that is left.
+    """Hunt the zoo, and then the blind set.
 
     Args:
+        budget_s: for both; the zoo gets most of it. None: BUDGET_S for the zoo, and a minute for each blind mistake.
         first: the first seed that each mutant's hunt tries.
         runs: a limit on the runs per mutant, instead of a share of the time.
     """
+    zoo = _zoo_figures(progress, BUDGET_S if budget_s is None else budget_s * ZOO_SHARE, first, runs)
+    left_s = math.inf if budget_s is None else budget_s * (1 - ZOO_SHARE)
+    return zoo | blind_hunt.figures(progress, budget_s=left_s, first=first, runs=runs)
+
+
+def _zoo_figures(progress: Callable[[str], None], budget_s: float, first: int, runs: int | None) -> dict[str, float]:
+    """Hunt every mutant for an equal share of the time, then shrink the failing runs in the time that is left."""
     mutants = [(system, name) for system in HUNTED for name in huntable(system)]
     jobs = cores()
     deadline_s = time.monotonic() + budget_s
@@ -114,7 +126,7 @@ def _hunt_mutant(task: MutantTask) -> tuple[Progress, float]:
     """Hunt one mutant until it is found or its time is up. Returns the progress and the seconds taken."""
     began_s = time.monotonic()
     target, progress = target_in(_swarm(task.system), task.mutant), Progress(first=task.first)
-    effort = Effort(runs=task.runs, until_found=True, budget_s=task.share_s, jobs=1)
+    effort = Effort(runs=task.runs, until_found=True, budget_s=task.share_s, jobs=1, orders=None)
     search(target, progress, effort, lambda _: None)
     return progress, time.monotonic() - began_s
 

@@ -42,8 +42,8 @@ def bench(name: str, *, scale: bool, peers: bool, budget: str | None, runs: int 
     if budget is not None and name not in WITH_BUDGET:
         raise BadRequest(f"bench {name} has no time limit; --budget goes with {', '.join(WITH_BUDGET)}")
     hunt_options = {key: value for key, value in (("runs", runs), ("first", seed)) if value is not None}
-    if hunt_options and name != "hunt":
-        raise BadRequest(f"--runs and --seed go with bench hunt, not with bench {name}")
+    if hunt_options and name not in WITH_BUDGET:
+        raise BadRequest(f"--runs and --seed go with bench hunt and bench blind, not with bench {name}")
     if runs is not None and budget is not None:
         raise BadRequest("--runs and --budget both set a limit; give only one of them")
     module, _, function = (SCALES if scale else BENCHES)[name].partition(":")

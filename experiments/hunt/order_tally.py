@@ -11,7 +11,7 @@ from splitbrain.experiments.short_path import near
 
 FIRST_ROUND = 8  # seeds
 ROUND_SHARE = 8  # a later round has this part of the seeds before it, if that is more
-KEPT_FOR_STEPS, KEPT_FOR_STATES = 140, 60  # recipes that a round goes on from
+KEPT_FOR_STEPS, KEPT_FOR_STATES = 80, 120  # recipes that a round goes on from
 MOST_STATES = 200_000
 GROWING = 0.01  # the share of new states in the last quarter of the orders, above which they still grow
 

@@ -32,6 +32,5 @@ def _ranks(values: list[Any]) -> list[int]:
     try:
         return list(map(sorted(values).index, values))
     except (TypeError, ValueError):
-        return [
-            -sum(other is value or (type(other) in PLAIN and other == value) for other in values) for value in values
-        ]
+        plain = [value if type(value) in PLAIN else None for value in values]
+        return [-plain.count(value) for value in plain]

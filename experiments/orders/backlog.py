@@ -6,7 +6,7 @@ from random import Random
 from splitbrain.actors.message import NodeId
 from splitbrain.cluster.sim.order import Sent
 
-RECENT = 12  # held messages that may arrive late; older ones arrive only as stale messages
+RECENT = 12  # held messages
 
 
 class Backlog:
@@ -37,8 +37,11 @@ class Backlog:
         return sent
 
     def take_held(self, rng: Random) -> Sent:
-        """Remove a held message, most likely a recent one."""
-        return self.held.pop(-1 - int(min(len(self.held), RECENT) * rng.random() ** 2))
+        """Remove a held message: a recent one, or the last of a random type, so that rare types get their turn."""
+        if rng.random() < 0.5:
+            return self.held.pop(-1 - int(min(len(self.held), RECENT) * rng.random() ** 2))
+        lasts = {(sent.delivery.node, sent.delivery.name): index for index, sent in enumerate(self.held)}
+        return self.held.pop(rng.choice(list(lasts.values())))
 
     def hold(self, sent: Sent) -> None:
         """Hold a message back."""

@@ -1,11 +1,14 @@
-"""What a search of orders has learned: for each feature, the shortest way to it."""
+"""What a search of orders has learned: for each feature, the latest way to it.
+
+The shortest way would be cheaper to repeat, but it reaches the feature in the most harmless state.
+"""
 
 from random import Random
 from typing import NamedTuple
 
 import msgspec
 
-MOST_TURNS = 150  # of a way that is kept: going on from it first takes all its turns again
+MOST_TURNS = 100  # of a way that is kept: going on from it first takes all its turns again
 MOST_FEATURES = 50_000
 
 
@@ -35,10 +38,9 @@ class Recipe(NamedTuple):
 
 
 class Way(msgspec.Struct, array_like=True, gc=False):
-    """The shortest known way to a feature."""
+    """A way to a feature."""
 
     recipe: Recipe
-    turns: int
     runs: int = 1  # that have reached the feature, or were planned from it
 
 
@@ -49,15 +51,15 @@ class Corpus(msgspec.Struct):
 
     def add(self, recipe: Recipe, features: dict[int, int]) -> None:
         """Add the features that a run has reached in its last leg."""
-        ways, last_turn = self.ways, min(recipe.turns, MOST_TURNS)
-        first_turn = recipe.turns - recipe.legs[-1].turns + 1
+        ways, first_turn = self.ways, recipe.turns - recipe.legs[-1].turns + 1
+        kept_turns = range(first_turn, min(recipe.turns, MOST_TURNS) + 1)
         for feature, turn in features.items():
             if (way := ways.get(feature)) is not None:
                 way.runs += turn >= first_turn
-                if first_turn <= turn <= min(way.turns - 1, last_turn):
-                    way.recipe, way.turns = recipe.until(turn), turn
-            elif first_turn <= turn <= last_turn and len(ways) < MOST_FEATURES:
-                ways[feature] = Way(recipe.until(turn), turn)
+                if turn in kept_turns:
+                    way.recipe = recipe.until(turn)
+            elif turn in kept_turns and len(ways) < MOST_FEATURES:
+                ways[feature] = Way(recipe.until(turn))
 
     def draw(self, rng: Random, count: int) -> list[Recipe]:
         """Recipes to go on from. The fewer runs have reached a feature, the likelier it is."""

@@ -63,8 +63,8 @@ class Probes:
 
 
 def is_users(kind: type) -> bool:
-    """Whether a class is not built in."""
-    return kind.__module__.partition(".")[0] != "splitbrain"
+    """Whether a class is not built in. The benchmarks' protocols stand for a user's."""
+    return not kind.__module__.startswith("splitbrain.") or kind.__module__.startswith("splitbrain.benchmarks.")
 
 
 @lru_cache(maxsize=32)

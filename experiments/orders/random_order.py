@@ -13,9 +13,9 @@ from splitbrain.experiments.orders.style import draw_style
 from splitbrain.experiments.orders.walk import Walk
 
 TURNS = (70, 160, 160, 320)  # of an order that starts from nothing
-FURTHER_TURNS = 70  # of one that goes on from another
+FURTHER_TURNS = 100  # of one that goes on from another
 CALM_TURNS = 20
-GOES_ON = 0.5  # the share of orders that go on from another
+GOES_ON = 0.4  # the share of orders that go on from another
 
 
 class Walked(NamedTuple):

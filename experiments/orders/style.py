@@ -20,7 +20,7 @@ class Style(NamedTuple):
     jump: float = 0.0  # that the timer is any node's next one, and not the earliest of all
     focus: float = 0.5  # that a request goes to the server that was active last
     reads: float = 0.3  # that the request after a write is a read
-    follows_redirects: bool = False  # whether clients get their redirects, and so retry by themselves
+    retries: bool = False  # whether clients get all redirects and their timers are chosen, so that they retry
 
     # the order of messages
     shuffle: float = 0.0  # that the next message is any
@@ -38,6 +38,7 @@ class Style(NamedTuple):
     # other faults
     restart: float = 0.0  # of a restart before a trigger
     restart_answered: float = 0.0  # that a server restarts when it has answered another
+    slow_sync: float = 0.0  # that a sync ends only when no message is ready
     duplicate: float = 0.0  # that a message of a chosen type arrives twice
     stale: float = 0.0  # that an older message of a chosen type arrives in place of a new one
     echo: float = 0.0  # that a broadcast is answered by old answers to its type
@@ -57,7 +58,7 @@ COMMON: Theme = {
     "wait": (0, 0, 0.1),
     "jump": (0, 0.1, 0.3),
     "focus": (0, 0.5, 0.9),
-    "follows_redirects": (True, *[False] * 7),
+    "retries": (True, *[False] * 7),
     "shuffle": (0, 0.2, 0.7),
     "newest_first": (False, True),
     "per_reply": (1, 1, 3),
@@ -86,7 +87,7 @@ NETWORKS = (RACES, BARE_QUORUMS, BARE_QUORUMS, BARE_QUORUMS)
 
 FAULTS: tuple[Theme, ...] = (
     {},
-    {"restart": (0.1, 0.4), "restart_answered": (0, 0.2)},
+    {"restart": (0.1, 0.4), "restart_answered": (0, 0.2), "slow_sync": (0, 0.7), "duplicate": (0, 0.9)},
     {"restart": (0, 0.2), "restart_answered": (0.5, 1)},
     {"duplicate": (0, 0.9), "stale": (0, 0.4), "echo": (0.3, 0.7)},
     {"duplicate": (0, 0.9), "stale": (0.2, 0.6)},

@@ -26,6 +26,7 @@ TIMER_WEIGHTS = (0.1, 0.5, 2.0)
 HOLD_SHARES = (0.0, 0.2, 0.5)
 REACTION_SHARES = (0.3, 0.7, 1.0)
 NO_SENDER = -1
+STUCK_TURNS = 30  # without a reply, after which a partition heals
 
 
 class Fate(NamedTuple):
@@ -53,10 +54,12 @@ class Walk:
         most = len(model.crashing) if model.most_crashing is None else min(model.most_crashing, len(model.crashing))
         self._crashing = rng.sample(model.crashing, most)
         self._minority: list[NodeId] = []  # the servers that are cut off
-        self._active = 0  # the server that has broadcast last, or that another has named as its leader
+        self._active = 0  # the server that has last broadcast, replied or got an answer, or was named as leader
         self._is_refusing = False  # whether the last request found no leader
         self._answers: dict[str, str] = {}  # the type of a message -> the type of its answer
         self._budget = 2.0
+        self._progress_turn = 0  # of the last reply or partition
+        self._unsynced: list[NodeId] = []  # the servers whose messages wait for a stalled disk
         self._is_reacting = False
         self.restyle(CALM)
 
@@ -115,6 +118,12 @@ class Walk:
         random, style = self._rng.random, self._style
         if not self._backlog.ready:
             self._coverage.note_idle()
+        if self._unsynced:
+            self._run.take(OrderStep("sync", self._unsynced.pop(0)))
+            self._sort()
+            return
+        if self._minority and self._coverage.turn > self._progress_turn + STUCK_TURNS:
+            self._minority, self._budget = [], 0.0
         if random() < style.partition and self._pay():
             if random() < style.heal:
                 self._minority = []
@@ -127,7 +136,7 @@ class Walk:
             self._deliver_late()
         elif 0 <= roll < style.wait:
             self._run.take(OrderStep("wait", time_ns=int(10 * 200 ** random()) * MS))
-        elif roll - style.wait < style.request and not (self._is_refusing and random() < 0.9) and self._request():
+        elif roll - style.wait < style.request and not (self._is_refusing and random() < 0.8) and self._request():
             if random() < style.pair:
                 self._request(self._any_server())
         elif not self._fire(style.jump):
@@ -144,7 +153,7 @@ class Walk:
             for number, node in self._nodes.items()
             if (deadlines := node.timer_deadlines)
             and number not in skipped
-            and (number < self._servers or style.follows_redirects)
+            and (number < self._servers or style.retries)
         ]
         if not firsts:
             return False
@@ -186,6 +195,8 @@ class Walk:
             if self._rng.random() < 0.7:
                 self._join(sent.delivery.node, sent.delivery.sender)
             self._deliver(sent)
+            if self._rng.random() < 0.3:
+                self._request(sent.delivery.node)
 
     # messages
 
@@ -212,14 +223,15 @@ class Walk:
                 backlog.ready.append(sent)
 
     def _sort_answer(self, sent: Sent) -> None:
-        """A redirect only guides the next requests, because a client's retries would take most steps of a run."""
+        """A redirect to nobody is mostly held, because a client's retries would take most steps of a run."""
         if type(message := sent.message) is Redirect:
             self._is_refusing = message.leader is None or message.leader in self._minority
             self._active = self._active if message.leader is None else message.leader
-            if not self._style.follows_redirects:
+            if not self._style.retries and (self._is_refusing or self._rng.random() < 0.2):
                 return
         else:
             self._budget += self._style.per_reply
+            self._active, self._is_refusing, self._progress_turn = sent.delivery.sender, False, self._coverage.turn
         self._backlog.to_clients.append(sent)
 
     def _draw_fate(self, name: str) -> Fate:
@@ -274,8 +286,8 @@ class Walk:
             return
         count = self._backlog.count_new()
         last = self._run.order.sent[-1].delivery if count else None
-        if count > 1 and sender != NO_SENDER:
-            self._active, self._is_refusing = node, False
+        if sender != NO_SENDER and (count > 1 or (sender < self._servers and name in self._answers.values())):
+            self._active, self._is_refusing = node, self._is_refusing and count < 2 and random() < 0.5
         if last is not None and count == 1 and last.node == sender < self._servers:
             self._answers[name] = last.name
             if random() < style.restart_answered:
@@ -300,7 +312,7 @@ class Walk:
 
     def _partition(self, node: NodeId) -> None:
         """Cut a server off, mostly with so many others that a bare majority is left."""
-        self._minority = [node]
+        self._minority, self._progress_turn = [node], self._coverage.turn
         if (more := (self._servers - 1) // 2 - 1) > 0 and self._rng.random() < 0.8:
             self._minority += self._rng.sample([other for other in range(self._servers) if other != node], more)
 
@@ -325,12 +337,14 @@ class Walk:
             self._run.take(OrderStep("stall", node))
 
     def _restarts_unsynced(self, node: NodeId) -> bool:
-        """Maybe restart a server that has sent something before its sync. Else sync, if a message waits for that."""
+        """Maybe restart a server that has sent something before its sync. Else sync soon, if a message waits."""
         driven = self._nodes[node]
         if driven.dirty and self._backlog.count_new() and self._rng.random() < 0.5:
             self._restart(node)
             return True
-        if driven.waits_for_sync:
+        if driven.waits_for_sync and self._rng.random() < self._style.slow_sync:
+            self._unsynced.append(node)
+        elif driven.waits_for_sync:
             self._run.take(OrderStep("sync", node))
         return False
 
