@@ -7,6 +7,7 @@ from splitbrain.actors.programs.process import ProcessActor
 from splitbrain.chaos.targets import service_named
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.hunt.search_space import Kind, SearchSpace
+from splitbrain.experiments.hunt.swarm import PROGRAM
 from splitbrain.experiments.orders.checks import entry_of, holds_in_any_order
 from splitbrain.experiments.orders.counterexample import ordered
 from splitbrain.experiments.orders.fault_model import FaultModel
@@ -70,6 +71,7 @@ def fault_model(space: SearchSpace, file: ExperimentFile, topology: Topology) ->
         crashing=tuple(node for node in topology.servers if topology.service_of(node) in services),
         most_crashing=min((max(0, limit) for limit in limits if limit is not None), default=None),
         duplicates="duplicate" in faults,
+        repeats_requests="duplicate" in faults and space.system != PROGRAM,  # network faults spare their clients
         loses=not faults.isdisjoint(LOSSES),
     )
 

@@ -11,4 +11,5 @@ class FaultModel(NamedTuple):
     crashing: tuple[NodeId, ...] = ()  # the servers that may crash
     most_crashing: int | None = None  # how many different ones in a run; None: all
     duplicates: bool = False  # whether a message between servers may arrive more than once
-    loses: bool = False  # whether such a message may be lost, and not only be late
+    repeats_requests: bool = False  # whether a client's request may too
+    loses: bool = False  # whether a message between servers may be lost, and not only be late

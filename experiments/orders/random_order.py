@@ -46,7 +46,7 @@ def walk_recipe(subject: Subject, model: FaultModel, recipe: Recipe, probes: Pro
             if number:
                 rng.seed(leg.seed)
             if leg.is_restyled:
-                walk.restyle(draw_style(rng))
+                walk.restyle(draw_style(rng, sends_unsaved=probes.sends_unsaved))
             walk.go(leg.turns)
         walk.end(CALM_TURNS)
     return Walked(run, coverage)

@@ -38,9 +38,10 @@ class Style(NamedTuple):
     # other faults
     restart: float = 0.0  # of a restart before a trigger
     restart_answered: float = 0.0  # that a server restarts when it has answered another
-    slow_sync: float = 0.0  # that a sync ends only when no message is ready
+    slow_sync: float = 0.0  # that a sync does not end at once, but in place of a later trigger
     duplicate: float = 0.0  # that a message of a chosen type arrives twice
     stale: float = 0.0  # that an older message of a chosen type arrives in place of a new one
+    repeat: float = 0.0  # that an old request arrives again before a trigger
     echo: float = 0.0  # that a broadcast is answered by old answers to its type
     reacts: float = 0.0  # that a kind of step is followed by a fault
 
@@ -87,19 +88,21 @@ NETWORKS = (RACES, BARE_QUORUMS, BARE_QUORUMS, BARE_QUORUMS)
 
 FAULTS: tuple[Theme, ...] = (
     {},
-    {"restart": (0.1, 0.4), "restart_answered": (0, 0.2), "slow_sync": (0, 0.7), "duplicate": (0, 0.9)},
+    {"restart": (0.1, 0.4), "restart_answered": (0, 0.2)},
     {"restart": (0, 0.2), "restart_answered": (0.5, 1)},
     {"duplicate": (0, 0.9), "stale": (0, 0.4), "echo": (0.3, 0.7)},
-    {"duplicate": (0, 0.9), "stale": (0.2, 0.6)},
+    {"duplicate": (0, 0.9), "stale": (0.2, 0.6), "repeat": (0, 0.15, 0.4)},
     {"reacts": (0.15, 0.3)},
     {"reacts": (0.15, 0.3)},
 )
+SLOW_DISKS: Theme = {"restart": (0.02, 0.2), "slow_sync": (0.3, 0.8), "duplicate": (0, 0.9), "pair": (0, 0.5)}
 
 CALM = Style(focus=0.3, reads=1.0)
 """No faults, and mostly reads: so that clients see what the faults have left behind."""
 
 
-def draw_style(rng: Random) -> Style:
-    """A random style."""
-    choices = COMMON | rng.choice(NETWORKS) | rng.choice(FAULTS)
+def draw_style(rng: Random, *, sends_unsaved: bool) -> Style:
+    """A random style. A slow disk is only a delay, unless the system sends messages before its saves are durable."""
+    faults = (*FAULTS, SLOW_DISKS, SLOW_DISKS) if sends_unsaved else FAULTS
+    choices = COMMON | rng.choice(NETWORKS) | rng.choice(faults)
     return Style(**{name: rng.choice(values) for name, values in choices.items()})  # type: ignore[arg-type]

@@ -57,6 +57,7 @@ class Walk:
         self._active = 0  # the server that has last broadcast, replied or got an answer, or was named as leader
         self._is_refusing = False  # whether the last request found no leader
         self._answers: dict[str, str] = {}  # the type of a message -> the type of its answer
+        self._received: list[tuple[Sent, int]] = []  # requests, with the incarnation of their server
         self._budget = 2.0
         self._progress_turn = 0  # of the last reply or partition
         self._unsynced: list[NodeId] = []  # the servers whose messages wait for a stalled disk
@@ -118,7 +119,7 @@ class Walk:
         random, style = self._rng.random, self._style
         if not self._backlog.ready:
             self._coverage.note_idle()
-        if self._unsynced:
+        if self._unsynced and random() > style.slow_sync / 2:
             self._run.take(OrderStep("sync", self._unsynced.pop(0)))
             self._sort()
             return
@@ -131,6 +132,8 @@ class Walk:
                 self._partition(self._active if random() < style.aim else self._any_server())
         if random() < style.restart and self._pay():
             self._restart(self._active if random() < 0.5 else self._any_server())
+        if self._received and random() < style.repeat:
+            self._repeat_request()
         roll = random() * (1 + style.request + style.late + style.wait)
         if (roll := roll - style.late) < 0 and self._backlog.held:
             self._deliver_late()
@@ -198,6 +201,12 @@ class Walk:
             if self._rng.random() < 0.3:
                 self._request(sent.delivery.node)
 
+    def _repeat_request(self) -> None:
+        """Deliver a request again, unless its server has restarted, which ends a client's connection."""
+        sent, incarnation = self._received[-1 - int(len(self._received) * self._rng.random() ** 2)]
+        if (server := self._nodes.get(sent.delivery.node)) is not None and server.incarnation == incarnation:
+            self._deliver(sent)
+
     # messages
 
     def _sort(self, hold: float = 0.0) -> None:
@@ -247,6 +256,8 @@ class Walk:
         """Deliver a ready message, with what its fate adds."""
         step, random = sent.delivery, self._rng.random
         if step.sender >= self._servers:
+            if self._model.repeats_requests and step.node in self._nodes:
+                self._received.append((sent, self._nodes[step.node].incarnation))
             self._deliver(sent)
             return
         fate = self._fates.get(step.name) or self._draw_fate(step.name)
