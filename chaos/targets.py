@@ -122,6 +122,25 @@ def service_named(word: str, topology: Topology) -> str | None:
     return topology.service_of(server) if server in topology.servers else _split_service(word, topology)[1]
 
 
+def may_select(word: str, topology: Topology) -> tuple[NodeId, ...]:
+    """The servers that a word may select at some time."""
+    word, service = _split_service(word, topology)
+    topology = topology if service is None else topology.only(service)
+    if word.startswith(_NOT):
+        spared = _always_selected(word.removeprefix(_NOT), topology)
+        return tuple(node for node in topology.servers if node not in spared)
+    return _always_selected(word, topology) or tuple(topology.servers)
+
+
+def _always_selected(word: str, topology: Topology) -> tuple[NodeId, ...]:
+    """The servers of a word that selects the same ones at any time; () for any other word."""
+    word, service = _split_service(word, topology)
+    topology = topology if service is None else topology.only(service)
+    if (size := {"all": len, "minority": _minority_size, "majority": _majority_size}.get(word)) is not None:
+        return tuple(node for group in _groups(topology) for node in group[: size(group)])
+    return tuple(node for node in topology.servers if topology.name(node) == word) or topology.servers_in(word)
+
+
 def _split_service(word: str, topology: Topology) -> tuple[str, str | None]:
     """Split a word into target and service: `leader of db`, or `db` alone. None: all services."""
     target, _, service = word.rpartition(_OF)

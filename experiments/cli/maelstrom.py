@@ -152,6 +152,7 @@ def print_file(**given: Any) -> Answer:
 @maelstrom_options
 @click.option("--budget", metavar="TIME", default="60s", show_default=True, help="Stop searching after this time.")
 @click.option("--runs", type=WholeNumber(1), default=1000, show_default=True, help="Maximum runs, one per seed.")
+@click.option("--orders", type=WholeNumber(0), help="Orders of steps to try with each run; default: 1. 0: none.")
 @click.option("--shrink", "shrink_runs", type=WholeNumber(0), help="The most runs to spend on shrinking a failure.")
 @click.option("--jobs", type=WholeNumber(1), help="Processes; by default one per core.")
 @store_option
@@ -161,7 +162,7 @@ def run_hunt(store: Path, **given: Any) -> Answer:
     """Search for a run in which a program fails, and shrink it.
 
     Each run draws its clients, rate, length, latency and faults. The faults are partitions, unless --nemesis names
-    others or none.
+    others or none. With faults, each run is followed by orders: which message comes next, which timer fires.
     """
     from splitbrain.experiments.cli.hunt import NothingChecked, hunt_answer, seconds  # lazy: `test` needs no search
     from splitbrain.experiments.hunt.search import Effort, HuntTarget
@@ -170,7 +171,8 @@ def run_hunt(store: Path, **given: Any) -> Answer:
     document = experiment_of(options_of(given), given["seed"])
     if given["nemesis"] is not None:
         document.setdefault("chaos", [])
-    effort = Effort(runs=given["runs"], until_found=True, budget_s=seconds(given["budget"]), jobs=given["jobs"])
+    budget_s = seconds(given["budget"])
+    effort = Effort(given["runs"], until_found=True, budget_s=budget_s, jobs=given["jobs"], orders=given["orders"])
     try:
         target = HuntTarget(swarm_of_mapping(document))
         answer = hunt_answer(target, effort, store, first=given["seed"], shrink_runs=given["shrink_runs"])

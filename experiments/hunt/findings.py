@@ -138,8 +138,12 @@ def _keep_simulated(
     except DoesNotFail as reason:
         why = str(reason)
     except Exception as error:  # the finding matters more than its size
-        why = f"Not shrunk, because shrinking failed with {type(error).__name__}: {one_line(str(error))}"
+        why = _shrinking_failed(error)
     return replace(finding, note=f"{finding.note} {why}".strip())
+
+
+def _shrinking_failed(error: Exception) -> str:
+    return f"Not shrunk, because shrinking failed with {type(error).__name__}: {one_line(str(error))}"
 
 
 def _keep_order(
@@ -150,18 +154,34 @@ def _keep_order(
     shrink_runs: int,
     on_progress: Callable[[Progress], None] | None,
 ) -> Finding:
-    """Write a document with an order, and then the shrunk one. Raises OSError."""
+    """Write a document with an order, then the same with its story, and then the shrunk one. Raises OSError."""
+    steps = plan_of_drawn(document).order or ()
+    faults, length = _faults_in(steps), len(steps)
+    _write(finding, document, origin)
+    finding = replace(finding, faults_before=faults, faults_after=faults, steps_before=length, steps_after=length)
+    violation = finding.violation
+    try:
+        if violation in save_order(document, Path(finding.file), violation=violation, origin=origin).violated:
+            return _shrink_order(finding, document, origin, shrink_runs, on_progress) if shrink_runs else finding
+    except OSError:
+        raise
+    except Exception as error:  # the finding matters more than its size
+        return replace(finding, note=_shrinking_failed(error))
+    note = "Not shrunk: it passed when it was run again, so the system is not deterministic."
+    _write(finding, document, f"{origin} {note}")
+    return replace(finding, note=note, is_repeatable=False)
+
+
+def _shrink_order(
+    finding: Finding,
+    document: dict[str, Any],
+    origin: str,
+    shrink_runs: int,
+    on_progress: Callable[[Progress], None] | None,
+) -> Finding:
+    """Replace the file of an order by that of a shorter one. Raises OSError."""
     path, violation, plan = Path(finding.file), finding.violation, plan_of_drawn(document)
     steps = plan.order or ()
-    faults = _faults_in(steps)
-    finding = replace(finding, faults_before=faults, faults_after=faults, steps_before=len(steps))
-    finding = replace(finding, steps_after=len(steps))
-    if violation not in save_order(document, path, violation=violation, origin=origin).violated:
-        note = "Not shrunk: it passed when it was run again, so the system is not deterministic."
-        _write(finding, document, f"{origin} {note}")
-        return replace(finding, note=note, is_repeatable=False)
-    if not shrink_runs:
-        return finding
 
     def watch(runs: int, length: int) -> None:
         if on_progress is not None:

@@ -186,12 +186,15 @@ def hunt(
             interrupted = True
 
     with real_runs(target, effort, store) as real:
+        unfinished = None
         try:
             if not (progress.found and effort.until_found):
-                search(target, progress, effort, noted, real.try_batches if real else None)
+                unfinished = search(target, progress, effort, noted, real.try_batches if real else None)
         except KeyboardInterrupt:
             interrupted = True
         saved_progress.save(path, progress)
+        if unfinished is not None:
+            progress.take(unfinished)
         took_s = max(time.monotonic() - began_s, 1e-9)
         for attempt in progress.found[:1] if effort.until_found else progress.found:
             is_new = not interrupted and not any(set(attempt.violated) & {finding.violation} for finding in kept)
@@ -218,7 +221,7 @@ def _result(
         never_judged=progress.never_judged,
         judged=_has_judged(progress),
         notes=_notes(target, progress),
-        orders=progress.orders.report(),
+        orders=progress.orders.report(progress.done),
     )
 
 

@@ -1,16 +1,18 @@
 """Which orders a hunt may try: the document that they run in, and the faults that they may have."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from typing import Any
 
+from splitbrain.actors.message import NodeId
 from splitbrain.actors.programs.process import ProcessActor
-from splitbrain.chaos.targets import service_named
+from splitbrain.chaos.targets import may_select
 from splitbrain.cluster.topology import Topology
+from splitbrain.experiments.expect.grammar import VerdictIs, parse
 from splitbrain.experiments.hunt.search_space import Kind, SearchSpace
 from splitbrain.experiments.hunt.swarm import PROGRAM
 from splitbrain.experiments.orders.checks import entry_of, holds_in_any_order
 from splitbrain.experiments.orders.counterexample import ordered
-from splitbrain.experiments.orders.fault_model import FaultModel
+from splitbrain.experiments.orders.fault_model import FaultModel, Links
 from splitbrain.experiments.spec.models import ExperimentFile, checks_of
 from splitbrain.experiments.spec.parts import ChosenSystem, systems_of
 from splitbrain.experiments.spec.systems import short_name, why_unsupported
@@ -18,7 +20,9 @@ from splitbrain.experiments.spec.systems import short_name, why_unsupported
 DELAYS = ("delay", "jitter", "reorder", "pause", "partition")
 """The faults that any order has, without a bound."""
 LOSSES = ("partition", "loss", "bursty_loss", "half_open", "flapping", "region_cut")
-RESTARTS = ("crash", "restart", "restart_loop", "rolling_restart", "region_outage")
+CRASHES = ("crash", "region_outage")
+RESTARTS = ("restart", "restart_loop", "rolling_restart")
+TARGET_KEYS = ("nodes", "host_of", "region", "isolate")
 
 
 def why_no_orders(space: SearchSpace, file: ExperimentFile, *, is_requested: bool) -> str | None:
@@ -48,14 +52,21 @@ def _why_not(system: ChosenSystem, *, is_bounded: bool) -> str | None:
     return f"does not claim to survive every {excluded[0]}" if excluded else None
 
 
-def order_document(document: dict[str, Any], file: ExperimentFile, judges: frozenset[str] | None) -> dict[str, Any]:
-    """A drawn document with an empty order, and with those of its checks that hold in any order.
+def file_checks(file: ExperimentFile, judges: frozenset[str] | None) -> dict[str, dict[str, Any]]:
+    """The checks that a file's runs must pass, with their options. An expectation may add one, or excuse it.
 
     Args:
         judges: the only checks to keep; None: all.
     """
-    checks = {name: options for name, options in checks_of(file).items() if judges is None or name in judges}
-    kept = [name for name in checks if holds_in_any_order(name, has_final=file.final is not None)]
+    claims = [claim for line in file.expect if isinstance(claim := parse(line).claim, VerdictIs)]
+    checks = {claim.checker: dict[str, Any]() for claim in claims} | checks_of(file)
+    excused = {claim.checker for claim in claims if not claim.valid}
+    return {name: checks[name] for name in checks if name not in excused and (judges is None or name in judges)}
+
+
+def order_document(document: dict[str, Any], checks: dict[str, dict[str, Any]]) -> dict[str, Any]:
+    """A drawn document with an empty order, and with those of `checks` that hold in any order."""
+    kept = [name for name in checks if holds_in_any_order(name, has_final=document.get("final") is not None)]
     base = ordered(document, [entry_of(name, checks[name]) for name in kept]) | {"seed": 0}
     if all(holds_in_any_order(name, has_final=False) for name in kept):
         base.pop("final", None)
@@ -63,22 +74,49 @@ def order_document(document: dict[str, Any], file: ExperimentFile, judges: froze
 
 
 def fault_model(space: SearchSpace, file: ExperimentFile, topology: Topology) -> FaultModel:
-    """The faults of the file that an order may have too. Its mixes already fit its systems."""
-    faults = {kind.fault for kind in space.kinds}
-    services = set(_services_hit((kind for kind in space.kinds if kind.fault in RESTARTS), topology))
+    """The faults of the file that an order may have too, where the file has them. Its mixes already fit its systems."""
+    crashing = {node for kind in space.kinds if _restarts(kind) for node in _servers_hit(kind, topology)}
     limits = [system.kind.most_down(system.settings) for system in systems_of(file).values() if space.is_bounded]
+    duplicating = [kind for kind in space.kinds if kind.fault == "duplicate"]
+    of_requests = filter(_hits_requests, () if space.system == PROGRAM else duplicating)  # faults spare their clients
     return FaultModel(
-        crashing=tuple(node for node in topology.servers if topology.service_of(node) in services),
+        crashing=tuple(sorted(crashing)),
         most_crashing=min((max(0, limit) for limit in limits if limit is not None), default=None),
-        duplicates="duplicate" in faults,
-        repeats_requests="duplicate" in faults and space.system != PROGRAM,  # network faults spare their clients
-        loses=not faults.isdisjoint(LOSSES),
+        duplicates=_links_hit(duplicating, topology),
+        repeats_requests={node for kind in of_requests for node in _servers_hit(kind, topology)},
+        loses=_links_hit((kind for kind in space.kinds if kind.fault in LOSSES), topology),
     )
 
 
-def _services_hit(kinds: Iterable[Kind], topology: Topology) -> Iterator[str]:
+def _restarts(kind: Kind) -> bool:
+    """Whether servers come back from a fault. A system whose crashes are final may keep its state in memory."""
+    return kind.fault in RESTARTS or (kind.fault in CRASHES and (kind.lasts_ns is not None or "until" in kind.step))
+
+
+def _hits_requests(kind: Kind) -> bool:
+    settings = kind.step[kind.fault]
+    return not settings.get("peers") and settings.get("direction") != "out"
+
+
+def _servers_hit(kind: Kind, topology: Topology) -> frozenset[NodeId]:
+    settings = kind.step[kind.fault] or {}
+    return _selected(next((settings[key] for key in TARGET_KEYS if settings.get(key)), "all"), topology)
+
+
+def _selected(words: Any, topology: Topology) -> frozenset[NodeId]:
+    """The servers that a word, or any in nested lists, may select."""
+    if isinstance(words, str):
+        return frozenset(may_select(words, topology))
+    return frozenset(node for inner in words for node in _selected(inner, topology))
+
+
+def _links_hit(kinds: Iterable[Kind], topology: Topology) -> tuple[Links, ...]:
+    links = []
     for kind in kinds:
-        words = (kind.step[kind.fault] or {}).get("nodes", "all")
-        for word in [words] if isinstance(words, str) else words:
-            service = service_named(word, topology)
-            yield from topology.services if service is None else (service,)
+        settings = kind.step[kind.fault] or {}
+        nodes, peers = _servers_hit(kind, topology), _selected(settings.get("peers") or "all", topology)
+        if kind.fault == "partition" and settings.get("between"):
+            nodes, peers = (_selected(side, topology) for side in settings["between"])
+        links += [Links(nodes, peers)] if settings.get("direction") != "in" else []
+        links += [Links(peers, nodes)] if settings.get("direction") != "out" else []
+    return tuple(dict.fromkeys(links))

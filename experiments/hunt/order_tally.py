@@ -1,10 +1,13 @@
 """What the orders of a hunt have reached: by seed, in total, and as the user sees it."""
 
+import math
+from bisect import bisect_right
 from pathlib import Path
 
 import msgspec
 
 from splitbrain.cluster.streams import stream
+from splitbrain.experiments.orders.checks import holds_in_any_order
 from splitbrain.experiments.orders.corpus import Corpus, Recipe
 from splitbrain.experiments.orders.unreached import Part
 from splitbrain.experiments.short_path import near
@@ -13,6 +16,7 @@ FIRST_ROUND = 8  # seeds
 ROUND_SHARE = 8  # a later round has this part of the seeds before it, if that is more
 KEPT_FOR_STEPS, KEPT_FOR_STATES = 80, 120  # recipes that a round goes on from
 MOST_STATES = 200_000
+POINTS = 20  # at which the states are counted
 GROWING = 0.01  # the share of new states in the last quarter of the orders, above which they still grow
 
 
@@ -34,6 +38,9 @@ class SeedOrders(msgspec.Struct, kw_only=True):
     reached: list[Reached] = []  # of those that passed
     parts: list[tuple[Part, bool]] = []  # of the user's code, and whether the seed's run or orders reached them
     hint: str = ""  # on invariants
+    left_out: list[str] = []  # the checks that don't hold in any order
+    shows_states: bool = False  # whether its states are counted for the user
+    is_unfinished: bool = False  # whether the budget ended before the last one
 
 
 class OrderReport(msgspec.Struct, frozen=True, kw_only=True):
@@ -41,7 +48,7 @@ class OrderReport(msgspec.Struct, frozen=True, kw_only=True):
 
     orders: int = 0
     steps: int = 0
-    states: list[tuple[int, int]] = []  # (orders so far, distinct abstract states); empty for programs
+    states: list[tuple[int, int]] = []  # (orders so far, distinct abstract states); empty if hidden, as in programs
     states_grow: bool = False  # whether the last quarter of the orders still reached new states
     unreached: list[str] = []  # lines, messages and timers of the user's code that no run reached
     notes: list[str] = []
@@ -61,46 +68,58 @@ class OrderTally(msgspec.Struct, kw_only=True):
     unconfirmed: int = 0
     by_steps: Corpus = msgspec.field(default_factory=Corpus)
     by_states: Corpus = msgspec.field(default_factory=Corpus)
-    states: set[int] = set()
-    growth: list[tuple[int, int]] = []  # at the end of each round
+    states: dict[int, int] = {}  # each with the number of the order that reached it first
+    watched: int = 0  # seeds that count for `reached`; not those that were lost, or tried with `--orders 0`
     reached: set[Part] = set()
     missed: set[Part] = set()
+    left_out: list[str] = []
     notes: list[str] = []
 
-    def take(self, tried: SeedOrders, seeds: int) -> None:
+    def take(self, tried: SeedOrders | None, seeds: int) -> None:
         """Add the orders of the next seed, which makes `seeds` in all."""
+        self.watched += tried is not None
+        tried = tried or SeedOrders()
+        for number, reached in enumerate(tried.reached, self.orders + 1):
+            self.by_steps.add(reached.recipe, reached.steps)
+            self.by_states.add(reached.recipe, reached.states)
+            for state in reached.states if tried.shows_states and len(self.states) < MOST_STATES else ():
+                self.states.setdefault(state, number)
         self.orders += tried.count
         self.steps += tried.steps
         self.unconfirmed += tried.unconfirmed
-        for reached in tried.reached:
-            self.by_steps.add(reached.recipe, reached.steps)
-            self.by_states.add(reached.recipe, reached.states)
-            self.states.update(reached.states if len(self.states) < MOST_STATES else ())
         for part, is_reached in tried.parts:
             (self.reached if is_reached else self.missed).add(part)
+        self.left_out += [check for check in tried.left_out if check not in self.left_out]
         why_not = tried.why_not and f"no orders are tried where {tried.why_not}"
         self.notes += [note for note in (why_not, tried.hint) if note and note not in self.notes]
         if seeds >= self.round_end:
             rng = stream(seeds, "hunt", "kept")
             self.kept = self.by_steps.draw(rng, KEPT_FOR_STEPS) + self.by_states.draw(rng, KEPT_FOR_STATES)
-            self.growth.append((self.orders, len(self.states)))
             self.round_end = seeds + max(FIRST_ROUND, seeds // ROUND_SHARE)
 
-    def report(self) -> OrderReport:
-        """The summary."""
-        growth = list(dict.fromkeys([*self.growth, (self.orders, len(self.states))])) if self.states else []
-        before = max((states for orders, states in growth if orders <= 0.75 * self.orders), default=0)
+    def report(self, seeds: int) -> OrderReport:
+        """The summary of a hunt that has tried `seeds`."""
+        firsts = sorted(self.states.values()) if len(self.states) > 1 else []  # one state: the abstraction hides all
+        counts = dict.fromkeys(math.ceil(self.orders * part / POINTS) for part in range(1, POINTS + 1) if firsts)
+        recent = len(firsts) - bisect_right(firsts, 0.75 * self.orders)
+        unreached = list(map(_in_words, _joined(self.missed - self.reached)))
         notes = [note if self.orders else note.replace(" where ", ", because ", 1) for note in self.notes]
+        if self.left_out and self.orders:
+            helps = [check for check in self.left_out if holds_in_any_order(check, has_final=True)]
+            remedy = f"; with `final` they are checked by {', '.join(helps)}" if helps else ""
+            notes.append(f"orders delay messages, so they are not checked by {', '.join(self.left_out)}{remedy}")
         if self.unconfirmed:
             notes.append(f"{self.unconfirmed:,} failing orders passed when run again; is the system deterministic?")
         if len(self.states) >= MOST_STATES:
             notes.append(f"states are counted only up to {MOST_STATES:,}")
+        if unreached and self.watched < seeds:
+            notes.append(f"what was never reached is known only for {self.watched:,} of the {seeds:,} runs")
         return OrderReport(
             orders=self.orders,
             steps=self.steps,
-            states=growth,
-            states_grow=len(self.states) - before > GROWING * len(self.states) or len(self.states) >= MOST_STATES,
-            unreached=list(map(_in_words, _joined(self.missed - self.reached))),
+            states=[(orders, bisect_right(firsts, orders)) for orders in counts],
+            states_grow=recent > GROWING * len(firsts) or len(firsts) >= MOST_STATES,
+            unreached=unreached,
             notes=notes,
         )
 

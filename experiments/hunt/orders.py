@@ -1,25 +1,31 @@
 """Tries the orders of a seed, with the settings that the seed has drawn for its run."""
 
+import time
+from collections import Counter
 from collections.abc import Iterable, Sequence
 from typing import Any, NamedTuple
 from zlib import crc32
 
+from msgspec.structs import replace
+
 from splitbrain.actors.node import Actor
 from splitbrain.cluster.failures import CannotStep
 from splitbrain.cluster.streams import stream
-from splitbrain.experiments.checkers.checker import split_check_name
 from splitbrain.experiments.counterexample.shrink.programs import LONGER_WAIT
-from splitbrain.experiments.hunt.order_space import fault_model, order_document
+from splitbrain.experiments.hunt.order_space import fault_model, file_checks, order_document
 from splitbrain.experiments.hunt.order_tally import Reached, SeedOrders
 from splitbrain.experiments.hunt.search_space import SearchSpace
+from splitbrain.experiments.orders.checks import holds_in_any_order
 from splitbrain.experiments.orders.corpus import Recipe
 from splitbrain.experiments.orders.counterexample import document_of
 from splitbrain.experiments.orders.probes import INVARIANTS, Probes, is_users
 from splitbrain.experiments.orders.random_order import draw_recipe, walk_recipe
 from splitbrain.experiments.orders.run import OrderRun, Subject
 from splitbrain.experiments.orders.unreached import parts_of
+from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan.actors import checks_invariants, client_pools, servers_of
 from splitbrain.experiments.plan.programs import has_programs
-from splitbrain.experiments.run.trial import Trial, plan_of_drawn, try_plan
+from splitbrain.experiments.run.trial import CRASHED, Trial, plan_of_drawn, try_plan
 from splitbrain.experiments.spec.models import ExperimentFile
 from splitbrain.experiments.spec.setting_text import duration_text
 
@@ -28,80 +34,105 @@ FEWEST, MOST = 12, 200
 
 
 class FailingOrder(NamedTuple):
-    """An order that fails as a file too."""
+    """An order that has failed, and its run as a file."""
 
     document: dict[str, Any]
     trial: Trial
 
 
-class OrderSearch:
-    """The orders of one drawn document. Its run and `try_orders` belong inside `with self.probes`."""
+class SeedWatch:
+    """Notes which of the user's code a seed reaches. Its run and its orders belong inside `with self.probes`."""
 
-    def __init__(
-        self, space: SearchSpace, document: dict[str, Any], file: ExperimentFile, judges: frozenset[str] | None
-    ) -> None:
-        self._base = order_document(document, file, judges)
-        self._subject = Subject(plan_of_drawn(self._base))
-        self._model = fault_model(space, file, self._subject.topology)
-        self._kinds = tuple(dict.fromkeys(actor.kind for actor in self._subject.setup.actors))
+    def __init__(self, plan: Plan) -> None:
+        servers = Counter(server.kind for server in servers_of(plan))
+        self._kinds = tuple(dict.fromkeys((*servers, *(pool.kind for pool in client_pools(plan)))))
         self.probes = Probes(self._kinds)
-        self.tried = SeedOrders(hint=_invariant_hint(self._subject))
+        self.passed: set[int] = set()  # with `probes.passed`, all probes that have run
+        self.tried = SeedOrders(hint=_invariant_hint(servers, plan), shows_states=_shows_states(servers))
 
     def default_count(self, run: Trial) -> int:
         """How many orders go with a run. Built-in systems have adversaries, and programs are slow to start."""
         return min(MOST, max(FEWEST, run.entries // ENTRIES_PER_ORDER)) if self.probes.blocks else 1
 
-    def try_orders(self, seed: int, count: int, kept: Sequence[Recipe]) -> FailingOrder | None:
-        """Try orders until one fails, and add them to `tried`.
+    def result(self) -> SeedOrders:
+        """What the seed has tried and reached."""
+        parts = parts_of(self._kinds, self.probes, self.passed.union(self.probes.passed))
+        return replace(self.tried, parts=list(parts))
+
+
+class OrderSearch:
+    """The orders of one drawn document."""
+
+    def __init__(
+        self, space: SearchSpace, document: dict[str, Any], file: ExperimentFile, judges: frozenset[str] | None
+    ) -> None:
+        self._checks = file_checks(file, judges)
+        self._base = order_document(document, self._checks)
+        self._subject = Subject(plan_of_drawn(self._base))
+        self._model = fault_model(space, file, self._subject.topology)
+
+    def try_orders(
+        self, watch: SeedWatch, seed: int, count: int, *, kept: Sequence[Recipe], deadline_s: float | None = None
+    ) -> FailingOrder | None:
+        """Try orders until one fails, and add them to `watch`.
 
         Args:
             kept: recipes of earlier orders; it goes on from those that have the same settings.
+            deadline_s: by `time.monotonic`; no order starts after it.
         """
-        rng, tried, passed = stream(seed, "hunt", "orders"), self.tried, set(self.probes.passed)
+        rng, tried = stream(seed, "hunt", "orders"), watch.tried
+        tried.left_out = [name for name in self._checks if name not in self._subject.plan.check]
+        watch.passed.update(watch.probes.passed)
         settings = crc32(repr(self._base).encode())
         kept = [recipe for recipe in kept if recipe.settings == settings]
-        failing = None
-        while failing is None and tried.count < count:
+        while tried.count < count:
+            if deadline_s is not None and time.monotonic() >= deadline_s:
+                tried.is_unfinished = True
+                break
             recipe = draw_recipe(rng, settings, kept)
             try:
-                run, coverage = walk_recipe(self._subject, self._model, recipe, self.probes)
+                run, coverage = walk_recipe(self._subject, self._model, recipe, watch.probes)
             except CannotStep as error:
                 tried.why_not = f"a program can't run in virtual time: {error.reason}"
                 break
+            steps, states = coverage.features()
+            watch.passed |= coverage.blocks
             tried.count += 1
             tried.steps += len(run.steps)
-            if run.violated:
-                failing = self._confirmed(run)
-            else:
-                steps, states = coverage.features()
+            if not run.violated:
                 tried.reached.append(Reached(recipe, steps, {} if has_programs(self._subject.plan) else states))
-            passed |= coverage.blocks
-        tried.parts = list(parts_of(self._kinds, self.probes, passed))
-        return failing
+            elif (failing := self._as_file(run)).trial.violated:
+                return failing
+            else:  # only the checks of a final phase may pass by its longer wait
+                tried.unconfirmed += any(
+                    name == CRASHED or holds_in_any_order(name, has_final=False) for name in run.violated
+                )
+        return None
 
-    def _confirmed(self, run: OrderRun) -> FailingOrder | None:
+    def _as_file(self, run: OrderRun) -> FailingOrder:
         """Run a failing order as a file, with a longer wait in its final phase: a slow system is not wrong."""
         document, final = document_of(self._base, self._subject, run.seed, run.steps), self._subject.plan.final
         if final is not None:
             wait = duration_text(final.wait_ns * LONGER_WAIT)
             document["final"] = {**(document.get("final") or {}), "wait": wait}
-        trial = try_plan(plan_of_drawn(document))
-        self.tried.unconfirmed += not trial.violated and final is None
-        return FailingOrder(document, trial) if trial.violated else None
+        return FailingOrder(document, try_plan(plan_of_drawn(document)))
 
 
-def _invariant_hint(subject: Subject) -> str:
-    """How invariants would let a hunt of a user's servers find more; "" if it has them."""
-    kinds = dict.fromkeys(subject.setup.actors[server].kind for server in subject.topology.servers)
-    users = [kind for kind in kinds if is_users(kind)]
-    if not users:
-        return ""
-    names = " and ".join(kind.__name__ for kind in users)
-    if not _have_invariants(users):
-        return f"an invariant of {names} (check_with_peers) would show a bug at its step, before a client sees it"
-    is_checked = any(split_check_name(name)[0] == "invariants" for name in subject.plan.check)
-    return "" if is_checked else f"the invariants of {names} are not checked; add invariants to check"
+def _shows_states(servers: Counter[type[Actor]]) -> bool:
+    """Whether the number of abstract states says something: they compare servers, and miss much of built-in ones."""
+    return any(is_users(kind) and count > 1 for kind, count in servers.items())
 
 
-def _have_invariants(kinds: Iterable[type[Actor]]) -> bool:
-    return any(getattr(kind, name) is not getattr(Actor, name) for kind in kinds for name in INVARIANTS)
+def _invariant_hint(servers: Iterable[type[Actor]], plan: Plan) -> str:
+    """How invariants would let a hunt of a user's servers find more; "" if it checks them."""
+    users = [kind for kind in servers if is_users(kind)]
+    if with_invariants := " and ".join(kind.__name__ for kind in users if _has_invariants(kind)):
+        hint = f"the invariants of {with_invariants} are not checked; add invariants to check"
+        return "" if checks_invariants(plan) else hint
+    names = " or ".join(kind.__name__ for kind in users)
+    hint = f"an invariant of {names} (check_with_peers) would show a bug at its step, before a client sees it"
+    return hint if users else ""
+
+
+def _has_invariants(kind: type[Actor]) -> bool:
+    return any(getattr(kind, name) is not getattr(Actor, name) for name in INVARIANTS)

@@ -17,12 +17,13 @@ from msgspec.structs import replace
 
 from splitbrain.cluster.available_cores import cores
 from splitbrain.cluster.fabric import map_function
+from splitbrain.cluster.sim.interrupts import Interrupts
 from splitbrain.cluster.streams import stream
 from splitbrain.experiments.counterexample.shrink.programs import with_longer_wait
 from splitbrain.experiments.counterexample.shrink.still_fails import SERVERS_UP, without_mutant
 from splitbrain.experiments.hunt.order_space import why_no_orders
 from splitbrain.experiments.hunt.order_tally import ROUND_SHARE, OrderTally, SeedOrders
-from splitbrain.experiments.hunt.orders import OrderSearch
+from splitbrain.experiments.hunt.orders import OrderSearch, SeedWatch
 from splitbrain.experiments.hunt.swarm import Swarm, draw_document, draw_space
 from splitbrain.experiments.orders.corpus import Recipe
 from splitbrain.experiments.run.collecting import collect_last_run, own_process, seldom_collected
@@ -67,6 +68,11 @@ class Attempt(msgspec.Struct, frozen=True, kw_only=True):
         return bool(set(self.violated) - set(self.right_violated))
 
     @property
+    def is_unfinished(self) -> bool:
+        """Whether the budget ended before its last order."""
+        return self.orders is not None and self.orders.is_unfinished
+
+    @property
     def accuses_the_right(self) -> bool:
         """Whether the correct code fails, too."""
         return bool(self.right_violated)
@@ -94,19 +100,21 @@ class SeedBatch(NamedTuple):
     until_found: bool
     orders: int | None = 0  # as in `Effort`
     kept: Sequence[Recipe] = ()  # the orders to go on from
+    deadline_s: float | None = None  # by `time.monotonic`; no order starts after it
 
 
 def try_seeds(batch: SeedBatch) -> list[Attempt]:
     """Try a batch of seeds. With `until_found`, stop at the first failing one."""
     attempts: list[Attempt] = []
     unseen = dict.fromkeys(batch.unseen)
+    try_one = partial(try_seed, batch.target, orders=batch.orders, kept=batch.kept, deadline_s=batch.deadline_s)
     with seldom_collected():
         for seed in batch.seeds:
-            attempts.append(try_seed(batch.target, seed, tuple(unseen), orders=batch.orders, kept=batch.kept))
+            attempts.append(try_one(seed, tuple(unseen)))
             collect_last_run()
             for line in attempts[-1].met:
                 unseen.pop(line, None)
-            if batch.until_found and attempts[-1].is_found:
+            if (batch.until_found and attempts[-1].is_found) or attempts[-1].is_unfinished:
                 break
     return attempts
 
@@ -149,27 +157,37 @@ def _draw(target: HuntTarget, seed: int) -> tuple[int, dict[str, Any], Any]:
 
 
 def try_seed(
-    target: HuntTarget, seed: int, unseen: tuple[str, ...] = (), *, orders: int | None = 0, kept: Sequence[Recipe] = ()
+    target: HuntTarget,
+    seed: int,
+    unseen: tuple[str, ...] = (),
+    *,
+    orders: int | None = 0,
+    kept: Sequence[Recipe] = (),
+    deadline_s: float | None = None,
 ) -> Attempt:
-    """Draw the document of a seed and run it, and then its orders. `orders` and `kept` are as in `SeedBatch`."""
+    """Draw the document of a seed and run it, and then its orders. The keywords are as in `SeedBatch`."""
     drawing_seed, document, file = _draw(target, seed)
     space, plan = draw_space(target.swarm, drawing_seed), plan_of_drawn(document, file)
+    watch = None if orders == 0 else SeedWatch(plan)
     if target.properties is not None:  # only these are judged
         plan = replace(plan, check=tuple(name for name in plan.check if name in target.properties))
-    why_not = "" if orders == 0 else why_no_orders(space, file, is_requested=orders is not None)
-    order_search = OrderSearch(space, document, file, target.properties) if why_not is None else None
-    with nullcontext() if order_search is None else order_search.probes:
+    with nullcontext() if watch is None else watch.probes:
         trial = try_plan(plan, with_digest=False, sometimes=unseen)
         attempt = _attempt(target, seed, document, _confirmed(trial, document) if trial.violated else trial)
-        if order_search is None or attempt.violated or trial.note is not None:
-            why_not = why_not or (trial.note and "a program can't run in virtual time")
-            return replace(attempt, orders=SeedOrders(why_not=why_not)) if why_not else attempt
-        failing = order_search.try_orders(seed, orders or order_search.default_count(trial), kept)
+        if watch is None:
+            return attempt
+        why_not = why_no_orders(space, file, is_requested=orders is not None)
+        watch.tried.why_not = why_not or ("a program can't run in virtual time" if trial.note else "")
+        if attempt.violated or watch.tried.why_not:
+            return replace(attempt, orders=watch.result())
+        failing = OrderSearch(space, document, file, target.properties).try_orders(
+            watch, seed, orders or watch.default_count(trial), kept=kept, deadline_s=deadline_s
+        )
     if failing is not None:
         failed = _attempt(target, seed, *failing)
         attempt = replace(attempt, violated=failed.violated, right_violated=failed.right_violated)
         attempt = replace(attempt, order=failing.document if failed.violated else None)
-    return replace(attempt, orders=order_search.tried)
+    return replace(attempt, orders=watch.result())
 
 
 def _attempt(target: HuntTarget, seed: int, document: dict[str, Any], trial: Trial) -> Attempt:
@@ -218,7 +236,7 @@ class Progress(msgspec.Struct, kw_only=True):
 
     def take(self, attempt: Attempt) -> None:
         """Add the result of the next seed. A failing order is kept only if it is the first to break a property."""
-        self.orders.take(attempt.orders or SeedOrders(), self.done + 1)
+        self.orders.take(attempt.orders, self.done + 1)
         attempt = replace(attempt, orders=None)
         is_known = attempt.order is not None and any(attempt.violated.keys() <= x.violated.keys() for x in self.found)
         self.decided += [name for name in attempt.decided if name not in self.decided]
@@ -259,7 +277,7 @@ def search(
     effort: Effort,
     told: Callable[[Progress], None],
     real: Outcomes | None = None,
-) -> None:
+) -> Attempt | None:
     """Continue a hunt until its budget is spent or, with `effort.until_found`, until a run fails.
 
     Args:
@@ -267,6 +285,7 @@ def search(
         told: progress callback, called after each seed.
         real: runs real servers, one seed in a batch. The search ends if its first run is lost, as all others would be.
 
+    Returns: the seed whose orders the budget has ended, if any. `progress` lacks it, so a resumed hunt tries it again.
     Raises: KeyboardInterrupt; splitbrain.cluster.fabric.FabricError if the Ray cluster is unavailable.
     """
     deadline_s = None if effort.budget_s is None else time.monotonic() + effort.budget_s
@@ -274,12 +293,17 @@ def search(
     batches = _Batches(target, progress, effort._replace(orders=0) if real else effort, chunk, deadline_s)
     with closing(_in_order(batches, real or partial(_outcomes, effort=effort, chunk=chunk))) as attempts:
         for attempt in attempts:
-            progress.take(attempt)
+            if attempt.is_unfinished:
+                return attempt
+            with Interrupts() as interrupts:  # a hunt could not resume from half a seed
+                progress.take(attempt)
+                interrupts.end()
             told(progress)
             if (progress.found and effort.until_found) or (real and len(progress.lost) == progress.done):
-                return
+                break
             if deadline_s is not None and time.monotonic() >= deadline_s:
-                return
+                break
+    return None
 
 
 class _Batches(Iterator[SeedBatch]):
@@ -303,7 +327,9 @@ class _Batches(Iterator[SeedBatch]):
         self._issued = end
         unseen = tuple(line for line in self._target.swarm.sometimes if line not in progress.seen)
         seeds = range(progress.first + start, progress.first + end)
-        return SeedBatch(self._target, seeds, unseen, effort.until_found, effort.orders, progress.orders.kept)
+        deadline_s = self._deadline_s if effort.address is None else None  # other machines have other clocks
+        kept = progress.orders.kept
+        return SeedBatch(self._target, seeds, unseen, effort.until_found, effort.orders, kept, deadline_s)
 
 
 def _in_order(tasks: Iterator[SeedBatch], outcomes: Outcomes) -> Generator[Attempt, None, None]:
@@ -322,9 +348,8 @@ def _in_order(tasks: Iterator[SeedBatch], outcomes: Outcomes) -> Generator[Attem
 
 
 def _outcomes(tasks: Iterator[SeedBatch], effort: Effort, chunk: int) -> Iterator[tuple[int, Any]]:
-    jobs = min(
-        effort.jobs or cores(), max(2, -(-effort.runs // (chunk if effort.orders == 0 else 1))), MAX_JOBS
-    )  # a pool starts them all at once
+    batches = -(-effort.runs // (chunk if effort.orders == 0 else 1))
+    jobs = min(effort.jobs or cores(), max(2, batches), MAX_JOBS)  # a pool starts them all at once
     if effort.address is not None:
         return map_function(_try_seeds_on_ray, tasks, address=effort.address)
     if jobs > 1:

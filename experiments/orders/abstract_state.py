@@ -16,7 +16,10 @@ def outline(actor: Actor) -> dict[str, Any]:
         if type(value) in PLAIN or type(value) is tuple or isinstance(value, Enum):
             outlined[name] = value
         elif isinstance(value, Sized):
-            outlined[name] = len(value)
+            try:  # noqa: SIM105 (`suppress` is slower)
+                outlined[name] = len(value)
+            except Exception:  # a user's object may have no length yet
+                pass
     return outlined
 
 

@@ -1,15 +1,29 @@
 """What an order may do to a system, besides making messages and timers late."""
 
+from collections.abc import Container, Iterable
 from typing import NamedTuple
 
 from splitbrain.actors.message import NodeId
+from splitbrain.cluster.order_steps import OrderStep
+
+
+class Links(NamedTuple):
+    """The links from some servers to some servers."""
+
+    senders: Container[NodeId]
+    receivers: Container[NodeId]
 
 
 class FaultModel(NamedTuple):
     """The faults that an order may have."""
 
-    crashing: tuple[NodeId, ...] = ()  # the servers that may crash
+    crashing: tuple[NodeId, ...] = ()  # the servers that may crash and restart
     most_crashing: int | None = None  # how many different ones in a run; None: all
-    duplicates: bool = False  # whether a message between servers may arrive more than once
-    repeats_requests: bool = False  # whether a client's request may too
-    loses: bool = False  # whether a message between servers may be lost, and not only be late
+    duplicates: tuple[Links, ...] = ()  # where a message may arrive more than once
+    repeats_requests: Container[NodeId] = ()  # the servers at which a client's request may too
+    loses: tuple[Links, ...] = ()  # where a message may be lost, and not only be late
+
+
+def is_on(links: Iterable[Links], delivery: OrderStep) -> bool:
+    """Whether a message takes one of these links."""
+    return any(delivery.sender in senders and delivery.node in receivers for senders, receivers in links)

@@ -7,17 +7,22 @@ is compiled again with a probe at the start of every block, and has that code fo
 import ast
 import linecache
 import sys
+import warnings
 from collections.abc import Iterable, Iterator
 from functools import lru_cache
-from types import CodeType, FunctionType, ModuleType
-from typing import Any, NamedTuple
+from types import CodeType, FunctionType
+from typing import Any, NamedTuple, TypeAlias
 
 from splitbrain.actors.node import Actor
 
 PROBE = "__splitbrain_probe__"
 INVARIANTS = ("check", "check_with_peers", "grows")  # they run after every handler, and are no part of it
 BLOCKS = ("body", "orelse", "finalbody")
-PER_MODULE = 1 << 20  # the probes of each module have their own range of numbers
+PER_FILE = 1 << 20  # the probes of each file have their own range of numbers
+GENERATED = "<string>"  # the file of methods that a dataclass gets
+
+Place: TypeAlias = tuple[str, int]
+"""The name and the first line of a function."""
 
 
 class Block(NamedTuple):
@@ -27,13 +32,15 @@ class Block(NamedTuple):
     first_line: int
     last_line: int
     function: str  # its qualified name
+    entry: int  # the number of that function's first probe
 
 
 class _Probed(NamedTuple):
-    """A module's functions with both versions of their code, and their blocks by the numbers of their probes."""
+    """A file's functions with both versions of their code, and its blocks by the numbers of their probes."""
 
     functions: list[tuple[FunctionType, CodeType, CodeType]]
     blocks: dict[int, Block]
+    entries: dict[FunctionType, int]  # the number of each function's first probe
     sends_unsaved: bool = True  # whether it may let a message pass the barrier
 
 
@@ -42,24 +49,31 @@ class Probes:
 
     def __init__(self, kinds: Iterable[type[Actor]]) -> None:
         bases = (base for kind in kinds for base in kind.__mro__ if issubclass(base, Actor) and is_users(base))
-        users = map(sys.modules.get, dict.fromkeys(base.__module__ for base in bases))
-        self._modules = {module: _probed(module, index) for index, module in enumerate(filter(None, users))}
-        self.blocks = {number: block for probed in self._modules.values() for number, block in probed.blocks.items()}
-        self.sends_unsaved = not self._modules or any(probed.sends_unsaved for probed in self._modules.values())
+        self._modules = list(filter(None, map(sys.modules.get, dict.fromkeys(base.__module__ for base in bases))))
+        by_file: dict[str, dict[FunctionType, CodeType]] = {}
+        for names in map(vars, self._modules):
+            for function in _functions(names.values(), set()):
+                if function.__globals__ is names and function.__code__.co_filename != GENERATED:
+                    by_file.setdefault(function.__code__.co_filename, {})[function] = function.__code__
+        files = [_probed(file, tuple(by_file[file].items()), index) for index, file in enumerate(by_file)]
+        self._functions = [versions for probed in files for versions in probed.functions]
+        self.blocks = {number: block for probed in files for number, block in probed.blocks.items()}
+        self.entries = {function: number for probed in files for function, number in probed.entries.items()}
+        self.sends_unsaved = not files or any(probed.sends_unsaved for probed in files)
         self.passed: list[int] = []  # the probes that have run, in order; the caller clears it
 
     def __enter__(self) -> "Probes":
-        for module, probed in self._modules.items():
+        for module in self._modules:
             vars(module)[PROBE] = self.passed.append
-            for function, _, code in probed.functions:
-                function.__code__ = code
+        for function, _, code in self._functions:
+            function.__code__ = code
         return self
 
     def __exit__(self, *_: object) -> None:
-        for module, probed in self._modules.items():
+        for function, code, _ in self._functions:
+            function.__code__ = code
+        for module in self._modules:
             vars(module)[PROBE] = bool  # a suspended coroutine may still run its probed code
-            for function, code, _ in probed.functions:
-                function.__code__ = code
 
 
 def is_users(kind: type) -> bool:
@@ -68,26 +82,41 @@ def is_users(kind: type) -> bool:
 
 
 @lru_cache(maxsize=32)
-def _probed(module: ModuleType, index: int) -> _Probed:
-    """Compile a module with probes. A function whose code is not that of the source file is left alone."""
-    names = vars(module)
-    functions = [function for function in _functions(names.values(), set()) if function.__globals__ is names]
-    file = next((function.__code__.co_filename for function in functions), "")
+def _probed(file: str, functions: tuple[tuple[FunctionType, CodeType], ...], index: int) -> _Probed:
+    """Compile a file with probes. A function whose code is not that of the file is left alone."""
+    linecache.checkcache(file)  # it may have changed since an earlier hunt
     try:
-        tree = ast.parse("".join(linecache.getlines(file)))
-        plain = _codes(compile(tree, file, "exec", dont_inherit=True))
+        with warnings.catch_warnings(action="ignore"):  # the user has seen them
+            tree = ast.parse("".join(linecache.getlines(file)))
+            plain = _codes(compile(tree, file, "exec", dont_inherit=True))
+            blocks, entries = _probe_functions(tree, plain, index * PER_FILE)
+            probed = _codes(compile(ast.fix_missing_locations(tree), file, "exec", dont_inherit=True))
     except (SyntaxError, ValueError):
-        return _Probed([], {})
-    kept = {_place(f.__code__): f for f in functions if plain.get(_place(f.__code__)) == f.__code__}
+        return _Probed([], {}, {})
+    kept = {function: code for function, code in functions if plain.get(_place(code)) == code}
+    return _Probed(
+        [(function, code, probed[_place(code)]) for function, code in kept.items()],
+        blocks,
+        {function: entries[_place(code)] for function, code in kept.items() if _place(code) in entries},
+        not kept or any("send_unsaved" in code.co_names for code in plain.values()),
+    )
+
+
+def _probe_functions(
+    tree: ast.AST, codes: dict[Place, CodeType], first_number: int
+) -> tuple[dict[int, Block], dict[Place, int]]:
+    """Put probes into all functions of a file. Returns their blocks, and the first probe of each that has one."""
     blocks: dict[int, Block] = {}
+    entries = {}
     for node in ast.walk(tree):
         if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef) and node.name not in INVARIANTS:
-            first_line = min(part.lineno for part in (node, *node.decorator_list))
-            if (function := kept.get((node.name, first_line))) is not None:
-                _add_probes(node, Block(file, 0, 0, function.__qualname__), blocks, index * PER_MODULE)
-    probed = _codes(compile(ast.fix_missing_locations(tree), file, "exec", dont_inherit=True))
-    codes = [(function, function.__code__, probed[place]) for place, function in kept.items()]
-    return _Probed(codes, blocks, any("send_unsaved" in code.co_names for code in plain.values()))
+            place, entry = (node.name, min(part.lineno for part in (node, *node.decorator_list))), len(blocks)
+            if (code := codes.get(place)) is not None:
+                of_function = Block(code.co_filename, 0, 0, code.co_qualname, first_number + entry)
+                _add_probes(node, of_function, blocks, first_number)
+            if len(blocks) > entry:
+                entries[place] = first_number + entry
+    return blocks, entries
 
 
 def _add_probes(parent: ast.AST, of_function: Block, blocks: dict[int, Block], first_number: int) -> None:
@@ -112,7 +141,7 @@ def _add_probes(parent: ast.AST, of_function: Block, blocks: dict[int, Block], f
             blocks[number] = blocks[number]._replace(last_line=last_line)
             if has_blocks:
                 number = None
-                if not isinstance(statement, ast.ClassDef):
+                if not isinstance(statement, ast.ClassDef | ast.FunctionDef | ast.AsyncFunctionDef):
                     _add_probes(statement, of_function, blocks, first_number)
         statements[:] = probed
 
@@ -132,11 +161,11 @@ def _functions(values: Iterable[Any], seen: set[type]) -> Iterator[FunctionType]
             yield from _functions(vars(value).values(), seen)
 
 
-def _codes(code: CodeType) -> dict[tuple[str, int], CodeType]:
+def _codes(code: CodeType) -> dict[Place, CodeType]:
     """All code inside a module's or a class's, by `_place`."""
     inner = [constant for constant in code.co_consts if isinstance(constant, CodeType)]
     return {place: found for one in inner for place, found in ({_place(one): one} | _codes(one)).items()}
 
 
-def _place(code: CodeType) -> tuple[str, int]:
+def _place(code: CodeType) -> Place:
     return code.co_name, code.co_firstlineno

@@ -2,8 +2,10 @@
 
 from collections.abc import Sequence
 from random import Random
+from traceback import walk_tb
 from typing import NamedTuple
 
+from splitbrain.cluster.sim.loop import SimLoop
 from splitbrain.experiments.orders.corpus import Leg, Recipe
 from splitbrain.experiments.orders.coverage import Coverage
 from splitbrain.experiments.orders.fault_model import FaultModel
@@ -49,4 +51,11 @@ def walk_recipe(subject: Subject, model: FaultModel, recipe: Recipe, probes: Pro
                 walk.restyle(draw_style(rng, sends_unsaved=probes.sends_unsaved))
             walk.go(leg.turns)
         walk.end(CALM_TURNS)
+    if run.error is not None and not _is_of_a_step(run.error):
+        raise run.error
     return Walked(run, coverage)
+
+
+def _is_of_a_step(error: BaseException) -> bool:
+    """Whether an error was raised inside the simulator's loop. Any other is a bug of the walk, not the system."""
+    return any(isinstance(frame.f_locals.get("self"), SimLoop) for frame, _ in walk_tb(error.__traceback__))

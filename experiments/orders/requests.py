@@ -1,15 +1,18 @@
 """Draws the requests of a random walk from the run's workloads."""
 
+from collections.abc import Mapping
 from random import Random
 
+import msgspec
 from msgspec.structs import replace
 
 from splitbrain.actors.client import Client
-from splitbrain.actors.message import NodeId
-from splitbrain.actors.workload import Workload
+from splitbrain.actors.message import NodeId, Value
+from splitbrain.actors.workload import Call, Workload
 from splitbrain.cluster.order_steps import OrderStep
 from splitbrain.experiments.orders.probes import is_users
 from splitbrain.experiments.orders.run import OrderRun
+from splitbrain.experiments.spec.order import NEXT_CALL
 
 READ = "read"
 DRAWS = 4  # to get a read, or anything else
@@ -37,12 +40,28 @@ class Requests:
             return OrderStep("request", server, client)
         is_first = not self._last_function
         wants_read = not is_first and (reads == 1 or (self._last_function != READ and rng.random() < reads))
+        unique = actor.issued * actor.settings.pools + actor.settings.pool + 1  # as in `Client.next_call`
         for _ in range(DRAWS if is_first or wants_read else 1):
-            call = workload.call(rng, len(self._run.steps) + 1, actor.seen)
+            if (call := _written_call(workload, rng, unique, actor.seen)) is None:
+                return OrderStep("request", server, client)
             if (call.function == READ) == wants_read:
                 break
         self._last_function = call.function
         return OrderStep("request", server, client, call.function, key=call.key, value=call.value)
+
+
+def _written_call(workload: Workload, rng: Random, unique: int, seen: Mapping[str, Value]) -> Call | None:
+    """A workload's next call; None if a file's step can't hold it, so that the client must draw its own."""
+    if not is_users(type(workload)):
+        call = workload.call(rng, unique, seen)
+        return None if call.function == NEXT_CALL else call
+    try:
+        call = workload.call(rng, unique, seen)
+        is_declared = call.function in workload.functions and call.function != NEXT_CALL
+        is_plain = type(call.key) is str and repr(msgspec.convert(call.value, Value)) == repr(call.value)
+    except Exception:  # an error of the workload must end the run inside a step, for a file to repeat it
+        return None
+    return call if is_declared and is_plain else None
 
 
 def _workload_of(client: Client, keys: int) -> Workload | None:

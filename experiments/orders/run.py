@@ -70,6 +70,7 @@ class OrderRun:
         self.steps: list[OrderStep] = []  # all that were taken, with the timers that had to fire first
         self.violated: set[str] = set()  # checkers, and CRASHED
         self.decided: set[str] = set()  # the checkers that found it valid or invalid
+        self.error: BaseException | None = None  # behind CRASHED
         self.recording = subject.empty  # until it is judged
         self._journal = Journal(None, host="sim", origin_ns=0, record=subject.plan.record)
         self._recorder = Recorder()
@@ -149,6 +150,7 @@ class OrderRun:
             self._judge()
         if error is not None and not isinstance(error, Ended | CutOff):
             self.violated.add(CRASHED)
+            self.error = error
         return True
 
     def _judge(self) -> None:

@@ -16,7 +16,7 @@ from splitbrain.cluster.order_steps import OrderStep
 from splitbrain.cluster.sim.order import Sent
 from splitbrain.experiments.orders.backlog import Backlog
 from splitbrain.experiments.orders.coverage import Coverage, StepKind
-from splitbrain.experiments.orders.fault_model import FaultModel
+from splitbrain.experiments.orders.fault_model import FaultModel, is_on
 from splitbrain.experiments.orders.requests import Requests
 from splitbrain.experiments.orders.run import OrderRun
 from splitbrain.experiments.orders.style import CALM, Style
@@ -100,7 +100,7 @@ class Walk:
         elif self._model.loses:
             service_of = self._run.subject.topology.service_of
             for step in (sent.delivery for sent in self._backlog.held if sent.is_pending):
-                if step.sender < self._servers and service_of(step.sender) == service_of(step.node):
+                if is_on(self._model.loses, step) and service_of(step.sender) == service_of(step.node):
                     self._run.take(OrderStep("drop", step.node, step.sender, step.name, step.nth))
 
     def _pay(self, faults: float = 1.0) -> bool:
@@ -256,7 +256,7 @@ class Walk:
         """Deliver a ready message, with what its fate adds."""
         step, random = sent.delivery, self._rng.random
         if step.sender >= self._servers:
-            if self._model.repeats_requests and step.node in self._nodes:
+            if step.node in self._model.repeats_requests and step.node in self._nodes:
                 self._received.append((sent, self._nodes[step.node].incarnation))
             self._deliver(sent)
             return
@@ -267,13 +267,13 @@ class Walk:
         self._deliver(sent)
         if self._model.duplicates:
             self._backlog.keep(sent)
-            if random() < fate.duplicate:
+            if random() < fate.duplicate and is_on(self._model.duplicates, step):
                 self._deliver(sent)
 
     def _deliver_old(self, node: NodeId, name: str) -> bool:
         """Deliver an old message of a type. Returns whether there was one."""
         sent = self._backlog.old(node, name, self._rng)
-        if sent is None or not (sent.is_pending or (self._model.duplicates and sent.delivery.sender < self._servers)):
+        if sent is None or not (sent.is_pending or is_on(self._model.duplicates, sent.delivery)):
             return False
         self._deliver(sent)
         return True

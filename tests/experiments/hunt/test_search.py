@@ -79,11 +79,11 @@ def test_resuming_tries_no_seed_twice(tmp_path: Path, monkeypatch: pytest.Monkey
     tried: list[int] = []
     true_try = searching.try_seed
 
-    def noted(target: HuntTarget, seed: int, unseen: tuple[str, ...] = ()) -> Attempt:
+    def noted(target: HuntTarget, seed: int, unseen: tuple[str, ...] = (), **options: Any) -> Attempt:
         tried.append(seed)
         if len(tried) == 13:
             raise KeyboardInterrupt
-        return true_try(target, seed, unseen)
+        return true_try(target, seed, unseen, **options)
 
     monkeypatch.setattr(searching, "try_seed", noted)
     effort = Effort(runs=20, jobs=1)
@@ -121,10 +121,10 @@ def test_what_the_right_code_breaks_too_is_no_find_and_is_told(monkeypatch: pyte
 def test_a_seed_that_cant_be_tried_is_lost_and_the_hunt_goes_on(monkeypatch: pytest.MonkeyPatch) -> None:
     true_try = searching.try_seed
 
-    def fails(target: HuntTarget, seed: int, unseen: tuple[str, ...] = ()) -> Attempt:
+    def fails(target: HuntTarget, seed: int, unseen: tuple[str, ...] = (), **options: Any) -> Attempt:
         if seed == 3:
             raise RuntimeError("a bug of the hunt")
-        return true_try(target, seed, unseen)
+        return true_try(target, seed, unseen, **options)
 
     monkeypatch.setattr(searching, "try_seed", fails)
     monkeypatch.setattr(searching, "CHUNK", 2)
