@@ -57,7 +57,7 @@ def drawn(fault: str, settings: Mapping[str, Any], rng: Random, *, aims: tuple[s
             result[key] = round(value * rng.choice((1, 1, 0.5, -0.5, -1, -1)))
         elif unit is Unit.TARGET and value in ROLES and not FAULTS[fault].is_momentary:
             result[key] = rng.choice(aims)
-        elif unit is Unit.TARGET_PAIR and set(value) <= set(ROLES):
+        elif unit is Unit.TARGET_PAIR and all(side in ROLES for side in value):
             first = rng.choice(aims)
             result[key] = [first, _peer_target(first, aims, rng)]
     if _has_direction(FAULTS[fault]) and "direction" not in settings:

@@ -31,8 +31,9 @@ def call(tmp_path):
 
 def test_a_run_repeats_and_names_its_skipped_steps(call):
     assert call("run", "--twice").code == 0
-    (run,) = call("run", "--json").document["runs"]
-    assert run["ok"]
+    said = call("run", "--json")
+    (run,) = said.document["runs"]
+    assert (said.code, run["verdicts"]["invariants"]["valid"]) == (0, True)
     assert "1 of the order's 6 steps was not possible and was skipped: step 3" in run["notes"]
     assert call("replay", "--json", target="@last").document["same"]
     assert [call(command, target="@last").code for command in ("report", "trace", "why")] == [0, 0, 0]
