@@ -65,13 +65,13 @@ class Probes:
     def __enter__(self) -> "Probes":
         for module in self._modules:
             vars(module)[PROBE] = self.passed.append
-        for function, _, code in self._functions:
-            function.__code__ = code
+        for function, _plain, probed in self._functions:
+            function.__code__ = probed
         return self
 
     def __exit__(self, *_: object) -> None:
-        for function, code, _ in self._functions:
-            function.__code__ = code
+        for function, plain, _probed_code in self._functions:
+            function.__code__ = plain
         for module in self._modules:
             vars(module)[PROBE] = bool  # a suspended coroutine may still run its probed code
 
@@ -125,7 +125,8 @@ def _add_probes(parent: ast.AST, of_function: Block, blocks: dict[int, Block], f
         _add_probes(clause, of_function, blocks, first_number)
     for field in BLOCKS:
         statements: list[ast.stmt] = getattr(parent, field, [])
-        probed, number = [], None
+        probed: list[ast.stmt] = []
+        number = None
         for statement in statements:
             if isinstance(statement, ast.Expr) and isinstance(statement.value, ast.Constant):
                 probed.append(statement)  # a docstring must stay first

@@ -42,10 +42,11 @@ class Requests:
         wants_read = not is_first and (reads == 1 or (self._last_function != READ and rng.random() < reads))
         unique = actor.issued * actor.settings.pools + actor.settings.pool + 1  # as in `Client.next_call`
         for _ in range(DRAWS if is_first or wants_read else 1):
-            if (call := _written_call(workload, rng, unique, actor.seen)) is None:
-                return OrderStep("request", server, client)
-            if (call.function == READ) == wants_read:
+            call = _written_call(workload, rng, unique, actor.seen)
+            if call is None or (call.function == READ) == wants_read:
                 break
+        if call is None:
+            return OrderStep("request", server, client)
         self._last_function = call.function
         return OrderStep("request", server, client, call.function, key=call.key, value=call.value)
 

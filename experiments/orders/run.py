@@ -27,6 +27,8 @@ from splitbrain.experiments.run.trial import CRASHED, MOST_BULKS
 
 LONGEST_NS = 30 * 24 * 3600 * SECOND
 """The duration of a run whose steps are not known yet."""
+LATEST_NS = LONGEST_NS // 2
+"""No step should come later: its file must have time for a final phase."""
 
 
 class Ended(Exception):
@@ -131,7 +133,7 @@ class OrderRun:
             if loop.step(unwatched):
                 raise Ended
         loop.now_ns = now_ns
-        if loop.is_broken or now_ns > LONGEST_NS // 2:
+        if loop.is_broken or now_ns > LATEST_NS:
             raise Ended
 
     def __exit__(self, kind: type[BaseException] | None, error: BaseException | None, _: TracebackType | None) -> bool:

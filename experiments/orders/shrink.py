@@ -24,7 +24,7 @@ class Linked(NamedTuple):
     number: int
     step: OrderStep
     cause: int = AT_START  # the number of the step that sent the message
-    index: int = 0  # among the messages of that type which that step sent on that link
+    place: int = 0  # among the messages of that type which that step sent on that link
 
 
 class ShrunkOrder(NamedTuple):
@@ -150,7 +150,7 @@ class _Origins:
     def __init__(self) -> None:
         self._count = 0
         self._by_cause: dict[tuple[int, OrderStep], list[int]] = {}  # (cause, kind of message) -> their `nth`
-        self._causes: dict[OrderStep, tuple[int, int]] = {}  # delivery -> (cause, index)
+        self._causes: dict[OrderStep, tuple[int, int]] = {}  # delivery -> (cause, place)
         self._latest: dict[OrderStep, int] = {}  # kind of message -> its last `nth`
 
     def note(self, cause: int, sent: list[Sent]) -> None:
@@ -175,7 +175,7 @@ class _Origins:
             return linked.step
         kind = _kind_of(linked.step)
         numbers = self._by_cause.get((linked.cause, kind), ())
-        nth = numbers[linked.index] if linked.index < len(numbers) else self._latest.get(kind, 0)
+        nth = numbers[linked.place] if linked.place < len(numbers) else self._latest.get(kind, 0)
         return replace(linked.step, nth=nth)
 
 

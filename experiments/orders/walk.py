@@ -18,7 +18,7 @@ from splitbrain.experiments.orders.backlog import Backlog
 from splitbrain.experiments.orders.coverage import Coverage, StepKind
 from splitbrain.experiments.orders.fault_model import FaultModel, is_on
 from splitbrain.experiments.orders.requests import Requests
-from splitbrain.experiments.orders.run import OrderRun
+from splitbrain.experiments.orders.run import LATEST_NS, OrderRun
 from splitbrain.experiments.orders.style import CALM, Style
 
 KEYS = (1, 1, 1, 2)
@@ -152,11 +152,12 @@ class Walk:
         rng, style, weights = self._rng, self._style, self._timer_weights
         skipped = () if rng.random() < style.far else self._minority
         firsts = [
-            (deadlines[name := min(deadlines, key=deadlines.__getitem__)], number, name)
+            (due_ns, number, name)
             for number, node in self._nodes.items()
             if (deadlines := node.timer_deadlines)
             and number not in skipped
             and (number < self._servers or style.retries)
+            and (due_ns := deadlines[name := min(deadlines, key=deadlines.__getitem__)]) < LATEST_NS
         ]
         if not firsts:
             return False

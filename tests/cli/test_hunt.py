@@ -25,7 +25,7 @@ ONE_SYSTEM = "cluster: {nodes: 5, latency: lan}\nsystem: {raft: {election_timeou
 
 def test_a_find_exits_with_1_and_its_file_can_be_replayed(tmp_path: Path) -> None:
     asked = ("--mutant", "half-is-majority", "--until-found", "--runs", 200, "--jobs", 1, "--shrink", 40, "--json")
-    said = splitbrain("hunt", write(tmp_path, HUNTED), *asked, store=tmp_path / "s")
+    said = splitbrain("hunt", write(tmp_path, HUNTED), *asked, "--orders", 0, store=tmp_path / "s")
     assert said.code == 1
     (found,) = said.document["found"]
     assert {"file", "seed", "violation", "runs", "faults_before", "faults_after"} <= set(found)

@@ -12,6 +12,7 @@ from support.toolchains import needs_stepper
 from splitbrain.experiments.hunt.swarm import draw_document, swarm_of
 
 pytestmark = needs_stepper
+NEMESES = ("", "--nemesis none")
 
 
 @pytest.fixture(autouse=True)
@@ -61,6 +62,11 @@ def test_a_finding_is_a_file_that_replays():
     assert splitbrain("replay", found_file()[0]).code == 1
 
 
+def test_runs_with_faults_are_followed_by_orders():
+    counts = [hunt(f"-w echo --node-count 2 --runs 1 --json {more}").document["orders"]["orders"] for more in NEMESES]
+    assert counts == [1, 0]
+
+
 def test_a_program_that_answers_nothing_does_not_pass():
     said = hunt("-w echo --node-count 1 --runs 2", "mute")
     assert (said.code, "no operation succeeded" in said.err) == (2, True)
@@ -68,7 +74,7 @@ def test_a_program_that_answers_nothing_does_not_pass():
 
 @pytest.mark.long
 def test_a_lost_message_shrinks_to_its_story():
-    said = hunt("-w broadcast --node-count 5", "once")
+    said = hunt("-w broadcast --node-count 5 --orders 0", "once")
     path, file = found_file()
     assert said.code == 1
     assert (file["cluster"]["nodes"], len(file["chaos"])) == (2, 1)

@@ -51,7 +51,8 @@ check: [linearizable]
 
 def hunt(folder, *options, text=FILE):
     write(folder, OWN, "own.py")
-    return splitbrain("hunt", write(folder, text), "--jobs", 1, "--json", *options, store=folder / "runs")
+    options = ("--jobs", 1, "--orders", 0, "--json", *options)
+    return splitbrain("hunt", write(folder, text), *options, store=folder / "runs")
 
 
 @pytest.mark.long

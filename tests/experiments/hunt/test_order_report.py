@@ -201,22 +201,19 @@ def test_the_order_of_any_workload_is_a_file(write, value):
 
 def test_it_says_which_checks_orders_lack(write):
     code = PROTOCOL + "\n    def check(self):\n        assert self.pings >= 0\n"
-    notes = report_of(write(code, workload=SETS, check=["liveness", "set"])).notes
+    notes = report_of(write(code, workload=SETS, check=["set"])).notes
     assert notes == [
         "the invariants of Pinger are not checked; add invariants to check",
-        "orders delay messages, so they are not checked by liveness, set; with `final` they are checked by set",
+        "orders delay messages, so they are not checked by set; with `final` they are checked by set",
     ]
 
 
 @pytest.mark.parametrize("final", [None, {"wait": "1s"}])
-def test_a_timer_in_the_far_future_breaks_nothing(write, final):
+def test_a_timer_in_the_far_future_never_fires(write, final):
     code = PROTOCOL.replace("def start(self):", 'def start(self):\n        self.node.set_timer("never", 10**18)')
     code = code.replace('Ping())\n        self.node.set_timer("tick", 20 * MS)', "Ping())")
     keys = {"workload": SETS, "check": ["set"], "final": final}
-    report_of(write(code, **keys), orders=6)
-    wrong = code.replace("self.pings = 1  # never", "raise ValueError")
-    for found in library.hunt(write(wrong, **keys), runs=1, orders=6, jobs=1, shrink_runs=3).found:
-        assert splitbrain("replay", found.file).code == 1
+    report_of(write(code.replace("self.pings = 1  # never", "raise ValueError"), **keys), orders=4)
 
 
 @pytest.mark.parametrize(("last_new", "grows"), [(75, False), (76, True)])

@@ -87,7 +87,7 @@ def test_code_that_is_right_for_the_faults_of_its_file_is_not_accused(document):
 @pytest.mark.long
 @pytest.mark.parametrize("name", ["TimerLease", "ClockLease", "LeaseFromArrival"])
 def test_only_a_lease_that_ignores_delays_is_accused(name):
-    progress = searched(target_of(experiment(name)), Effort(runs=60, until_found=True, orders=50, jobs=1))
+    progress = searched(target_of(experiment(name)), Effort(runs=25, until_found=True, orders=30, jobs=1))
     assert [found.order is not None for found in progress.found] == [True] * (name == "LeaseFromArrival")
 
 

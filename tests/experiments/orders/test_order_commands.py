@@ -19,6 +19,7 @@ order:
   - {start: n1}
   - {wait: 1ms}
   - {deliver: Request, from: c1, to: n1}
+  - {timer: replicate, node: n1}
   - {deliver: Reply, from: n1, to: c1}
 """
 
@@ -34,14 +35,15 @@ def test_a_run_repeats_and_names_its_skipped_steps(call):
     said = call("run", "--json")
     (run,) = said.document["runs"]
     assert (said.code, run["verdicts"]["invariants"]["valid"]) == (0, True)
-    assert "1 of the order's 6 steps was not possible and was skipped: step 3" in run["notes"]
+    assert "1 of the order's 7 steps was not possible and was skipped: step 3" in run["notes"]
     assert call("replay", "--json", target="@last").document["same"]
-    assert [call(command, target="@last").code for command in ("report", "trace", "why")] == [0, 0, 0]
+    assert [call(command, target="@last").code for command in ("report", "trace")] == [0, 0]
+    assert "has an order, not a schedule of faults" in refused(call("why", target="@last"))
 
 
 def test_a_run_says_that_its_duration_was_too_short(call):
     (run,) = call("run", "--duration", "1ms", "--json").document["runs"]
-    assert "`duration` ended the order before step 1 of 6; make it longer" in run["notes"]
+    assert "`duration` ended the order before step 1 of 7; make it longer" in run["notes"]
 
 
 def test_a_replay_lists_the_held_messages(call, tmp_path):

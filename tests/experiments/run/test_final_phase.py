@@ -337,7 +337,7 @@ def test_a_history_on_disk_gets_the_verdicts_of_one_in_memory(tmp_path: Path) ->
 def test_a_hunt_shrinks_neither_the_wait_nor_the_system(file: Path, tmp_path: Path) -> None:
     path, chaos = tmp_path / "hunt.yaml", [{"random": {"between": "1s"}, "restart": {"nodes": "random"}}]
     path.write_text(yaml.safe_dump(document(file, durable=False, check=["set"], chaos=chaos)))
-    splitbrain.hunt(path, until_found=True, shrink_runs=60, jobs=1, store=tmp_path / "runs")
+    splitbrain.hunt(path, until_found=True, shrink_runs=60, jobs=1, orders=0, store=tmp_path / "runs")
     (saved,) = (tmp_path / "runs").rglob("*.yaml")
     assert "read(set) returns" in saved.read_text()  # the story goes on to the final read
     found = yaml.safe_load(saved.read_text())
