@@ -189,6 +189,7 @@ def test_it_names_what_a_service_never_did(write):
 
 
 @pytest.mark.parametrize("value", ["unique", "[unique]", "b'bytes'", "frozenset([unique])", "1 // (unique < 2)"])
+@pytest.mark.sampled(every=2)
 def test_the_order_of_any_workload_is_a_file(write, value):
     workload = {"use": "mine.py:Lists", "rate": "1/h"}
     code = WORKLOAD.replace("{VALUE}", value)

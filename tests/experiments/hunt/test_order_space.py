@@ -63,6 +63,12 @@ def test_messages_are_duplicated_and_lost_only_on_the_links_of_the_file(step, du
     assert (named(model.duplicates), named(model.loses)) == (duplicates, loses)
 
 
+@pytest.mark.parametrize(("more", "servers"), [({}, ["b1"]), ({"peers": "a"}, []), ({"direction": "out"}, [])])
+def test_requests_are_duplicated_only_where_the_file_does_it(more, servers):
+    model, name = model_of({"duplicate": {"nodes": "b", "share": "1%", **more}, "for": "1ms"})
+    assert list(map(name, model.repeats_requests)) == servers
+
+
 def test_an_expectation_adds_a_check_or_excuses_it():
     keys = {"check": ["raft-safety", "linearizable"], "expect": ["linearizable is invalid", "invariants is valid"]}
     assert set(file_checks(file_model().model_validate(FILE | keys), None)) == {"raft-safety", "invariants"}

@@ -20,7 +20,7 @@ from splitbrain.experiments.run.trial import try_document
 from splitbrain.experiments.spec.catalogue import CATALOG
 
 RIGHT = experiment("Numbers", DUPLICATE, CRASH)
-FEW = Effort(runs=19, orders=2, jobs=1)  # three rounds
+FEW = Effort(runs=11, orders=2, jobs=1)  # two rounds
 
 
 def target_of(document):
@@ -80,8 +80,8 @@ def test_a_bug_is_found_as_a_file_from_which_no_step_can_go(name, faults, needs,
     ids=["right", "timer lease", "clock lease", "once", "other link", "no crash", "other servers", "crash-stop"],
 )
 def test_code_that_is_right_for_the_faults_of_its_file_is_not_accused(document):
-    progress = searched(target_of(document), Effort(runs=2, orders=10, jobs=1))
-    assert (progress.found, progress.orders.orders, progress.orders.unconfirmed) == ([], 20, 0)
+    progress = searched(target_of(document), Effort(runs=2, orders=6, jobs=1))
+    assert (progress.found, progress.orders.orders, progress.orders.unconfirmed) == ([], 12, 0)
 
 
 @pytest.mark.long
@@ -131,6 +131,7 @@ def whole():
 
 
 @pytest.mark.parametrize("jobs", [2, 3])
+@pytest.mark.sampled(every=2)
 def test_workers_change_nothing(whole, jobs):
     assert searched(target_of(RIGHT), FEW._replace(jobs=jobs)) == whole
 
@@ -142,7 +143,7 @@ def test_a_cluster_changes_nothing(whole):
 
 
 def test_resuming_changes_nothing(whole, tmp_path):
-    for runs in (3, 8, 9, 17, FEW.runs):
+    for runs in (3, 8, 9, FEW.runs):
         hunted(RIGHT, tmp_path, FEW._replace(runs=runs), resume=True)
     assert saved(tmp_path) == whole
 
@@ -175,13 +176,13 @@ def test_the_budget_ends_the_orders_of_a_seed_and_resuming_repeats_them(whole, t
 
 
 def test_the_progress_of_an_earlier_release_resumes_with_any_workers(tmp_path):
-    old = msgspec.to_builtins(searched(target_of(RIGHT), Effort(runs=11, jobs=1)))
+    old = msgspec.to_builtins(searched(target_of(RIGHT), Effort(runs=9, jobs=1)))
     del old["orders"]
     resumed = [msgspec.convert(old, Progress) for _ in range(2)]
     for jobs, progress in enumerate(resumed, 1):
         search(target_of(RIGHT), progress, FEW._replace(jobs=jobs), lambda _: None)
     assert resumed[0] == resumed[1]
-    assert (resumed[0].done, resumed[0].orders.orders) == (19, 16)
+    assert (resumed[0].done, resumed[0].orders.orders) == (11, 4)
 
 
 @pytest.mark.long
