@@ -88,8 +88,12 @@ class Client(Caller):
     def __init_subclass__(cls) -> None:
         """Add the handlers of the run's own messages, also to a subclass that defines its own `handlers` table."""
         super().__init_subclass__()
-        final_phase = {StopOperations: cls.on_stop_operations, StartFinalReads: cls.on_final_reads}
-        cls.handlers = {StartOperation: cls.on_start_operation, **final_phase, **cls.handlers}
+        cls.handlers = {
+            StartOperation: cls.on_start_operation,
+            StopOperations: cls.on_stop_operations,
+            StartFinalReads: cls.on_final_reads,
+            **cls.handlers,
+        }
 
     def __init__(self, node: Node, settings: ClientSettings) -> None:
         super().__init__(node, settings, settings.workload)
