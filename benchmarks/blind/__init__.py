@@ -3,5 +3,5 @@
 `NAME.py` is a protocol from its paper, as a user would write it, and `NAME.yaml` is its experiment.
 `NAME_mistakes.py` has `MISTAKES`, subclasses with one safety bug each, and `RELEASED_CPU_S`: for each class name, the
 CPU seconds that the hunt of release 0.9.5 took to find it, or None if it found nothing in 60 s.
-A scripted scenario in `tests/benchmarks` shows that each mistake is real.
+A scripted scenario in `tests/benchmarks` shows that each mistake is real. Read `abd.py` and its mistakes first.
 """
