@@ -110,6 +110,7 @@ nav:
           - internals/decisions/copies-of-requests.md
           - internals/decisions/forked-workers.md
           - internals/decisions/hunts-have-adversaries.md
+          - internals/decisions/hunts-search-orders.md
           - internals/decisions/long-runs.md
           - internals/decisions/own-models-of-files.md
           - internals/decisions/parquet-without-duckdb.md
