@@ -2,6 +2,10 @@
 
 Its servers are called n0, n1... A crash kills its process, and a restart begins with an empty memory and a new `init`.
 A program that exits, breaks the protocol or causes a message storm ends the run, and fails the check `servers-up`.
+
+A program can't run in virtual time if it spins for 2 s of CPU time, blocks for 3 s in a call that is not emulated,
+waits for more than 64 files, or uses a timerfd, a timer that sends SIGALRM or a priority-inheriting futex. One step may
+have 300,000 stops, 30 s of CPU time and 64 MiB of output. With `clock: auto` the run then begins again in real time.
 """
 
 import re

@@ -10,7 +10,8 @@ from splitbrain.experiments.reference.markup import code_list, page, table
 
 _FIELDS = """\
 A [history file](../guides/histories.md) may use any of these names. Case and punctuation are ignored, so `clientId`
-and `client_id` are `clientid`. If a record has several names of one field, the first in this list counts."""
+and `client_id` are `clientid`. If a record has several names of one field, the first in this list counts.
+A file may be compressed with gzip, bzip2 or xz. Lines are limited to 16 MiB, and values to 64 levels of nesting."""
 _FIELD_MEANINGS = {
     "client": "the caller",
     "f": "the function",
@@ -27,6 +28,59 @@ _FIELD_MEANINGS = {
     "run": "the run, in a table from `export`",
     "seeks": "whether a Kafka consumer restarts at the beginning",
 }
+
+_LEVELS = """\
+Besides [the main levels](../guides/isolation.md#choose-a-level), `--consistency` and the option `consistency` of a
+check accept Elle's other names:"""
+_OTHER_LEVELS = {
+    "read-uncommitted monotonic-atomic-view read-atomic causal-cerone causal consistent-view "
+    "parallel-snapshot-isolation": "decided for lists, registers and predicates",
+    "strong-session-… strong-…": "as the base level, with process order or real-time order",
+    "ROLA prefix": "decided if reads show the order of writes, or the history is short",
+    "cursor-stability monotonic-view monotonic-snapshot-read forward-consistent-view "
+    "update-serializable": "unknown unless a violation is found or a stronger level holds",
+}
+
+_VERDICTS = """\
+`splitbrain check --json` prints `valid` (`true`, `false` or `"unknown"`), `explanation`, `anomalies` and `violations`.
+For transactions, `keeps` lists the strongest levels that hold, and `breaks` the weakest that don't.
+
+`splitbrain compare --json` prints `result` (one sentence), `worse`, `metrics`, `judged` (checks and expectations),
+`differs` (settings) and more. Side `a` is the baseline. `experiments/compare/comparison.py` defines every field."""
+
+_SPANS = """\
+[`splitbrain trace`](../guides/traces.md) divides the latency of an operation into these parts:
+
+- `link`, `queue` and `cpu` are a message's time on the network, waiting at the receiver, and being processed.
+- `disk` is the wait for the sender's writes to become durable.
+- `wait` is time inside a node, such as a batch timer or a client's backoff.
+- `backlog` is the wait for a free client.
+- `handler` and `turn` are real execution and scheduling time on Ray.
+- `unknown` is time that the recording doesn't explain."""
+
+_MAELSTROM = """\
+[`splitbrain maelstrom test`](../guides/programs.md#differences-from-maelstrom) differs from Maelstrom in these details:
+
+- A read must not list a value twice, or return one that no client has sent, such as 0 for a missing key
+  (transactions: from `read-committed` up). A request that got a definite error must have no effect, in sets and
+  counters too. A listed offset must not pass a record that was never committed.
+- An en dash counts as a hyphen, and the test also takes its options from behind `--`. Both give a warning.
+- `results.json` repeats `results.edn`. Events in `history.edn` have `:node`, and the `:operation` that verdicts name.
+- A run without requests is unknown. A function that never succeeds makes a run invalid only after 20 attempts.
+- Broadcast and g-set check the final read of every server."""
+
+_ORDER = """\
+[The key `order`](../guides/counterexamples.md#orders) lists every step of a run.
+
+A message that is delivered twice is a duplicate. A program's messages are named by their body's `type`.
+
+No timer fires early: the clock moves to its deadline. A node first fires its earlier timers, and those that were due
+before a delivered message was sent. Impossible steps are skipped, and a note lists them."""
+
+_OUTPUT_FILES = """\
+A file is written as `.splitbrain-*.part` and then renamed, so an error leaves the old file intact. A symbolic link that
+you name is followed, and a write-protected file is refused. Pipes, devices, mounted files and files in read-only
+folders can't be replaced atomically."""
 
 KAFKA_HISTORY = """\
 {:process 3, :type :invoke, :f :assign, :value [1], :seek-to-beginning? true}
@@ -118,14 +172,21 @@ MORE_LABELS = {
 def formats_md() -> str:
     """The whole page."""
     fields = ((_FIELD_MEANINGS[field], code_list(names)) for field, names in NAMES.items())
+    levels = ((code_list(names.split()), text) for names, text in _OTHER_LEVELS.items())
     omitted = ((f"`{name}`", code_list(users.split(", ")), text) for name, (users, text) in OMITTED.items())
     return page(
         "Input and output formats",
         *("## Fields of a history", _FIELDS, table(("field", "names"), fields)),
         *("## Kafka histories", _KAFKA),
+        *("## Names of isolation levels", _LEVELS, table(("levels", "verdict"), levels)),
+        *("## Maelstrom's options and results", _MAELSTROM),
+        *("## Steps of an order", _ORDER),
+        *("## Output files", _OUTPUT_FILES),
+        *("## Checks and comparisons as JSON", _VERDICTS),
         "## Claims as JSON",
         "`splitbrain claims --json` prints `ok` and a list of [`claims`](../guides/claims.md) with these keys:",
         table(("key", "value"), ((code_list(keys), text) for keys, text in CLAIM_KEYS.items())),
+        *("## Parts of a span", _SPANS),
         "## Causes of a latency spike",
         "[`splitbrain trace --why p99`](../guides/traces.md) names one `cause`. All shares are in `explained`.",
         table(("cause", "meaning"), ((f"`{cause}`", text) for cause, text in CAUSES.items())),

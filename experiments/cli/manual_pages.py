@@ -10,8 +10,19 @@ from splitbrain.experiments.hunt.themes import OF_ONE_SYSTEM
 from splitbrain.experiments.reference.markup import code_list, link, page, prose, table
 
 _INTRODUCTION = """\
-`splitbrain COMMAND --help` prints the same text as this page. [Scripting](../guides/scripting.md) has the exit codes
-and environment variables, and [the store](../guides/store.md) says how runs and groups are named."""
+`splitbrain COMMAND --help` prints the same text as this page. [Scripting](../guides/scripting.md) has the exit codes,
+and [the store](../guides/store.md) says how runs and groups are named."""
+
+_ENVIRONMENT = """\
+Options take precedence over these variables.
+
+| variable | meaning |
+|---|---|
+| `SPLITBRAIN_STORE` | the folder of [the store](../guides/store.md), instead of `runs` |
+| `SPLITBRAIN_PURE` | 1 disables the simulator's compiled parts; results are the same |
+| `GRAFANA_URL`, `GRAFANA_TOKEN` | the server and token for `grafana push` |
+| `NO_COLOR` | 1 prints progress as plain lines |
+| `COLUMNS` | the output's width without a terminal; 120 by default |"""
 
 _ADVERSARIES = """\
 An adversary is a part of a [hunt](../guides/hunt.md) that times its faults by what the system does. It uses only roles,
@@ -27,7 +38,7 @@ def commands_md() -> str:
     """The whole page."""
     root = click.Context(cli, info_name="splitbrain")
     overview = [(link(name), HELP[name]) for name in dict.fromkeys(sum(SECTIONS.values(), ()))]
-    parts = [_INTRODUCTION, table(("command", "purpose"), overview)]
+    parts = [_INTRODUCTION, table(("command", "purpose"), overview), "## Environment variables", _ENVIRONMENT]
     for name in sorted(COMMANDS):
         parts += _command(name, root)
     return page("Commands", *parts)
