@@ -34,3 +34,9 @@ class InnerNode:
 
     def fails(self, point: str) -> bool:
         return self.node.fails(point)
+
+    def count(self, name: str, amount: float = 1) -> None:
+        self.node.count(name, amount)
+
+    def gauge(self, name: str, value: float) -> None:
+        self.node.gauge(name, value)

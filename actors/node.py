@@ -119,6 +119,12 @@ class Node(Protocol):
     def emit(self, event: Event) -> None:
         """Send an event to observers. Costs almost nothing without any."""
 
+    def count(self, name: str, amount: float = 1) -> None:
+        """Add to a counter. The metric of this name is the sum over all servers and restarts after the warm-up."""
+
+    def gauge(self, name: str, value: float) -> None:
+        """Set a gauge, until the next call or a crash. The run's metric is its largest value after the warm-up."""
+
 
 Handler = Callable[[Any, NodeId, Any], None]
 TimerHandler = Callable[[Any], None]

@@ -67,6 +67,7 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     script: tuple[Turn, ...] | None = None  # on Ray: the order of steps that hosts follow; None: any order
     order: tuple[OrderStep, ...] | None = None  # on the simulator: the steps that make up the workload
     checked: bool = False  # check the actor's invariants after each handler; not on unsteered hosts
+    keeps_states: bool = False  # record each server's `FinalState`
     faults: tuple[str, ...] = ()  # the names of the faults in the schedule; containers need hooks for some
 
     @property

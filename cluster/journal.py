@@ -23,6 +23,7 @@ from splitbrain.actors.events.replicas import Configured, Owned
 from splitbrain.actors.final_reads import FinalReadSent, FinalReadsLeft
 from splitbrain.actors.history import Abandoned, Invoke, Retried, Return
 from splitbrain.actors.message import Event, NodeId
+from splitbrain.actors.meters import CounterAdded, GaugeSet
 from splitbrain.actors.operator import CommandDone, CommandRefused, CommandSaved
 from splitbrain.actors.programs.client_events import AnswerIgnored, ProcessBound
 from splitbrain.actors.programs.lines import ProgramFailed, ProgramReady
@@ -242,6 +243,13 @@ class FinalPhaseEntered(Event, frozen=True):
     traffic: Traffic | None = None  # of the run before the wait, if hosts don't report theirs from time to time
 
 
+class FinalState(Event, frozen=True):
+    """The attributes of a server that is up at the end of a run, if the user's own checks or metrics may read them."""
+
+    values: tuple[tuple[str, str], ...]  # name, and the value as `final_state.py` encodes it
+    left_out: tuple[tuple[str, str], ...] = ()  # name, and why
+
+
 FABRIC_EVENTS: tuple[type[Event], ...] = (
     NodeStarted,
     NodeStopped,
@@ -268,8 +276,11 @@ FABRIC_EVENTS: tuple[type[Event], ...] = (
     Steered,
     CommandGiven,
     FinalPhaseEntered,
-    FinalReadSent,  # this and the next come from clients, whose classes need not list them
+    FinalState,
+    FinalReadSent,  # this and the following come from nodes, whose classes need not list them
     FinalReadsLeft,
+    CounterAdded,
+    GaugeSet,
 )
 
 

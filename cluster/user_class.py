@@ -54,9 +54,20 @@ _announcers: list[Callable[[str], None]] = []  # each gets the path of a file be
 
 def load_class(place: str) -> type:
     """Load the class at `path/to/file.py:ClassName`. Raises NoSuchClass, also if its messages are mutable."""
+    module, name = load_module(place, "ClassName"), place.rpartition(":")[2]
+    loaded = getattr(module, name, None)
+    if not isinstance(loaded, type):
+        defined = [key for key, value in vars(module).items() if getattr(value, "__module__", None) == module.__name__]
+        raise NoSuchClass(f"{module.__source__.path} has no class {name}; it has {', '.join(defined) or 'none'}")
+    _check(loaded, module)
+    return loaded
+
+
+def load_module(place: str, what: str) -> ModuleType:
+    """Load the file of `path/to/file.py:NAME`. Raises NoSuchClass, whose message may show `what` for the name."""
     path_text, _, name = place.rpartition(":")
     if not path_text.endswith(".py") or not name.isidentifier():
-        raise NoSuchClass(f"{place!r} is no place; write path/to/file.py:ClassName")
+        raise NoSuchClass(f"{place!r} is no place; write path/to/file.py:{what}")
     try:
         path = _path_of(path_text)
         text = _text_at(path)
@@ -68,13 +79,7 @@ def load_class(place: str) -> type:
         raise NoSuchClass(f"{path_text} can't be read: {getattr(error, 'strerror', None) or error}") from error
     for announce in _announcers:
         announce(str(path))
-    module = load_source(Source(str(path), text))
-    loaded = getattr(module, name, None)
-    if not isinstance(loaded, type):
-        defined = [key for key, value in vars(module).items() if getattr(value, "__module__", None) == module.__name__]
-        raise NoSuchClass(f"{path} has no class {name}; it has {', '.join(defined) or 'none'}")
-    _check(loaded, module)
-    return loaded
+    return load_source(Source(str(path), text))
 
 
 def _path_of(named: str) -> Path:

@@ -24,15 +24,19 @@ if TYPE_CHECKING:
     from splitbrain.experiments.checkers.linearizable.models.key_value import CasRegister, KeyValue, Register
     from splitbrain.experiments.checkers.linearizable.models.locks import FencingLock, Lease, Mutex
     from splitbrain.experiments.checkers.linearizable.models.registers import MultiRegister
+    from splitbrain.experiments.checkers.own.run import FinishedRun, MissingData, Server
     from splitbrain.experiments.checkers.verdict import Verdict
     from splitbrain.experiments.checkers.violation import OperationRef, Violation
     from splitbrain.experiments.metrics.sample import Metric, Sample
+    from splitbrain.experiments.recording.meters import Reading
     from splitbrain.experiments.recording.recording import FaultRecord, Observed, Recording
 else:
     __getattr__, __dir__ = lazy_exports(__name__)
 
 # fmt: off
 __all__ = [  # noqa: RUF022 - by topic; the comments are the headings of the reference
+    # Checks and metrics of your own
+    "FinishedRun", "Server", "Reading", "MissingData",
     # Checkers
     "Checker", "Verdict", "Violation", "OperationRef",
     "Operation", "Outcome", "Value", "Recording", "Observed", "FaultRecord",

@@ -11,6 +11,7 @@ from random import Random
 from typing import Any, Protocol, TypeAlias
 
 from splitbrain.actors.message import Event, Message, NodeId
+from splitbrain.actors.meters import Meters
 from splitbrain.actors.node import Actor, Stored, hook_of
 from splitbrain.cluster.journal import MessageRefused
 from splitbrain.cluster.models.clock import Clock
@@ -65,7 +66,7 @@ class DetachedWorld:
         """A crashed node sends and emits nothing."""
 
 
-class DrivenNode:
+class DrivenNode(Meters):
     """One incarnation of a node, from its start to its crash. A restart creates a new one on the same disk."""
 
     __slots__ = (

@@ -7,7 +7,7 @@ is recorded (`publish`).
 
 import heapq
 from abc import abstractmethod
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from random import Random
 from typing import Any
 
@@ -30,6 +30,7 @@ from splitbrain.cluster.journal import (
     NOBODY,
     DiskFailed,
     FaultTouched,
+    FinalState,
     NodeStarted,
     NodeStopped,
     Traffic,
@@ -194,6 +195,15 @@ class Loop(Mailboxes):
         """Record how many messages each fault, by number, has affected since its last `FaultTouched`."""
         for injection, messages in counts:
             self.publish(NOBODY, FaultTouched(injection, messages))
+
+    def final_states(self) -> Iterator[tuple[NodeId, FinalState]]:
+        """The state of each running server, if the setup asks for it. That of a process is out of reach."""
+        setup = self.setup
+        if setup.keeps_states and not (setup.has_programs or setup.has_containers):
+            from splitbrain.cluster.final_state import final_state  # imported here: few runs need it
+
+            servers = sorted(node for node in self.nodes if node in setup.topology.servers)
+            yield from ((node, final_state(self.nodes[node].actor)) for node in servers)
 
     def traffic(self) -> Traffic:
         """The message counts of this loop's nodes."""

@@ -13,6 +13,7 @@ import msgspec
 
 from splitbrain.actors.history import OF_OPERATIONS, CallBegan, CallEnded, Invoke
 from splitbrain.actors.message import Event, Message, NodeId
+from splitbrain.actors.meters import Meters
 from splitbrain.actors.node import Node
 from splitbrain.cluster.engine.drive import DrivenNode
 from splitbrain.cluster.journal import (
@@ -263,7 +264,7 @@ class MessageRecorder:
             self._journal.write(time_ns + self._origin_ns, node, event)
 
 
-class RecordingNode:
+class RecordingNode(Meters):
     """Wraps the node API to report each send, timer and event to the recorder."""
 
     def __init__(self, node: DrivenNode, recorder: MessageRecorder) -> None:

@@ -110,6 +110,16 @@ class SimLoop(Loop):
         """Record an event of the controller."""
         self.publish(NOBODY, event)
 
+    def record_states(self) -> None:
+        """Record the servers' final states. They stay out of the digest, so that adding a check does not change it."""
+        journal = self._journal
+        for node, state in self.final_states():
+            journal.flush()
+            copy_to, journal.copy_to = journal.copy_to, None
+            journal.write(self.now_ns, node, state)
+            journal.flush()
+            journal.copy_to = copy_to
+
     def schedule_director(self) -> None:
         """Call the director when it is next due, ahead of the nodes' entries of that moment.
 

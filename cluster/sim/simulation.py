@@ -149,5 +149,6 @@ class Simulator:
         else:
             self.phase = Phase.ENDED
             loop.record(loop.traffic())
+            loop.record_states()
             if loop.recorder is not None:
                 loop.recorder.write_deferred()

@@ -3,7 +3,7 @@
 
 They are read by a small grammar with units, never by `eval`:
 
-    line        = [variant {"," variant} ":"] claim ["in" SHARE "of runs"]
+    line        = [variant {"," variant} ":"] claim ["in" SHARE "of runs" | "in some run"]
     claim       = CHECKER "is" ("valid" | "invalid") | sum ("<=" | "<" | ">=" | ">" | "==" | "!=") sum
     sum         = product {("+" | "-") product}
     product     = factor {("*" | "/") factor}

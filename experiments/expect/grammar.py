@@ -2,6 +2,7 @@
 
 import math
 import re
+from collections.abc import Collection
 from fractions import Fraction
 from typing import NamedTuple, TypeAlias
 
@@ -12,10 +13,15 @@ from splitbrain.experiments.expect.arithmetic import (  # noqa: F401 - a release
     ArithmeticReader,
     MalformedExpectation,
 )
-from splitbrain.experiments.metrics import METRICS, SERVICE
+from splitbrain.experiments.metrics import METRICS, SERVICE, metric_named
 from splitbrain.experiments.near_words import did_you_mean
 
 COMPARISONS = ("<=", ">=", "==", "!=", "<", ">")
+SOME = 0.0
+"""The share of `in some run`."""
+
+Own: TypeAlias = Collection[str] | None
+"""The names of the user's own metrics; None for a line that was validated, in which any name may be one."""
 
 
 class Dimension(NamedTuple):
@@ -76,11 +82,11 @@ class Reference(NamedTuple):
 
     @property
     def dimension(self) -> Dimension:
-        return UNITS[METRIC_UNITS[METRICS[self.name].unit]][1]
+        return UNITS[METRIC_UNITS[metric_named(self.name).unit]][1]
 
     def in_base_units(self, value: float) -> float:
         """Convert a value from the metric's own unit to base units."""
-        scale = UNITS[METRIC_UNITS[METRICS[self.name].unit]][0]
+        scale = UNITS[METRIC_UNITS[metric_named(self.name).unit]][0]
         return value if scale == 1 or not math.isfinite(value) else float(Fraction(value) * scale)
 
 
@@ -117,7 +123,7 @@ class Expectation(NamedTuple):
     text: str
     variants: tuple[str, ...]  # the variants in whose runs it must hold; () for all
     claim: Comparison | VerdictIs
-    share: float | None  # the share of runs in which it must hold; None: all of them
+    share: float | None  # the share of runs in which it must hold, and at least one; None: all of them
 
     @property
     def checker(self) -> str | None:
@@ -137,10 +143,10 @@ class Expectation(NamedTuple):
         return self.share is not None or any(reference.variant for reference in self.references)
 
 
-def parse(text: str) -> Expectation:
+def parse(text: str, own: Own = None) -> Expectation:
     """Read a line. Raises MalformedExpectation."""
     variants, body = _scope(text)
-    reader = _Reader(body)
+    reader = _Reader(body, own)
     claim = reader.claim()
     line = Expectation(text, variants, claim, reader.share_of_runs())
     named = [reference.variant for reference in line.references]
@@ -157,9 +163,9 @@ def quantity(text: str) -> Number:
     return expression
 
 
-def reference(text: str) -> Reference:
+def reference(text: str, own: Own = None) -> Reference:
     """A metric with or without labels and a variant. Raises MalformedExpectation."""
-    expression = _Reader(text).alone()
+    expression = _Reader(text, own).alone()
     if not isinstance(expression, Reference):
         raise MalformedExpectation(f"{text!r} is not a metric, such as latency_p99_ms[op=write]")
     return expression
@@ -208,11 +214,15 @@ class _Reader(ArithmeticReader[Expression]):
     example = "availability >= 95%"
     factor = "a metric or a number"
 
+    def __init__(self, text: str, own: Own = ()) -> None:
+        super().__init__(text)
+        self.own = own
+
     def number(self, match: re.Match[str]) -> Expression:
         return _number(match["number"], match["apart"] or match["unit"] or "")
 
     def name(self, match: re.Match[str]) -> Expression:
-        return _reference(match["name"], match["labels"] or "")
+        return _reference(match["name"], match["labels"] or "", self.own)
 
     def combined(self, sign: str, left: Expression, right: Expression) -> Expression:
         if sign in "+-":
@@ -247,12 +257,15 @@ class _Reader(ArithmeticReader[Expression]):
         return VerdictIs(checker, word == "valid")
 
     def share_of_runs(self) -> float | None:
-        """The end of the line: nothing, or "in 90% of runs"."""
+        """The end of the line: nothing, "in some run", or "in 90% of runs"."""
         if self.at == len(self.tokens):
             return None
         words = [word for word, _ in self.tokens[self.at :]]
+        if words == ["in", "some", "run"]:
+            return SOME
         if len(words) != 4 or (words[0], *words[2:]) != ("in", "of", "runs") or not words[1].endswith("%"):
-            raise MalformedExpectation(f"{' '.join(words)!r} is left over; a line may end with: in 90% of runs")
+            ends = "a line may end with: in 90% of runs, or: in some run"
+            raise MalformedExpectation(f"{' '.join(words)!r} is left over; {ends}")
         share = float(words[1][:-1]) / 100
         if not 0 < share <= 1:
             raise MalformedExpectation(f"{words[1]} of runs: write a share above 0% and up to 100%")
@@ -268,10 +281,10 @@ def _number(digits: str, unit: str) -> Number:
     return Number(float(Fraction(digits) * scale), dimension, unit)
 
 
-def _reference(name: str, labels: str) -> Reference:
+def _reference(name: str, labels: str, own: Own) -> Reference:
     variant, _, metric = name.rpartition(".")
-    if metric not in METRICS:
-        raise MalformedExpectation(f"there is no metric {metric!r}; {did_you_mean(metric, METRICS)}")
+    if metric not in METRICS and own is not None and metric not in own:
+        raise MalformedExpectation(f"there is no metric {metric!r}; {did_you_mean(metric, (*own, *METRICS))}")
     return Reference(variant or None, metric, _labels(metric, labels))
 
 
@@ -280,14 +293,14 @@ def _labels(metric: str, text: str) -> str:
     if not text:
         return ""
     values: dict[str, str] = {}
-    labels = METRICS[metric].labels
-    allowed = labels if METRICS[metric].of_run else (*labels, SERVICE)
+    labels, of_run = metric_named(metric).labels, metric_named(metric).of_run
+    allowed = labels if of_run else (*labels, SERVICE)
     for part in text[1:-1].split(","):
         label, equals, value = (piece.strip() for piece in part.partition("="))
         if not equals or not value:
             raise MalformedExpectation(f"{text}: labels are written as [region=eu-west-1,op=write]")
         if label not in allowed:
-            services = "" if METRICS[metric].of_run else f", and {SERVICE} where there are several"
+            services = "" if of_run else f", and {SERVICE} where there are several"
             there_are = f"it has {', '.join(labels) or 'none'}{services}"
             raise MalformedExpectation(f"{metric} has no label {label!r}; {there_are}")
         if label in values:

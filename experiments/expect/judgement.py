@@ -71,10 +71,10 @@ def judge_group(line: Expectation, runs: Sequence[GroupRun]) -> tuple[Holds, Any
         return "unknown", None, variants
     held = sum(holds is True for holds, _ in outcomes)
     open_ = sum(holds == "unknown" for holds, _ in outcomes)
-    needed = 1.0 if line.share is None else line.share
-    if held >= needed * len(outcomes) - 1e-9:
+    needed = max(1, (1.0 if line.share is None else line.share) * len(outcomes) - 1e-9)
+    if held >= needed:
         return True, values, variants
-    return ("unknown" if held + open_ >= needed * len(outcomes) - 1e-9 else False), values, variants
+    return ("unknown" if held + open_ >= needed else False), values, variants
 
 
 def range_of(values: Sequence[Any], number: Callable[[float], str]) -> str:

@@ -45,7 +45,10 @@ class Histories:
         self.decided: set[str] = set()  # the checks that found some history valid or invalid
         self.has_success = False  # whether some operation has returned ok
         self._subject, self._events = subject, events
-        checks = (check for check in subject.plan.check if holds_in_any_order(check, has_final=False))
+        plan = subject.plan
+        checks = (
+            name for name in plan.check if holds_in_any_order(name, plan.check_options.get(name), has_final=False)
+        )
         self._checks = [check for check in checks if check != "invariants"]
         self._all: list[tuple[int, ...]] = [()]
         self._next: dict[tuple[int, tuple[int, ...]], int] = {}

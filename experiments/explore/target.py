@@ -13,9 +13,8 @@ from splitbrain.actors.programs.process import ProcessActor
 from splitbrain.actors.workload import Call
 from splitbrain.cluster.streams import stream
 from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.checkers.checker import split_check_name
 from splitbrain.experiments.near_words import did_you_mean
-from splitbrain.experiments.orders.checks import holds_in_any_order
+from splitbrain.experiments.orders.checks import entry_of, holds_in_any_order
 from splitbrain.experiments.orders.counterexample import TIMED_KEYS, ordered
 from splitbrain.experiments.orders.run import LONGEST_NS, Subject
 from splitbrain.experiments.plurals import counted
@@ -88,12 +87,12 @@ def read_target(
         raise BadRequest(f"--final: {path} has no final phase; add the key `final`")
     if not has_final:
         document.pop("final", None)
-    checks = {name: holds_in_any_order(name, has_final=has_final) for name in checks_of(file)}
-    notes = [_why_unchecked(name) for name in checks if not checks[name]]
+    checks = {name: holds_in_any_order(name, given, has_final=has_final) for name, given in checks_of(file).items()}
+    notes = [_why_unchecked(name, checks_of(file)[name]) for name in checks if not checks[name]]
     if not any(checks.values()):
         why = f" ({'; '.join(notes)})" if notes else ""
         raise BadRequest(f"{path} has no check to explore{why}; add one such as invariants or linearizable")
-    document = ordered(document, [_entry(name, options) for name, options in checks_of(file).items() if checks[name]])
+    document = ordered(document, [entry_of(name, given) for name, given in checks_of(file).items() if checks[name]])
     if bounds.losses and not has_final:
         notes.append("--losses matters only with --final; without it, any number of messages may never arrive")
         bounds = replace(bounds, losses=0)
@@ -122,7 +121,9 @@ def _why_not(file: ExperimentFile) -> str | None:
     return None
 
 
-def _why_unchecked(check: str) -> str:
+def _why_unchecked(check: str, options: dict[str, Any]) -> str:
+    if "use" in options:
+        return f"{check} is not checked: if no delay can fail it, say so with any_order: true"
     if holds_in_any_order(check, has_final=True):
         return f"{check} is checked only with --final"
     return f"{check} is not checked: late messages alone can fail it"
@@ -142,12 +143,6 @@ def _configuration(path: Path, sets: Mapping[str, str], variant: str | None) -> 
     tree = without(set_again(cells[0], sets).tree, (*TIMED_KEYS, "order", "size"))
     file = spec_of(tree, path, {}).points[0].file
     return tree.plain() | {"seed": file.seed[0]}, file
-
-
-def _entry(check: str, options: dict[str, Any]) -> Any:
-    """A check as a file writes it."""
-    name, service = split_check_name(check)
-    return {name: options | ({} if service is None else {"of": service})} if options else check
 
 
 def _first_pools(subject: Subject) -> dict[NodeId, ClientSettings]:

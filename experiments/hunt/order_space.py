@@ -66,9 +66,10 @@ def file_checks(file: ExperimentFile, judges: frozenset[str] | None) -> dict[str
 
 def order_document(document: dict[str, Any], checks: dict[str, dict[str, Any]]) -> dict[str, Any]:
     """A drawn document with an empty order, and with those of `checks` that hold in any order."""
-    kept = [name for name in checks if holds_in_any_order(name, has_final=document.get("final") is not None)]
+    has_final = document.get("final") is not None
+    kept = [name for name, options in checks.items() if holds_in_any_order(name, options, has_final=has_final)]
     base = ordered(document, [entry_of(name, checks[name]) for name in kept]) | {"seed": 0}
-    if all(holds_in_any_order(name, has_final=False) for name in kept):
+    if all(holds_in_any_order(name, checks[name], has_final=False) for name in kept):
         base.pop("final", None)
     return base
 

@@ -105,7 +105,8 @@ class OrderSearch:
                 return failing
             else:  # only the checks of a final phase may pass by its longer wait
                 tried.unconfirmed += any(
-                    name == CRASHED or holds_in_any_order(name, has_final=False) for name in run.violated
+                    name == CRASHED or holds_in_any_order(name, self._checks.get(name), has_final=False)
+                    for name in run.violated
                 )
         return None
 

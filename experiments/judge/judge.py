@@ -74,15 +74,27 @@ def judge_run(
     trusted_metrics = trusted(measured, too_small=too_small)
     expected = tuple(_expected(line, trusted_metrics, verdicts, no_value) for line in plan.expect)
     unnamed = [verdict for name, verdict in verdicts.items() if name not in named]
+    is_met = all(line.holds is True for line in expected) and all(verdict.valid is True for verdict in unnamed)
     judged = Judged(
         verdicts=verdicts,
         metrics={name: value for name, value in measured.items() if value is not None and math.isfinite(value)},
         expect=expected,
-        ok=all(line.holds is True for line in expected) and all(verdict.valid is True for verdict in unnamed),
+        ok=is_met and not errors_of_own(plan, verdicts, no_value),
         notes=one_client.notes_on(ordinary_operations(recording)),
         no_value=no_value,
     )
+    judged = with_stored(judged, plan.own_checks, "it is in a Python file that the run names", recording)
     return with_stored(judged, stored, "its model is in a Python file that the run names", recording)
+
+
+def errors_of_own(plan: Plan, verdicts: Mapping[str, Verdict], no_value: Mapping[str, str]) -> dict[str, str]:
+    """The user's own checks and metrics that are wrong themselves, each with its error. No expectation excuses them."""
+    if not plan.own_functions:
+        return {}
+    from splitbrain.experiments.checkers.own.functions import METRIC_ERROR, is_error  # here: few runs have any
+
+    errors = {name: verdict.reason for name, verdict in verdicts.items() if is_error(verdict)}
+    return errors | {name: reason for name, reason in no_value.items() if reason.startswith(METRIC_ERROR)}
 
 
 def with_stored(judged: Judged, names: Iterable[str], reason: str, recording: Recording) -> Judged:

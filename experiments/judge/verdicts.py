@@ -49,11 +49,14 @@ def verdicts_of(
     """
     names = tuple(names)
     if views is None:
-        views = by_service(run) if any(map(_reads_services, names)) else {}
+        built_in = (name for name in names if name not in run.own.checks)
+        views = by_service(run) if any(map(_reads_services, built_in)) else {}
     verdicts = {}
     for name in names:
         checker, service = split_check_name(name)
-        if service is not None:
+        if name in run.own.checks:
+            verdicts[name] = _of_own(name, run)
+        elif service is not None:
             bound = {checker: run.within_ns[name]} if name in run.within_ns else {}
             levels = {checker: run.levels.get(name, ())}
             view = replace(views.get(service, run), within_ns=run.within_ns | bound, levels=levels)
@@ -69,6 +72,13 @@ def verdicts_of(
             parts = {_Part(services): part for services, part in connected_parts(understood).items()}
             verdicts[name] = _of_each(checker, parts) if parts else verdict_of(checker, understood)
     return verdicts
+
+
+def _of_own(name: str, run: Recording) -> Verdict:
+    """The verdict of the user's own check; the stored one if the run is not trusted."""
+    from splitbrain.experiments.checkers.own.functions import own_verdict  # imported here: few runs have any
+
+    return own_verdict(name, run) if run.stored_verdicts is None else stored_verdict(name, run)
 
 
 def needs_own_model(name: str, run: Recording, views: Mapping[str, Recording]) -> bool:

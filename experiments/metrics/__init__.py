@@ -32,6 +32,7 @@ from splitbrain.experiments.metrics.leaders import LEADERS
 from splitbrain.experiments.metrics.logs import LOGS
 from splitbrain.experiments.metrics.messages import MESSAGES, lags
 from splitbrain.experiments.metrics.operations import OPERATIONS
+from splitbrain.experiments.metrics.own import own_metric, own_outcomes
 from splitbrain.experiments.metrics.programs import PROGRAMS
 from splitbrain.experiments.metrics.recovery import Recovery, recoveries
 from splitbrain.experiments.metrics.regions import REGIONS
@@ -62,6 +63,8 @@ __all__ = [
     "is_answered",
     "measure",
     "measure_with_reasons",
+    "metric_named",
+    "own_among",
     "recoveries",
     "trusted",
 ]
@@ -94,8 +97,19 @@ KEY_METRICS = (
 """The metrics that are shown first, if a run has them."""
 
 
+def metric_named(name: str) -> Metric:
+    """The definition of a metric, whose name may have labels. One that is not built in is the user's own."""
+    name = name.partition("[")[0]
+    return METRICS.get(name) or own_metric(name)
+
+
+def own_among(names: Iterable[str]) -> list[str]:
+    """The user's own metrics among those of some runs, each once."""
+    return [name for name in dict.fromkeys(names) if "[" not in name and name not in METRICS]
+
+
 def measure(recording: Recording, views: Mapping[str, Recording] | None = None) -> dict[str, float | None]:
-    """Every metric of METRICS by name, then the labelled forms; None where there is no data.
+    """Every metric of METRICS by name, then the labelled forms and the user's own; None where there is no data.
 
     Args:
         views: what `by_service` gives for this recording, if the caller has it already.
@@ -111,6 +125,7 @@ def measure_with_reasons(
         outcomes = _outcomes(recording, views)
     else:
         outcomes = _outcomes(before_final_wait(recording), None) | _of_final_state(settled(recording))
+    outcomes |= {name: outcome for name, outcome in own_outcomes(recording).items() if name not in METRICS}
     values = {name: None if isinstance(outcome, NoValue) else outcome for name, outcome in outcomes.items()}
     return values, {name: str(outcome) for name, outcome in outcomes.items() if isinstance(outcome, NoValue)}
 
@@ -231,7 +246,7 @@ def trusted(metrics: Mapping[str, float | None], *, too_small: bool) -> Mapping[
     """The metrics without those of performance, if the machine was too small for the run."""
     if not too_small:
         return metrics
-    return {name: value for name, value in metrics.items() if not METRICS[name.partition("[")[0]].of_performance}
+    return {name: value for name, value in metrics.items() if not metric_named(name).of_performance}
 
 
 def _labelled(sample: Sample, label: str, more: str = "") -> dict[str, Outcome]:

@@ -1,5 +1,6 @@
 """The checks that may judge an order."""
 
+from collections.abc import Mapping
 from typing import Any
 
 from splitbrain.experiments.checkers import CHECKERS
@@ -14,17 +15,22 @@ SAFETY = frozenset(
 """The checkers that no delay can make fail. The others allow a system some time, or read which faults were injected."""
 
 
-def holds_in_any_order(check: str, *, has_final: bool) -> bool:
+def holds_in_any_order(check: str, options: Mapping[str, Any] | None = None, *, has_final: bool) -> bool:
     """Whether a right system passes a check however late its messages are, and wherever its run ends.
 
     Args:
+        options: those in the file. The user's own check holds only if they declare `any_order`.
         has_final: whether a final phase follows the order, in which the system recovers and is read.
     """
     name = split_check_name(check)[0]
+    if name not in CHECKERS:
+        return bool(options and options.get("any_order"))
     return name in SAFETY or (has_final and CHECKERS[name].reads_the_end and CHECKERS[name].within_ns is None)
 
 
 def entry_of(check: str, options: dict[str, Any]) -> Any:
     """A check as a file writes it."""
+    if "use" in options:
+        return dict(options)
     name, service = split_check_name(check)
     return {name: options | ({} if service is None else {"of": service})} if options else check

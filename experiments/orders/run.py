@@ -142,6 +142,8 @@ class OrderRun:
             if (error is None or isinstance(error, Ended)) and self.subject.plan.final is not None:  # as in a file
                 self.order.schedule()
                 self._simulator.run_until(None)
+            elif error is None or isinstance(error, Ended):
+                self.loop.record_states()
         except Exception as later:
             error = later
         finally:

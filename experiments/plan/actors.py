@@ -33,6 +33,7 @@ from splitbrain.experiments.plan.plan import PartPlan, Plan, ServicePlan, Worklo
 from splitbrain.experiments.plan.programs import has_programs
 from splitbrain.experiments.plan.stored import ServiceFacts, StoredPlan, stand_in, to_run
 from splitbrain.experiments.recording import Recording, ServiceInfo
+from splitbrain.experiments.recording.recording import OwnFunctions
 from splitbrain.experiments.spec.systems import recorded_events, system_named
 from splitbrain.experiments.workloads.named import workload_named
 
@@ -150,6 +151,7 @@ def with_plan(recording: Recording, plan: Plan) -> Recording:
         deciders=tuple(node for service in known_of.values() for node in service.deciders),
         system_events=events,
         known_of=known_of,
+        own=OwnFunctions(plan.own_checks, plan.metrics, plan.meters),
     )
 
 

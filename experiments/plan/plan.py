@@ -95,8 +95,10 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     stop_when: tuple[str, ...] = ()  # conditions that end the run early
     left_out: tuple[str, ...] = ()  # faults of mixes that the system can't do or does not claim to survive
     clipped: tuple[str, ...] = ()  # faults of mixes that were weakened to fit: what, from where to where, and why
-    check: tuple[str, ...] = ()  # names in CHECKERS
+    check: tuple[str, ...] = ()  # names in CHECKERS, and the user's own, whose options have `use`
     check_options: dict[str, dict[str, Any]] = {}  # by checker, as the file gives them
+    metrics: dict[str, str] = {}  # the user's own: name -> path/to/file.py:function
+    meters: dict[str, Literal["counter", "gauge"]] = {}  # those that the code of its systems names
     expect: tuple[str, ...] = ()  # lines that this run is judged by
     record: RecordLevel = "events"
     crash_points: Literal["all"] | None = None  # on the simulator: one more run per disk write, crashing there
@@ -106,6 +108,16 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def title(self) -> str:
         return title_of(self.experiment, self.variant, self.matrix)
+
+    @property
+    def own_checks(self) -> dict[str, str]:
+        """The user's own checks: name -> path/to/file.py:function."""
+        return {name: options["use"] for name, options in self.check_options.items() if "use" in options}
+
+    @property
+    def own_functions(self) -> tuple[str, ...]:
+        """The `path/to/file.py:function` of each own check and metric."""
+        return (*self.own_checks.values(), *self.metrics.values())
 
     @property
     def parts(self) -> tuple[ServicePlan, ...]:

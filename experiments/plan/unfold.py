@@ -17,6 +17,7 @@ from splitbrain.experiments.spec import Point, Spec
 from splitbrain.experiments.spec.fields import values_of_keys
 from splitbrain.experiments.spec.models import CLUSTER_OTHERWISE, ExperimentFile, FinalFile, checks_of
 from splitbrain.experiments.spec.order import order_of
+from splitbrain.experiments.spec.own_functions import meters_in, metrics_in
 from splitbrain.experiments.spec.parts import (
     ChosenSystem,
     NamedWorkload,
@@ -63,6 +64,8 @@ def _plans(point: Point, fabric: str) -> Iterator[Plan]:
         order=order_of(file),
         check=tuple(checks),
         check_options={name: options for name, options in checks.items() if options},
+        metrics=metrics_in(file),
+        meters=meters_in(file),
         record=file.record,
         crash_points=file.crash_points,
         claims=tuple(ClaimPlan(**claim.model_dump(exclude_none=True)) for claim in file.claim),

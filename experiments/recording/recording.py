@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from itertools import chain, islice
 from operator import itemgetter
-from typing import TYPE_CHECKING, Any, NamedTuple, overload
+from typing import TYPE_CHECKING, Any, Literal, NamedTuple, TypeAlias, overload
 
 import msgspec
 
@@ -112,6 +112,18 @@ class FinalRecord(msgspec.Struct, frozen=True):
         return 0 if self.wait_from_ns is None or self.reads_from_ns is None else self.reads_from_ns - self.wait_from_ns
 
 
+MeterKind: TypeAlias = Literal["counter", "gauge"]
+
+
+class OwnFunctions(msgspec.Struct, frozen=True):
+    """The user's own checks and metrics in a run's plan, by name."""
+
+    checks: dict[str, str] = {}  # path/to/file.py:function
+    metrics: dict[str, str] = {}
+    meters: dict[str, MeterKind] = {}  # those that the code of its systems names
+    stored: dict[str, float | str] = {}  # of a run that is not trusted: each metric's value, or why it has none
+
+
 class Recording(msgspec.Struct, frozen=True, kw_only=True):
     """The history, events and faults of one run, finished or interrupted."""
 
@@ -136,7 +148,8 @@ class Recording(msgspec.Struct, frozen=True, kw_only=True):
     unrecorded: frozenset[type[Event]] = frozenset()  # kinds that its nodes may emit, and its level leaves out
     looked: bool = False  # whether the invariants of actors were checked during the run
     copies_may_differ: bool = False  # whether its services could refuse one copy of a request and carry out another
-    stored_verdicts: Mapping[str, Any] | None = None  # by checker, if user-defined models must not be loaded
+    stored_verdicts: Mapping[str, Any] | None = None  # by checker, if the user's files must not be loaded
+    own: OwnFunctions = OwnFunctions()
     known_of: dict[str, "ServiceInfo"] = {}  # by service, if there are several
     reach: int | None = None  # the largest log index that a node knew to be committed; None: see `events`
     counts: "ServiceCounts | None" = None  # set in a service's view; None: count from `events`

@@ -80,7 +80,9 @@ def condition_text(claim: JudgedClaim) -> str:
     left, right = _written(line.claim.left, names), _written(line.claim.right, names)
     is_bound = isinstance(line.claim.left, Reference) and isinstance(line.claim.right, Number)
     text = BOUNDS[line.claim.operator].format(right) if is_bound else f"{left} {line.claim.operator} {right}"
-    return text if line.share is None else f"{text} in {line.share * 100:.3g}% of runs"
+    if line.share is None:
+        return text
+    return f"{text} in {line.share * 100:.3g}% of runs" if line.share else f"{text} in some run"
 
 
 def _written(expression: Expression, names: dict[Reference, str]) -> str:

@@ -229,7 +229,10 @@ def broken_lines(summaries: Sequence[Summary]) -> list[str]:
     for (name, _), failures in by_outcome.items():
         first, broken = failures[0]
         because = "; ".join((broken.because, *(() if name in first.verdicts else caveats(name, first.metrics))))
-        lines.append(f"{broken.headline} in {counted(len(failures), 'run')} (run {first.run}: {because})")
+        count = f"{broken.headline} in {counted(len(failures), 'run')}"
+        if broken.outcome == EXPECTED_FAILURE:
+            count = f"{name} failed in {len(failures)} of {counted(len(summaries), 'run')}, as expected"
+        lines.append(f"{count} (run {first.run}: {because})")
     return [*lines, *_notes([summary for summary in summaries if all_broken(summary)])]
 
 

@@ -92,7 +92,7 @@ def _bounded(plan: Plan, recording: Recording, within_ns: int | None) -> Recordi
     """The recording with this bound for all of the run's checkers that have one. Raises BadRequest if none has."""
     if within_ns is None:
         return recording
-    names = dict.fromkeys((*plan.check, *named_checkers(plan)))
+    names = [name for name in (*plan.check, *named_checkers(plan)) if name not in plan.own_checks]
     timed = [name for name in names if CHECKERS[split_check_name(name)[0]].within_ns is not None]
     if not timed:
         others = " or ".join(f"--model {name}" for name in foreign.with_bound())

@@ -14,6 +14,7 @@ import msgspec
 from splitbrain.cluster.fabric import FabricError, FabricResult, NodeFailed, Progress
 from splitbrain.cluster.failures import CannotStep, ClientMistake
 from splitbrain.cluster.journal import Follow
+from splitbrain.cluster.user_class import load_module
 from splitbrain.experiments.exporters.about import about
 from splitbrain.experiments.judge import Judged, judge_run
 from splitbrain.experiments.plan import Plan
@@ -83,6 +84,8 @@ def execute(
     """
     plan = to_run(plan)
     load_clients(plan)
+    for place in plan.own_functions:  # so that the run keeps copies of their files
+        load_module(place, "function")
     execution = _Execution(store, group, watch, source, address, metered, second_core, group_size, simulated)
     if clock_of(plan) != "auto":
         return execution.run(plan)

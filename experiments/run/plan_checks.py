@@ -12,6 +12,7 @@ from splitbrain.experiments import expect
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.checkers.checker import split_check_name
 from splitbrain.experiments.checkers.linearizable.models import model_named
+from splitbrain.experiments.checkers.own.functions import load_function
 from splitbrain.experiments.judge import named_checkers
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plan import Plan
@@ -136,14 +137,19 @@ def _wrong(name: str, settings: Settings) -> Iterator[str]:
 
 
 def _checks_and_claims(plan: Plan) -> Iterator[str]:
-    yield from _unknown_checkers((*plan.check, *named_checkers(plan)))
+    yield from _unknown_checkers(name for name in (*plan.check, *named_checkers(plan)) if name not in plan.own_checks)
+    for place in plan.own_functions:
+        load_function(place)
+    own = (*plan.metrics, *plan.meters)
+    for line in (*plan.expect, *plan.group_expect):
+        expect.parse(line, own)
     if model := plan.check_options.get("linearizable", {}).get("model"):
         model_named(model)
     for claim in plan.claims:
         if claim.shown_by:
-            expect.parse(claim.shown_by)
+            expect.parse(claim.shown_by, own)
             continue
-        expect.reference(claim.metric)
+        expect.reference(claim.metric, own)
         for figure in claim.figures or (claim.figure,):  # a claim without any is refused too
             expect.quantity(figure)
 

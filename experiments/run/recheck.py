@@ -28,7 +28,8 @@ def recheck(stored: StoredRun, recording: Recording) -> Judged:
     if not plan.crash_points or why_no_crash_points(plan) is not None or stored.state != "complete":
         return judged
     models = (options.get("model") for options in plan.check_options.values())
-    if stored.is_trusted or not (isinstance(plan, StoredPlan) or any(":" in str(model) for model in models)):
+    names_files = isinstance(plan, StoredPlan) or plan.own_functions or any(":" in str(model) for model in models)
+    if stored.is_trusted or not names_files:
         return with_crash_points(plan, judged)
     verdict = stored_verdict(NAME, recording)
     ok = judged.ok and verdict.valid is True

@@ -76,8 +76,9 @@ def _drain_ns(plan: Plan) -> int:
 
 def setup_of(plan: Plan, *, name: str) -> Setup:
     """The fabric's setup for a plan. Raises BadRequest if its invariants can't be checked by this interpreter."""
-    if not __debug__ and checks_invariants(plan):
-        raise BadRequest("invariants are assertions, which python -O removes; unset PYTHONOPTIMIZE, or leave -O out")
+    if not __debug__ and (checks_invariants(plan) or plan.own_checks):
+        checks = "invariants" if checks_invariants(plan) else "your own checks"
+        raise BadRequest(f"{checks} are assertions, which python -O removes; unset PYTHONOPTIMIZE, or leave -O out")
     plan = to_run(plan)
     topology = topology_of(plan)
     setup = Setup(
@@ -101,6 +102,7 @@ def setup_of(plan: Plan, *, name: str) -> Setup:
         host_loss=plan.cluster.host_loss,
         record=plan.record,
         checked=checks_invariants(plan),
+        keeps_states=bool(plan.own_functions),
         faults=plan_faults(plan),
     )
     return setup if plan.order is None else _ordered(setup, plan)

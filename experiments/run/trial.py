@@ -250,7 +250,7 @@ def judged_lines(
     metrics: Mapping[str, float | None] = {}
     references = [reference for line in lines.values() for reference in line.references]
     needs_all = len(recording.topology.services) > 1 or recording.final is not None
-    if any(reference.labels or needs_all for reference in references):
+    if any(reference.labels or needs_all or reference.name not in METRICS for reference in references):
         metrics = measure(recording)
     elif references:
         counted = after_warm_up(recording)

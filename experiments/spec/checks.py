@@ -16,14 +16,15 @@ from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.checkers.checker import split_check_name
 from splitbrain.experiments.checkers.linearizable.models import MODELS, UnusableModel, model_named
 from splitbrain.experiments.checkers.transactions.levels import level_named
-from splitbrain.experiments.expect.grammar import Number
-from splitbrain.experiments.metrics import METRICS
+from splitbrain.experiments.expect.grammar import Number, Own
+from splitbrain.experiments.metrics import METRICS, metric_named
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.recording.services import caller
 from splitbrain.experiments.spec.final_checks import check_final
 from splitbrain.experiments.spec.models import CheckFile, ClaimFile, ExperimentFile, checks_of
 from splitbrain.experiments.spec.name_checks import check_names
 from splitbrain.experiments.spec.order import check_order
+from splitbrain.experiments.spec.own_functions import check_own, meters_in, metrics_in
 from splitbrain.experiments.spec.parts import (
     WrongSettings,
     chosen,
@@ -65,6 +66,7 @@ def check_file(file: ExperimentFile, variants: tuple[str, ...]) -> Iterator[Find
         yield from check_real(file)
         yield from check_programs(file)
         yield from check_names(file)
+        yield from check_own(file)
         yield from _missing_metrics(file)
         yield from _unrecorded(file)
         yield from check_called(file)
@@ -80,12 +82,13 @@ def check_file(file: ExperimentFile, variants: tuple[str, ...]) -> Iterator[Find
     for number, line in enumerate(file.check):
         if not isinstance(line, str):
             yield from _checker(("check", number), line)
+    own = None if wrong_systems else (*metrics_in(file), *meters_in(file))
     for number, line in enumerate(file.expect):
-        yield from _expectation(("expect", number), line, file, variants)
+        yield from _expectation(("expect", number), line, file, variants, own=own)
     yield from _answers(file)
-    yield from _sometimes(file)
+    yield from _sometimes(file, own)
     for number, claim in enumerate(file.claim):
-        yield from _claim(("claim", number), claim, file, variants)
+        yield from _claim(("claim", number), claim, file, variants, own=own)
 
 
 def _systems(file: ExperimentFile) -> Iterator[Finding]:
@@ -170,8 +173,11 @@ def _check_understands(path: Path, checker: str, file: ExperimentFile) -> Iterat
 def _known_checker(path: Path, name: str, file: ExperimentFile) -> Iterator[Finding]:
     """Check that a checker exists, and so does the service in `CHECKER of SERVICE`."""
     checker, service = split_check_name(name)
-    if checker not in CHECKERS:
-        yield path, f"there is no checker {checker!r}; {did_you_mean(checker, CHECKERS)}"
+    own = [name for name, options in checks_of(file).items() if "use" in options]
+    if checker in own and service is not None:
+        yield path, f"{checker} sees all services; leave out `of {service}`"
+    elif checker not in (*own, *CHECKERS):
+        yield path, f"there is no checker {checker!r}; {did_you_mean(checker, (*own, *CHECKERS))}"
     if service is not None and service not in placed(file):
         yield path, f"there is no service {service!r}; {did_you_mean(service, placed(file))}"
 
@@ -179,6 +185,10 @@ def _known_checker(path: Path, name: str, file: ExperimentFile) -> Iterator[Find
 def _checker(path: Path, line: CheckFile) -> Iterator[Finding]:
     """Check an entry of `check` that has options."""
     given = line.model_dump(exclude_none=True)
+    if given.keys() & {"use", "any_order"}:
+        if line.use is None or given.keys() - {"use", "any_order"}:
+            yield path, "a check of your own is written {use: file.py:function, any_order: true}"
+        return
     if len(given) != 1:
         yield path, "name one checker with its options, such as {linearizable: {model: register}}"
     for name, options in given.items():
@@ -206,10 +216,10 @@ def _answers(file: ExperimentFile) -> Iterator[Finding]:
             yield ("hunt", "answers", number), str(error)
 
 
-def _sometimes(file: ExperimentFile) -> Iterator[Finding]:
+def _sometimes(file: ExperimentFile, own: Own) -> Iterator[Finding]:
     """Check the expectations under `hunt.sometimes`, and `hunt.calm`."""
     for number, text in enumerate(file.hunt.sometimes):
-        yield from _expectation(("hunt", "sometimes", number), text, file, ())
+        yield from _expectation(("hunt", "sometimes", number), text, file, (), own=own)
     if file.hunt.calm and file.hunt.calm >= file.duration:
         yield ("hunt", "calm"), "the recovery phase (`calm`) takes up the whole run; shorten it"
 
@@ -224,9 +234,11 @@ def _unrecorded(file: ExperimentFile) -> Iterator[Finding]:
             yield ("check", number), f"{name} reads more events than record: history keeps; take record: events"
 
 
-def _expectation(path: Path, text: str, file: ExperimentFile, variants: tuple[str, ...]) -> Iterator[Finding]:
+def _expectation(
+    path: Path, text: str, file: ExperimentFile, variants: tuple[str, ...], *, own: Own
+) -> Iterator[Finding]:
     try:
-        line = expect.parse(text)
+        line = expect.parse(text, own)
     except expect.MalformedExpectation as error:
         yield path, str(error)
         return
@@ -257,12 +269,14 @@ def _missing_metrics(file: ExperimentFile) -> Iterator[Finding]:
         for name in (
             reference.name for reference in line.references if not line.variants and reference.variant is None
         ):
-            if not METRICS[name].is_told(recorded):
+            if not metric_named(name).is_told(recorded):
                 unrecorded = " with record: history" if METRICS[name].is_told(events) else ""
                 yield ("expect", number), f"{names} has no {name}{unrecorded}"
 
 
-def _claim(path: Path, claim: ClaimFile, file: ExperimentFile, variants: tuple[str, ...]) -> Iterator[Finding]:
+def _claim(
+    path: Path, claim: ClaimFile, file: ExperimentFile, variants: tuple[str, ...], *, own: Own
+) -> Iterator[Finding]:
     written = {"figure": claim.figure, "at_least": claim.at_least, "at_most": claim.at_most}
     values = {name: expect.quantity(text) for name, text in written.items() if text is not None}
     if claim.kind == "other-inputs" and not claim.input:
@@ -278,7 +292,7 @@ def _claim(path: Path, claim: ClaimFile, file: ExperimentFile, variants: tuple[s
         yield path, "say what measures it: metric and figure, metric and at_least or at_most, or shown_by"
         return
     try:
-        reference = expect.reference(claim.metric)
+        reference = expect.reference(claim.metric, own)
     except expect.MalformedExpectation as error:
         yield (*path, "metric"), str(error)
         return

@@ -8,7 +8,7 @@ from splitbrain.cluster.user_class import user_frame
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.checkers.checker import split_check_name
 from splitbrain.experiments.spec.limits import MAX_FINAL_READS
-from splitbrain.experiments.spec.models import ExperimentFile, checks_of
+from splitbrain.experiments.spec.models import ExperimentFile, built_in_checks
 from splitbrain.experiments.spec.name_checks import functions_of
 from splitbrain.experiments.spec.parts import NamedWorkload, placed, systems_of, workloads_of
 from splitbrain.experiments.spec.problem import Finding
@@ -62,7 +62,7 @@ def odd_final(file: ExperimentFile) -> Iterator[Finding]:
                 workload.path,
                 f"{short_name(workload.name)} has no final calls, so none of its keys gets a final read",
             )
-    if not any(CHECKERS[split_check_name(name)[0]].reads_the_end for name in checks_of(file)):
+    if not any(CHECKERS[split_check_name(name)[0]].reads_the_end for name in built_in_checks(file)):
         return
     for system in systems_of(file).values():
         needed_ns = max(system.kind.settle_times(system.settings, file.duration))

@@ -201,6 +201,11 @@ class WithinFile(OptionsFile):
 class CheckFile(FileModel):
     """One checker with its options: see `check_model`."""
 
+    use: str | None = key(default=None, description="a check of your own: path/to/file.py:function")
+    any_order: bool | None = key(
+        default=None, description="with use: it holds whatever the delays and wherever a run ends, so it judges orders"
+    )
+
 
 class HuntFile(FileModel):
     """Settings for `splitbrain hunt`; a plain run ignores them."""
@@ -292,7 +297,10 @@ class ExperimentFile(FileModel):
         max_length=MAX_ORDER,
         description="every step of the run, in place of chaos and latencies; hunts write it, and the run ends with it",
     )
-    check: list[Any] = key(default=[], description="checkers that must find the run valid")
+    check: list[Any] = key(
+        default=[], description="checkers that must find the run valid; your own as path/to/file.py:function"
+    )
+    metrics: list[str] = key(default=[], description="metrics of your own, each as path/to/file.py:function")
     expect: list[str] = key(default=[], description="what must hold, such as availability >= 95%")
     crash_points: Literal["all"] | None = key(
         default=None, description="all: run it again for each disk write, crash there, and check each of these runs"
@@ -410,13 +418,33 @@ def checks_of(file: ExperimentFile) -> dict[str, dict[str, Any]]:
     """Checker -> its options, in the order of the file."""
     checks: dict[str, dict[str, Any]] = {}
     for line in file.check:
-        if isinstance(line, str):
+        if place := own_place(line):
+            checks[function_name(place)] = {"use": place} if line == place else line.model_dump(exclude_none=True)
+        elif isinstance(line, str):
             checks.setdefault(line, {})
         else:
             for name, options in line.model_dump(exclude_none=True).items():
-                service = options.pop("of", None)
-                checks[f"{name} of {service}" if service else name] = options
+                if isinstance(options, dict):  # else `any_order` without `use`, which is reported elsewhere
+                    service = options.pop("of", None)
+                    checks[f"{name} of {service}" if service else name] = options
     return checks
+
+
+def own_place(line: str | CheckFile) -> str | None:
+    """The `path/to/file.py:function` in an entry of `check`; None for a built-in checker."""
+    if isinstance(line, str):
+        return line if ":" in line or ".py" in line else None
+    return line.use
+
+
+def function_name(place: str) -> str:
+    """The name of an own check or metric, which is that of its function."""
+    return place.rpartition(":")[2]
+
+
+def built_in_checks(file: ExperimentFile) -> dict[str, dict[str, Any]]:
+    """`checks_of` without the user's own."""
+    return {name: options for name, options in checks_of(file).items() if "use" not in options}
 
 
 def _nest_user_settings(value: Any) -> Any:

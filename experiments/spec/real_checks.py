@@ -12,7 +12,7 @@ from splitbrain.cluster.user_class import NoSuchClass, load_subclass, short_name
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.checkers.checker import split_check_name
 from splitbrain.experiments.near_words import did_you_mean
-from splitbrain.experiments.spec.models import ExperimentFile, checks_of
+from splitbrain.experiments.spec.models import ExperimentFile, built_in_checks, checks_of
 from splitbrain.experiments.spec.parts import ChosenSystem, NamedWorkload, systems_of, workloads_of
 from splitbrain.experiments.spec.problem import Finding
 
@@ -158,7 +158,7 @@ def checks_left_out(file: ExperimentFile) -> list[str]:
     if not any(map(is_real, systems)):
         return []
     events = {event for system in systems for event in system.kind.events}
-    checkers = {name: CHECKERS[split_check_name(name)[0]] for name in checks_of(file)}
+    checkers = {name: CHECKERS[split_check_name(name)[0]] for name in built_in_checks(file)}
     return [name for name, one in checkers.items() if one.name == "invariants" or not events.issuperset(one.events)]
 
 

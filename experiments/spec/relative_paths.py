@@ -9,8 +9,8 @@ from splitbrain.experiments.spec.document import Tree
 from splitbrain.experiments.spec.latency import FILE, names_a_file
 from splitbrain.experiments.spec.program_command import with_absolute_paths
 
-NAMING = ("capacity", "client", "fault", "latency", "model", "mutant", "prices", "system", "use")
-"""Keys whose values may name a file, or a class in a file: path/to/file.py:ClassName."""
+NAMING = ("capacity", "check", "client", "fault", "latency", "metrics", "model", "mutant", "prices", "system", "use")
+"""Keys whose values may name a file, or a class or function in a file: path/to/file.py:ClassName."""
 WHOLE = ("capacity", "latency", "model", "prices")
 """Keys that name a whole file. Under the other keys a plain word such as raft is never taken for a file."""
 COMMAND = "program.command"

@@ -180,8 +180,8 @@ def _inapplicable_checkers(file: ExperimentFile) -> Iterator[Oddity]:
     named += [(("expect", number), line.checker) for number, line in lines if line.checker and not line.variants]
     for path, (name, service) in ((path, split_check_name(name)) for path, name in named):
         judged = [systems[service]] if service in systems else list(systems.values())
-        checker = CHECKERS[name]
-        if not any(checker.is_told(system.kind.events) for system in judged):
+        checker = CHECKERS.get(name)
+        if checker is not None and not any(checker.is_told(system.kind.events) for system in judged):
             names = " and ".join(short_name(system.name) for system in judged)
             yield path, f"{name} can't check {names}, which reports no {checker.events[0].__name__}"
 

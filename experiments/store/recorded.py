@@ -57,7 +57,9 @@ def recording_of(stored: StoredRun) -> Recording:
             recording = _recording(plan, _merged(folder, plan), again=Entries(folder, plan))
     if not stored.is_trusted:
         verdicts = {} if stored.summary is None else stored.summary.verdicts
-        recording = msgspec.structs.replace(recording, stored_verdicts=verdicts)
+        values = {} if stored.summary is None else {**stored.summary.no_value, **stored.summary.metrics}
+        own = msgspec.structs.replace(recording.own, stored=values)
+        recording = msgspec.structs.replace(recording, stored_verdicts=verdicts, own=own)
     if stored.origin.engine > 1:
         return recording
     looked = recording.looked and plan.record not in WITH_MESSAGES and "invariants" in checkers_of(plan)

@@ -333,6 +333,9 @@ class HostLoop(DurableLoop):
     def _end(self) -> None:
         self._record_traffic()
         self._flush()
+        for node_id, state in self.final_states():
+            self._journal.write(self.now_ns + self.origin_ns, node_id, state)
+            self._journal.flush()
         self._journal.close()
         if self.recorder is not None:
             self.recorder.close()

@@ -160,7 +160,7 @@ def test_whatever_stands_there_is_read_or_refused_with_a_sentence(text: str) -> 
 )
 def test_a_line_that_cannot_be_read_says_where_and_what_would_be_right(text: str, says: str) -> None:
     with pytest.raises(MalformedExpectation) as refused:
-        parse(text)
+        parse(text, own=())
     assert says in str(refused.value)
 
 

@@ -1,0 +1,132 @@
+"""Loads and calls the user's own checks and metrics, which an experiment names as `path/to/file.py:function`."""
+
+import inspect
+import math
+import numbers
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from traceback import extract_tb
+from typing import Any
+
+import msgspec
+from msgspec.structs import replace
+
+from splitbrain.cluster.user_class import NoSuchClass, load_module
+from splitbrain.experiments.checkers.own.run import FinishedRun, MissingData
+from splitbrain.experiments.checkers.verdict import Verdict, first_in_reason
+from splitbrain.experiments.checkers.violation import MOST_CHARACTERS, Violation
+from splitbrain.experiments.near_words import did_you_mean
+from splitbrain.experiments.recording import Recording
+
+ERROR = "error_of_check"
+"""The key in a verdict's evidence that marks an error in the check itself."""
+METRIC_ERROR = "the metric has an error"
+"""How the reason begins if an own metric has no value because its function is wrong."""
+
+
+def load_function(place: str) -> Callable[[FinishedRun], Any]:
+    """The function at `path/to/file.py:name`. Raises NoSuchClass unless it can be called with a run."""
+    module, name = load_module(place, "function"), place.rpartition(":")[2]
+    function = getattr(module, name, None)
+    if not callable(function) or isinstance(function, type):
+        defined = (key for key, value in vars(module).items() if inspect.isfunction(value))
+        raise NoSuchClass(f"{module.__file__} has no function {name}; {did_you_mean(name, defined)}")
+    if inspect.iscoroutinefunction(function) or inspect.isasyncgenfunction(function):
+        raise NoSuchClass(f"{name} is async, but the run is over when it is called; write `def {name}(run):`")
+    try:
+        inspect.signature(function).bind(None)
+    except (TypeError, ValueError):
+        raise NoSuchClass(f"{name} must take one argument, the run; write `def {name}(run):`") from None
+    loaded: Callable[[FinishedRun], Any] = function
+    return loaded
+
+
+def own_verdict(name: str, recording: Recording) -> Verdict:
+    """The verdict of an own check. An error in the check itself gives unknown, with `ERROR` in the evidence."""
+    place, run = recording.own.checks[name], FinishedRun(recording)
+    try:
+        verdict = _verdict(_called(load_function(place), run), run, place)
+        verdict = msgspec.json.decode(msgspec.json.encode(verdict), type=Verdict)  # as the run's summary will have it
+    except MissingData as missing:
+        return Verdict(valid="unknown", checked=0, reason=str(missing))
+    except (Exception, SystemExit) as error:
+        reason = f"the check has an error, which says nothing about the system: {_described(error, place)}"
+        return Verdict(valid="unknown", checked=0, reason=reason, evidence={ERROR: True})
+    if verdict.valid is not False:
+        return verdict
+    cases = verdict.violations or (Violation(text=verdict.reason),)
+    # Shrinking keeps the property, and the text may name other keys in a smaller run.
+    cases = tuple(replace(case, property=case.property or name) for case in cases)
+    return replace(verdict, violations=cases, reason=verdict.reason or cases[0].text or f"{name} does not hold")
+
+
+def is_error(verdict: Verdict) -> bool:
+    """Whether a verdict is unknown because the user's check is wrong."""
+    return ERROR in verdict.evidence
+
+
+def own_value(name: str, recording: Recording) -> float | str | None:
+    """The value of an own metric; None if it returns that; or a text that says why it has no value."""
+    place = recording.own.metrics[name]
+    try:
+        value = load_function(place)(FinishedRun(recording))
+        if value is not None and not (isinstance(value, numbers.Real) and math.isfinite(value)):
+            raise TypeError(f"it returned {value!r:.60}; return a finite number, or None without data")
+    except MissingData as missing:
+        return str(missing)
+    except (Exception, SystemExit) as error:
+        return f"{METRIC_ERROR}: {_described(error, place)}"
+    return None if value is None else int(value) if isinstance(value, numbers.Integral) else float(value)
+
+
+def _called(check: Callable[[FinishedRun], Any], run: FinishedRun) -> Any:
+    """What a check returns, or the list of what it yields; a failed assertion is its last violation."""
+    found: list[Any] = []
+    try:
+        result = check(run)
+        if not isinstance(result, Iterator):
+            return result
+        for item in result:
+            found.append(item)
+    except AssertionError as error:
+        frame = extract_tb(error.__traceback__)[-1]
+        if _module_of(error).startswith("splitbrain."):  # one of ours is no statement about the system
+            raise
+        said = error.args[0] if error.args else f"{frame.line} ({Path(frame.filename).name}:{frame.lineno})"
+        found.append(said if isinstance(said, Violation) else Violation(text=str(said)[:MOST_CHARACTERS]))
+    except MissingData:
+        if not found:  # what it has found stays true
+            raise
+    return found
+
+
+def _module_of(error: BaseException) -> str:
+    """The name of the module that raised an error."""
+    trace = error.__traceback__
+    while trace is not None and trace.tb_next is not None:
+        trace = trace.tb_next
+    return "" if trace is None else str(trace.tb_frame.f_globals.get("__name__"))
+
+
+def _verdict(result: Any, run: FinishedRun, place: str) -> Verdict:
+    """The verdict that a check's result stands for. Raises TypeError, MissingData."""
+    checked, method = sum(run.read.values()), Path(place).name
+    if isinstance(result, Verdict):
+        return replace(result, method=result.method or method)
+    if isinstance(result, Violation):
+        result = [result]
+    is_list = isinstance(result, list | tuple) and all(isinstance(item, Violation) for item in result)
+    if not (is_list or result is None or isinstance(result, bool)):
+        raise TypeError(f"it gave {result!r:.60}; assert, or return a bool, a Verdict or each Violation")
+    if result is False or (is_list and result):
+        return Verdict(valid=False, checked=checked, method=method, violations=first_in_reason(result or ()))
+    if run.lacks_operations and not checked:
+        raise MissingData("there are no operations to check")
+    return Verdict(valid=True, checked=checked, method=method)
+
+
+def _described(error: BaseException, place: str) -> str:
+    """An error with the last line of the function's file that led to it."""
+    path, _, name = place.rpartition(":")
+    lines = [frame.lineno for frame in extract_tb(error.__traceback__) if Path(frame.filename).name == Path(path).name]
+    return f"{type(error).__name__}: {error!s:.500} ({Path(path).name}:{lines[-1] if lines else name})"
