@@ -39,6 +39,7 @@ if TYPE_CHECKING:
     from splitbrain.experiments.store.errors import DamagedRun, StoreError
     from splitbrain.experiments.store.folder import StoredRun
     from splitbrain.experiments.store.summary import Expected, GroupExpected
+    from splitbrain.experiments.testing.fixture import PytestFixture
     from splitbrain.library import hunt, load_run, run
     from splitbrain.results import Run, Runs
     from splitbrain.simulation import InjectedFault, Simulation, simulate
@@ -55,6 +56,8 @@ __all__ = [  # noqa: RUF022 - by topic; the comments are the headings of the ref
     "HuntResult", "Finding",
     # Simulations
     "Simulation", "Pending", "StepResult", "Emitted", "NodeState", "InjectedFault",
+    # Tests
+    "PytestFixture",
     # Errors
     "InvalidFile", "Problem", "BadRequest", "StoreError", "DamagedRun", "FabricError", "NotRecorded", "NotInjected",
     # Modules

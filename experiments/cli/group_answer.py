@@ -1,10 +1,11 @@
 """The JSON result of a command that ran several runs."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple
 
 import msgspec
 
+from splitbrain.experiments.cli.output import Case
 from splitbrain.experiments.judge import judge_group
 from splitbrain.experiments.judge.claims import JudgedClaim, judge_claims
 from splitbrain.experiments.run.execute import Finished
@@ -27,6 +28,20 @@ def judged_together(done: Sequence[Finished], *, whole: bool) -> GroupJudgement:
     expected, claims = judge_group(judged), judge_claims(judged)
     ok = all(run.summary.ok for run in done) and all(line.holds is True for line in expected)
     return GroupJudgement(expected, claims, ok and all(claim.as_declared for claim in claims))
+
+
+def group_cases(together: GroupJudgement) -> Iterator[Case]:
+    """A test case for each expectation and claim of a group."""
+    from splitbrain.experiments.report.check_results import result_word  # lazy: --json output needs no words
+    from splitbrain.experiments.report.claim_words import measured_text, verdict_text
+    from splitbrain.experiments.report.words import Broken, judged_by
+
+    for line in together.expected:
+        broken = Broken(f'the expectation "{line.text}"', result_word(line.holds), judged_by(line, {}))
+        yield Case(line.text, () if line.holds is True else [broken.text])
+    for claim in together.claims:
+        problem = f'the claim "{claim.says}": {verdict_text(claim)}; measured: {measured_text(claim)}'
+        yield Case(f"claim {claim.id}", () if claim.as_declared else [problem])
 
 
 def group_document(done: Sequence[Finished], group: str, together: GroupJudgement) -> dict[str, Any]:

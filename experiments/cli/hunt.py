@@ -13,6 +13,8 @@ from rich.console import Console
 
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.durations import option_ns
+from splitbrain.experiments.cli.hunt_problems import SHOWN, accused_lines, lost_lines, why_unchecked
+from splitbrain.experiments.cli.junit import junit_option
 from splitbrain.experiments.cli.kept_code import current_code_option, use_kept_code
 from splitbrain.experiments.cli.output import (
     FABRIC_FAILED,
@@ -20,6 +22,7 @@ from splitbrain.experiments.cli.output import (
     NOT_OK,
     OK,
     Answer,
+    Case,
     answering,
     console,
     experiment_argument,
@@ -36,7 +39,6 @@ from splitbrain.experiments.folding import print_to_stderr
 from splitbrain.experiments.hunt.findings import STEPS, Finding
 from splitbrain.experiments.hunt.hunting import HuntResult, hunt, idle_in, read_target
 from splitbrain.experiments.hunt.order_tally import OrderReport
-from splitbrain.experiments.hunt.programs import SOME_OK
 from splitbrain.experiments.hunt.search import MAX_JOBS, RERUNS, Effort, HuntTarget, Progress
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.run.request import Changes, overrides
@@ -44,7 +46,6 @@ from splitbrain.experiments.short_path import near
 from splitbrain.experiments.spec import load_spec
 
 PROGRESS_EVERY_S = 5.0
-SHOWN = 5  # findings or lost runs that are listed
 SHOWN_UNREACHED = 12
 RUNS = 1000
 MOST_ORDERS = 10_000
@@ -95,6 +96,7 @@ class NothingChecked(BadRequest):
 @current_code_option
 @store_option
 @answering
+@junit_option
 def hunt_command(file: Path, store: Path, **options: Any) -> Answer:
     """Search fault schedules and orders of steps for a run that violates a property.
 
@@ -151,19 +153,28 @@ def hunt_answer(
     )
     if outcome.lost and len(outcome.lost) >= outcome.runs:
         raise BadRequest(f"no run could be made of this file: {outcome.lost[0].lost}")
-    if not (outcome.found or outcome.accused or outcome.interrupted) and (why := _why_unchecked(outcome)):
+    if why := why_unchecked(outcome):
         raise NothingChecked(f"no run of this file could be checked: {why}")
     code = NOT_OK if outcome.found or outcome.accused else FABRIC_FAILED if outcome.lost else OK
     view = partial(_view, outcome=outcome, with_stories=target.swarm.has_programs)
-    return Answer(msgspec.to_builtins(outcome), view, INTERRUPTED if outcome.interrupted else code)
+    code = INTERRUPTED if outcome.interrupted else code
+    return Answer(msgspec.to_builtins(outcome), view, code, partial(_cases, outcome))
 
 
-def _why_unchecked(outcome: HuntResult) -> str:
-    """Why a hunt has tested nothing; "" if it has."""
-    if not outcome.judged:
-        why = "; ".join(f"{name}: {reason}" for name, reason in outcome.never_judged.items())
-        return why or "each took too many steps; lower the load"
-    return "no operation succeeded in any run" if outcome.runs and SOME_OK in outcome.never_seen else ""
+def _cases(outcome: HuntResult) -> Iterator[Case]:
+    """The hunt as one test case, whose name is the same whatever it finds; lost runs are another."""
+    problem = [f"{finding.violation} failed: {finding.reason}" for finding in outcome.found[:1]]
+    for finding in outcome.found[:SHOWN]:
+        problem += ["", *_finding_lines(finding, with_story=True)]
+    if len(outcome.found) > SHOWN:
+        problem.append(f"and {len(outcome.found) - SHOWN} more, in {near(Path(outcome.found[0].file).parent)}")
+    problem += accused_lines(outcome)
+    if outcome.interrupted and not problem:
+        yield Case("hunt", [f"interrupted after {counted(outcome.runs, 'run')}"], is_error=True)
+    else:
+        yield Case("hunt", problem, outcome.runs / outcome.runs_s if outcome.runs_s else 0.0)
+    if outcome.lost:
+        yield Case("lost runs", list(lost_lines(outcome)), is_error=True)
 
 
 def seconds(budget: str) -> float:
@@ -221,17 +232,14 @@ def _view(out: Console, outcome: HuntResult, with_stories: bool) -> None:
         out.print(
             f"and {len(outcome.found) - SHOWN} more, in {near(Path(outcome.found[0].file).parent)}", soft_wrap=True
         )
-    for accused in outcome.accused[:SHOWN]:
-        names = ", ".join(accused.right_violated)
-        out.print(
-            f"THE CORRECT CODE FAILS TOO: with seed {accused.seed}, {names} failed without the mutant", soft_wrap=True
-        )
+    for line in accused_lines(outcome):
+        out.print(line, soft_wrap=True)
     if outcome.cut_off:
         seeds = ", ".join(map(str, outcome.cut_off[:SHOWN])) + (", ..." if len(outcome.cut_off) > SHOWN else "")
         cut_off = counted(len(outcome.cut_off), "run")
         out.print(f"not checked: {cut_off} took too many steps (seeds {seeds})", soft_wrap=True)
-    for lost in outcome.lost[:SHOWN]:
-        out.print(f"lost: seed {lost.seed}: {lost.lost}", soft_wrap=True)
+    for line in lost_lines(outcome):
+        out.print(line, soft_wrap=True)
     for name, reason in outcome.never_judged.items():
         out.print(f"never checked: {name} was unknown in every run; in the first: {reason}", soft_wrap=True)
     for note in outcome.notes:

@@ -1,6 +1,7 @@
 """`splitbrain new`: write a commented experiment file, or a copy of a built-in one."""
 
 import re
+import shlex
 from contextlib import ExitStack
 from pathlib import Path
 
@@ -9,7 +10,7 @@ from rich.console import Console
 
 from splitbrain.cluster.whole_files import draft_of_output
 from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.cli import new_program, new_server
+from splitbrain.experiments.cli import new_program, new_server, new_tests
 from splitbrain.experiments.cli.output import Answer, answering
 from splitbrain.experiments.examples import SUFFIXES
 from splitbrain.experiments.exporters.files import writing
@@ -162,6 +163,22 @@ def _write(texts: dict[Path, str], *, force: bool) -> None:
                 file.chmod(mode | (mode & 0o444) >> 2)  # for whoever may read it
 
 
+def _project(folder: Path, *, force: bool) -> Answer:
+    """Write the project of `--tests`. Raises BadRequest."""
+    texts = new_tests.files(folder)
+    for file in texts:
+        with writing(file):
+            file.parent.mkdir(parents=True, exist_ok=True)
+    _write(texts, force=force)
+
+    def view(out: Console) -> None:
+        out.print(f"{folder} now has {', '.join(new_tests.FILES)}", soft_wrap=True)
+        out.print(f"one test fails until you fix payments.py: cd {shlex.quote(str(folder))} && pytest", soft_wrap=True)
+
+    paths = list(map(str, texts))
+    return Answer({"file": paths[0], "code": paths[1], "tests": paths[2], "files": paths}, view)
+
+
 @click.command
 @click.argument("name")
 @click.option("--from", "source", metavar="EXPERIMENT", help="Copy this built-in experiment, with its comments.")
@@ -175,10 +192,17 @@ def _write(texts: dict[Path, str], *, force: bool) -> None:
     flag_value="python",
     help="A broadcast node and an echo node that speak Maelstrom's protocol; by default in Python.",
 )
+@click.option("--tests", is_flag=True, help="A folder NAME: a design with a bug, its pytest tests, a CI workflow.")
 @click.option("--force", is_flag=True, help="Replace existing files.")
 @answering
 def new(
-    name: str, services: bool, force: bool, source: str | None = None, server: bool = False, language: str | None = None
+    name: str,
+    services: bool,
+    force: bool,
+    source: str | None = None,
+    server: bool = False,
+    language: str | None = None,
+    tests: bool = False,
 ) -> Answer:
     """Write an experiment file NAME.yaml, commented and ready to run.
 
@@ -187,13 +211,17 @@ def new(
     splitbrain run first.yaml
     splitbrain new mine --from raft-vs-dynamo
     splitbrain new gossip --program go
+    splitbrain new shop --tests
     """
+    given = {"--from": source is not None, "--services": services, "--server": server, "--program": language}
+    given["--tests"] = tests
+    if len(chosen := [option for option, is_given in given.items() if is_given]) > 1:
+        raise BadRequest(f"{chosen[0]} and {chosen[1]} each choose what to write; leave one of them out")
+    if tests:
+        return _project(Path(name), force=force)
     path = Path(name if name.endswith((".yaml", ".yml")) else f"{name}.yaml")
     if not re.fullmatch(r"[A-Za-z0-9][A-Za-z0-9._-]{0,79}", path.stem):
         raise BadRequest(f"{path.stem!r} is not a name for an experiment; use letters, digits, dots and dashes")
-    given = {"--from": source is not None, "--services": services, "--server": server, "--program": language}
-    if len(chosen := [option for option, is_given in given.items() if is_given]) > 1:
-        raise BadRequest(f"{chosen[0]} and {chosen[1]} each choose what to write; leave one of them out")
     keys, build = ("file", "code", "server"), None
     if language is not None:
         texts = new_program.files(path, _yaml_string(path.stem), language)

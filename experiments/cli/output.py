@@ -9,7 +9,7 @@ import json
 import os
 import signal
 import sys
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import wraps
 from pathlib import Path
@@ -39,12 +39,22 @@ STORE = "runs"
 WIDTH = 120  # of tables when the output is not a terminal
 
 
+class Case(NamedTuple):
+    """A part of a command's result, as a test case."""
+
+    name: str
+    problem: Sequence[str] = ()  # lines, of which the first sums it up; none if it passed
+    time_s: float = 0.0
+    is_error: bool = False  # it could not be checked
+
+
 class Answer(NamedTuple):
     """The result of a command: a document for programs, a view for people, and its exit code."""
 
     document: dict[str, Any]
     view: Callable[["Console"], None]
     code: int = OK
+    cases: Callable[[], Iterable[Case]] = tuple  # for `--junit`
 
 
 Command = Callable[..., Answer]
@@ -56,7 +66,7 @@ def answering(command: Command) -> Callable[..., None]:
     @wraps(command)
     def body(*, as_json: bool, **options: Any) -> None:
         with _stdout_to_stderr() if as_json else _as_it_is():
-            answer = _answer(command, options)
+            answer = answer_of(command, options)
         if as_json:
             sys.stdout.write(to_text(answer.document))
             sys.stdout.flush()
@@ -142,7 +152,7 @@ def to_text(document: Any) -> str:
     return json.dumps(msgspec.json.decode(data), indent=2) + "\n"
 
 
-def _answer(command: Command, options: dict[str, Any]) -> Answer:
+def answer_of(command: Command, options: dict[str, Any]) -> Answer:
     """Run a command, and turn the errors that are expected into an answer."""
     try:
         with suspecting_damage():

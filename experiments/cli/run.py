@@ -12,7 +12,8 @@ import msgspec
 from splitbrain.cluster.fabric import FabricError, unwatched
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.cli.group_answer import group_document, judged_together
+from splitbrain.experiments.cli.group_answer import group_cases, group_document, judged_together
+from splitbrain.experiments.cli.junit import junit_option
 from splitbrain.experiments.cli.kept_code import current_code_option, use_kept_code
 from splitbrain.experiments.cli.output import (
     FABRIC_FAILED,
@@ -20,6 +21,7 @@ from splitbrain.experiments.cli.output import (
     NOT_OK,
     OK,
     Answer,
+    Case,
     answering,
     console,
     experiments_like,
@@ -34,7 +36,7 @@ from splitbrain.experiments.cli.whole_number import WholeNumber
 from splitbrain.experiments.folding import print_to_stderr
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.real_servers import require_emulated
-from splitbrain.experiments.plan.repeatable import why_not_repeatable
+from splitbrain.experiments.plan.repeatable import known_to_repeat, why_not_repeatable
 from splitbrain.experiments.run.batch import Batch, ends_batch, run_batch
 from splitbrain.experiments.run.execute import Finished, new_group
 from splitbrain.experiments.run.request import Changes, RunRequest, plans_of
@@ -63,6 +65,7 @@ if TYPE_CHECKING:
 @current_code_option
 @store_option
 @answering
+@junit_option
 def run(
     file: str, store: Path, *, address: str | None, twice: bool, quiet: bool, metrics_port: int | None, **changes: Any
 ) -> Answer:
@@ -75,6 +78,7 @@ def run(
     splitbrain run leader-election
     splitbrain run leader-election --fabric ray --repeat 1 --set cluster.nodes=3
     splitbrain run @last --json
+    splitbrain run leader-election --junit results.xml
     """
     use_kept_code(file, store)
     request = plans_of(file, store, Changes(**changes))
@@ -200,14 +204,29 @@ def answer(finished: list[Finished], group: str, *, total: int) -> Answer:
             run_view(out, done.path, done.plan, done.summary)
         print_claims(out, judgement.claims)
 
-    return Answer(document, view, code)
+    return Answer(document, view, code, lambda: [*map(_case, finished), *group_cases(judgement)])
+
+
+def _case(done: Finished) -> Case:
+    """A run as a test case."""
+    from splitbrain.experiments.cli.run_view import look_at, replay_of  # lazy: only --junit needs words
+    from splitbrain.experiments.report.words import all_broken
+
+    plan, summary = done.plan, done.summary
+    name = f"{plan.title} on {plan.fabric}, seed {plan.seed}"
+    if summary.state != "complete":
+        return Case(name, [_outcome(done)], summary.wall_s, is_error=True)
+    commands = (replay_of(done.path, fabric=plan.fabric, repeats=known_to_repeat(plan)), look_at(done.path))
+    problem = () if summary.ok else (*(broken.text for broken in all_broken(summary)), *commands)
+    return Case(name, problem, summary.wall_s)
 
 
 def and_twice(answered: Answer, plans: list[Plan]) -> Answer:
     """Add the result of running each plan twice to the answer; not ok if the two runs of a plan differ."""
     if reason := next(filter(None, map(why_not_repeatable, plans)), None):  # it has fallen back to real time
         warn(f"--twice compares runs bit for bit, but {reason}")
-        return Answer({**answered.document, "ok": False}, answered.view, NOT_OK)
+        cases = [*answered.cases(), Case("twice", [reason], is_error=True)]
+        return Answer({**answered.document, "ok": False}, answered.view, NOT_OK, lambda: cases)
     repeated = [run_twice(plan) for plan in plans]
     ok = answered.document["ok"] and all(twice.same for twice in repeated)
     document = {**answered.document, "twice": msgspec.to_builtins(repeated), "ok": ok}
@@ -217,7 +236,12 @@ def and_twice(answered: Answer, plans: list[Plan]) -> Answer:
         for twice in repeated:
             out.print(twice.words())
 
-    return Answer(document, view, OK if ok else NOT_OK)
+    def all_cases() -> Iterator[Case]:
+        yield from answered.cases()
+        for plan, twice in zip(plans, repeated, strict=True):
+            yield Case(f"{plan.title} twice, seed {plan.seed}", () if twice.same else twice.words().splitlines())
+
+    return Answer(document, view, OK if ok else NOT_OK, all_cases)
 
 
 def _title(plan: Plan, number: int, total: int) -> str:

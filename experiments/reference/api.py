@@ -49,6 +49,7 @@ MEMBERS: dict[str, str] = {
     "NodeState": "attributes",
     "InjectedFault": "is_active heal",
     "StoredRun": "path state",
+    "PytestFixture": "run hunt simulate load_run",
 }
 """Classes that also have internal members -> their public members. FIELDS means all fields."""
 FOR_THE_ENGINE = ("quick", "quick_check", "engine_type")

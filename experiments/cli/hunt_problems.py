@@ -1,0 +1,38 @@
+"""Why a hunt is not ok, apart from its findings."""
+
+from collections.abc import Iterator
+
+from splitbrain.experiments.hunt.hunting import HuntResult
+from splitbrain.experiments.hunt.programs import SOME_OK
+
+SHOWN = 5  # findings or lost runs that are listed
+
+
+def why_unchecked(outcome: HuntResult) -> str:
+    """Why a hunt has tested nothing; "" if it has."""
+    if outcome.found or outcome.accused or outcome.interrupted:
+        return ""
+    if not outcome.judged:
+        why = "; ".join(f"{name}: {reason}" for name, reason in outcome.never_judged.items())
+        return why or "each took too many steps; lower the load"
+    return "no operation succeeded in any run" if outcome.runs and SOME_OK in outcome.never_seen else ""
+
+
+def accused_lines(outcome: HuntResult) -> Iterator[str]:
+    """The first runs that fail without the mutant too."""
+    for accused in outcome.accused[:SHOWN]:
+        names = ", ".join(accused.right_violated)
+        yield f"THE CORRECT CODE FAILS TOO: with seed {accused.seed}, {names} failed without the mutant"
+
+
+def lost_lines(outcome: HuntResult) -> Iterator[str]:
+    """The first runs whose worker failed."""
+    return (f"lost: seed {lost.seed}: {lost.lost}" for lost in outcome.lost[:SHOWN])
+
+
+def problems_of(outcome: HuntResult) -> Iterator[str]:
+    """All of these."""
+    yield from accused_lines(outcome)
+    yield from lost_lines(outcome)
+    if why := why_unchecked(outcome):
+        yield f"no run of this file could be checked: {why}"

@@ -1,0 +1,130 @@
+"""The files of `splitbrain new --tests`: a design with a bug, its tests, and a workflow that runs them."""
+
+from pathlib import Path
+
+EXPERIMENT = """\
+name: payments
+description: Can an order be charged twice?
+
+services:
+  api: {nodes: 2, use: payments.py:Api} # clients call the first service
+  bank: {nodes: 1, use: payments.py:Bank}
+
+workload:
+  calls: {clients: 4, rate: 10/s, mix: {pay: 100%}}
+
+duration: 4s
+
+# Without `chaos:`, a run has no faults, and a hunt draws crashes, pauses, partitions and more.
+
+check: [invariants] # the assertions in the methods `check`
+"""
+
+DESIGN = '''\
+"""An API that charges orders at a bank. It has a bug, which `pytest` finds."""
+
+from splitbrain.nodes import Failed, Service
+
+
+class Api(Service):
+    """Tries a charge up to three times."""
+
+    async def on_pay(self, key, order):
+        for attempt in range(3):
+            token = f"{order}/{attempt}"  # The bug. The fix: token = f"{order}"
+            try:
+                return await self.call("bank", "charge", token, order)
+            except Failed:  # no answer came, but the bank may have charged
+                continue
+        raise Failed("no-answer")
+
+
+class Bank(Service):
+    """Charges once for each token, and keeps its charges on disk."""
+
+    logs = {"charges": tuple[str, int]}
+
+    def start(self):
+        self.charges = dict(self.node.load().logs.get("charges", []))  # token -> order
+
+    def on_charge(self, token, order):
+        if token not in self.charges:
+            self.charges[token] = order
+            self.node.append("charges", [(token, order)])
+        return "paid"
+
+    def check(self):
+        orders = list(self.charges.values())
+        assert len(orders) == len(set(orders)), "no order is charged twice"
+'''
+
+TESTS = '''\
+"""The fixture `splitbrain` comes with the package. Paths are relative to this file."""
+
+
+def test_orders_are_paid_without_faults(splitbrain):
+    splitbrain.run("payments.yaml")
+
+
+def test_no_fault_makes_it_charge_twice(splitbrain):
+    splitbrain.hunt("payments.yaml")
+
+
+def test_charges_survive_a_crash_of_the_bank(splitbrain):
+    sim = splitbrain.simulate("payments.yaml")
+    sim.run_until("1s")
+    before = sim.inspect("bank1").charges
+    sim.crash("bank1", for_="300ms")
+    sim.run_for("400ms")
+    sim.run_until(lambda: len(sim.inspect("bank1").charges) > len(before), within="1s")
+    assert before.items() <= sim.inspect("bank1").charges.items()
+'''
+
+INI = """\
+[pytest]
+# The seeds that each hunt tries. For a longer search: pytest --splitbrain-budget 10m
+splitbrain_runs = 20
+"""
+
+WORKFLOW = """\
+name: tests
+on: [push, pull_request]
+permissions: {contents: read}
+jobs:
+  tests:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-python@v5
+        with: {python-version: "3.12"}
+      - name: Install
+        env: # a repository variable with what pip installs: git+https://HOST/splitbrain.git@COMMIT, or a wheel
+          SOURCE: ${{ vars.SPLITBRAIN_SOURCE }}
+        run: pip install pytest pytest-xdist "${SOURCE:?set the repository variable SPLITBRAIN_SOURCE}"
+      - run: pytest -n auto --junitxml runs/junit.xml
+      - name: Keep the pages and new counterexamples
+        if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: failures
+          path: |
+            runs
+            **/counterexamples
+"""
+
+IGNORED = "runs/\n__pycache__/\n"
+
+FILES = {
+    "payments.yaml": EXPERIMENT,
+    "payments.py": DESIGN,
+    "test_payments.py": TESTS,
+    "pytest.ini": INI,
+    ".github/workflows/tests.yml": WORKFLOW,
+    ".gitignore": IGNORED,
+}
+
+
+def files(folder: Path) -> dict[Path, str]:
+    """The text of each file: the experiment, the design, the tests, and then the others."""
+    return {folder / name: text for name, text in FILES.items()}

@@ -1,0 +1,142 @@
+"""The value of the pytest fixture `splitbrain`."""
+
+import re
+import warnings
+from collections.abc import Mapping
+from contextlib import ExitStack, chdir
+from hashlib import sha256
+from importlib import import_module
+from pathlib import Path
+from typing import Any
+
+from splitbrain import library
+from splitbrain.cluster.user_imports import UserImports
+from splitbrain.experiments.hunt.hunting import HuntResult, read_target
+from splitbrain.experiments.run.kept_code import folder_of
+from splitbrain.experiments.spec.catalogue import CATALOG, experiment_file
+from splitbrain.experiments.testing.failures import failure_of
+from splitbrain.experiments.testing.hunts import Counterexamples
+from splitbrain.experiments.testing.settings import Settings
+from splitbrain.results import Run, Runs
+from splitbrain.simulation import Simulation, simulate
+
+RUNS = 100
+RUNS_WITHIN_BUDGET = 1_000_000_000
+LONGEST_NAME = 80  # characters of a folder's name
+
+
+class PytestFixture:
+    """The pytest fixture `splitbrain`. It hides the module in a test, and so has all its other names too.
+
+    The methods take the arguments of the functions of their names. Paths are relative to the test's file, and what a
+    test does not pass comes from pytest's options.
+    """
+
+    def __init__(self, settings: Settings, test_file: Path, test_name: str) -> None:
+        self._settings, self._folder = settings, test_file.parent.resolve()
+        self._test = Path(_folder_name(test_file.stem), _folder_name(test_name))
+        self._simulations = ExitStack()
+
+    def run(self, experiment: str | Path | Mapping[str, Any] | Run, **arguments: Any) -> Runs:
+        """Run an experiment. Raises AssertionError, which fails the test, unless the result is ok."""
+        with chdir(self._folder):
+            experiment = _located(experiment)
+            arguments = self._with_settings(arguments, *self._changes_for(experiment, "seed", "repeat"), "fabric")
+            runs = library.run(experiment, **arguments)
+            if not runs.ok:
+                raise AssertionError(failure_of(runs, _command(experiment, arguments)).text(self._settings.cwd))
+        return runs
+
+    def hunt(self, experiment: str | Path, **arguments: Any) -> HuntResult:
+        """Replay the test's saved counterexamples, then hunt until the first finding, by default for 100 runs.
+
+        A finding is saved in `counterexamples/FILE/TEST/`, beside the test's file.
+
+        Raises: AssertionError, which fails the test, for a violation, for lost runs, and if no run could be checked.
+        """
+        arguments = {"until_found": True} | self._with_settings(arguments, "seed", "runs", "budget_s", "jobs")
+        arguments.setdefault("runs", RUNS if arguments.get("budget_s") is None else RUNS_WITHIN_BUDGET)
+        with chdir(self._folder):
+            if isinstance(experiment, Mapping):
+                return library.hunt(experiment)  # which refuses it, and says why
+            file = experiment_file(Path(experiment)).absolute()
+            saved = self._counterexamples(file, arguments)
+            if (failure := saved.first_failing()) is None:
+                result = library.hunt(file, **arguments | {"store": self._hunt_store(arguments["store"])})
+                failure = saved.failure_of(result)
+            if failure is not None:
+                raise AssertionError(failure.text(self._settings.cwd))
+        for name, reason in result.never_judged.items():
+            warnings.warn(f"{name} was unknown in every run of the hunt; in the first: {reason}", stacklevel=2)
+        return result
+
+    def simulate(self, experiment: str | Path | Mapping[str, Any] | Run, **arguments: Any) -> Simulation:
+        """Start a simulation, which is closed when the test ends."""
+        with chdir(self._folder):
+            experiment = _located(experiment)
+            arguments = self._with_settings(arguments, *self._changes_for(experiment, "seed"))
+            return self._simulations.enter_context(simulate(experiment, **arguments))
+
+    def load_run(self, name: str | Path, **arguments: Any) -> Run:
+        """A recorded run, by default from the store of the tests."""
+        with chdir(self._folder):
+            return library.load_run(_located(name), **self._with_settings(arguments))
+
+    def close(self) -> None:
+        """Close the test's simulations."""
+        self._simulations.close()
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(import_module("splitbrain"), name)
+
+    def __repr__(self) -> str:
+        return "<fixture splitbrain>"
+
+    def _with_settings(self, arguments: dict[str, Any], *names: str) -> dict[str, Any]:
+        """A test's arguments over the settings of these names, with an absolute store."""
+        defaults = {name: value for name in names if (value := getattr(self._settings, name)) is not None}
+        return defaults | arguments | {"store": self._folder / arguments.get("store", self._settings.store)}
+
+    def _changes_for(self, experiment: object, *names: str) -> tuple[str, ...]:
+        """These settings; none for a stored run, which a test names in order to repeat it."""
+        is_named = isinstance(experiment, str | Path) and folder_of(experiment, self._settings.store) is not None
+        return () if is_named or isinstance(experiment, Run) else names
+
+    def _hunt_store(self, store: Path) -> Path:
+        """A folder of this test alone, since tests that run at the same time may find files of the same name."""
+        return store / "tests" / sha256(bytes(self._folder / self._test)).hexdigest()[:12]
+
+    def _counterexamples(self, file: Path, arguments: Mapping[str, Any]) -> Counterexamples:
+        sets = {path: str(value) for path, value in (arguments.get("sets") or {}).items()}
+        with UserImports():
+            target = read_target(file, sets=sets, mutant=arguments.get("mutant"), variant=arguments.get("variant"))
+        repository = [folder for folder in self._folder.parents if (folder / ".git").exists()][:1]
+        folders = (self._folder, self._settings.root, *repository, *(() if file.parent == CATALOG else (file.parent,)))
+        project = [folder.resolve() for folder in folders if folder.resolve().parent != folder.resolve()]
+        return Counterexamples(self._folder / "counterexamples" / self._test, target, project, arguments["store"])
+
+
+def _located(experiment: Any) -> Any:
+    """An absolute path if it names a file, so that errors are true in any folder."""
+    is_file = isinstance(experiment, str | Path) and (Path(experiment).suffix == ".yaml" or Path(experiment).exists())
+    return Path(experiment).absolute() if is_file else experiment
+
+
+def _command(experiment: object, arguments: Mapping[str, Any]) -> list[str | Path]:
+    """The words of the command that runs the same; none for an experiment that has no file."""
+    if not isinstance(experiment, str | Path):
+        return []
+    words: list[str | Path] = ["splitbrain", "run", experiment]
+    for name in ("fabric", "seed", "repeat", "duration", "variant", "address"):
+        words += [] if arguments.get(name) is None else [f"--{name}", str(arguments[name])]
+    for path, value in (arguments.get("sets") or {}).items():
+        file = str(value).rpartition(":")[0] or str(value)
+        words += ["--set", f"{path}={Path.cwd() / str(value) if Path(file).is_file() else value}"]
+    return words
+
+
+def _folder_name(name: str) -> str:
+    """A test's name as that of a folder on any system. If characters are lost, a hash keeps names apart."""
+    plain = re.sub(r"\[([A-Za-z0-9_.-]+)]$", r"-\1", name)
+    safe = re.sub(r"[^A-Za-z0-9_.-]+", "_", plain)[:LONGEST_NAME]
+    return safe if safe == plain else f"{safe}-{sha256(name.encode(errors='replace')).hexdigest()[:8]}"

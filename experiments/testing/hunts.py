@@ -1,0 +1,133 @@
+"""The hunt of a test: its saved counterexamples first, then a search, whose findings are saved."""
+
+import warnings
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from pathlib import Path
+from typing import NamedTuple
+
+from splitbrain import library
+from splitbrain.cluster.user_imports import UserImports
+from splitbrain.experiments.cli.hunt_problems import problems_of
+from splitbrain.experiments.counterexample.file import mark_lines, verdict_lines
+from splitbrain.experiments.hunt.findings import Finding
+from splitbrain.experiments.hunt.hunting import HuntResult
+from splitbrain.experiments.hunt.search import HuntTarget
+from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan.real_servers import has_real_servers
+from splitbrain.experiments.plurals import counted
+from splitbrain.experiments.printable import one_line
+from splitbrain.experiments.report.check_results import FAILED
+from splitbrain.experiments.report.words import all_broken
+from splitbrain.experiments.run.request import Changes, plans_of_mapping
+from splitbrain.experiments.run.trial import try_plan
+from splitbrain.experiments.spec import InvalidFile
+from splitbrain.experiments.testing.failures import MOST_MESSAGES, Failure, story_of
+from splitbrain.experiments.testing.saved import Saved, hunted_in
+from splitbrain.results import Run
+
+
+class Replayed(NamedTuple):
+    """A run of a counterexample."""
+
+    reasons: dict[str, str]  # what failed -> why
+    story: Sequence[str] = ()
+    digest: str = ""
+    run: Run | None = None  # None if it passed, or a handler's exception ended it
+
+
+class Counterexamples(NamedTuple):
+    """Those of one test."""
+
+    folder: Path
+    target: HuntTarget
+    project: Sequence[Path]  # the folders whose files move with the test
+    store: Path
+
+    def first_failing(self) -> Failure | None:
+        """Replay them, until one fails. One that is no valid experiment any more is skipped with a warning."""
+        for path in sorted(self.folder.glob("*.yaml")):
+            try:
+                before = Saved.read(path)
+                if (saved := before.following(self.target)) is None:
+                    continue
+                replayed = self._replay(saved)
+            except InvalidFile as error:
+                warnings.warn(f"{path} was not tried: {error}; correct or delete it", stacklevel=4)
+                continue
+            if replayed.reasons:
+                reasons = [f"{name} failed: {reason}" for name, reason in replayed.reasons.items()]
+                reasons.append("A saved counterexample still fails, so no new runs were tried.")
+                if saved.document != before.document:
+                    saved._replace(head=_head(saved, replayed)).write(self.project)
+                    reasons.append("Its file now has the changes that were made to the experiment since it was found.")
+                return Failure(reasons, replayed.story, replayed.run, path)
+        return None
+
+    def failure_of(self, result: HuntResult) -> Failure | None:
+        """Save the first finding of each property, and describe the first of all; None if the hunt is ok."""
+        problems = list(problems_of(result))
+        if not result.found:
+            return Failure(problems) if problems else None
+        firsts: dict[str, Finding] = {}
+        for finding in result.found:
+            firsts.setdefault(finding.violation, finding)
+        saved = [self._save(finding) for finding in firsts.values()]
+        reasons = [line for finding in firsts.values() for line in _finding_lines(finding)]
+        reasons.append("The counterexample is saved beside the test, which tries it first from now on. Commit it.")
+        first = result.found[0]
+        if first.run:
+            return Failure([*reasons, *problems], (), library.load_run(first.run), saved[0].path)
+        replayed = self._replay(saved[0], first.violation)
+        return Failure([*reasons, *problems], replayed.story, replayed.run, saved[0].path)
+
+    def _save(self, finding: Finding) -> Saved:
+        """Copy a finding from the store. An older file of its name stays, since it guards against another bug."""
+        found = Saved.read(Path(finding.file))
+        path, number = self.folder / found.path.name, 1
+        while path.exists():
+            number += 1
+            path = path.with_stem(f"{found.path.stem}-{number}")
+        head = found.head.replace(f"replay {found.path.name}", f"replay {path.name}")
+        saved = Saved(path, head, found.document, hunted_in(self.target, finding.variant))
+        saved.write(self.project)
+        return saved
+
+    def _replay(self, saved: Saved, violation: str = "") -> Replayed:
+        """Run a counterexample, and if it fails, store that run for its page. Raises InvalidFile."""
+        with UserImports():
+            plan = plans_of_mapping(saved.document, Changes()).plans[0]
+            if has_real_servers(plan):
+                return self._rerun(saved)
+            return self._simulate(saved, plan, violation)
+
+    def _simulate(self, saved: Saved, plan: Plan, violation: str) -> Replayed:
+        trial, run = try_plan(plan), None
+        if not trial.violated:
+            return Replayed({})
+        violations = trial.violations.get(violation) or next(iter(trial.violations.values()))
+        sets = {"record": "messages"} if trial.messages <= MOST_MESSAGES else {}  # for the page's diagram
+        with suppress(InvalidFile):
+            run = library.run(saved.document, sets=sets, store=self.store).runs[0]
+        return Replayed(trial.reasons, story_of(plan, violations, messages=trial.messages), trial.digest or "", run)
+
+    def _rerun(self, saved: Saved) -> Replayed:
+        run = library.run(saved.document, store=self.store).runs[0]
+        broken = all_broken(run.stored.summary) if run.stored.summary else []
+        return Replayed({one.name: one.because for one in broken if one.outcome == FAILED}, run=run)
+
+
+def _finding_lines(finding: Finding) -> Iterator[str]:
+    yield f"{finding.violation} failed: {finding.reason}"
+    variant = f", variant {finding.variant}" if finding.variant else ""
+    size = counted(finding.steps_after, "step") if finding.steps_before else counted(finding.faults_after, "fault")
+    shrunk = f", and shrunk to {size}" if finding.shrink_runs else ""
+    yield f"Found in run {finding.runs:,} of the hunt (seed {finding.seed}{variant}){shrunk}. {finding.note}".strip()
+
+
+def _head(saved: Saved, replayed: Replayed) -> str:
+    """The comments of a counterexample that has changed, and so is another run than its old ones describe."""
+    violation, reason = next(iter(replayed.reasons.items()))
+    lines = [*verdict_lines(saved.document, violation, reason), *replayed.story, ""]
+    lines += ["A hunt found it in an earlier version of the experiment.", *mark_lines(violation, replayed.digest)]
+    return "".join(f"# {one_line(line)}".rstrip() + "\n" for line in lines)

@@ -1,0 +1,140 @@
+"""The pytest plugin: options, the fixture `splitbrain`, and experiment files as tests.
+
+pytest loads this in every project of an environment. So it lies outside the package, and imports that only when a test
+needs it. The work is done in `splitbrain.experiments.testing`.
+"""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Generator, Iterator, Sequence
+from importlib.machinery import ModuleSpec, PathFinder
+from pathlib import Path
+from types import ModuleType
+from typing import TYPE_CHECKING, Any
+
+import pytest
+
+if TYPE_CHECKING:
+    from splitbrain.experiments.testing.fixture import PytestFixture
+
+SETTINGS = {
+    "seed": ("N", "The first seed of runs, hunts and simulations."),
+    "repeat": ("N", "How many seeds `run` takes."),
+    "runs": ("N", "How many seeds `hunt` takes; default: 100, and no limit if there is a budget."),
+    "budget": ("TIME", "How long each hunt may search, such as 60s."),
+    "fabric": ("NAME", "Where `run` runs: sim or ray."),
+    "store": ("FOLDER", "The folder for runs and their pages; default: runs, in the root directory."),
+}
+"""Each is the option --splitbrain-NAME and the ini key splitbrain_NAME, and applies unless a test passes its own."""
+COMMANDS = ("run", "hunt")
+COUNTEREXAMPLES = "counterexamples"
+
+
+class PlainImports:
+    """Keeps pytest from rewriting the assertions of splitbrain, as it does for any package that has a plugin.
+
+    The built-in systems state their invariants as assertions, and a run must be the same with and without pytest.
+    """
+
+    @staticmethod
+    def find_spec(name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> ModuleSpec | None:
+        spec = PathFinder.find_spec(name, path, target) if name.partition(".")[0] == "splitbrain" else None
+        return spec if spec is not None and spec.origin else None  # any folder of that name is a namespace package
+
+
+def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginManager) -> None:
+    """Declare the options. This is the first hook, so it comes before a conftest.py can import splitbrain."""
+    if PlainImports not in sys.meta_path and (rewriting := pluginmanager.rewrite_hook) in sys.meta_path:
+        sys.meta_path.insert(sys.meta_path.index(rewriting), PlainImports)  # type: ignore[arg-type]
+    group = parser.getgroup("splitbrain")
+    for name, (metavar, text) in SETTINGS.items():
+        group.addoption(f"--splitbrain-{name}", metavar=metavar, help=text)
+        parser.addini(f"splitbrain_{name}", text)
+    for command in COMMANDS:
+        parser.addini(f"splitbrain_{command}_files", f"Patterns of experiment files to {command} as tests.", "args")
+
+
+def pytest_sessionstart(session: pytest.Session) -> None:
+    """Refuse a wrong setting once, and not in each test."""
+    if any(_given(session.config)):
+        _settings(session.config)
+
+
+def _given(config: pytest.Config) -> tuple[dict[str, str], dict[str, str]]:
+    """The settings on the command line, and those in the ini file."""
+    options = {name: value for name in SETTINGS if (value := config.getoption(f"splitbrain_{name}"))}
+    return options, {name: value for name in SETTINGS if (value := config.getini(f"splitbrain_{name}"))}
+
+
+def _settings(config: pytest.Config) -> Any:
+    from splitbrain.experiments.bad_request import BadRequest
+    from splitbrain.experiments.testing.settings import settings_of
+
+    root, cwd = config.rootpath, config.invocation_params.dir
+    try:
+        return settings_of(*_given(config), root=root, cwd=cwd, is_worker=hasattr(config, "workerinput"))
+    except BadRequest as error:
+        raise pytest.UsageError(str(error)) from None
+
+
+def _fixture_of(item: pytest.Item) -> PytestFixture:
+    from splitbrain.experiments.testing.fixture import PytestFixture
+
+    names = [node.name for node in item.listchain() if isinstance(node, pytest.Class | pytest.Item)]
+    return PytestFixture(_settings(item.config), item.path, ".".join(names))
+
+
+@pytest.fixture(name="splitbrain")
+def splitbrain_fixture(request: pytest.FixtureRequest) -> Iterator[PytestFixture]:
+    """`run` and `hunt`, which fail the test unless all is ok, and `simulate`. Paths are relative to the test's file."""
+    fixture = _fixture_of(request.node)
+    yield fixture
+    fixture.close()
+
+
+def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> ExperimentFile | None:
+    """Collect the files that the ini keys name."""
+    if not _commands_for(file_path, parent.config):
+        return None
+    is_saved = COUNTEREXAMPLES in (folder.name for folder in file_path.parents[1:3])
+    if is_saved or file_path.is_relative_to(_settings(parent.config).store):
+        return None
+    return ExperimentFile.from_parent(parent, path=file_path)
+
+
+def _commands_for(path: Path, config: pytest.Config) -> list[str]:
+    return [command for command in COMMANDS if any(map(path.match, config.getini(f"splitbrain_{command}_files")))]
+
+
+class ExperimentFile(pytest.File):
+    """An experiment file, with the test `run`, the test `hunt`, or both."""
+
+    def collect(self) -> Iterator[ExperimentTest]:
+        for command in _commands_for(self.path, self.config):
+            yield ExperimentTest.from_parent(self, name=command)
+
+
+class ExperimentTest(pytest.Item):
+    """Passes its file to the method of the fixture that has its name."""
+
+    def runtest(self) -> None:
+        getattr(_fixture_of(self), self.name)(self.path)
+
+    def repr_failure(self, excinfo: pytest.ExceptionInfo[BaseException], style: Any = None) -> Any:
+        from splitbrain.experiments.testing.tracebacks import message_of
+
+        return message_of(excinfo.value) or super().repr_failure(excinfo, style)
+
+    def reportinfo(self) -> tuple[Path, int, str]:
+        return self.path, 0, f"{self.name} {self.path.name}"
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> Generator[None, Any, Any]:
+    """End the traceback of a failure or a mistake at the line of the test."""
+    if call.excinfo and "splitbrain" in getattr(item, "fixturenames", ()) and not item.config.getoption("fulltrace"):
+        from splitbrain.experiments.testing.tracebacks import shorten
+
+        call.excinfo = pytest.ExceptionInfo.from_exception(shorten(call.excinfo.value))
+    return (yield)
