@@ -7,7 +7,7 @@ needs it. The work is done in `splitbrain.experiments.testing`.
 from __future__ import annotations
 
 import sys
-from collections.abc import Generator, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from importlib.machinery import ModuleSpec, PathFinder
 from pathlib import Path
 from types import ModuleType
@@ -130,11 +130,12 @@ class ExperimentTest(pytest.Item):
         return self.path, 0, f"{self.name} {self.path.name}"
 
 
-@pytest.hookimpl(wrapper=True)
-def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> Generator[None, Any, Any]:
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> None:
     """End the traceback of a failure or a mistake at the line of the test."""
     if call.excinfo and "splitbrain" in getattr(item, "fixturenames", ()) and not item.config.getoption("fulltrace"):
         from splitbrain.experiments.testing.tracebacks import shorten
 
-        call.excinfo = pytest.ExceptionInfo.from_exception(shorten(call.excinfo.value))
-    return (yield)
+        error = shorten(call.excinfo.value)
+        if error.__traceback__ is not None:
+            call.excinfo = pytest.ExceptionInfo.from_exc_info((type(error), error, error.__traceback__))

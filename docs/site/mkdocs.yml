@@ -61,6 +61,7 @@ nav:
           - guides/real-servers.md
           - guides/programs.md
           - guides/python.md
+          - guides/pytest.md
           - guides/simulation.md
       - Plan and teach:
           - guides/sizing.md

@@ -6,7 +6,7 @@ the comment lines: `# violation:`, `# digest:` and `# written by:`.
 
 import re
 import textwrap
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from importlib.metadata import PackageNotFoundError, version
 from pathlib import Path
 from typing import Any
@@ -23,6 +23,7 @@ from splitbrain.experiments.counterexample.shrink.paths import Document
 from splitbrain.experiments.counterexample.shrink.programs import has_program
 from splitbrain.experiments.counterexample.shrink.still_fails import OutOfBudget
 from splitbrain.experiments.plurals import counted
+from splitbrain.experiments.printable import one_line
 from splitbrain.experiments.reference import glossary
 from splitbrain.experiments.run.trial import Trial, plan_of, try_document
 from splitbrain.experiments.spec.systems import short_name
@@ -80,8 +81,12 @@ def _try_unless_interrupted(document: Document, *, with_digest: bool) -> Trial:
 
 def text_of(shrunk: Shrunk, path: Path, found: str = "") -> str:
     """The file's text: the header comments, then the experiment with one key per line."""
-    head = "".join(f"# {line}".rstrip() + "\n" for line in head_of(shrunk, path, found))
-    return head + yaml_of(shrunk.document)
+    return comments_of(head_of(shrunk, path, found)) + yaml_of(shrunk.document)
+
+
+def comments_of(lines: Iterable[str]) -> str:
+    """Lines as YAML comments. Control characters, which a user's message may have, would make the file unreadable."""
+    return "".join(f"# {one_line(line)}".rstrip() + "\n" for line in lines)
 
 
 def head_of(shrunk: Shrunk, path: Path, found: str) -> Iterator[str]:

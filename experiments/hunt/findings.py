@@ -232,7 +232,7 @@ def _write(finding: Finding, document: dict[str, Any], origin: str) -> Finding:
     """Write a document that is not shrunk, and return the finding with its number of faults. Raises OSError."""
     path, faults = Path(finding.file), len(document.get("chaos", ()))
     path.parent.mkdir(parents=True, exist_ok=True)
-    header = f"# {origin}\n# {finding.violation} failed: {one_line(finding.reason)}\n"
+    header = counterexample.comments_of((origin, f"{finding.violation} failed: {finding.reason}"))
     write_atomically(path, (header + counterexample.yaml_of(document)).encode())
     return replace(finding, faults_before=faults, faults_after=faults)
 

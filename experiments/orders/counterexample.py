@@ -49,7 +49,7 @@ def save_order(document: Mapping[str, Any], path: Path, *, violation: str, origi
     """
     trial = try_plan(plan_of(document))
     if violation in trial.violated:
-        head = "".join(f"# {line}".rstrip() + "\n" for line in _head(document, trial, path, violation, origin))
+        head = file.comments_of(_head(document, trial, path, violation, origin))
         path.parent.mkdir(parents=True, exist_ok=True)
         write_atomically(path, (head + file.yaml_of(dict(document))).encode())
     return trial

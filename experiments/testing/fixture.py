@@ -1,5 +1,6 @@
 """The value of the pytest fixture `splitbrain`."""
 
+import os
 import re
 import warnings
 from collections.abc import Mapping
@@ -59,7 +60,7 @@ class PytestFixture:
         with chdir(self._folder):
             if isinstance(experiment, Mapping):
                 return library.hunt(experiment)  # which refuses it, and says why
-            file = experiment_file(Path(experiment)).absolute()
+            file = Path(os.path.abspath(experiment_file(Path(experiment))))
             saved = self._counterexamples(file, arguments)
             if (failure := saved.first_failing()) is None:
                 result = library.hunt(file, **arguments | {"store": self._hunt_store(arguments["store"])})
@@ -119,7 +120,7 @@ class PytestFixture:
 def _located(experiment: Any) -> Any:
     """An absolute path if it names a file, so that errors are true in any folder."""
     is_file = isinstance(experiment, str | Path) and (Path(experiment).suffix == ".yaml" or Path(experiment).exists())
-    return Path(experiment).absolute() if is_file else experiment
+    return Path(os.path.abspath(experiment)) if is_file else experiment
 
 
 def _command(experiment: object, arguments: Mapping[str, Any]) -> list[str | Path]:

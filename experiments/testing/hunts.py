@@ -9,14 +9,13 @@ from typing import NamedTuple
 from splitbrain import library
 from splitbrain.cluster.user_imports import UserImports
 from splitbrain.experiments.cli.hunt_problems import problems_of
-from splitbrain.experiments.counterexample.file import mark_lines, verdict_lines
+from splitbrain.experiments.counterexample.file import comments_of, mark_lines, verdict_lines
 from splitbrain.experiments.hunt.findings import Finding
 from splitbrain.experiments.hunt.hunting import HuntResult
 from splitbrain.experiments.hunt.search import HuntTarget
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.real_servers import has_real_servers
 from splitbrain.experiments.plurals import counted
-from splitbrain.experiments.printable import one_line
 from splitbrain.experiments.report.check_results import FAILED
 from splitbrain.experiments.report.words import all_broken
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
@@ -130,4 +129,4 @@ def _head(saved: Saved, replayed: Replayed) -> str:
     violation, reason = next(iter(replayed.reasons.items()))
     lines = [*verdict_lines(saved.document, violation, reason), *replayed.story, ""]
     lines += ["A hunt found it in an earlier version of the experiment.", *mark_lines(violation, replayed.digest)]
-    return "".join(f"# {one_line(line)}".rstrip() + "\n" for line in lines)
+    return comments_of(lines)

@@ -30,7 +30,7 @@ from splitbrain.experiments.reference.samples import blocks_of
 PAGES = [ROOT / "README.md", *sorted(page for page in ROOT.glob("docs/**/*.md") if page.parent.name != "reference")]
 TESTED = {"yaml", "python", "sh", "console"}
 DATA = {"text", "json", "jsonl", "sql", "csv", "edn", "clojure", "diff", "promql", "toml", "ini"}
-PROGRAMS = re.compile(r"(splitbrain|python3? \S+\.py|pytest|cat|cp|mv|mkdir|echo|printf|sha256sum)\b")
+PROGRAMS = re.compile(r"(splitbrain|python3? \S+\.py|pytest|sed|cat|cp|mv|mkdir|echo|printf|sha256sum)\b")
 SHELL_SYNTAX = re.compile(r"\s(\||\|\||&&?|2?>>?|<)(\s|$)|[;$*]")
 
 
@@ -130,7 +130,7 @@ def run_line(line):
     if line.startswith("splitbrain ") and not SHELL_SYNTAX.search(unquoted):
         return splitbrain(*shlex.split(line, comments=True)[1:])
     path = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
-    env = {**os.environ, "PATH": path, "PYTHONPATH": str(ROOT)}
+    env = {**os.environ, "PATH": path, "PYTHONPATH": str(ROOT), "PYTEST_PLUGINS": "pytest_splitbrain"}
     process = subprocess.run(["bash", "-o", "pipefail", "-c", line], env=env, capture_output=True, text=True)
     return Said(process.returncode, process.stdout, process.stderr)
 
