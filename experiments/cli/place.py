@@ -113,10 +113,10 @@ def _simulated(placement: Placement, clients: list[str], latency: str, store: Pa
 
     Each region without a voter gets a non-member server, because clients are placed only in regions with servers.
     """
-    import splitbrain  # lazy, to keep --help fast
+    from splitbrain import library  # lazy, to keep --help fast
 
     voters, others = placement.voters, [region for region in clients if region not in placement.voters]
-    run = splitbrain.run(
+    run = library.run(
         {
             "name": "place",
             "description": f"Voters in {', '.join(voters)}; the first leads.",
