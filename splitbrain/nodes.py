@@ -57,6 +57,7 @@ if TYPE_CHECKING:
     )
     from splitbrain.actors.events.transactions import TriedAgain
     from splitbrain.actors.fault_model import Bound
+    from splitbrain.actors.fence import Fence
     from splitbrain.actors.flow import Busy, Failed, Promise, Refused
     from splitbrain.actors.guarantees import Quorums, SettleTimes
     from splitbrain.actors.message import Event, Message, NodeId, Value
@@ -129,7 +130,7 @@ __all__ = [  # noqa: RUF022 - by topic; the comments are the headings of the ref
     "Actor", "Node", "Stored", "Message", "Event", "NodeId", "Value", "Command", "Request", "Reply", "Redirect",
     "Quorums", "SettleTimes", "Bound",
     # Services
-    "Service", "ServiceSettings", "Promise", "Failed", "Refused", "Busy",
+    "Service", "ServiceSettings", "Promise", "Failed", "Refused", "Busy", "Fence",
     # Workloads and clients
     "Workload", "Call", "Phase", "Retry", "Client", "ClientSettings", "TransactionWorkload",
     # Settings and units

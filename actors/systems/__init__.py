@@ -36,6 +36,7 @@ SYSTEMS: LazyTable[type[Actor]] = LazyTable(
         "likes": "services.hot_keys.likes:Likes",
         "ledger": "services.events.ledger:Ledger",
         "limiter": "services.limiter:Limiter",
+        "lock": "services.lock:Lock",
         "log-client": "services.log.log_client:LogClient",
         "log-shipping": "services.replicas.log_shipping:LogShipping",
         "monitor": "services.replicas.monitor:Monitor",

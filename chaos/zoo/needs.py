@@ -114,6 +114,7 @@ NEEDS: dict[str, dict[str, Need]] = {
     "sender": {},
     "keeper": {},
     "ledger": {"refuses-alone": Need("expects_version: false", lambda settings, _: not settings.expects_version)},
+    "lock": {},
     "log-client": {},
     "log-shipping": {},
     "monitor": {},

@@ -18,7 +18,7 @@ from splitbrain.experiments.checkers.verdict import Verdict
 if TYPE_CHECKING:
     from splitbrain.experiments.checkers.columns import Columns
 
-LOCKS = frozenset(("mutex", "fencing-lock", "lease"))
+LOCKS = frozenset(("mutex", "fencing-lock", "lease", "fenced-lease"))
 """The models of linearizability whose property is mutual exclusion."""
 
 OF_SEVERAL = frozenset(

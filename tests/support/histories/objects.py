@@ -73,6 +73,26 @@ def leases(seed: int) -> list[Operation]:
     return line.history()
 
 
+def fenced_leases(seed: int) -> list[Operation]:
+    """Leases with tokens, which any process may use once an answer has told them."""
+    line, held, told = Timeline(seed), dict[str, tuple[int, int, int]](), dict[str, int]()
+    for number, key, outcome, acts in line.turns(60):
+        token, ttl_ns, until_ns = held.get(key, (-1, 0, 0))
+        function = line.rng.choice(("acquire", "renew", "release")) if key in told else "acquire"
+        value = line.rng.choice((20, 200)) if function == "acquire" else told[key]
+        if until_ns > line.now_ns if function == "acquire" else value != token:
+            outcome = "fail"
+        elif acts and function == "release":
+            del held[key]
+        elif acts:
+            token, ttl_ns = (number, value) if function == "acquire" else (token, ttl_ns)
+            held[key] = token, ttl_ns, line.now_ns + ttl_ns
+        if is_granted := function == "acquire" and outcome == "ok":
+            told[key] = token
+        line.add(function, key, value, token if is_granted else None, outcome)
+    return line.history()
+
+
 def transactions(seed: int, function: str, initial: Any) -> list[Operation]:
     """Strictly serializable transactions that read, and `append` or write (`w`). Empty lists are nil or []."""
     line, state = Timeline(seed), dict[str, Any]()

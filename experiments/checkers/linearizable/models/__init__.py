@@ -25,7 +25,7 @@ from splitbrain.experiments.checkers.linearizable.models.collections import (
     UnorderedQueue,
 )
 from splitbrain.experiments.checkers.linearizable.models.key_value import CasRegister, KeyValue, Register, change_of
-from splitbrain.experiments.checkers.linearizable.models.locks import FencingLock, Lease, Mutex
+from splitbrain.experiments.checkers.linearizable.models.locks import FencedLease, FencingLock, Lease, Mutex
 from splitbrain.experiments.checkers.linearizable.models.registers import MultiRegister
 from splitbrain.experiments.checkers.linearizable.models.user_defined import load_model
 
@@ -48,6 +48,7 @@ __all__ = [
 
 MODELS: dict[str, Callable[[], Model]] = {
     "cas-register": CasRegister,
+    "fenced-lease": FencedLease,
     "fencing-lock": FencingLock,
     "fifo-queue": FifoQueue,
     "kv": KeyValue,

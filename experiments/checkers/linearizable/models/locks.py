@@ -116,6 +116,51 @@ class Lease(Model):
         raise UnusableModel("a lease is free at first; it has no initial value")
 
 
+class FencedLease(Lease):
+    """A lease whose holder is whoever has its token: acquire for a time in ns, and renew and release with the token.
+
+    Each acquire is answered with a token greater than all before, and only once the last lease was released or has had
+    its time. A renewal begins that time again. The state is (last token, its lease or None if it was released,
+    earliest expiry, current time).
+    """
+
+    initial: State = (None, None, 0, -(1 << 62))
+
+    def prepare(self, operation: Operation) -> Operation:
+        """Replace the value with (lease time or token, invoke time, return time)."""
+        end_ns = NEVER_NS if operation.return_ns is None else operation.return_ns
+        request: Any = (operation.value, operation.invoke_ns, end_ns)
+        return msgspec.structs.replace(operation, value=request)
+
+    def step(self, state: State, function: str, value: Any, result: Any, outcome: Outcome) -> State | Refused:
+        token, lease_ns, lapses_ns, now_ns = state
+        argument, invoke_ns, end_ns = value
+        now_ns = max(now_ns, invoke_ns)
+        if function == "acquire":
+            if outcome == "info" or (token is not None and result <= token):
+                return REFUSED
+            now_ns = now_ns if lease_ns is None else max(now_ns, lapses_ns)
+            token, lease_ns = result, argument
+        elif lease_ns is None or argument != token:
+            return REFUSED
+        if now_ns > end_ns:
+            return REFUSED
+        return (token, None, 0, now_ns) if function == "release" else (token, lease_ns, now_ns + lease_ns, now_ns)
+
+    def visible(self, unknown: Sequence[One], definite: Sequence[Operation]) -> list[One]:
+        """Only releases: nobody has the token of an unanswered acquire, and a renewal only makes others wait."""
+        return [operation for operation in unknown if operation.function == "release"]
+
+    def problem(self, operation: Operation) -> str | None:
+        if operation.function != "acquire" or operation.outcome != "ok":
+            return None
+        if type(operation.value) is not int or operation.value < 0:
+            return f"its time is {operation.value!r}, which is not a number of ns"
+        if type(operation.result) is not int:
+            return f"it was answered with the token {operation.result!r}, which is not an integer"
+        return None
+
+
 def ttl_ns(value: Any) -> Any:
     """How long a lease is granted for: the number itself, or `ttl_ns` of a map; None for ever."""
     if isinstance(value, tuple):

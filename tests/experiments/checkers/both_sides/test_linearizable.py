@@ -71,13 +71,19 @@ PLANTERS: dict[str, list[list[Do]]] = {
         [do("acquire", None, A), do("release", B)],
     ],
     "lease": [[do("acquire", 500), do("acquire", 500, process=1)], [do("acquire", 500), do("renew", 500, process=1)]],
+    "fenced-lease": [
+        [do("acquire", 500, A), do("acquire", 500, B, 1)],
+        [do("acquire", 500, B), do("release", B), do("acquire", 500, A, 1)],
+        [do("acquire", 500, A), do("renew", B)],
+    ],
     "multi-register": [[txn(("w", "p", A), ("w", "q", A)), txn(("r", "p", A), ("r", "q", None))]],
 }
 """Model -> ways to be not linearizable, on a key of their own; the last operation is the wrong one."""
 
 
 def correct(model: str, seed: int, start: Any = None) -> list[Operation]:
-    return objects.leases(seed) if model == "lease" else objects.of_model(model, seed, start)
+    timed = {"lease": objects.leases, "fenced-lease": objects.fenced_leases}
+    return timed[model](seed) if model in timed else objects.of_model(model, seed, start)
 
 
 @pytest.mark.parametrize("model", MODELS)
