@@ -132,6 +132,8 @@ class Client(Caller):
     def start(self) -> None:
         """Begin the workload: all processes at once, or the first arrival."""
         now = self.started_ns = self.node.monotonic_ns()
+        if self.settings.workload.is_manual:
+            return  # `stop_ns` stays 0, so the workload is over before it begins
         if self.settings.follows_order:
             self.stop_ns = FOREVER  # so that no operation depends on the run's duration
             return
@@ -361,6 +363,8 @@ class Client(Caller):
 
     def on_load(self, _: NodeId, load: Load) -> None:
         """Apply this load until the next `Load`."""
+        if self.settings.workload.is_manual:
+            return
         self.load, self.phase_end_ns = load, 0
         if self.settings.workload.is_open and self.node.monotonic_ns() < self.stop_ns:
             self.schedule_arrival()  # arrivals are memoryless, so the next one is drawn again

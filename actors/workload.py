@@ -67,6 +67,7 @@ class Workload(Settings, frozen=True):
 
     functions: ClassVar[tuple[str, ...]] = ()  # the functions that it may call
     model: ClassVar[str] = "kv"  # the model of these functions; checkers list it in `Checker.models`
+    is_manual: ClassVar[bool] = False  # whether its clients start an operation only on `StartOperation`
 
     clients: Annotated[int, Most(MAX_CLIENTS)] = 10  # processes in total, spread over the regions in turn
     rate: Rate | None = None  # operations a second of the whole workload; without it the loop is closed

@@ -23,6 +23,7 @@ class Topology(msgspec.Struct, frozen=True):
     focus: str = ""  # the only service that a checker or a target considers; by default all
     first_number: int = 1  # in the name of a service's first server; programs count from n0
     spares_clients: bool = False  # whether network faults leave the links of client nodes alone, as for programs
+    manual_clients: tuple[NodeId, ...] = ()  # the client nodes that send only the requests of the schedule
 
     def __post_init__(self) -> None:
         if not self.services:

@@ -40,9 +40,10 @@ if TYPE_CHECKING:
     from splitbrain.experiments.store.folder import StoredRun
     from splitbrain.experiments.store.summary import Expected, GroupExpected
     from splitbrain.experiments.testing.fixture import PytestFixture
+    from splitbrain.injected import InjectedFault, SentRequest
     from splitbrain.library import hunt, load_run, run
     from splitbrain.results import Run, Runs
-    from splitbrain.simulation import InjectedFault, Simulation, simulate
+    from splitbrain.simulation import Simulation, simulate
 else:
     __getattr__, __dir__ = lazy_exports(__name__)
 
@@ -55,7 +56,7 @@ __all__ = [  # noqa: RUF022 - by topic; the comments are the headings of the ref
     "Checked", "Judged", "Verdict",
     "HuntResult", "Finding",
     # Simulations
-    "Simulation", "Pending", "StepResult", "Emitted", "NodeState", "InjectedFault",
+    "Simulation", "Pending", "StepResult", "Emitted", "NodeState", "InjectedFault", "SentRequest",
     # Tests
     "PytestFixture",
     # Errors

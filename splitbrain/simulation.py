@@ -20,15 +20,17 @@ from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.run.execute import execute, new_group
 from splitbrain.experiments.run.kept_code import folder_of, running_code_of
-from splitbrain.experiments.run.manual_steps import planned_step, written_step
+from splitbrain.experiments.run.manual_steps import check_function, planned_step, written_step
 from splitbrain.experiments.run.pinned_code import PinnedCode
 from splitbrain.experiments.run.request import Changes, only_plan, plans_of, plans_of_mapping
 from splitbrain.experiments.run.stepped_run import SteppedRun
+from splitbrain.experiments.run.unmet_condition import circumstances
 from splitbrain.experiments.spec.quantities import duration_ns
 from splitbrain.experiments.spec.setting_text import duration_text
 from splitbrain.experiments.store import open_run
 from splitbrain.experiments.store.folder import trusted
 from splitbrain.experiments.store.user_code import kept_code
+from splitbrain.injected import InjectedFault, SentRequest
 from splitbrain.results import Run
 
 
@@ -87,6 +89,8 @@ class Simulation:
         self._ids = {topology.name(node): node for node in range(len(topology.regions))}
         self._server_count = topology.server_count
         self._states: WeakSet[NodeState] = WeakSet()  # those that still read from the running nodes
+        self._inspected: list[NodeState] | None = None  # while a condition that has failed is called once more
+        self._requests: list[SentRequest] = []
         self._end_ns, self._end = 0, "closed"
 
     @property
@@ -123,10 +127,11 @@ class Simulation:
                 end if that comes first. Or a function without arguments, which is called now and after each step.
             within: for a function: how much virtual time may pass; by default the rest of the run.
 
-        Raises: BadRequest for a time that has passed; TimeoutError if the condition does not come to hold.
+        Raises: BadRequest for a time that has passed; TimeoutError if the condition does not come to hold, with the
+            attributes that it read, the faults in force and the open requests.
         """
         if callable(until):
-            self._run_until_true(until, within)
+            self._run_until_true(until, within, unmet="the condition did not hold")
             return
         if within is not None:
             raise BadRequest(f"within={within!r} limits the wait for a condition, and {until!r} is none; leave it out")
@@ -150,17 +155,52 @@ class Simulation:
         return tuple(self._open().pending())
 
     def inspect(self, node: str) -> NodeState:
-        """A copy of the state of a server or a client node, by its name. Raises BadRequest if there is none."""
+        """A copy of the state of a server or a client node, by its name. Raises BadRequest if there is none.
+
+        The name of a service with one server means that server.
+        """
         run = self._open()
+        topology = run.loop.setup.topology
+        if isinstance(node, str) and node not in self._ids and (servers := topology.services.get(node)):
+            if len(servers) > 1:
+                raise BadRequest(f"{node} has {len(servers)} servers; name one of {topology.names(servers)}")
+            node = topology.name(servers[0])
         if not isinstance(node, str) or node not in self._ids:
             hint = "the name of the leader is in `leader`" if node == "leader" else did_you_mean(str(node), self._ids)
             raise BadRequest(f"there is no node {node!r}; {hint}")
         node_id = self._ids[node]
         state = NodeState(node, node_id, run.loop.nodes.get(node_id), role=run.role_of(node_id))
         self._states.add(state)
+        if self._inspected is not None:
+            self._inspected.append(state)
         return state
 
-    def inject(self, fault: str, target: Any = None, /, **keys: Any) -> "InjectedFault":
+    def request(self, to: str, function: str, key: str = "", value: Any = None) -> SentRequest:
+        """Send one request now, from a client of the workload `manual`. `.wait()` of the result gives its answer.
+
+        It becomes a `request` step of the run's plan, and an operation of its history.
+
+        Args:
+            to: a server, or any other target, such as a service or `leader`; of several servers the first is called.
+
+        Raises: as `inject`; BadRequest if the server has no such function, or no such client.
+        """
+        run = self._intact()
+        with run.code.loading():
+            check_function(run.plan, to, function)
+        first_entry = len(run.entries())
+        sent = self.inject("request", to, function=function, key=key, value=value)
+        events = enumerate(run.entries()[first_entry:], first_entry)
+        first_entry = max(index for index, (_, _, item) in events if isinstance(item, FaultInjected))
+        request = SentRequest(self, self._ids[sent.nodes[0]], detail=sent.detail, first_entry=first_entry)
+        self._requests.append(request)
+        return request
+
+    def cut(self, first: Any, second: Any, /, **keys: Any) -> InjectedFault:
+        """Cut the links between two servers, services or other targets: `partition(between=[first, second])`."""
+        return self.inject("partition", between=[first, second], **keys)
+
+    def inject(self, fault: str, target: Any = None, /, **keys: Any) -> InjectedFault:
         """Inject a fault now. It becomes a step of the run's plan, and lasts until it is healed or the workload ends.
 
         If something has happened at `now_ns` already, or the schedule acts then, the rest of that nanosecond is carried
@@ -191,7 +231,7 @@ class Simulation:
             run.code.pin(run.plan)
         return self._injected(event, allow_empty=step.allow_empty)
 
-    def heal(self, fault: "InjectedFault | None" = None) -> None:
+    def heal(self, fault: InjectedFault | None = None) -> None:
         """Heal a fault that `inject` has returned, if it is in force; by default all of them, the last first.
 
         A heal takes effect as an injection does. The faults of the experiment's own schedule keep their times.
@@ -220,6 +260,7 @@ class Simulation:
             with suppress(Exception), self._advancing():
                 run.simulator.run_until(None)
                 run.simulator.release()
+        self._open_requests()  # they read their answers before the events move to the store
         # The experiment's file does not have the faults that were added.
         source = self._source if run.plan is self._first_plan else None
         try:
@@ -238,6 +279,8 @@ class Simulation:
 
     def close(self) -> None:
         """Abandon the run, unless it is finished, and free its nodes. Nothing is stored."""
+        self._open_requests()
+        self._requests.clear()
         run, self._run = self._run, None
         if run is not None:
             self._end_ns = run.loop.now_ns
@@ -257,7 +300,7 @@ class Simulation:
             self._detach_states()
             self._run.simulator.release()
 
-    def __getattr__(self, name: str) -> Callable[..., "InjectedFault"]:
+    def __getattr__(self, name: str) -> Callable[..., InjectedFault]:
         if name not in FAULTS:
             raise AttributeError(f"'Simulation' object has no attribute {name!r}", name=name, obj=self)
         return partial(self._inject_by_method, name)
@@ -269,13 +312,13 @@ class Simulation:
         plan, state = self._first_plan, f", {self._end}" if self._run is None else ""
         return f"<simulation of {plan.title}, seed {plan.seed}, at {duration_text(self.now_ns)}{state}>"
 
-    def _inject_by_method(self, fault: str, /, *targets: Any, **keys: Any) -> "InjectedFault":
+    def _inject_by_method(self, fault: str, /, *targets: Any, **keys: Any) -> InjectedFault:
         if len(targets) > 1:
             remedy = "write between=[A, B]" if fault == "partition" else "put nodes in one list, and name other keys"
             raise BadRequest(f"{fault} takes one argument without a key, not {len(targets)}; {remedy}")
         return self.inject(fault, *targets, **keys)
 
-    def _injected(self, event: FaultInjected | FaultSkipped, *, allow_empty: bool) -> "InjectedFault":
+    def _injected(self, event: FaultInjected | FaultSkipped, *, allow_empty: bool) -> InjectedFault:
         if isinstance(event, FaultInjected):
             nodes = tuple(map(self._open().loop.setup.topology.name, event.nodes))
             return InjectedFault(self, event.number, name=event.fault, nodes=nodes, detail=event.detail)
@@ -285,7 +328,7 @@ class Simulation:
         limit = "" if event.error else ", and max_affected='all' lifts the limit"
         raise NotInjected(f"{skipped}; allow_empty=True accepts that{limit}")
 
-    def _run_until_true(self, condition: Callable[[], object], within: str | None) -> None:
+    def _run_until_true(self, condition: Callable[[], object], within: str | None, *, unmet: str) -> None:
         run = self._intact()
         end_ns = NEVER_NS if within is None else self.now_ns + _time_ns("within", within)
         with run.code.running():
@@ -294,10 +337,20 @@ class Simulation:
                     if run.step(end_ns) is not None:
                         continue
                     run.simulator.run_until(end_ns)
-                if condition():  # it may depend on the time
-                    return
+                inspected: list[NodeState] = []
+                self._inspected = inspected
+                try:
+                    if condition():  # it may depend on the time
+                        return
+                finally:
+                    self._inspected = None
                 limit = "before the run ended" if run.simulator.phase == Phase.ENDED else f"within {within}"
-                raise TimeoutError(f"the condition did not hold {limit}; it is {duration_text(self.now_ns)} now")
+                headline = f"{unmet} {limit}; it is {duration_text(self.now_ns)} now"
+                raise TimeoutError("\n  ".join((headline, *circumstances(run, inspected, self._open_requests()))))
+
+    def _open_requests(self) -> list[SentRequest]:
+        self._requests = [request for request in self._requests if not request.done]
+        return self._requests
 
     def _open(self) -> SteppedRun:
         if self._run is None:
@@ -322,36 +375,6 @@ class Simulation:
         while self._states:
             with suppress(KeyError):  # the last one was collected meanwhile
                 self._states.pop().detach()
-
-
-class InjectedFault:
-    """A fault that `Simulation.inject` has injected.
-
-    Attributes:
-        name: such as "partition".
-        nodes: the names of the nodes that it hit.
-        detail: what it did, in words.
-        time_ns: when it began.
-    """
-
-    def __init__(
-        self, simulation: Simulation, injection: int | None, *, name: str, nodes: tuple[str, ...], detail: str
-    ) -> None:
-        self._simulation, self._injection = simulation, injection
-        self.name, self.nodes, self.detail, self.time_ns = name, nodes, detail, simulation.now_ns
-
-    @property
-    def is_active(self) -> bool:
-        """Whether it is still in force."""
-        run = self._simulation._run
-        return run is not None and self._injection in run.added()
-
-    def heal(self) -> None:
-        """End it now, if it is in force."""
-        self._simulation.heal(self)
-
-    def __repr__(self) -> str:
-        return f"<fault {self.name} {self.detail}, at {duration_text(self.time_ns)}>"
 
 
 def _time_ns(argument: str, text: object) -> int:

@@ -48,6 +48,7 @@ FAULTS: LazyTable[type[Fault]] = LazyTable(
         "remove_node": "remove_node:RemoveNode",
         "reorder": "reorder:Reorder",
         "replace_node": "replace_node:ReplaceNode",
+        "request": "request:Request",
         "reset": "reset:Reset",
         "restart": "restart:Restart",
         "restart_loop": "restart_loop:RestartLoop",

@@ -30,12 +30,17 @@ class NodeState:
         self._actor = getattr(node, "actor", None)
         self._held = {} if self._actor is None else attributes_of(self._actor)
         self._copies: dict[int, Any] | None = {}  # None: `_actor` and `_held` are copies
+        self._read: dict[str, None] = {}  # the names of the actor's attributes that were read
         self.role = self._value("role") if "role" in self._held else role
 
     @property
     def attributes(self) -> dict[str, Any]:
         """The actor's attributes by name, also those that a name above hides; without private ones and its node."""
         return {name: self._value(name) for name in self._names()}
+
+    def attributes_read(self) -> dict[str, Any]:
+        """The actor's attributes that were read from this copy, for the message about a condition that failed."""
+        return {name: self._value(name) for name in self._read}
 
     def detach(self) -> None:
         """Copy all that has not been read yet. The simulation calls this before it goes on."""
@@ -48,6 +53,7 @@ class NodeState:
         if "_held" not in vars(self) or name.startswith("__"):
             raise AttributeError(name)
         if name in self._held:
+            self._read[name] = None
             return self._value(name)
         if self._actor is None:
             raise AttributeError(f"{self.name} is down, so it has no {name!r}; check `up` first")

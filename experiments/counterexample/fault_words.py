@@ -41,6 +41,7 @@ BEGINS = {
     "remove_node": "the operator asks {nodes} to leave",
     "reorder": "links of {nodes} begin to reorder messages ({rest})",
     "replace_node": "the operator asks to have {detail}",
+    "request": "{nodes} calls {detail}",
     "restart": "{nodes} crash{es}",
     "restart_loop": "{nodes} begin{s} to crash and restart repeatedly ({rest})",
     "rolling_restart": "a rolling restart of {nodes} begins",

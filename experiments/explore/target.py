@@ -159,6 +159,10 @@ def _first_pools(subject: Subject) -> dict[NodeId, ClientSettings]:
 def _choices(pools: Mapping[NodeId, ClientSettings], seed: int, number: int) -> Iterator[Choice]:
     """The choices for a request: each function of each workload, on its lowest key so that the requests conflict."""
     for client, pool in pools.items():
+        if pool.workload.is_manual:
+            raise BadRequest(
+                f"explore draws its requests, and {pool.name} has none to draw; use a workload such as calls"
+            )
         if pool.workload.functions == ("txn",):  # an order can't spell out a transaction
             yield Choice(client, None)
             continue

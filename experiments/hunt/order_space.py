@@ -14,7 +14,7 @@ from splitbrain.experiments.orders.checks import entry_of, holds_in_any_order
 from splitbrain.experiments.orders.counterexample import ordered
 from splitbrain.experiments.orders.fault_model import FaultModel, Links
 from splitbrain.experiments.spec.models import ExperimentFile, checks_of
-from splitbrain.experiments.spec.parts import ChosenSystem, systems_of
+from splitbrain.experiments.spec.parts import ChosenSystem, systems_of, workloads_of
 from splitbrain.experiments.spec.systems import short_name, why_unsupported
 
 DELAYS = ("delay", "jitter", "reorder", "pause", "partition")
@@ -35,6 +35,8 @@ def why_no_orders(space: SearchSpace, file: ExperimentFile, *, is_requested: boo
         return "the steps of real servers can't be chosen"
     if file.cluster.model_dump()["transport"] == "tcp":
         return "transport: tcp keeps messages in order"
+    if any(workload.kind.is_manual for workload in workloads_of(file)):
+        return "an order draws its requests, and the workload manual has none to draw"
     for system in systems_of(file).values():
         if (reason := _why_not(system, is_bounded=space.is_bounded)) is not None:
             return f"{short_name(system.name)} {reason}"

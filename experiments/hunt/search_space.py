@@ -43,6 +43,7 @@ class SearchSpace(NamedTuple):
     variant: str | None = None
     fixed: tuple[str, ...] = ()  # for a program: the paths whose values `programs.draw_load` must keep
     is_real: bool = False  # whether its servers are real, and so run in real time
+    requests: tuple[dict[str, Any], ...] = ()  # the file's `request` steps, which every run has as they are written
 
     @property
     def safe(self) -> tuple[Kind, ...]:

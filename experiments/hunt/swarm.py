@@ -74,6 +74,7 @@ SAMPLED_SEEDS = 20
 """The number of seeds to draw before reporting that an adversary has no effect in a file."""
 
 PROGRAM = "program"
+REQUEST = "request"
 
 DEFAULT_MIX = "standard"
 """The mix for a file without `chaos:`."""
@@ -208,7 +209,7 @@ def _not_drawn(tree: Tree, file: Any) -> Iterator[str]:
     """Notes on the faults of a file and of its mixes that a hunt never injects."""
     names = " and ".join(dict.fromkeys(short_name(system.name) for system in valid_systems(file)))
     yield from why_left_out(schedule_of(file).left_out, names)
-    steps = enumerate(_chaos(tree).get("steps", []), 1)
+    steps = [step for step in enumerate(_chaos(tree).get("steps", []), 1) if not _is_timed_request(step[1])]
     if numbers := [str(number) for number, step in steps if not any(_kind(step)) and not _is_user_defined(step)]:
         why = "since a hunt draws single faults at times of its own, not blocks or steps with when or after"
         yield f"left out, {why}: step {', '.join(numbers)} of chaos"
@@ -217,7 +218,7 @@ def _not_drawn(tree: Tree, file: Any) -> Iterator[str]:
 def _search_space(tree: Tree, file: Any, mutant: str | None) -> SearchSpace:
     base = without(tree, (*MULTI_RUN_KEYS, "chaos")).plain()
     if base.get("expect"):
-        base["expect"] = [line for line in base["expect"] if _applies_to_one_run(line)]
+        base["expect"] = [line for line in base["expect"] if applies_to_one_run(line)]
     systems = systems_of(file).values()
     elects = any(RoleChanged in system.kind.events for system in systems)
     if base.get("services"):
@@ -240,6 +241,7 @@ def _search_space(tree: Tree, file: Any, mutant: str | None) -> SearchSpace:
         elects=elects,
         checkers=tuple(checks_of(file)),
         own=tuple(_user_defined_steps(tree)),
+        requests=tuple(filter(_is_timed_request, _chaos(tree).get("steps", []))),
         is_bounded=not _chaos(tree).get("beyond_fault_model"),
         answers=tuple(file.hunt.answers) or (ANSWERS if elects else ANSWERS[:1]),
         themes=tuple(map(names_in, file.hunt.themes)),
@@ -255,7 +257,7 @@ def _system_of(part: Any) -> dict[str, Any]:
     return {key: {} if value is None and key in SYSTEMS else value for key, value in part.items()}
 
 
-def _applies_to_one_run(line: str) -> bool:
+def applies_to_one_run(line: str) -> bool:
     """Whether an expectation applies to any single run, and not to a named variant or to several runs."""
     parsed = expect.parse(line)
     return not (parsed.of_group or parsed.variants)
@@ -329,11 +331,15 @@ def _is_user_defined(step: dict[str, Any]) -> bool:
     return "fault" in step and not (step.get("when") or step.get("after") or isinstance(step.get("until"), str))
 
 
+def _is_timed_request(step: dict[str, Any]) -> bool:
+    return REQUEST in step and not (step.get("when") or step.get("after"))
+
+
 def _kind(step: dict[str, Any]) -> Iterator[Kind]:
-    """Yield the Kind of a step; nothing for blocks, triggered steps and user-defined faults."""
+    """Yield the Kind of a step; nothing for blocks, requests, triggered steps and user-defined faults."""
     untimed = {key: value for key, value in step.items() if key not in TIMES}
     fault = next((key for key in untimed if key in FAULTS), None)
-    if fault is None or step.get("when") or step.get("after"):
+    if fault is None or fault == REQUEST or step.get("when") or step.get("after"):
         return
     between = step.get("random", {}).get("between") or step.get("every")
     heal = step.get("random", {}).get("heal") or step.get("for")
@@ -376,6 +382,7 @@ def draw_document(swarm: Swarm, seed: int, *, calm: bool = True) -> dict[str, An
     systems = [party.system for party in services_in(document)] if space.is_bounded else []
     bounds = [bound for system in systems for bound in bounds_of(system)]
     document["chaos"] = [clamped(step, bounds) for step in steps] if bounds else list(steps)
+    document["chaos"] += copy.deepcopy(space.requests)
     if space.restricts_faults:
         document["chaos"] = _supported_steps(document)
     return document

@@ -251,6 +251,9 @@ def topology_of(plan: Plan) -> Topology:
     targets = _target_services(plan)
     clients = [(region, targets[workload]) for workload, region in _pools(plan)]
     topology = Topology.of(services, clients)
+    pools = zip(topology.clients, _pools(plan), strict=True)
+    manual = tuple(client for client, (workload, _) in pools if workload_type(plan, plan.workloads[workload]).is_manual)
+    topology = msgspec.structs.replace(topology, manual_clients=manual)
     return msgspec.structs.replace(topology, first_number=0, spares_clients=True) if has_programs(plan) else topology
 
 
@@ -292,13 +295,14 @@ def client_pools(plan: Plan) -> tuple[ActorSpec, ...]:
     process_count = sum(workload.clients for workload in workloads)
     kinds = {part.name: class_of(part.system) for part in plan.parts}
     targets = _target_services(plan)
-    sharing = Counter(targets)
+    sharing = Counter(target for target, workload in zip(targets, workloads, strict=True) if not workload.is_manual)
     specs = []
     for number, (index, _) in enumerate(pools):
         workload_pools = [pool for pool, (owner, _) in enumerate(pools) if owner == index]
         turns = _turns(plan, len(workload_pools))
         own = workload_pools.index(number)
         processes = [process for process in range(workloads[index].clients) if turns[process % len(turns)] == own]
+        has_prefix = sharing[targets[index]] > 1 and not workloads[index].is_manual
         client = ClientSettings(
             name=plan.workloads[index].called,
             workload=workloads[index],
@@ -307,9 +311,9 @@ def client_pools(plan: Plan) -> tuple[ActorSpec, ...]:
             pool=number,
             pools=len(pools),
             stop_after_ns=plan.duration_ns,
-            prefix=f"{plan.workloads[index].called}/" if sharing[targets[index]] > 1 else "",
+            prefix=f"{plan.workloads[index].called}/" if has_prefix else "",
             any_server=kinds[targets[index]].any_server,
-            follows_order=plan.order is not None,
+            follows_order=plan.order is not None or workloads[index].is_manual,
         )
         of_workload = getattr(workloads[index], "client_type", None) if has_programs(plan) else None
         specs.append(ActorSpec(_on_fabric(of_workload or client_of(kinds[targets[index]]), plan), client))

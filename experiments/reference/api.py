@@ -11,7 +11,7 @@ from typing import NamedTuple
 from splitbrain.experiments.reference.markup import page, prose
 from splitbrain.experiments.reference.protocol_notes import errors_section, protocol_notes
 
-MODULES = ("splitbrain", "splitbrain.nodes", "splitbrain.faults", "splitbrain.checks", "splitbrain.servers")
+MODULES = ("splitbrain", *(f"splitbrain.{name}" for name in ("nodes", "faults", "checks", "servers", "strategies")))
 
 FIELDS = "*"
 MEMBERS: dict[str, str] = {
@@ -45,7 +45,10 @@ MEMBERS: dict[str, str] = {
     "InvalidFile": "",
     "DamagedRun": "",
     "IntervalClock": "__init__ now pass_by",
-    "Simulation": "now_ns servers clients leader step run_until run_for pending inspect inject heal finish close",
+    "Simulation": (
+        "now_ns servers clients leader step run_until run_for pending inspect request cut inject heal finish close"
+    ),
+    "SentRequest": "done wait",
     "NodeState": "attributes",
     "InjectedFault": "is_active heal",
     "StoredRun": "path state",
@@ -56,7 +59,7 @@ FOR_THE_ENGINE = ("quick", "quick_check", "engine_type")
 """Members that are public in no class."""
 
 HEAD = """\
-This page lists `__all__` of five modules. [The Python guide](../guides/python.md) is the introduction.
+This page lists `__all__` of six modules. [The Python guide](../guides/python.md) is the introduction.
 
 **Public means listed on this page**: these names, imported from these modules, with the parameters and members shown.
 A class also has the members shown for its base classes. The keys of experiment files, the command's options, the keys

@@ -11,7 +11,7 @@ from splitbrain.actors.settings import file_key, settings_from, targets_in
 from splitbrain.chaos.cluster_view import ClusterView
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.schedule import Step, every_step, fault_of
-from splitbrain.chaos.targets import HOTTEST, TargetResolver
+from splitbrain.chaos.targets import HOTTEST, TargetResolver, service_named
 from splitbrain.cluster.control import Control
 from splitbrain.cluster.user_class import short_name
 from splitbrain.experiments.bad_request import BadRequest
@@ -25,6 +25,7 @@ from splitbrain.experiments.spec.fault_support import FaultSupport
 from splitbrain.experiments.spec.file_model import Unreadable
 from splitbrain.experiments.spec.fitted import Schedule
 from splitbrain.experiments.spec.limits import check_step_limits
+from splitbrain.experiments.spec.name_checks import functions_of
 from splitbrain.experiments.spec.parts import ChosenSystem
 from splitbrain.experiments.spec.problem import Finding, InvalidFile
 from splitbrain.experiments.spec.relative_paths import resolve_paths
@@ -100,6 +101,15 @@ def _findings(step: Any, plan: Plan) -> Iterator[Finding]:
         yield from FaultSupport(plan.fabric, by_service, topology).refusals((), step)
     if step.name and any(other.label == step.name for other in every_step(plan.chaos)):
         yield ("name",), f"two steps are called {step.name}"
+
+
+def check_function(plan: Plan, to: object, function: object) -> None:
+    """Raise BadRequest if no service that a target may mean has this function."""
+    named = service_named(to, plan_actors.topology_of(plan)) if isinstance(to, str) else None
+    offers = [functions_of(_system(part.system)) for part in plan.parts if named in (None, part.name)]
+    functions = list(dict.fromkeys(name for offered in offers for name in offered or ()))
+    if all(offers) and function not in functions:
+        raise BadRequest(f"{to} has no function {function!r}; {did_you_mean(str(function), functions)}")
 
 
 def _system(system: PartPlan) -> ChosenSystem:

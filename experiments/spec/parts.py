@@ -85,7 +85,7 @@ def _value(annotation: Any, value: Any) -> Any:
     if isinstance(value, FileModel):
         return settings_of(annotation, value)
     if isinstance(value, list):
-        return tuple(_value(get_args(annotation)[0], item) for item in value)
+        return tuple(_value(Any if annotation is Any else get_args(annotation)[0], item) for item in value)
     return value
 
 

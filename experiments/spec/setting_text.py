@@ -19,7 +19,7 @@ from splitbrain.experiments.spec.setting_purposes import purpose_of
 _SIZES = (("GiB", 1 << 30), ("GB", 10**9), ("MiB", 1 << 20), ("MB", 10**6), ("KiB", 1 << 10), ("kB", 10**3))
 _TIMES = (("h", 3_600_000_000_000), ("min", 60_000_000_000), ("s", 10**9), ("ms", 10**6), ("us", 10**3))
 _FIELD = re.compile(r"^    (\w+): [^#]*?#\s*(.*)$")
-_PLAIN = {int: "a whole number", float: "a number", bool: "true or false", str: "a text"}
+_PLAIN = {int: "a whole number", float: "a number", bool: "true or false", str: "a text", Any: "any value"}
 
 
 def duration_text(value_ns: int) -> str:

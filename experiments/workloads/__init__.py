@@ -23,6 +23,7 @@ WORKLOADS: LazyTable[type[Workload]] = LazyTable(
         "ledger": "ledger:Ledger",
         "lin-kv": "programs.lin_kv:LinKv",
         "list-append": "transactions:ListAppend",
+        "manual": "manual:Manual",
         "messages": "messages:Messages",
         "orders": "orders:Orders",
         "pn-counter": "programs.counters:PnCounter",

@@ -84,7 +84,7 @@ def test_each_public_name_loads_and_is_documented(name):
     assert set(module.__all__) <= set(dir(module))
     documented = {defined.name for defined in public_definitions(name) if defined.doc}
     submodules = {other.partition(".")[2] for other in MODULES[1:]} if module is splitbrain else set()
-    assert set(module.__all__) - documented == submodules
+    assert set(module.__all__) - documented == submodules - {"strategies"}  # `import *` must not need Hypothesis
 
 
 def test_a_wrong_name_is_an_error_as_in_any_module():

@@ -10,6 +10,8 @@ from splitbrain.experiments.workloads import WORKLOADS
 SIMULATED = {
     name: kind for name, kind in SYSTEMS.items() if kind.is_repeatable and not issubclass(kind, ProcessActor)
 }  # all but real servers and programs
-SIMULATED_WORKLOADS = {name: kind for name, kind in WORKLOADS.items() if not issubclass(kind, ProgramWorkload)}
+SIMULATED_WORKLOADS = {
+    name: kind for name, kind in WORKLOADS.items() if not issubclass(kind, ProgramWorkload) and not kind.is_manual
+}
 PROTOCOLS = {name: kind for name, kind in SIMULATED.items() if not issubclass(kind, Service)}
-SIMULATED_FAULTS = [name for name in FAULTS if name != "reset"]  # `tests/servers` measures that one
+SIMULATED_FAULTS = [name for name in FAULTS if name not in ("reset", "request")]  # see tests/servers, tests/simulation
