@@ -57,6 +57,7 @@ nav:
           - guides/explore.md
       - Write code:
           - guides/own-code.md
+          - guides/own-checks.md
           - guides/services.md
           - guides/real-servers.md
           - guides/programs.md

@@ -23,10 +23,11 @@ from splitbrain.experiments.cli.run_view import (
     replay_of,
     verdicts_table,
 )
+from splitbrain.experiments.metrics import own_among
 from splitbrain.experiments.plan import point_name
 from splitbrain.experiments.plan.plan import last_word
 from splitbrain.experiments.plan.repeatable import known_to_repeat
-from splitbrain.experiments.report.check_results import PASSED, check_results
+from splitbrain.experiments.report.check_results import PASSED, check_results, checker_of
 from splitbrain.experiments.report.surfaces import surfaces
 from splitbrain.experiments.report.words import all_broken, broken_lines, format_metric, metrics_named
 from splitbrain.experiments.run.execute import Finished
@@ -35,6 +36,7 @@ from splitbrain.experiments.store.summary import GroupExpected
 from splitbrain.experiments.text_table import TextTable, natural_width
 
 RUNS_SHOWN = 60
+OWN_SHOWN = 2  # of the user's own metrics, in a run's row
 BROKEN_SHOWN = 20  # variants
 HEADS = {metric: head for head, metric in OPERATION_COLUMNS.items()} | {"throughput_ops_s": "ops/s"}
 SHOWN = ("availability", "uptime", "latency_p50_ms", "latency_p99_ms")
@@ -154,18 +156,27 @@ def _runs(done: Sequence[Finished]) -> TextTable:
     """A row for each run, with those of its checks that did not pass."""
     not_passed = [_not_passed(run) for run in done]
     last = ("checks",) if any(not_passed) else ()
-    table = plain_table("run", "variant", "fabric", "seed", "", "answered", "uptime", "p50 ms", "p99 ms", *last)
+    own = list(dict.fromkeys(name for run in done for name in (*run.plan.metrics, *run.plan.meters)))[:OWN_SHOWN]
+    table = plain_table("run", "variant", "fabric", "seed", "", "answered", "uptime", "p50 ms", "p99 ms", *own, *last)
     table.columns[4].no_wrap = True
-    for column in table.columns[5:9]:
+    for column in table.columns[5 : 9 + len(own)]:
         column.justify, column.no_wrap = "right", True
     for run, checks in list(zip(done, not_passed, strict=True))[:RUNS_SHOWN]:
         summary, metrics = run.summary, run.summary.metrics
-        cells = (cell(name, metrics.get(name)) for name in SHOWN)
-        identity = (summary.run, point_name(run.plan), summary.fabric, str(summary.seed), ended(summary))
+        cells = (cell(name, metrics.get(name)) for name in (*SHOWN, *own))
+        identity = (summary.run, point_name(run.plan), summary.fabric, str(summary.seed), _ended(run))
         table.add_row(*identity, *cells, *((checks,) if last else ()))
     if len(done) > RUNS_SHOWN:
         table.add_row("...", f"and {len(done) - RUNS_SHOWN} more")
     return table
+
+
+def _ended(run: Finished) -> Text:
+    """How a run ended. One that fails a check which may fail in some of the runs is not called ok."""
+    summary = run.summary
+    required = {checker_of(line.text) for line in summary.expect}
+    has_failed = any(verdict.valid is False and name not in required for name, verdict in summary.verdicts.items())
+    return Text("as expected", style=YELLOW) if summary.ok and has_failed else ended(summary)
 
 
 def _not_passed(run: Finished) -> str:
@@ -196,6 +207,8 @@ def _median_of(columns: Mapping[str, Sequence[Finished]]) -> str:
 
 
 def _median(metric: str, runs: Sequence[Finished]) -> str:
-    """A metric's median over runs that have it."""
+    """A metric's median over runs that have it. A median of 0 would hide what an own metric counts in a few runs."""
     values = [run.summary.metrics[metric] for run in runs if metric in run.summary.metrics]
-    return cell(metric, median(values) if values else None)
+    middle = median(values) if values else None
+    is_hiding = middle == 0 and max(values) > 0 and own_among([metric])
+    return cell(metric, middle) + (f" (up to {cell(metric, max(values))})" if is_hiding else "")

@@ -15,7 +15,7 @@ from splitbrain.experiments.cli.services_table import services_table
 from splitbrain.experiments.judge import Judged
 from splitbrain.experiments.judge.claims import JudgedClaim
 from splitbrain.experiments.judge.models import rows_of
-from splitbrain.experiments.metrics import METRICS
+from splitbrain.experiments.metrics import metric_named, own_among
 from splitbrain.experiments.metrics.staleness_curves import HEAD, staleness_curves
 from splitbrain.experiments.node_ranges import with_ranges
 from splitbrain.experiments.plan import Plan
@@ -60,7 +60,7 @@ def run_view(out: Console, path: Path, plan: Plan, summary: Summary, *, brief: b
     """Print the results of a run.
 
     Args:
-        brief: also note the first few metrics that have no value. Pass False if the caller lists them all.
+        brief: also show own metrics, and the first few that have no value. Pass False if the caller lists them all.
     """
     out.print(_headline(plan, summary), soft_wrap=True)
     if summary.metrics:
@@ -73,6 +73,9 @@ def run_view(out: Console, path: Path, plan: Plan, summary: Summary, *, brief: b
         if (services := services_table(plan, summary.metrics, cell)) is not None:
             out.print()
             out.print(services)
+    if brief and (own := own_among(summary.metrics)):
+        out.print()
+        out.print(_own_table({name: summary.metrics[name] for name in own}))
     if summary.effects is not None:
         if summary.effects.faults:
             out.print()
@@ -90,6 +93,14 @@ def run_view(out: Console, path: Path, plan: Plan, summary: Summary, *, brief: b
     out.print()
     if not print_broken(out, path, summary, fabric=plan.fabric, repeats=known_to_repeat(plan), state=summary.state):
         out.print(look_at(path), soft_wrap=True)
+
+
+def _own_table(metrics: Mapping[str, float]) -> Table:
+    """The user's own metrics."""
+    table = plain_table("metric", "value", right=1)
+    for name, value in metrics.items():
+        table.add_row(name, cell(name, value))
+    return table
 
 
 def _hides_regional_outage(metrics: Mapping[str, float]) -> bool:
@@ -273,8 +284,7 @@ def cell(metric: str, value: float | None) -> str:
     """A metric's value in a table: a count as it is, a share in percent, a time with a decimal."""
     if value is None:
         return ""
-    definition = METRICS.get(metric.partition("[")[0])
-    unit = definition.unit if definition is not None else "count"
+    unit = metric_named(metric).unit
     if unit == "share":
         return f"{value:.2%}"
     if value == int(value) and (unit == "count" or value == 0):

@@ -30,7 +30,7 @@ from splitbrain.experiments.cli.output import (
 from splitbrain.experiments.cli.run_view import ended
 from splitbrain.experiments.cli.whole_number import WholeNumber
 from splitbrain.experiments.judge import judge_group
-from splitbrain.experiments.metrics import KEY_METRICS
+from splitbrain.experiments.metrics import KEY_METRICS, own_among
 from splitbrain.experiments.plan.plan import last_word
 from splitbrain.experiments.report.words import broken_lines
 from splitbrain.experiments.run.request import Changes, overrides
@@ -97,7 +97,8 @@ def _planned(file: Path, options: dict[str, Any]) -> Sweep:
 
 
 def _answer(grid: Sweep, rows: list[Row], path: Path) -> Answer:
-    metrics = list(dict.fromkeys((*_named(grid), *KEY_METRICS)))
+    own = own_among(name for row in rows if row.summary is not None for name in row.summary.metrics)
+    metrics = list(dict.fromkeys((*_named(grid), *own, *KEY_METRICS)))
     points = list(summarised(rows, metrics))
     lost = [row for row in rows if row.lost]
     group_results = () if lost else judge_group([(row.plan, row.summary) for row in rows if row.summary is not None])

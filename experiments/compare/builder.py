@@ -15,7 +15,7 @@ from splitbrain.experiments.compare.shift import shift_rows
 from splitbrain.experiments.compare.sides import ComparableSide, Matched, Runs, by_point, match, ready, unmatched
 from splitbrain.experiments.compare.titles import titled
 from splitbrain.experiments.compare.verdicts import matched_rows
-from splitbrain.experiments.metrics import METRICS, measure
+from splitbrain.experiments.metrics import METRICS, measure, own_among
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plan import point_name
 from splitbrain.experiments.plan.actors import workloads_of
@@ -116,7 +116,7 @@ def _shown(runs: Sequence[StoredRun], metrics: Sequence[str], *, every: bool, la
         return list(dict.fromkeys(metrics))
     lines = dict.fromkeys(text for run in runs for text in (*run.plan.expect, *run.plan.group_expect))
     in_expectations = [ref.name + ref.labels for text in lines for ref in expect.parse(text).references]
-    shown = [name for name in dict.fromkeys((*COMPARED, *in_expectations)) if name in available]
+    shown = [name for name in dict.fromkeys((*own_among(available), *COMPARED, *in_expectations)) if name in available]
     if "uptime" in available and "availability" not in in_expectations and any(map(_waits, runs)):
         shown = ["uptime" if name == "availability" else name for name in shown if name != "uptime"]
     return shown

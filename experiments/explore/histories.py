@@ -7,6 +7,7 @@ from splitbrain.actors.history import OF_OPERATIONS, Return
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.cluster.sim.order import STEP_NS
 from splitbrain.experiments.checkers import CHECKERS
+from splitbrain.experiments.checkers.own.errors import check_errors, stop_search
 from splitbrain.experiments.judge.verdicts import verdicts_of
 from splitbrain.experiments.orders.checks import holds_in_any_order
 from splitbrain.experiments.orders.run import Subject
@@ -69,7 +70,9 @@ class Histories:
         told = recorder.told(subject.topology, (len(entries) + 1) * STEP_NS, 0)
         own = ("duration_ns", "end_ns", "history", "events", "reach")
         recording = replace(subject.empty, **{name: getattr(told, name) for name in own})
-        for check, verdict in verdicts_of(self._checks, recording).items():
+        verdicts = verdicts_of(self._checks, recording)
+        stop_search(check_errors(verdicts), f"after {len(entries)} events of an order")
+        for check, verdict in verdicts.items():
             if verdict.valid is False:
                 self.invalid.add(history)
             if verdict.valid != "unknown":

@@ -1,5 +1,6 @@
 """A run's metrics for Prometheus, counted from its events. The same counts serve a scrape and a backfill."""
 
+import math
 from bisect import bisect_left
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterator
@@ -11,6 +12,7 @@ from splitbrain.actors.events.groups import InGroup, RoleInGroup
 from splitbrain.actors.events.logs import Committed
 from splitbrain.actors.history import Abandoned, CallBegan, CallEnded, Invoke, Operation, Retried, Return
 from splitbrain.actors.message import Event, NodeId
+from splitbrain.actors.meters import CounterAdded, GaugeSet
 from splitbrain.cluster.journal import (
     FaultHealed,
     FaultInjected,
@@ -47,8 +49,10 @@ class PrometheusCollector:
         CallBegan,
         CallEnded,
         Committed,
+        CounterAdded,
         FaultHealed,
         FaultInjected,
+        GaugeSet,
         InGroup,
         Invoke,
         NodePaused,
@@ -92,6 +96,8 @@ class PrometheusCollector:
         self._bytes = 0
         self._busy_ns: Counter[NodeId] = Counter()
         self._queue_max: dict[NodeId, int] = {}
+        self._counters: dict[tuple[NodeId, str], float] = defaultdict(float)
+        self._gauges: dict[NodeId, dict[str, float]] = defaultdict(dict)
 
     def observe(self, node: NodeId, event: Event, time_ns: int) -> None:
         """Count one event. `time_ns`: since the run's start."""
@@ -146,6 +152,7 @@ class PrometheusCollector:
             case NodeStopped():
                 self._up[node] = False
                 self._roles.pop(node, None)
+                self._gauges[node] = dict.fromkeys(self._gauges[node], math.nan)
                 for groups in self._groups.values():
                     groups.stopped(node)
             case NodePaused():
@@ -164,6 +171,10 @@ class PrometheusCollector:
             case ServerLoad():
                 self._busy_ns[node] += event.busy_ns
                 self._queue_max[node] = event.queue_max
+            case CounterAdded():
+                self._counters[node, event.name] += event.amount
+            case GaugeSet():
+                self._gauges[node][event.name] = event.value
 
     def _end(self, region: str, function: str, *, outcome: str, took_ns: int | None) -> None:
         self._ended[region, function, outcome] += 1
@@ -232,6 +243,10 @@ class PrometheusCollector:
             yield self._of_node("splitbrain_node_queue_depth_max", node, depth)
         for node, count in self._elections.items():
             yield self._of_node("splitbrain_elections", node, count)
+        for (node, name), total in self._counters.items():
+            yield self._of_node("splitbrain_own_counter", node, total, name=name)
+        for node, gauges in self._gauges.items():
+            yield from (self._of_node("splitbrain_own_gauge", node, value, name=name) for name, value in gauges.items())
 
     def _of_groups(self) -> Iterator[Metric]:
         for service, groups in self._groups.items():

@@ -13,6 +13,7 @@ from splitbrain.actors.message import Event, NodeId
 from splitbrain.cluster.journal import NOBODY, FaultHealed, FaultInjected, Traffic
 from splitbrain.experiments.exporters.families import BOUND_TEXTS, FAMILIES, Family
 from splitbrain.experiments.exporters.meters import Labels, PrometheusCollector
+from splitbrain.experiments.metrics import own_among
 from splitbrain.experiments.printable import printable
 from splitbrain.experiments.recording import FaultRecord, Recording, of_kinds
 
@@ -81,7 +82,18 @@ def series_of(
             history = changes.setdefault((family, labels), [])
             if not history or history[-1][1] != values:
                 history.append((number, values))
+    changes |= {key: [(len(times_ns) - 1, (value,))] for key, value in _results(recording, about["run"])}
     return Series(start_ns, times_ns, changes, step_ns)
+
+
+def _results(recording: Recording, run: str) -> Iterator[tuple[Key, float]]:
+    """The stored values of the user's own metrics, and the stored verdicts that are not unknown."""
+    for name in own_among(recording.own.stored):
+        if not isinstance(value := recording.own.stored[name], str):
+            yield ("splitbrain_own_metric", (("run", run), ("name", name))), value
+    for name, verdict in (recording.stored_verdicts or {}).items():
+        if verdict.valid != "unknown":
+            yield ("splitbrain_check_passed", (("run", run), ("check", name))), float(verdict.valid)
 
 
 def _events_of(recording: Recording) -> Iterator[tuple[int, NodeId, Event | Operation]]:

@@ -7,6 +7,8 @@ from pathlib import Path
 import msgspec
 
 from splitbrain.cluster.streams import stream
+from splitbrain.experiments.checkers import CHECKERS
+from splitbrain.experiments.checkers.checker import split_check_name
 from splitbrain.experiments.orders.checks import holds_in_any_order
 from splitbrain.experiments.orders.corpus import Corpus, Recipe
 from splitbrain.experiments.orders.unreached import Part
@@ -107,6 +109,8 @@ class OrderTally(msgspec.Struct, kw_only=True):
         if self.left_out and self.orders:
             helps = [check for check in self.left_out if holds_in_any_order(check, has_final=True)]
             remedy = f"; with `final` they are checked by {', '.join(helps)}" if helps else ""
+            if any(split_check_name(check)[0] not in CHECKERS for check in self.left_out):
+                remedy += "; give your own check `any_order: true` if no delay can fail it"
             notes.append(f"orders delay messages, so they are not checked by {', '.join(self.left_out)}{remedy}")
         if self.unconfirmed:
             notes.append(f"{self.unconfirmed:,} failing orders passed when run again; is the system deterministic?")

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from splitbrain.actors.node import Actor
 from splitbrain.cluster.failures import CannotStep
 from splitbrain.cluster.streams import stream
+from splitbrain.experiments.checkers.own.errors import stop_search
 from splitbrain.experiments.counterexample.shrink.programs import LONGER_WAIT
 from splitbrain.experiments.hunt.order_space import fault_model, file_checks, order_document
 from splitbrain.experiments.hunt.order_tally import Reached, SeedOrders
@@ -99,6 +100,7 @@ class OrderSearch:
             watch.passed |= coverage.blocks
             tried.count += 1
             tried.steps += len(run.steps)
+            stop_search(run.mistakes, "in an order")
             if not run.violated:
                 tried.reached.append(Reached(recipe, steps, {} if has_programs(self._subject.plan) else states))
             elif (failing := self._as_file(run)).trial.violated:

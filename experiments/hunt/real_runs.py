@@ -7,6 +7,7 @@ from typing import Any
 
 from splitbrain.cluster.fabric import Progress, fabric_session, unwatched
 from splitbrain.cluster.fabric_table import RAY
+from splitbrain.experiments.checkers.own.errors import check_errors, metric_errors, stop_search
 from splitbrain.experiments.counterexample.file import yaml_of
 from splitbrain.experiments.hunt.search import Attempt, Effort, HuntTarget, SeedBatch, drawn_for, try_seed
 from splitbrain.experiments.judge import named_checkers
@@ -73,6 +74,7 @@ def _attempt_of(finished: Finished, unseen: tuple[str, ...]) -> Attempt:
         return Attempt(seed=plan.seed, violated={}, lost=summary.failed or "nothing was recorded")
     if summary.verdicts["servers-up"].valid is False and not (recording.faults or recording.history):
         return Attempt(seed=plan.seed, violated={}, lost=summary.verdicts["servers-up"].reason)
+    stop_search(check_errors(summary.verdicts) | metric_errors(summary.no_value), f"in run {summary.run}")
     violated = _violated(plan, finished)
     return Attempt(
         seed=plan.seed,

@@ -19,6 +19,7 @@ from splitbrain.cluster.available_cores import cores
 from splitbrain.cluster.fabric import map_function
 from splitbrain.cluster.sim.interrupts import Interrupts
 from splitbrain.cluster.streams import stream
+from splitbrain.experiments.checkers.own.errors import stop_search
 from splitbrain.experiments.counterexample.shrink.programs import with_longer_wait
 from splitbrain.experiments.counterexample.shrink.still_fails import SERVERS_UP, without_mutant
 from splitbrain.experiments.hunt.order_space import why_no_orders
@@ -173,6 +174,7 @@ def try_seed(
         plan = replace(plan, check=tuple(name for name in plan.check if name in target.properties))
     with nullcontext() if watch is None else watch.probes:
         trial = try_plan(plan, with_digest=False, sometimes=unseen)
+        stop_search(trial.mistakes, f"in the run of seed {seed}")
         attempt = _attempt(target, seed, document, _confirmed(trial, document) if trial.violated else trial)
         if watch is None:
             return attempt

@@ -8,6 +8,7 @@ from typing import Any
 import msgspec
 
 from splitbrain.experiments import expect
+from splitbrain.experiments.checkers.own.errors import check_errors, metric_errors
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.judge.real_clients import clients_verdict
 from splitbrain.experiments.judge.schedule import schedule_verdict
@@ -79,22 +80,12 @@ def judge_run(
         verdicts=verdicts,
         metrics={name: value for name, value in measured.items() if value is not None and math.isfinite(value)},
         expect=expected,
-        ok=is_met and not errors_of_own(plan, verdicts, no_value),
+        ok=is_met and not check_errors(verdicts) and not metric_errors(no_value),
         notes=one_client.notes_on(ordinary_operations(recording)),
         no_value=no_value,
     )
     judged = with_stored(judged, plan.own_checks, "it is in a Python file that the run names", recording)
     return with_stored(judged, stored, "its model is in a Python file that the run names", recording)
-
-
-def errors_of_own(plan: Plan, verdicts: Mapping[str, Verdict], no_value: Mapping[str, str]) -> dict[str, str]:
-    """The user's own checks and metrics that are wrong themselves, each with its error. No expectation excuses them."""
-    if not plan.own_functions:
-        return {}
-    from splitbrain.experiments.checkers.own.functions import METRIC_ERROR, is_error  # here: few runs have any
-
-    errors = {name: verdict.reason for name, verdict in verdicts.items() if is_error(verdict)}
-    return errors | {name: reason for name, reason in no_value.items() if reason.startswith(METRIC_ERROR)}
 
 
 def with_stored(judged: Judged, names: Iterable[str], reason: str, recording: Recording) -> Judged:

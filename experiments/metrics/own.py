@@ -1,5 +1,6 @@
 """The user's own metrics: functions of a run, and the counters and gauges of nodes. A name's end gives the unit."""
 
+from collections.abc import Container
 from typing import Any
 
 from splitbrain.experiments.metrics.sample import Metric, NoValue, Outcome
@@ -17,11 +18,12 @@ def own_metric(name: str) -> Metric:
     return Metric(name, unit, "a metric of your own", lambda _: None, of_run=True)
 
 
-def own_outcomes(recording: Recording) -> dict[str, Outcome]:
-    """All own metrics of a run. The functions of a stored run that is not trusted are not called."""
+def own_outcomes(recording: Recording, only: Container[str] | None = None) -> dict[str, Outcome]:
+    """The own metrics of a run. Of its functions `only` these are called, and none if the run is not trusted."""
     timed = recording if recording.final is None else before_final_wait(recording)
     outcomes = {name: _value(meter, recording.warm_up_ns) for name, meter in meters_of(timed).items()}
-    return outcomes | {name: _of_function(name, recording) for name in recording.own.metrics}
+    functions = (name for name in recording.own.metrics if only is None or name in only)
+    return outcomes | {name: _of_function(name, recording) for name in functions}
 
 
 def _value(meter: Meter, warm_up_ns: int) -> Outcome:

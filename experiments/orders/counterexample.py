@@ -15,7 +15,7 @@ from splitbrain.experiments.run.trial import Trial, plan_of, try_plan
 from splitbrain.experiments.spec.order import written
 from splitbrain.experiments.spec.setting_text import duration_text
 
-TIMED_KEYS = ("chaos", "warm_up", "crash_points", "expect", "hunt", "variants", "matrix", "repeat", "claim")
+TIMED_KEYS = ("chaos", "warm_up", "crash_points", "expect", "metrics", "hunt", "variants", "matrix", "repeat", "claim")
 """The keys of a file that an order replaces, or that make no sense with one."""
 
 

@@ -17,6 +17,7 @@ from splitbrain.cluster.sim.checked_loop import PlainLoop
 from splitbrain.cluster.sim.loop import CutOff
 from splitbrain.cluster.sim.order import STEP_NS, Order, Sent, overdue_timer
 from splitbrain.cluster.sim.simulation import Simulator
+from splitbrain.experiments.checkers.own.errors import check_errors
 from splitbrain.experiments.judge.verdicts import verdicts_of
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import with_plan
@@ -72,6 +73,7 @@ class OrderRun:
         self.steps: list[OrderStep] = []  # all that were taken, with the timers that had to fire first
         self.violated: set[str] = set()  # checkers, and CRASHED
         self.decided: set[str] = set()  # the checkers that found it valid or invalid
+        self.mistakes: dict[str, str] = {}  # the user's own checks that are wrong themselves -> the error
         self.error: BaseException | None = None  # behind CRASHED
         self.recording = subject.empty  # until it is judged
         self._journal = Journal(None, host="sim", origin_ns=0, record=subject.plan.record)
@@ -163,7 +165,9 @@ class OrderRun:
         told = self._recorder.told(subject.topology, self.loop.now_ns, 0)
         own = ("duration_ns", "end_ns", "history", "events", "reach", "final", "traffic")
         self.recording = replace(subject.empty, **{name: getattr(told, name) for name in own})
-        for name, verdict in verdicts_of(subject.plan.check, self.recording).items():
+        verdicts = verdicts_of(subject.plan.check, self.recording)
+        self.mistakes = check_errors(verdicts)
+        for name, verdict in verdicts.items():
             if verdict.valid is False:
                 self.violated.add(name)
             if verdict.valid != "unknown":

@@ -39,6 +39,8 @@ MEMBERS: dict[str, str] = {
     "Topology": "regions server_count servers clients name names",
     "Checker": "name function of_run models events within_ns finds properties",
     "Recording": "topology duration_ns warm_up_ns end_ns history events faults clock_bound_ns",
+    "FinishedRun": "history calls events servers server readings name",
+    "Server": "",
     "Model": "functions aliases blind initial together step problem starting_from",
     "Metric": "name unit formula measure better labels",
     "Sample": "recording operations",

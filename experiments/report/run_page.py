@@ -3,7 +3,7 @@
 from typing import Any, NamedTuple
 
 from splitbrain.experiments.compare.words import value_text
-from splitbrain.experiments.metrics import KEY_METRICS
+from splitbrain.experiments.metrics import KEY_METRICS, own_among
 from splitbrain.experiments.report import (
     bands,
     contradictions,
@@ -153,8 +153,9 @@ def _head(source: Source) -> Markup:
 
 
 def _tiles(metrics: dict[str, float]) -> Markup:
-    """The key metrics, as tiles."""
-    shown = [(SHORT.get(name, name), format_metric(name, metrics[name])) for name in KEY_METRICS if name in metrics]
+    """The user's own metrics and the key ones, as tiles."""
+    names = (*own_among(metrics), *(name for name in KEY_METRICS if name in metrics))
+    shown = [(SHORT.get(name, name), format_metric(name, metrics[name])) for name in names]
     return h(
         "dl",
         [h("div", h("dt", label), h("dd", value.number, h("span", value.unit, cls="unit"))) for label, value in shown],

@@ -8,9 +8,10 @@ from typing import Any, Literal, NamedTuple
 import msgspec
 
 from splitbrain.experiments import expect
+from splitbrain.experiments.checkers.own.errors import is_error, metric_errors
 from splitbrain.experiments.expect.grammar import TIME, Expression
 from splitbrain.experiments.judge import Judged
-from splitbrain.experiments.metrics import KEY_METRICS, METRICS, Recovery
+from splitbrain.experiments.metrics import KEY_METRICS, METRICS, Recovery, metric_named, own_among
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.report.check_results import (
@@ -55,10 +56,9 @@ def format_metric(metric: str, value: float | None) -> FormattedValue:
     """Format a metric's value in a unit that suits its size.
 
     Args:
-        metric: its name, with labels or without. An unknown one is shown as a plain number.
+        metric: its name, with labels or without. That of an own metric ends in its unit.
     """
-    definition = METRICS.get(metric.partition("[")[0])
-    unit = definition.unit if definition is not None else "count"
+    unit = metric_named(metric).unit
     if value is None:
         return FormattedValue("–", "")  # noqa: RUF001 - a dash
     if unit == "ms":
@@ -201,10 +201,13 @@ def all_broken(judged: Summary | Judged) -> list[Broken]:
     unknown: list[Broken] = []
     for name, result, details in results:
         if result != PASSED:
-            (unknown if result == UNKNOWN and name not in named else failed).append(Broken(name, result, details))
+            may_be_unknown = name not in named and not is_error(judged.verdicts[name])
+            (unknown if result == UNKNOWN and may_be_unknown else failed).append(Broken(name, result, details))
     for line in other_expectations(judged.verdicts, judged.expect):
         if line.holds is not True:
             failed.append(Broken(line.text, result_word(line.holds), judged_by(line, judged.metrics)))
+    errors = metric_errors(judged.no_value)
+    failed += [Broken(name, UNKNOWN, reason) for name, reason in errors.items()]
     is_explained = judged.ok or any(broken.outcome != EXPECTED_FAILURE for broken in failed)
     return failed if is_explained else [*failed, *unknown]
 
@@ -254,13 +257,14 @@ NOTICED_OUTAGE_MS = 2_000
 
 
 def metrics_named(runs: Iterable[tuple[Plan, Mapping[str, float]]]) -> list[str]:
-    """The metrics that the files of these runs name, then the usual ones; only those that some run has."""
+    """The metrics that these runs' files name, the user's own, then the usual ones; only those that some run has."""
     all_runs = list(runs)
     lines = dict.fromkeys(text for plan, _ in all_runs for text in (*plan.expect, *plan.group_expect))
     referenced = [reference.name + reference.labels for text in lines for reference in references(text)]
     still_open = ["unrecovered"] if any(metrics.get("unrecovered") for _, metrics in all_runs) else []
+    own = own_among(name for _, metrics in all_runs for name in metrics)
     names = dict.fromkeys(
-        (*referenced, *KEY_METRICS, *still_open, *_regional_outages(metrics for _, metrics in all_runs))
+        (*referenced, *own, *KEY_METRICS, *still_open, *_regional_outages(metrics for _, metrics in all_runs))
     )
     return [name for name in names if any(name in metrics for _, metrics in all_runs)]
 

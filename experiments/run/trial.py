@@ -20,12 +20,15 @@ from splitbrain.cluster.sim.fabric import code_that_failed, loop_of
 from splitbrain.cluster.sim.loop import CutOff
 from splitbrain.cluster.sim.simulation import Simulator
 from splitbrain.experiments import expect
+from splitbrain.experiments.checkers.own.errors import check_errors, metric_errors
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.checkers.violation import Violation
 from splitbrain.experiments.expect.judgement import Holds
 from splitbrain.experiments.judge import named_checkers
 from splitbrain.experiments.judge.verdicts import verdicts_of
 from splitbrain.experiments.metrics import METRICS, Sample, after_warm_up, measure
+from splitbrain.experiments.metrics.own import own_outcomes
+from splitbrain.experiments.metrics.sample import NoValue
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan import actors as plan_actors
 from splitbrain.experiments.plan.programs import clock_of, has_programs, on_best_clock
@@ -69,6 +72,7 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True):
     unknown: dict[str, str] = {}  # checker -> why it could not judge the run
     decided: tuple[str, ...] = ()  # the checkers that found it valid or invalid
     violations: dict[str, tuple[Violation, ...]] = {}  # for each of `violated` what its reason is about
+    mistakes: dict[str, str] = {}  # the user's own checks and metrics that are wrong themselves -> the error
     note: str | None = None  # why its programs ran in real time, though the plan did not say so
 
 
@@ -143,6 +147,7 @@ def try_plan(plan: Plan, *, with_digest: bool = True, sometimes: Sequence[str] =
     if ran.failure is not None:
         broken[CRASHED] = ran.failed
         error = "".join(traceback.format_exception(ran.failure))
+    seen = judged_lines(sometimes, ran.recording, verdicts)
     return Trial(
         violated=frozenset(broken),
         reasons=broken,
@@ -153,12 +158,21 @@ def try_plan(plan: Plan, *, with_digest: bool = True, sometimes: Sequence[str] =
         messages=ran.messages,
         entries=ran.entries,
         operations=len(ran.recording.history),
-        met=tuple(text for text, (holds, _) in judged_lines(sometimes, ran.recording, {}).items() if holds is True),
+        met=tuple(text for text, (holds, _) in seen.items() if holds is True),
+        mistakes={} if ran.is_cut_off else check_errors(verdicts) | _metric_errors((*plan.expect, *sometimes), ran),
         error=error,
         unknown={name: verdict.reason for name, verdict in verdicts.items() if verdict.valid == "unknown"},
         decided=tuple(name for name, verdict in verdicts.items() if verdict.valid != "unknown"),
         is_cut_off=ran.is_cut_off,
     )
+
+
+def _metric_errors(texts: Sequence[str], ran: UnjudgedRun) -> dict[str, str]:
+    """The errors of the user's own metrics that these lines name."""
+    functions = ran.recording.own.metrics
+    named = {ref.name for text in texts if functions for ref in expect.parse(text).references} & functions.keys()
+    outcomes = own_outcomes(ran.recording, named) if named else {}
+    return metric_errors({name: str(outcome) for name, outcome in outcomes.items() if isinstance(outcome, NoValue)})
 
 
 def why_not_repeated(plan: Plan) -> str | None:
@@ -248,13 +262,19 @@ def judged_lines(
     """Lines of expectations: whether each holds, and by which value. Only what they name is measured."""
     lines = {text: expect.parse(text) for text in texts}
     metrics: Mapping[str, float | None] = {}
-    references = [reference for line in lines.values() for reference in line.references]
+    named = [reference for line in lines.values() for reference in line.references]
+    references = [reference for reference in named if reference.name in METRICS]
     needs_all = len(recording.topology.services) > 1 or recording.final is not None
-    if any(reference.labels or needs_all or reference.name not in METRICS for reference in references):
+    if any(reference.labels or needs_all for reference in references):
         metrics = measure(recording)
     elif references:
         counted = after_warm_up(recording)
         unsent = [operation for operation in recording.abandoned if operation.intended_ns >= recording.warm_up_ns]
         sample = Sample(recording, counted, unsent)
         metrics = {reference.name: METRICS[reference.name].of(sample) for reference in references}
+    if own := {reference.name for reference in named} - METRICS.keys():
+        outcomes = own_outcomes(recording, own).items()
+        metrics = {**metrics, **{name: value for name, value in outcomes if not isinstance(value, NoValue)}}
+    if unjudged := [line.checker for line in lines.values() if line.checker and line.checker not in verdicts]:
+        verdicts = {**verdicts, **verdicts_of(unjudged, recording)}
     return {text: expect.judge(line, metrics, verdicts) for text, line in lines.items()}

@@ -12,16 +12,12 @@ import msgspec
 from msgspec.structs import replace
 
 from splitbrain.cluster.user_class import NoSuchClass, load_module
+from splitbrain.experiments.checkers.own.errors import ERROR, METRIC_ERROR
 from splitbrain.experiments.checkers.own.run import FinishedRun, MissingData
 from splitbrain.experiments.checkers.verdict import Verdict, first_in_reason
 from splitbrain.experiments.checkers.violation import MOST_CHARACTERS, Violation
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.recording import Recording
-
-ERROR = "error_of_check"
-"""The key in a verdict's evidence that marks an error in the check itself."""
-METRIC_ERROR = "the metric has an error"
-"""How the reason begins if an own metric has no value because its function is wrong."""
 
 
 def load_function(place: str) -> Callable[[FinishedRun], Any]:
@@ -58,11 +54,6 @@ def own_verdict(name: str, recording: Recording) -> Verdict:
     # Shrinking keeps the property, and the text may name other keys in a smaller run.
     cases = tuple(replace(case, property=case.property or name) for case in cases)
     return replace(verdict, violations=cases, reason=verdict.reason or cases[0].text or f"{name} does not hold")
-
-
-def is_error(verdict: Verdict) -> bool:
-    """Whether a verdict is unknown because the user's check is wrong."""
-    return ERROR in verdict.evidence
 
 
 def own_value(name: str, recording: Recording) -> float | str | None:
