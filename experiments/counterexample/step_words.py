@@ -11,6 +11,7 @@ from splitbrain.actors.events.logs import Committed, LogChanged
 from splitbrain.actors.events.replicas import Held
 from splitbrain.actors.history import Invoke, Retried, Return
 from splitbrain.actors.message import Event, Message
+from splitbrain.actors.meters import CounterAdded, GaugeSet
 from splitbrain.actors.programs import lines
 from splitbrain.actors.request import Redirect, Reply, Request
 from splitbrain.actors.service import Service
@@ -196,6 +197,10 @@ class StepWords:
                 return f"becomes {role} in term {term}"
             case Committed(_, index):
                 return f"commits up to index {index}"
+            case CounterAdded(name, amount):
+                return f"adds {amount:g} to {name}"
+            case GaugeSet(name, value):
+                return f"sets {name} to {value:g}"
         return f"emits {self._words.value(event)}"
 
     def _sends(self, step: Step) -> list[str]:

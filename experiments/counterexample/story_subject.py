@@ -58,6 +58,7 @@ class Subject:
             self._take_from(failing)
         elif not self.operations and not self._of_entries:
             self.key = min(focus.keys, default=None)
+            self.marked.update(self._named_by_own_check())
         self.end = failing.index if failing else max(self.marked, default=len(execution.steps) - 1)
         self.operations.update(self._carriers())
 
@@ -131,6 +132,15 @@ class Subject:
     def _steps_in_time(self) -> Iterator[Step]:
         until_ns = max((violation.time_ns or 0 for violation in self._violations), default=0)
         return (step for step in self._execution.steps if not until_ns or step.time_ns <= until_ns)
+
+    def _named_by_own_check(self) -> list[int]:
+        """The last step up to the time that the user's own check gives, on one of its nodes if it names any."""
+        recording = self._execution.recording
+        if not recording.own.checks or not any(violation.time_ns for violation in self._violations):
+            return []
+        nodes = {node for violation in self._violations for node in violation.nodes}
+        steps = self._steps_in_time()
+        return [step.index for step in steps if not nodes or recording.topology.name(step.node) in nodes][-1:]
 
     def _leaders(self) -> Iterator[int]:
         for step in self._steps_in_time() if self._focus.terms else ():

@@ -6,8 +6,9 @@ from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.history import OF_OPERATIONS, Return
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.cluster.sim.order import STEP_NS
+from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.checkers import CHECKERS
-from splitbrain.experiments.checkers.own.errors import check_errors, stop_search
+from splitbrain.experiments.checkers.own.errors import LACKS_STATE, check_errors, stop_search
 from splitbrain.experiments.judge.verdicts import verdicts_of
 from splitbrain.experiments.orders.checks import holds_in_any_order
 from splitbrain.experiments.orders.run import Subject
@@ -73,6 +74,9 @@ class Histories:
         verdicts = verdicts_of(self._checks, recording)
         stop_search(check_errors(verdicts), f"after {len(entries)} events of an order")
         for check, verdict in verdicts.items():
+            if LACKS_STATE in verdict.evidence:
+                remedy = "assert it in the server's method `check` and name invariants, or use `splitbrain hunt`"
+                raise BadRequest(f"{check} reads the final state of servers, which explore does not give; {remedy}")
             if verdict.valid is False:
                 self.invalid.add(history)
             if verdict.valid != "unknown":

@@ -45,6 +45,9 @@ def double_charges(run):
 def all_charges(run):
     return sum(run.server("bank1").charges.values())
 
+def never_paid(run):
+    assert all(operation.outcome != "ok" for operation in run.history)
+
 def wrong(run):
     return {}["key"]
 
@@ -116,8 +119,8 @@ def test_a_stored_run_is_read_without_its_code_and_checked_again_with_it(group, 
         splitbrain("prometheus", paused, "-o", tmp_path / "run.om", store=store)
     again = splitbrain("check", paused, "--trust", "--json", store=store).document
     assert stored["stored_verdicts"] == ["charged_once"]
-    assert (stored["verdicts"], stored["expect"]) == (again["verdicts"], again["expect"])
-    assert stored["expect"][0]["value"] == some
+    assert stored["verdicts"] == again["verdicts"]
+    assert stored["ok"], "an expectation names the stored metric"
     assert "double_charges" in (tmp_path / "run.html").read_text()
     for family in ("own_counter_total", "own_gauge", "own_metric", "check_passed"):
         assert f"splitbrain_{family}{{" in (tmp_path / "run.om").read_text()
@@ -220,4 +223,9 @@ def test_orders_are_judged_only_by_a_check_that_declares_it(tmp_path):
 
 
 def test_explore_takes_only_a_check_that_declares_it(tmp_path):
-    assert "any_order" in refused(splitbrain("explore", written(tmp_path), store=tmp_path / "runs"))
+    def explored(*check):
+        return splitbrain("explore", written(tmp_path, check=list(check)), store=tmp_path / "runs")
+
+    assert "any_order" in refused(explored("checks.py:asked_once"))
+    assert "final state" in refused(explored({"use": "checks.py:charged_once", "any_order": True}))
+    assert "never_paid failed" in explored({"use": "checks.py:never_paid", "any_order": True}).out

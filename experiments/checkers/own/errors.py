@@ -7,6 +7,8 @@ from splitbrain.experiments.checkers.verdict import Verdict
 
 ERROR = "error_of_check"
 """The key in a verdict's evidence that marks an error in the check itself."""
+LACKS_STATE = "lacks_final_state"
+"""The key in a verdict's evidence that marks a check which reads a final state that the run lacks."""
 METRIC_ERROR = "the metric has an error"
 """How the reason begins if an own metric has no value because its function is wrong."""
 

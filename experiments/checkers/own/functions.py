@@ -12,8 +12,8 @@ import msgspec
 from msgspec.structs import replace
 
 from splitbrain.cluster.user_class import NoSuchClass, load_module
-from splitbrain.experiments.checkers.own.errors import ERROR, METRIC_ERROR
-from splitbrain.experiments.checkers.own.run import FinishedRun, MissingData
+from splitbrain.experiments.checkers.own.errors import ERROR, LACKS_STATE, METRIC_ERROR
+from splitbrain.experiments.checkers.own.run import FinishedRun, MissingData, MissingState
 from splitbrain.experiments.checkers.verdict import Verdict, first_in_reason
 from splitbrain.experiments.checkers.violation import MOST_CHARACTERS, Violation
 from splitbrain.experiments.near_words import did_you_mean
@@ -44,7 +44,8 @@ def own_verdict(name: str, recording: Recording) -> Verdict:
         verdict = _verdict(_called(load_function(place), run), run, place)
         verdict = msgspec.json.decode(msgspec.json.encode(verdict), type=Verdict)  # as the run's summary will have it
     except MissingData as missing:
-        return Verdict(valid="unknown", checked=0, reason=str(missing))
+        evidence = {LACKS_STATE: True} if isinstance(missing, MissingState) else {}
+        return Verdict(valid="unknown", checked=0, reason=str(missing), evidence=evidence)
     except (Exception, SystemExit) as error:
         reason = f"the check has an error, which says nothing about the system: {_described(error, place)}"
         return Verdict(valid="unknown", checked=0, reason=reason, evidence={ERROR: True})

@@ -25,6 +25,10 @@ class MissingData(Exception):
     """
 
 
+class MissingState(MissingData):
+    """A server is up, and the run has no final state of it."""
+
+
 class Server:
     """A server at the end of a run. The public attributes of its actor are its own: `server.charges`.
 
@@ -45,7 +49,7 @@ class Server:
         if not self.up:
             raise MissingData(f"{self.name} is down at the end of the run, so it has no {name}; test `up` first")
         if self._state is None:
-            raise MissingData(f"the final state of {self.name} was not recorded")
+            raise MissingState(f"the final state of {self.name} was not recorded")
         values, left_out = dict(self._state.values), dict(self._state.left_out)
         if name in left_out:
             raise MissingData(f"{self.name}.{name} was not recorded: {left_out[name]}")
