@@ -29,6 +29,7 @@ from splitbrain.experiments.store import StoredRun
 
 HIDDEN_STRICTER = 10  # metrics that are not shown are tested at ALPHA divided by this
 LEAST_SHARE = 0.05  # the smallest change that matters, for metrics whose row has none
+NO_METRIC = metric_named("")  # a release had it
 TOO_GREAT = 1e100  # larger values are ignored, since products of them overflow; so are infinity and NaN
 
 

@@ -116,7 +116,7 @@ def test_a_stored_run_is_read_without_its_code_and_checked_again_with_it(group, 
         assert "double_charges" in splitbrain("show", paused, store=store).out
         assert "double_charges" in splitbrain("compare", calm, paused, store=store).out
         splitbrain("report", paused, "-o", tmp_path / "run.html", store=store)
-        splitbrain("prometheus", paused, "-o", tmp_path / "run.om", store=store)
+        splitbrain("prometheus", paused, "--out", tmp_path / "run.om", store=store)
     again = splitbrain("check", paused, "--trust", "--json", store=store).document
     assert stored["stored_verdicts"] == ["charged_once"]
     assert stored["verdicts"] == again["verdicts"]
