@@ -13,7 +13,13 @@ from rich.console import Console
 
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.durations import option_ns
-from splitbrain.experiments.cli.hunt_problems import SHOWN, accused_lines, lost_lines, why_unchecked
+from splitbrain.experiments.cli.hunt_problems import (
+    SHOWN,
+    accused_lines,
+    lost_lines,
+    never_checked_lines,
+    why_unchecked,
+)
 from splitbrain.experiments.cli.junit import junit_option
 from splitbrain.experiments.cli.kept_code import current_code_option, use_kept_code
 from splitbrain.experiments.cli.output import (
@@ -240,8 +246,8 @@ def _view(out: Console, outcome: HuntResult, with_stories: bool) -> None:
         out.print(f"not checked: {cut_off} took too many steps (seeds {seeds})", soft_wrap=True)
     for line in lost_lines(outcome):
         out.print(line, soft_wrap=True)
-    for name, reason in outcome.never_judged.items():
-        out.print(f"never checked: {name} was unknown in every run; in the first: {reason}", soft_wrap=True)
+    for line in never_checked_lines(outcome):
+        out.print(line, soft_wrap=True)
     for note in outcome.notes:
         out.print(f"note: {note}", soft_wrap=True)
     for line in () if outcome.found else outcome.never_seen:  # of no interest once something was found

@@ -30,9 +30,17 @@ def lost_lines(outcome: HuntResult) -> Iterator[str]:
     return (f"lost: seed {lost.seed}: {lost.lost}" for lost in outcome.lost[:SHOWN])
 
 
+def never_checked_lines(outcome: HuntResult) -> Iterator[str]:
+    """The checks that no run has decided."""
+    for name, reason in outcome.never_judged.items():
+        yield f"never checked: {name} was unknown in every run; in the first: {reason}"
+
+
 def problems_of(outcome: HuntResult) -> Iterator[str]:
-    """All of these."""
+    """All of these. A hunt that has stopped at a finding may have had too few runs to decide each check."""
     yield from accused_lines(outcome)
     yield from lost_lines(outcome)
     if why := why_unchecked(outcome):
         yield f"no run of this file could be checked: {why}"
+    elif not outcome.found:
+        yield from never_checked_lines(outcome)

@@ -17,7 +17,9 @@ duration: 4s
 
 # Without `chaos:`, a run has no faults, and a hunt draws crashes, pauses, partitions and more.
 
-check: [invariants] # the assertions in the methods `check`
+check:
+  - invariants # the methods `check`, after each step
+  - payments.py:paid_orders_are_charged # a function, after the run
 """
 
 DESIGN = '''\
@@ -56,6 +58,13 @@ class Bank(Service):
     def check(self):
         orders = list(self.charges.values())
         assert len(orders) == len(set(orders)), "no order is charged twice"
+
+
+def paid_orders_are_charged(run):
+    charged = set(run.server("bank1").charges.values())
+    for operation in run.history:
+        if operation.outcome == "ok":
+            assert operation.value in charged, f"order {operation.value} is paid, but not charged"
 '''
 
 TESTS = '''\

@@ -2,7 +2,6 @@
 
 import os
 import re
-import warnings
 from collections.abc import Mapping
 from contextlib import ExitStack, chdir
 from hashlib import sha256
@@ -53,7 +52,7 @@ class PytestFixture:
 
         A finding is saved in `counterexamples/FILE/TEST/`, beside the test's file.
 
-        Raises: AssertionError, which fails the test, for a violation, for lost runs, and if no run could be checked.
+        Raises: AssertionError, which fails the test, for a violation, for lost runs, and for a check that no run decided.
         """
         arguments = {"until_found": True} | self._with_settings(arguments, "seed", "runs", "budget_s", "jobs")
         arguments.setdefault("runs", RUNS if arguments.get("budget_s") is None else RUNS_WITHIN_BUDGET)
@@ -67,8 +66,6 @@ class PytestFixture:
                 failure = saved.failure_of(result)
             if failure is not None:
                 raise AssertionError(failure.text(self._settings.cwd))
-        for name, reason in result.never_judged.items():
-            warnings.warn(f"{name} was unknown in every run of the hunt; in the first: {reason}", stacklevel=2)
         return result
 
     def simulate(self, experiment: str | Path | Mapping[str, Any] | Run, **arguments: Any) -> Simulation:

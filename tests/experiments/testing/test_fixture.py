@@ -147,6 +147,7 @@ def test_a_counterexample_moves_with_its_project_and_is_tried_first(project, kin
     assert ": the same run" in replayed.out
 
 
+@pytest.mark.slow
 def test_a_counterexample_follows_the_experiment(project):
     hunt, experiment = fixture_in(project).hunt, project / "count.yaml"
     failure(hunt, "../count.yaml", **FAULTS)
@@ -183,6 +184,14 @@ def test_a_handler_that_raises_is_a_counterexample_too(project):
 def test_a_hunt_that_checks_nothing_fails(project):
     (project / "design.py").write_text(DESIGN.replace("def check(", "def unused("))
     assert "could be checked" in failure(fixture_in(project).hunt, "../count.yaml", **FAULTS)
+
+
+def test_a_hunt_fails_if_one_of_its_checks_is_never_decided(project):
+    (project / "design.py").write_text(f"{DESIGN}\ndef mine(run):\n    run.histry\n")
+    sets = {"chaos": "[]", "check": "[invariants, '../design.py:mine']"}
+    text = failure(fixture_in(project).hunt, "../count.yaml", **FAULTS | {"sets": sets, "runs": 1})
+    assert "mine" in text
+    assert "histry" in text
 
 
 def test_a_finding_of_the_command_replays_from_its_own_folder_after_set(project, monkeypatch):
