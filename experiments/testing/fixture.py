@@ -52,7 +52,7 @@ class PytestFixture:
 
         A finding is saved in `counterexamples/FILE/TEST/`, beside the test's file.
 
-        Raises: AssertionError, which fails the test, for a violation, for lost runs, and for a check that no run decided.
+        Raises: AssertionError, which fails the test, for a violation, lost runs, or a check that no run decided.
         """
         arguments = {"until_found": True} | self._with_settings(arguments, "seed", "runs", "budget_s", "jobs")
         arguments.setdefault("runs", RUNS if arguments.get("budget_s") is None else RUNS_WITHIN_BUDGET)

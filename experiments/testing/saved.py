@@ -28,6 +28,8 @@ Document = dict[str, Any]
 HUNTED = "# hunted: "
 OF_ONE_RUN = ("name", "description", "seed", "repeat", "duration", "warm_up", "chaos", "hunt", "claim")
 """The keys of a hunted file that a counterexample does not follow."""
+CRITERIA = ("check", "expect")
+"""It loses the entries that the hunted file loses, but gains none: a shrunk run may be too short for them."""
 
 
 class Hunted(msgspec.Struct, frozen=True):
@@ -43,7 +45,7 @@ def hunted_in(target: HuntTarget, variant: str | None) -> Hunted | None:
     base = next((space.base for space in target.swarm.spaces if space.variant == variant), None)
     if base is None:
         return None
-    design = {key: value for key, value in base.items() if key not in OF_ONE_RUN}
+    design = _without(base, OF_ONE_RUN)
     return Hunted(target.name, variant, _absolute(msgspec.json.decode(msgspec.json.encode(design)), Path()))
 
 
@@ -88,9 +90,12 @@ class Saved(NamedTuple):
         now = hunted_in(target, self.hunted.variant)
         if now is None or now.name != self.hunted.name:
             return None
-        document = carried_over(self.document, then=self.hunted.design, now=now.design)
-        if "order" in document:  # it has no metrics
-            document.pop("expect", None)
+        then = self.hunted.design
+        document = carried_over(self.document, then=_without(then, CRITERIA), now=_without(now.design, CRITERIA))
+        for key in CRITERIA:
+            removed = [entry for entry in then.get(key) or () if entry not in (now.design.get(key) or ())]
+            if removed and key in document:
+                document[key] = [entry for entry in document[key] if entry not in removed]
         return self._replace(document=document, hunted=now)
 
 
@@ -104,6 +109,10 @@ def carried_over(document: Mapping[str, Any], *, then: Mapping[str, Any], now: M
         is_nested = all(isinstance(value, dict) for value in (own, old, new))
         merged[key] = carried_over(own, then=old, now=new) if is_nested else new
     return merged
+
+
+def _without(document: Document, keys: Sequence[str]) -> Document:
+    return {key: value for key, value in document.items() if key not in keys}
 
 
 def _ascii_json(hunted: Hunted) -> str:

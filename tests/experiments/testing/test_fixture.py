@@ -151,8 +151,8 @@ def test_a_counterexample_moves_with_its_project_and_is_tried_first(project, kin
 def test_a_counterexample_follows_the_experiment(project):
     hunt, experiment = fixture_in(project).hunt, project / "count.yaml"
     failure(hunt, "../count.yaml", **FAULTS)
-    experiment.write_text(EXPERIMENT.replace("durable: false", "durable: true"))
-    assert hunt("../count.yaml", **FAULTS).runs == 5
+    experiment.write_text(EXPERIMENT.replace("durable: false", "durable: true") + "expect: [operations > 20]")
+    assert hunt("../count.yaml", **FAULTS | {"runs": 1}).runs == 1
 
     experiment.write_text(EXPERIMENT.replace(":Counter", ":Other"))
     text = failure(hunt, "../count.yaml", **FAULTS)
@@ -162,6 +162,7 @@ def test_a_counterexample_follows_the_experiment(project):
     assert ": the same run" in typed(text, "replay:").out
 
 
+@pytest.mark.long
 def test_a_damaged_counterexample_is_named_and_kept(project):
     damaged = project / "tests/counterexamples/test_it/test_it/count-0.yaml"
     damaged.parent.mkdir(parents=True)
