@@ -45,8 +45,11 @@ class PlainImports:
 
 def pytest_addoption(parser: pytest.Parser, pluginmanager: pytest.PytestPluginManager) -> None:
     """Declare the options. This is the first hook, so it comes before a conftest.py can import splitbrain."""
-    if PlainImports not in sys.meta_path and (rewriting := pluginmanager.rewrite_hook) in sys.meta_path:
-        sys.meta_path.insert(sys.meta_path.index(rewriting), PlainImports)  # type: ignore[arg-type]
+    finders: list[Any] = sys.meta_path
+    if pluginmanager.rewrite_hook in finders:
+        if PlainImports in finders:  # from an earlier session of this process, and so behind the new hook
+            finders.remove(PlainImports)
+        finders.insert(finders.index(pluginmanager.rewrite_hook), PlainImports)
     group = parser.getgroup("splitbrain")
     for name, (metavar, text) in SETTINGS.items():
         group.addoption(f"--splitbrain-{name}", metavar=metavar, help=text)

@@ -122,3 +122,9 @@ def test_the_source_distribution_builds_a_stepper_that_gives_the_same_run(tmp_pa
     printed = python("-m", "splitbrain", "run", moody.write(tmp_path), "--json", site=tmp_path / "site", cwd=tmp_path)
     assert os.access(tmp_path / "site/splitbrain/cluster/processes/lockstep", os.X_OK)
     assert moody.run(tmp_path / "own").stored.summary.digest in printed
+
+
+def test_the_wheel_has_the_pytest_plugin(installed):
+    (entry_points,) = installed.glob("*.dist-info/entry_points.txt")
+    assert "[pytest11]\npytest_splitbrain = pytest_splitbrain" in entry_points.read_text()
+    assert (installed / "pytest_splitbrain.py").is_file()
