@@ -86,7 +86,8 @@ def python(*words, site, cwd):
 
 
 def test_one_name_is_installed(installed):
-    assert {path.name for path in installed.iterdir() if path.suffix != ".dist-info"} == {"splitbrain"}
+    names = {path.name for path in installed.iterdir() if path.suffix != ".dist-info"}
+    assert names - {"__pycache__"} == {"splitbrain", "pytest_splitbrain.py"}
     assert (installed / "splitbrain" / "py.typed").exists()
 
 
