@@ -85,7 +85,7 @@ def python(*words, site, cwd):
     return done.stdout
 
 
-def test_one_name_is_installed(installed):
+def test_only_the_package_and_its_plugin_are_installed(installed):
     names = {path.name for path in installed.iterdir() if path.suffix != ".dist-info"}
     assert names - {"__pycache__"} == {"splitbrain", "pytest_splitbrain.py"}
     assert (installed / "splitbrain" / "py.typed").exists()

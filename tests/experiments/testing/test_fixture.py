@@ -188,11 +188,11 @@ def test_a_hunt_that_checks_nothing_fails(project):
 
 
 def test_a_hunt_fails_if_one_of_its_checks_is_never_decided(project):
-    (project / "design.py").write_text(f"{DESIGN}\ndef mine(run):\n    run.histry\n")
+    check = "from splitbrain.checks import MissingData\ndef mine(run):\n    raise MissingData('no refunds')\n"
+    (project / "design.py").write_text(DESIGN + check)
     sets = {"chaos": "[]", "check": "[invariants, '../design.py:mine']"}
     text = failure(fixture_in(project).hunt, "../count.yaml", **FAULTS | {"sets": sets, "runs": 1})
-    assert "mine" in text
-    assert "histry" in text
+    assert text == "never checked: mine was unknown in every run; in the first: no refunds"
 
 
 def test_a_finding_of_the_command_replays_from_its_own_folder_after_set(project, monkeypatch):
