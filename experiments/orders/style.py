@@ -31,13 +31,14 @@ class Style(NamedTuple):
     # partitions
     partition: float = 0.0  # of a new one before a trigger
     heal: float = 0.0  # that it cuts nobody off
+    has_bridge: bool = False  # whether one server reaches both sides, and so is where their quorums meet
     aim: float = 0.5  # that it cuts off the server that was active last
     far: float = 0.0  # that a trigger may act on the minority
     swap: float = 0.0  # that the trigger's server then changes sides with one of the majority
 
     # other faults
     restart: float = 0.0  # of a restart before a trigger
-    restart_answered: float = 0.0  # that a server restarts when it has answered another
+    restart_answered: float = 0.0  # that a server restarts when it has answered another; only a bridge, if any
     slow_sync: float = 0.0  # that a sync does not end at once, but in place of a later trigger
     duplicate: float = 0.0  # that a message of a chosen type arrives twice
     stale: float = 0.0  # that an older message of a chosen type arrives in place of a new one
@@ -59,6 +60,7 @@ COMMON: Theme = {
     "wait": (0, 0, 0.1),
     "jump": (0, 0.1, 0.3),
     "focus": (0, 0.5, 0.9),
+    "reads": (0, 0.4, 0.9),
     "retries": (True, *[False] * 7),
     "shuffle": (0, 0.2, 0.7),
     "newest_first": (False, True),
@@ -66,13 +68,14 @@ COMMON: Theme = {
     "per_turn": (0.03, 0.06, 0.2),
 }
 RACES: Theme = {
-    "overlap": (0.05, 0.15),
-    "pair": (0.3, 0.8),
-    "late": (0.25, 0.75),
+    "overlap": (0, 0.05, 0.12),
+    "pair": (0.5, 0.9),
+    "late": (0.4, 1),
     "jump": (0.1, 0.5),
-    "suspend": (0, 0.1),
-    "slow_types": (0, 1, 1),
-    "per_turn": (0.1, 0.3),
+    "focus": (0, 0, 0.6),
+    "suspend": (0, 0.2, 0.5),
+    "slow_types": (0, 1),
+    "per_turn": (0.1, 0.3, 1),
 }
 BARE_QUORUMS: Theme = {
     "overlap": (0, 0, 0.03),
@@ -84,12 +87,14 @@ BARE_QUORUMS: Theme = {
     "far": (0.3, 0.7),
     "swap": (0.3, 0.9),
 }
-NETWORKS = (RACES, BARE_QUORUMS, BARE_QUORUMS, BARE_QUORUMS)
+BRIDGE: Theme = RACES | {"has_bridge": (True,), "partition": (0.03, 0.2), "far": (1,), "slow_types": (0,)}
+NETWORKS = (RACES, BRIDGE, BARE_QUORUMS, BARE_QUORUMS)
 
 FAULTS: tuple[Theme, ...] = (
     {},
     {"restart": (0.1, 0.4), "restart_answered": (0, 0.2)},
     {"restart": (0, 0.2), "restart_answered": (0.5, 1)},
+    {"restart_answered": (1,)},
     {"duplicate": (0, 0.9), "stale": (0, 0.4), "echo": (0.3, 0.7)},
     {"duplicate": (0, 0.9), "stale": (0.2, 0.6), "repeat": (0, 0.15, 0.4)},
     {"reacts": (0.15, 0.3)},

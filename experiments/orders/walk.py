@@ -54,6 +54,7 @@ class Walk:
         most = len(model.crashing) if model.most_crashing is None else min(model.most_crashing, len(model.crashing))
         self._crashing = rng.sample(model.crashing, most)
         self._minority: list[NodeId] = []  # the servers that are cut off
+        self._bridge: NodeId | None  # a server of the majority that reaches them too
         self._active = 0  # the server that has last broadcast, replied or got an answer, or was named as leader
         self._is_refusing = False  # whether the last request found no leader
         self._answers: dict[str, str] = {}  # the type of a message -> the type of its answer
@@ -66,7 +67,7 @@ class Walk:
 
     def restyle(self, style: Style) -> None:
         """Go on in another style, with new rules for types of messages, timers and kinds of steps."""
-        self._style = style
+        self._style, self._bridge = style, None
         self._stalls = self._coverage.sends_unsaved and bool(style.restart or style.restart_answered)
         self._fates: dict[str, Fate] = {}
         self._timer_weights: dict[str, float] = {}
@@ -124,8 +125,8 @@ class Walk:
             self._sort()
             return
         if self._minority and self._coverage.turn > self._progress_turn + STUCK_TURNS:
-            self._minority, self._budget = [], 0.0
-        if random() < style.partition and self._pay():
+            self._minority, self._bridge, self._budget = [], None, 0.0
+        if (style.has_bridge and self._bridge is None) or (random() < style.partition and self._pay()):
             if random() < style.heal:
                 self._minority = []
             else:
@@ -183,7 +184,7 @@ class Walk:
         peers = topology.peers(client)
         if server is None and rng.random() < style.focus:
             server = self._active
-        if server is None or server not in peers:
+        if server is None or server not in peers or server == self._bridge:
             server = rng.choice(peers)
         if server in self._minority and rng.random() > style.far:
             server = rng.choice(peers)
@@ -225,7 +226,8 @@ class Walk:
             if step.sender >= servers:
                 is_held = share > 0 and random() < share / 4
             else:
-                is_held = (step.node in minority) != (step.sender in minority) or (hold > 0 and random() < hold)
+                is_cut = (step.node in minority) != (step.sender in minority)
+                is_held = (is_cut and self._bridge not in (step.node, step.sender)) or (hold > 0 and random() < hold)
                 is_held = is_held or (share > 0 and random() < share and self._pay(0.5))
             if is_held:
                 backlog.hold(sent)
@@ -302,7 +304,7 @@ class Walk:
             self._active, self._is_refusing = node, self._is_refusing and count < 2 and random() < 0.5
         if last is not None and count == 1 and last.node == sender < self._servers:
             self._answers[name] = last.name
-            if random() < style.restart_answered:
+            if random() < style.restart_answered and self._bridge in (None, node):
                 self._restart(node)
         elif last is not None and count > 1 and random() < style.echo and not self._is_reacting:
             self._echo(node, self._answers.get(last.name, ""))
@@ -327,6 +329,8 @@ class Walk:
         self._minority, self._progress_turn = [node], self._coverage.turn
         if (more := (self._servers - 1) // 2 - 1) > 0 and self._rng.random() < 0.8:
             self._minority += self._rng.sample([other for other in range(self._servers) if other != node], more)
+        majority = [other for other in range(self._servers) if other not in self._minority]
+        self._bridge = self._rng.choice(majority) if self._style.has_bridge and majority else None
 
     def _join(self, *nodes: NodeId) -> None:
         """Move servers to the majority, and as many others to the minority."""
