@@ -14,6 +14,7 @@ from splitbrain.experiments.counterexample.shrink.best import Best
 from splitbrain.experiments.counterexample.shrink.ddmin import fewest
 from splitbrain.experiments.counterexample.shrink.numbers import quantity, simpler
 from splitbrain.experiments.counterexample.shrink.paths import Document, Path, at, leaves, replaced, without
+from splitbrain.experiments.counterexample.shrink.still_fails import has_mutant
 from splitbrain.experiments.spec.quantities import duration_ns
 
 MS = 1_000_000
@@ -95,8 +96,8 @@ def plain_cluster(best: Best) -> None:
 
 
 def plain_system(best: Best) -> None:
-    """Reset the system's settings to their defaults, all at once or one by one, unless it has a final phase."""
-    for party in () if _needs_its_times(best) else list(services_in(best.document)):
+    """Reset the system's settings to their defaults, all at once or one by one, unless they must stay."""
+    for party in () if _keeps_settings(best) else list(services_in(best.document)):
         for name in party.system:
             if isinstance(at(best.document, (*party.path, name)), dict):
                 _drop_keys(best, (*party.path, name), kept=("mutant",))
@@ -133,7 +134,7 @@ def simpler_numbers(best: Best) -> None:
     the same reason a violation of liveness keeps the settings of its system.
     """
     kept: tuple[str, ...] = ("name", "seed", "check", "expect", "final")
-    kept += ("system", "services") if best.shows.is_of_liveness or _needs_its_times(best) else ()
+    kept += ("system", "services") if best.shows.is_of_liveness or _keeps_settings(best) else ()
     for path, _ in list(leaves(best.document)):
         if path[0] in kept or (path[0], path[-1]) == ("workload", "timeout"):
             continue
@@ -172,6 +173,16 @@ PASSES: dict[str, Callable[[Best], None]] = {
 }
 COARSE = ("ornaments", "kinds of faults", "length", "steps")
 """The passes that remove whole faults."""
+
+
+def _keeps_settings(best: Best) -> bool:
+    """Whether the system's settings must stay.
+
+    With other settings, a user's design is another design, and may fail for another reason. A mutant's can change,
+    because the correct code must pass with them.
+    """
+    has_users_class = any("use" in party.system for party in services_in(best.document))
+    return _needs_its_times(best) or (has_users_class and not has_mutant(best.document))
 
 
 def _needs_its_times(best: Best) -> bool:

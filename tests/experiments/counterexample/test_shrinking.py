@@ -129,3 +129,11 @@ def test_a_failing_run_of_the_simulator_is_shrunk_to_one_that_fails_alike():
     assert done.faults_after <= 5
     right = {"raft": {key: value for key, value in done.document["system"]["raft"].items() if key != "mutant"}}
     assert not try_document({**done.document, "system": right}).violated
+
+
+def test_the_settings_of_a_users_design_stay():
+    system = {"use": "design.py:Store", "with": {"timeout": "230ms", "idempotent": True}}
+    given = document([crash(100, 1)], system=system)
+    shrunk = shrink(given, violation=CRASH, try_document=lambda *_, **__: trial(**{CRASH: "always"}))
+    assert shrunk.document["system"] == system
+    assert not shrunk.document.get("chaos")
