@@ -1,12 +1,10 @@
 """`splitbrain report`: a run, a group or a comparison as one self-contained HTML page."""
 
-import os
 import re
 import shlex
 import webbrowser
 from collections.abc import Sequence
 from pathlib import Path
-from urllib.parse import quote
 
 import click
 from rich.console import Console
@@ -19,25 +17,25 @@ from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.exporters.files import writing
 from splitbrain.experiments.plan.programs import is_real_time
 from splitbrain.experiments.plan.repeatable import known_to_repeat, why_not_repeatable
+from splitbrain.experiments.report import bundle
+from splitbrain.experiments.report.breaks import breaks
 from splitbrain.experiments.report.comparison_page import comparison_page
-from splitbrain.experiments.report.group_page import group_page
 from splitbrain.experiments.report.page import Page
 from splitbrain.experiments.report.run_page import Commands, run_page
-from splitbrain.experiments.report.source import opened
+from splitbrain.experiments.report.source import Source, opened
 from splitbrain.experiments.short_path import near
 from splitbrain.experiments.spec import InvalidFile
 from splitbrain.experiments.spec.document import read_tree
 from splitbrain.experiments.spec.relative_paths import file_in, files_named
-from splitbrain.experiments.store import StoredRun, StoreError, find_runs
+from splitbrain.experiments.store import StoredRun, find_runs
 from splitbrain.experiments.store.description import PLAN
-from splitbrain.experiments.store.errors import DamagedRun
 from splitbrain.experiments.store.folder import EXPERIMENT
 from splitbrain.experiments.store.lost import lacks_others, lost_runs
 from splitbrain.experiments.store.user_code import kept_code
 
 REPORT = "report.html"
 NAME_LENGTH = 60  # the maximum length of a comparison's file name
-LINKED = 50  # the most runs of a group that also get their own page; each takes about 0.1 s
+LINKED = bundle.MOST_RUNS  # the released name
 
 
 @click.command
@@ -50,8 +48,8 @@ def report(names: Sequence[str], *, out: Path | None, show: bool, store: Path) -
     """Make one HTML page of a run, of a group, or of a comparison with the first.
 
     A name is a run (a folder, an id, a unique prefix, @last, @last~1) or a group (@last-group). The page needs no other
-    files. Without -o it goes into the run's folder, or beside the runs in the store. A group's page links to
-    those of its runs, which are made along with it.
+    files. Without -o it goes into the run's folder, or beside the runs in the store. A group's page begins with what
+    the checks found in each variant, and holds the pages of its runs, so it can be mailed as one file.
 
     \b
     splitbrain report @last --open
@@ -111,35 +109,18 @@ def _page(side: Runs, path: Path) -> Page:
     """The page of a run or a group, which will be written to `path`."""
     if _is_group(side):
         command = {"Compare its variants": shlex.join(["splitbrain", "compare", side.name])}
-        return group_page(side.runs, command, _run_pages(side.runs, path))
+        return bundle.group_with_runs(side.runs, command, _commands)
     return _run_page(side.runs[0])
 
 
 def _run_page(stored: StoredRun) -> Page:
     with opened(stored) as source:
-        return run_page(source, _commands(stored))
+        return run_page(source, _commands(source))
 
 
-def _run_pages(runs: Sequence[StoredRun], group_page: Path) -> dict[str, str]:
-    """Write the pages of a group's runs, those that are not ok first. Returns run id -> link from the group's page.
-
-    A run gets no page if its recording can't be read or its folder can't be written. Raises DamagedRun.
-    """
-    links = {}
-    for run in sorted(runs, key=lambda run: run.summary is not None and run.summary.ok)[:LINKED]:
-        page = run.path.absolute() / REPORT
-        try:
-            write_atomically(page, _run_page(run).html().encode())
-            links[run.origin.run] = quote(os.path.relpath(page, group_page.parent))
-        except DamagedRun:
-            raise
-        except (StoreError, OSError):
-            continue
-    return links
-
-
-def _commands(stored: StoredRun) -> Commands:
+def _commands(source: Source) -> Commands:
     """Follow-up commands for a run, with paths relative to the current folder."""
+    stored = source.stored
     folder, plan = near(stored.path), stored.plan
     differs = "real timing will differ" if is_real_time(plan) else "the result may differ"
     again = {
@@ -149,11 +130,20 @@ def _commands(stored: StoredRun) -> Commands:
     }[known_to_repeat(plan)]
     shown = {again: shlex.join(["splitbrain", "run", f"{folder}/{PLAN}"])}
     if plan.fabric == SIMULATOR and why_not_repeatable(plan) is None:
-        middle = f"{plan.duration_ns // 2_000_000}ms"
-        shown["Look into its nodes at a moment"] = shlex.join(["splitbrain", "replay", folder, "--until", middle])
+        moment, until = _moment(source)
+        shown[f"Look into its nodes {moment}"] = shlex.join(["splitbrain", "replay", folder, "--until", until])
         if plan.chaos:
             shown["Show what each fault caused"] = shlex.join(["splitbrain", "why", folder])
     return Commands(shown, _recording_command(stored, folder))
+
+
+def _moment(source: Source) -> tuple[str, str]:
+    """The moment to replay to, in words and for `--until`: the first violation, or else the middle of the run."""
+    found = breaks(source)
+    if not found:
+        return "at a moment", f"{source.plan.duration_ns // 2_000_000}ms"
+    at_us = -(-found[0].at_ns // 1_000)  # rounded up, so that the replay includes it
+    return f"when {found[0].check} failed", f"{at_us / 1_000:.3f}ms"
 
 
 def _is_self_contained(experiment: Path) -> bool:

@@ -31,6 +31,11 @@ ROLES_KEY = (
     Key("dash", "--bad", "down"),
 )
 UP_KEY = (Key("box", "--share-fail", "up"), Key("dash", "--bad", "down"))
+BREAKS = "Where checks failed"
+BREAKS_KEY = (
+    Key("cross", "--bad", "a run's first listed violation"),
+    Key("point", "--bad", "later ones; a check lists only some"),
+)
 ROLES = ("leader", "candidate", "follower")
 OPERATION_KEYS = {
     0: Key("point", "--series-1", "an operation"),
@@ -53,6 +58,7 @@ def over_time(drawn: dict[str, Any]) -> Markup:
     about = "All charts share one time axis. Shaded bands are faults; hatching is the warm-up, which no metric counts."
     charts = (
         chart("faults", f"Faults ({faults})", ()) if faults else None,
+        chart("breaks", BREAKS, BREAKS_KEY) if drawn["breaks"] else None,
         chart("latency", "Latency", _latency_key(drawn)),
         chart("throughput", "Operations a second", THROUGHPUT_KEY),
         chart("availability", "Availability by client region", AVAILABILITY_KEY) if drawn["regions"] else None,

@@ -1,8 +1,9 @@
-"""The page of several runs: how many are ok, what is expected of them together, and how they are distributed."""
+"""The page of several runs: what the checks found, the variants over time and side by side, and each run."""
 
 from collections.abc import Mapping, Sequence
 from statistics import median
-from typing import Any
+from types import MappingProxyType
+from typing import Any, NamedTuple
 
 from splitbrain.experiments.compare.shift import PER_MILLE, percentiles_ms
 from splitbrain.experiments.compare.sides import Runs, by_point
@@ -12,7 +13,8 @@ from splitbrain.experiments.metrics import KEY_METRICS, METRICS
 from splitbrain.experiments.metrics.staleness_curves import HEAD, staleness_curves
 from splitbrain.experiments.plan import Plan, point_name
 from splitbrain.experiments.plurals import counted
-from splitbrain.experiments.report import charts, verdicts
+from splitbrain.experiments.report import charts, overlay, verdicts
+from splitbrain.experiments.report.answer import answer, checks_table
 from splitbrain.experiments.report.claim_words import measured_text, notes, statement_text, subject_text, verdict_text
 from splitbrain.experiments.report.markup import Child, Markup, h
 from splitbrain.experiments.report.models_map import models_map
@@ -22,6 +24,7 @@ from splitbrain.experiments.report.strips import strip
 from splitbrain.experiments.report.surfaces import drawn, surfaces
 from splitbrain.experiments.report.words import (
     SHORT,
+    State,
     broken_lines,
     format_metric,
     metrics_named,
@@ -41,12 +44,30 @@ STRIPS = 10  # the maximum number of distributions that are drawn
 CURVES, CURVES_OF = 6, 200  # the most variants, and runs, for which latency curves are drawn
 
 
-def group_page(runs: Sequence[StoredRun], commands: dict[str, str], pages: Mapping[str, str]) -> Page:
+class Outcome(NamedTuple):
+    """Whether a group is as its file expects."""
+
+    state: State
+    title: str
+    sentence: str
+    reasons: Sequence[Child] = ()
+
+
+def group_page(
+    runs: Sequence[StoredRun],
+    commands: dict[str, str],
+    pages: Mapping[str, str],
+    *,
+    timelines: Mapping[str, overlay.Timeline] = MappingProxyType({}),
+    shortened: Sequence[str] = (),
+) -> Page:
     """The whole page of one group.
 
     Args:
         runs: at least one, in the order in which they ran.
         pages: id of a run -> the address of its page, for those that have one.
+        timelines: id of a run -> its data for the charts over time, for those that are drawn.
+        shortened: sentences on what the page leaves out.
     """
     judged = [(run.plan, run.summary) for run in runs if run.summary is not None]
     lost = lost_runs(runs)
@@ -57,11 +78,14 @@ def group_page(runs: Sequence[StoredRun], commands: dict[str, str], pages: Mappi
     about = " Of each percentile the median over the runs." if len(runs) > len(by_point(runs)) else ""
     points = {side.name: [run.summary.verdicts for run in side.runs if run.summary] for side in by_point(runs)}
     models, over_matrix = models_map(points), _over_matrix(judged)
+    checks, outcome = checks_table(runs, pages), _outcome(runs, expected, claims, pages, lost)
     sections = [
-        *([Section("together", "Together", _together(expected, claims))] if expected or claims else []),
+        *([Section("checks", "Checks", checks)] if checks else []),
+        *([Section("time", "Over time", overlay.section(runs, timelines))] if timelines else []),
+        Section("variants", "Side by side", side_by_side(runs, metrics, commands)),
+        Section("together", "Expectations", _together(outcome, expected, claims)),
         *([Section("models", "Models", models)] if models else []),
         *([Section("surfaces", "Over the matrix", over_matrix)] if over_matrix else []),
-        Section("variants", "Side by side", side_by_side(runs, metrics, commands)),
         *([Section("latency", "Latency", _latency(curves, about))] if curves else []),
         Section("distributions", "Distributions", _distributions(runs, metrics)),
         Section("runs", "Runs", _runs(runs, pages)),
@@ -69,15 +93,16 @@ def group_page(runs: Sequence[StoredRun], commands: dict[str, str], pages: Mappi
     ]
     names = list(dict.fromkeys(run.plan.experiment for run in runs))
     title = f"{', '.join(names)}, {len(runs)} runs"
+    remarks = [h("p", line, cls="note") for line in (_outcome_line(outcome), *shortened)]
     return Page(
         title=title,
-        head=_head(runs, names, _outcome(runs, expected, claims, pages, lost)),
+        head=_head(runs, names, [answer(runs, pages), remarks]),
         sections=sections,
-        data={"curves": curves},
+        data={"curves": curves, "overlay": overlay.data(runs, timelines, pages)},
     )
 
 
-def _head(runs: Sequence[StoredRun], names: list[str], outcome: Markup) -> Markup:
+def _head(runs: Sequence[StoredRun], names: list[str], found: Child) -> Markup:
     seeds = len({run.plan.seed for run in runs})
     fabrics = ", ".join(dict.fromkeys(run.plan.fabric for run in runs))
     many = counted(seeds, "seed")
@@ -88,7 +113,7 @@ def _head(runs: Sequence[StoredRun], names: list[str], outcome: Markup) -> Marku
         h("div", [h("span", fact) for fact in facts], cls="eyebrow"),
         h("h1", ", ".join(names)),
         [h("p", text, cls="about") for text in about],
-        outcome,
+        found,
         cls="head",
     )
 
@@ -99,7 +124,7 @@ def _outcome(
     claims: Sequence[JudgedClaim],
     pages: Mapping[str, str],
     lost: Sequence[str],
-) -> Markup:
+) -> Outcome:
     ok_count = sum(run.summary is not None and run.summary.ok for run in runs)
     unfinished = sum(run.state != "complete" for run in runs)
     parts = [f"{ok_count} of {len(runs)} runs are ok"]
@@ -114,13 +139,18 @@ def _outcome(
         parts.append(f"{sum(claim.as_declared for claim in claims)} of {len(claims)} claims are as the file says")
     violated = ok_count < len(runs) or any(line.holds is False for line in expected)
     unknown = any(line.holds is not True for line in expected)
+    sentence = f"{'; '.join(parts)}."
     if unfinished or lost:
-        return verdicts.banner("unsure", "Not complete", f"{'; '.join(parts)}.")
+        return Outcome("unsure", "Not complete", sentence)
     if violated or any(not claim.as_declared for claim in claims):
-        return verdicts.banner("bad", "Not ok", f"{'; '.join(parts)}.", _reasons(runs, pages))
-    if unknown:
-        return verdicts.banner("unsure", "Unknown", f"{'; '.join(parts)}.")
-    return verdicts.banner("ok", "Ok", f"{'; '.join(parts)}.")
+        return Outcome("bad", "Not ok", sentence, _reasons(runs, pages))
+    return Outcome("unsure", "Unknown", sentence) if unknown else Outcome("ok", "Ok", sentence)
+
+
+def _outcome_line(outcome: Outcome) -> Child:
+    """The outcome in one line below the answer, where lost runs must not be overlooked."""
+    title = h("b", f"{outcome.title.lower()}.", cls=f"word {outcome.state}")
+    return ["Against ", h("a", "the file's expectations", href="#together"), ": ", title, " ", outcome.sentence]
 
 
 def _reasons(runs: Sequence[StoredRun], pages: Mapping[str, str]) -> list[Child]:
@@ -137,9 +167,10 @@ def _reasons(runs: Sequence[StoredRun], pages: Mapping[str, str]) -> list[Child]
     return [*lines[:REASONS], more]
 
 
-def _together(expected: Sequence[GroupExpected], claims: Sequence[JudgedClaim]) -> Markup:
-    """The group's expectations and claims."""
-    parts: list[Child] = [h("h2", "Expectations and claims on the group")]
+def _together(outcome: Outcome, expected: Sequence[GroupExpected], claims: Sequence[JudgedClaim]) -> Markup:
+    """Whether the runs are as the file expects, and the group's expectations and claims."""
+    about = "A run is ok if it is as the file expects. That may be that a check fails."
+    parts: list[Child] = [h("h2", "Expectations"), h("p", about, cls="lead"), verdicts.banner(*outcome)]
     if expected:
         parts.append(verdicts.expectations(expected))
     if claims:
@@ -278,7 +309,7 @@ def _runs(runs: Sequence[StoredRun], pages: Mapping[str, str]) -> Markup:
     head = ["run", "variant", "seed", "outcome", "checks", *(SHORT.get(name, name) for name in shown)]
     more = f" The first {RUNS_SHOWN:,} of {len(runs):,}." if len(runs) > RUNS_SHOWN else ""
     without = next((run.origin.run for run in runs if run.origin.run not in pages), None)
-    about: list[Child] = ["Each run links to its page."] if without is None else []
+    about: list[Child] = ["Each run links to its own page."] if without is None else []
     if without is not None:
         about = ["To make the page of a run without a link: ", h("code", f"splitbrain report {without}"), "."]
     return h("div", h("h2", "Runs"), h("p", about, more, cls="lead"), table(head, rows, figures=5))

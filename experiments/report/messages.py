@@ -132,26 +132,32 @@ def _holding(count: int, focus_ns: int, times_ns: Ints) -> int:
     return max(int(times_ns[last] - times_ns[first]), 1_000)
 
 
-def kept(messages: MessageColumns, windows: Sequence[JumpTarget]) -> NDArray[np.bool_]:
-    """Select the messages for the page: all if they fit, else an equal number around each window, then the earliest."""
-    total = len(messages.time_ns)
-    if total <= KEPT:
+def kept(messages: MessageColumns, windows: Sequence[JumpTarget], *, most: int | None = None) -> NDArray[np.bool_]:
+    """Select the messages for the page: all if they fit, else an equal number around each window, then the earliest.
+
+    Args:
+        most: how many fit, if fewer than `KEPT`.
+    """
+    total, most = len(messages.time_ns), min(KEPT, most or KEPT)
+    if total <= most:
         return np.ones(total, dtype=np.bool_)
     chosen = np.zeros(total, dtype=np.bool_)
-    share = KEPT // max(1, len(windows))
+    share = most // max(1, len(windows))
     for stop in windows:
         index = int(np.searchsorted(messages.time_ns, stop.focus_ns))
         chosen[max(0, index - share // 3) : index + share - share // 3] = True
-    chosen[: max(0, KEPT - int(chosen.sum()))] = True
+    chosen[: max(0, most - int(chosen.sum()))] = True
     return chosen
 
 
-def packed(messages: MessageColumns, windows: Sequence[JumpTarget], topology: Topology, end_ns: int) -> dict[str, Any]:
+def packed(
+    messages: MessageColumns, windows: Sequence[JumpTarget], topology: Topology, end_ns: int, *, most: int | None = None
+) -> dict[str, Any]:
     """The messages that a page holds as base64 of little-endian columns.
 
     Times are in steps of `unit` ns. `whole` lists the ranges [from, to] in which no message is missing.
     """
-    chosen = kept(messages, windows)
+    chosen = kept(messages, windows, most=most)
     unit_ns = max(1, -(-end_ns // (NEVER - 1)))
     due = np.where(messages.due_ns < 0, NEVER, np.minimum(messages.due_ns // unit_ns, NEVER - 1))
     columns = {

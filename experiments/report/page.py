@@ -15,12 +15,15 @@ SCRIPTS = (
     "panel.js",
     "timeline.js",
     "lanes.js",
+    "breaks.js",
+    "overlay.js",
     "curves.js",
     "messages.js",
     "spacetime.js",
     "story.js",
     "theme.js",
     "run.js",
+    "pages.js",
 )
 """Concatenated in this order into the one script of every page; the last one starts it."""
 
@@ -40,6 +43,7 @@ class Page(NamedTuple):
     head: Markup
     sections: list[Section]
     data: dict[str, Any]  # JSON blocks, by the id under which the script looks them up
+    inner: tuple[Markup, ...] = ()  # other pages in the same file, each made by `template`
 
     def html(self) -> str:
         """The whole document.
@@ -58,27 +62,28 @@ class Page(NamedTuple):
             h("title", self.title),
             h("style", _styles()),
         )
-        body = h(
-            "body",
-            h("a", "Skip to the results", href="#content", cls="skip"),
-            self._bar(),
-            h(
-                "main",
-                self.head,
-                [h("section", section.body, id=section.anchor) for section in self.sections],
-                _foot(),
-                id="content",
-            ),
-            [data_block(name, value) for name, value in self.data.items()],
-            h("script", script),
-        )
+        brand = h("a", "splitbrain", href="#content", cls="brand")
+        body = h("body", self._content("", brand), self.inner, h("script", script))
         return f"<!doctype html>\n{h('html', head, body, lang='en')}\n"
 
-    def _bar(self) -> Markup:
-        links = [h("li", h("a", section.title, href=f"#{section.anchor}")) for section in self.sections]
+    def template(self, name: str) -> Markup:
+        """This page for the file of another one. The script shows it while the address ends in `#NAME`."""
+        back = h("a", "← All runs", href="#content", cls="back")
+        return h("template", self._content(f"{name}/", back), data_page=name, data_title=self.title)
+
+    def _content(self, prefix: str, home: Markup) -> Markup:
+        """All that is shown, and its data. `prefix` begins each anchor, and tells the script whose it is."""
+        links = [h("li", h("a", section.title, href=f"#{prefix}{section.anchor}")) for section in self.sections]
         theme = h("button", "Theme: auto", type="button", id="theme", hidden=True)
-        brand = h("a", "splitbrain", href="#content", cls="brand")
-        return h("div", h("div", brand, h("nav", h("ul", links), aria_label="Parts of this page"), theme), cls="bar")
+        sections = [h("section", section.body, id=prefix + section.anchor) for section in self.sections]
+        return h(
+            "div",
+            h("a", "Skip to the results", href=f"#{prefix}content", cls="skip"),
+            h("div", h("div", home, h("nav", h("ul", links), aria_label="Parts of this page"), theme), cls="bar"),
+            h("main", self.head, sections, _foot(), id=f"{prefix}content"),
+            [data_block(name, value) for name, value in self.data.items()],
+            id="page",
+        )
 
 
 def _foot() -> Markup:

@@ -6,6 +6,7 @@ from splitbrain.experiments.compare.words import value_text
 from splitbrain.experiments.metrics import KEY_METRICS, own_among
 from splitbrain.experiments.report import (
     bands,
+    breaks,
     contradictions,
     distribution,
     intervals,
@@ -63,9 +64,13 @@ class PageData(NamedTuple):
     wrong_left_out: int
 
 
-def run_page(source: Source, commands: Commands) -> Page:
-    """The whole page of one run."""
-    stored, gathered = source.stored, _gather(source)
+def run_page(source: Source, commands: Commands, *, most_messages: int | None = None) -> Page:
+    """The whole page of one run.
+
+    Args:
+        most_messages: a smaller maximum than usual, for a page that shares its file with others.
+    """
+    stored, gathered = source.stored, _gather(source, most_messages)
     summary = stored.summary
     skipped = [(skip.fault, skip.planned_ns, skip.reason) for skip in source.recording.skipped]
     sections = [
@@ -100,7 +105,7 @@ def _services(source: Source) -> list[Section]:
     return [Section("services", "Services", services.section(plan, summary.metrics))]
 
 
-def _gather(source: Source) -> PageData:
+def _gather(source: Source, most_messages: int | None = None) -> PageData:
     """Read the page's data from the recording."""
     run, operations = source.recording, source.operations()
     injections = bands.fault_impacts(source)
@@ -113,6 +118,7 @@ def _gather(source: Source) -> PageData:
         "end": run.end_ns,
         "warmUp": run.warm_up_ns,
         "faults": bands.bands(injections, run.topology, run.end_ns),
+        "breaks": breaks.marks(breaks.breaks(source)),
         "levels": series.levels(operations, unsent, run.end_ns),
         "dots": series.dots(operations),
         "regions": list(operations.regions),
@@ -122,7 +128,7 @@ def _gather(source: Source) -> PageData:
         "curves": distribution.curves(operations, run.warm_up_ns),
         "stops": [stop.plain() for stop in stops],
     }
-    recorded = messages.packed(sent, stops, run.topology, run.end_ns) if sent is not None else None
+    recorded = messages.packed(sent, stops, run.topology, run.end_ns, most=most_messages) if sent is not None else None
     return PageData(drawn, recorded, injections, violations, left_out)
 
 

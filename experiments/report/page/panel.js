@@ -5,7 +5,7 @@ const NARROW = 560; // px
 class Panel {
   /**
    * options.height px; options.draw(panel) fills panel.inner; options.tip(ns) gives rows of [name, value] at a moment;
-   * options.axis: whether to draw the time axis.
+   * options.notes(ns) gives sentences below them; options.axis: whether to draw the time axis.
    */
   constructor(host, run, options) {
     Object.assign(this, { host, run, options, view: run.view });
@@ -51,6 +51,7 @@ class Panel {
     this.drawTimes();
     this.inner.append(this.marks);
     this.options.draw(this);
+    if (!this.options.bare) this.drawBreaks();
     this.cursorLine = svg("line", { class: "cross", y1: 0, y2: this.height, visibility: "hidden" });
     const surface = svg("rect", { class: "surface", width: this.width, height: this.height });
     this.inner.append(this.cursorLine, surface);
@@ -81,6 +82,13 @@ class Panel {
         svg("rect", { class: "band", "data-fault": fault.number, x: left, y: 0, width, height: this.height }),
         svg("line", { class: "band-edge", x1: left, x2: left, y1: 0, y2: this.height }),
       );
+    }
+  }
+
+  /** A line at the first violation of each check. */
+  drawBreaks() {
+    for (const mark of this.run.breaks.filter(({ first }) => first)) {
+      this.marks.append(svg("line", { class: "break", x1: this.x(mark.at), x2: this.x(mark.at), y1: 0, y2: this.height }));
     }
   }
 
@@ -120,6 +128,7 @@ class Panel {
     const notes = this.run.faults
       .filter((fault) => fault.from <= ns && ns <= fault.to)
       .map((fault) => `${fault.fault}: ${fault.detail}`);
+    if (this.options.notes) notes.unshift(...this.options.notes(ns, this));
     showTip(x, y, `${formatTime(ns, (to - from) / 400)} s`, this.options.tip ? this.options.tip(ns, this) : [], notes.slice(0, 6));
   }
 

@@ -1,11 +1,9 @@
-// Starts the page: passes each chart its data.
+// Draws the page of a run: passes each chart its data.
 
-const CHARTS = { faults: faultTrack, latency: latencyChart, throughput: throughputChart, availability: availabilityChart, retries: loadChart, queues: loadChart, roles: rolesChart };
+const CHARTS = { faults: faultTrack, breaks: breakTrack, latency: latencyChart, throughput: throughputChart, availability: availabilityChart, retries: loadChart, queues: loadChart, roles: rolesChart };
 
-function runPage() {
-  const run = dataOf("run");
-  if (!run) return drawCurves(dataOf("curves"));
-  run.view = new View(0, run.end);
+function runPage(run) {
+  run.view = new View(0, Math.max(run.end, ...run.breaks.map((mark) => mark.at)));
   const panels = document.getElementById("panels");
   keys(panels, run.view);
   const drawn = {};
@@ -80,9 +78,3 @@ function spaceTime(run) {
   }
   return diagram;
 }
-
-document.body.append(tip);
-themeButton();
-copyButtons();
-runPage();
-document.documentElement.dataset.drawn = "yes";

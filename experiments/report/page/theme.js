@@ -1,5 +1,6 @@
 // The theme button (light, dark or the system's preference), and the buttons that copy commands.
 
+/** Make the button work, and return it; the pages of one file pass it on. */
 function themeButton() {
   const button = document.getElementById("theme"), order = ["auto", "light", "dark"];
   let chosen = "auto";
@@ -9,7 +10,8 @@ function themeButton() {
   const apply = () => {
     if (chosen === "auto") delete document.documentElement.dataset.theme;
     else document.documentElement.dataset.theme = chosen;
-    button.textContent = `Theme: ${chosen}`;
+    button.replaceChildren(html("span", { class: "wide", text: "Theme: " }), chosen);
+    button.setAttribute("aria-label", `Theme: ${chosen}`);
   };
   button.addEventListener("click", () => {
     chosen = order[(order.indexOf(chosen) + 1) % order.length];
@@ -21,6 +23,7 @@ function themeButton() {
   button.hidden = false;
   if (!order.includes(chosen)) chosen = "auto";
   apply();
+  return button;
 }
 
 function copyButtons() {

@@ -1,0 +1,75 @@
+"""The moments at which a run's checks failed, for the marks on its charts and the command that replays it."""
+
+from collections.abc import Iterator, Sequence
+from typing import Any, NamedTuple
+
+from splitbrain.experiments.checkers.checker import split_check_name
+from splitbrain.experiments.checkers.verdict import MOST_VIOLATIONS, Verdict
+from splitbrain.experiments.report.contradictions import Contradiction, contradictions
+from splitbrain.experiments.report.source import Source
+
+TEXT_LENGTH = 240  # characters of a mark's tooltip
+
+
+class Break(NamedTuple):
+    """A violation that has a time. One of the final state, for example, has none."""
+
+    at_ns: int
+    check: str
+    text: str
+
+
+def breaks(source: Source) -> list[Break]:
+    """The violations that the failed checks list, in order of time."""
+    verdicts = source.stored.summary.verdicts if source.stored.summary else {}
+    failed = {check: verdict for check, verdict in verdicts.items() if verdict.valid is False}
+    found = [mark for check, verdict in failed.items() for mark in _listed(check, verdict)]
+    if unlisted := [check for check, verdict in failed.items() if not verdict.violations]:
+        cases = contradictions(source)[0]
+        found += [mark for check in unlisted for mark in _recovered(source, check, cases)]
+    return sorted(found)
+
+
+def _listed(check: str, verdict: Verdict) -> Iterator[Break]:
+    for violation in verdict.violations:
+        at_ns = violation.time_ns
+        if at_ns is None and violation.operations:
+            at_ns = violation.operations[-1].invoke_ns
+        if at_ns is not None:
+            yield Break(at_ns, check, violation.text or verdict.reason)
+
+
+def _recovered(source: Source, check: str, cases: Sequence[Contradiction]) -> list[Break]:
+    """The moments of a verdict without violations, as the releases stored it, from the run's record."""
+    checker, service = split_check_name(check)
+    if checker != "invariants":
+        return [Break(_shown_at_ns(case), check, case.words) for case in cases if case.check == check]
+    query = "SELECT time_ns, node, fields->>'invariant' FROM events WHERE kind = 'InvariantBroken' ORDER BY place"
+    topology = source.recording.topology
+    return [
+        Break(time_ns, check, f"assertion failed on {topology.name(node)}: {invariant}")
+        for time_ns, node, invariant in source.connection.execute(query).fetchall()
+        if not service or service == topology.service_of(node)
+    ][:MOST_VIOLATIONS]
+
+
+def _shown_at_ns(case: Contradiction) -> int:
+    """When the unexplained operation returned, or when the last of several leaders began to lead."""
+    stuck = [interval for interval in case.named if interval.mark == "stuck"]
+    if len(stuck) == 1:
+        return stuck[0].to_ns or stuck[0].from_ns
+    return max(interval.from_ns for interval in case.named)
+
+
+def marks(found: Sequence[Break]) -> list[dict[str, Any]]:
+    """The breaks as data for a page's charts; `first` is true for the earliest of each check."""
+    firsts = {mark.check: mark for mark in reversed(found)}
+    return [
+        {"at": mark.at_ns, "check": mark.check, "text": shortened(mark.text), "first": mark is firsts[mark.check]}
+        for mark in found
+    ]
+
+
+def shortened(text: str) -> str:
+    """A reason, cut to what a tooltip or a line below a sentence can hold."""
+    return text if len(text) <= TEXT_LENGTH else f"{text[: TEXT_LENGTH - 1]}…"

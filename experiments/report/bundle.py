@@ -1,0 +1,88 @@
+"""A group's page with the pages of its runs in the same file, small enough to be mailed."""
+
+from collections import Counter
+from collections.abc import Callable, Iterator, Sequence
+
+from splitbrain.experiments.plan.plan import matrix_label
+from splitbrain.experiments.plurals import counted
+from splitbrain.experiments.report import overlay
+from splitbrain.experiments.report.answer import by_variant
+from splitbrain.experiments.report.group_page import group_page
+from splitbrain.experiments.report.markup import Markup
+from splitbrain.experiments.report.page import Page
+from splitbrain.experiments.report.run_page import Commands, run_page
+from splitbrain.experiments.report.source import Source, opened
+from splitbrain.experiments.report.tally import check_tallies, has_failed_check
+from splitbrain.experiments.store import StoredRun, StoreError
+from splitbrain.experiments.store.errors import DamagedRun
+
+MOST_RUNS = 50  # that are drawn over time and get their own page; each takes about 0.3 s
+MOST_BYTES = 8_000_000  # of those pages together
+MOST_MESSAGES = 160_000  # of those pages together; each takes about 20 bytes
+
+
+def group_with_runs(
+    runs: Sequence[StoredRun], commands: dict[str, str], commands_of: Callable[[Source], Commands]
+) -> Page:
+    """The page of a group. A run whose recording can't be read is only counted. Raises DamagedRun."""
+    chosen = by_interest(runs)[:MOST_RUNS]
+    width_ns, most_messages = overlay.bin_width_ns(runs), MOST_MESSAGES // len(chosen)
+    timelines: dict[str, overlay.Timeline] = {}
+    templates: dict[str, Markup] = {}
+    room_bytes, has_fewer_messages = MOST_BYTES, False
+    for run in chosen:
+        try:
+            with opened(run) as source:
+                page = run_page(source, commands_of(source), most_messages=most_messages)
+                timelines[run.origin.run] = overlay.timeline(source, width_ns)
+        except DamagedRun:
+            raise
+        except (StoreError, OSError):
+            continue
+        template = page.template(f"run-{run.origin.run}")
+        if (size_bytes := len(template.encode())) <= room_bytes:
+            templates[run.origin.run], room_bytes = template, room_bytes - size_bytes
+            messages = page.data.get("messages")
+            has_fewer_messages |= messages is not None and messages["count"] < messages["total"]
+    shortened = list(_left_out(len(runs), chosen=len(chosen), drawn=len(timelines), included=len(templates)))
+    if has_fewer_messages:
+        shortened.append("The runs' pages hold only some of their messages: those around anomalies and faults.")
+    addresses = {run: f"#run-{run}" for run in templates}
+    page = group_page(runs, commands, addresses, timelines=timelines, shortened=shortened)
+    return page._replace(inner=tuple(templates.values()))
+
+
+def by_interest(runs: Sequence[StoredRun]) -> list[StoredRun]:
+    """The runs in the order in which they get a page.
+
+    The variants of one seed and matrix point stay together, since the charts compare them. The examples that the
+    answer names come first. Then the matrix points take turns, each with its failed seeds first.
+    """
+    variants = by_variant(runs)
+    tallies = [tally for variant in variants for tally in check_tallies(variant.runs).values()]
+    examples = {run.origin.run for tally in tallies for run in tally.failed[:1]}
+    cases: dict[tuple[str, int], list[StoredRun]] = {}
+    for run in (run for variant in variants for run in variant.runs):
+        cases.setdefault((matrix_label(run.plan.matrix), run.plan.seed), []).append(run)
+
+    def interest(run: StoredRun) -> tuple[bool, bool, bool]:
+        return run.origin.run in examples, has_failed_check(run), run.summary is None or not run.summary.ok
+
+    turns, order = Counter[str](), {}
+    for point, seed in sorted(cases, key=lambda case: max(map(interest, cases[case])), reverse=True):
+        turns[point] += 1
+        order[point, seed] = (all(run.origin.run not in examples for run in cases[point, seed]), turns[point])
+    return [run for case in sorted(order, key=order.__getitem__) for run in cases[case]]
+
+
+def _left_out(total: int, *, chosen: int, drawn: int, included: int) -> Iterator[str]:
+    """Sentences on the runs that the file holds less of."""
+    if chosen < total:
+        yield (
+            f"The sentences and tables count all {total:,} runs. To keep this file small, only {chosen} are drawn over "
+            "time and have their own page, seeds with failures first."
+        )
+    if drawn < chosen:
+        yield f"The recordings of {counted(chosen - drawn, 'run')} could not be read, so their charts are missing."
+    if included < drawn:
+        yield f"To keep this file small, it lacks the pages of {counted(drawn - included, 'run')} in the charts."

@@ -1,0 +1,174 @@
+// The variants of a group over time on one axis: one seed at a time, or the median over all seeds.
+
+const STROKES = [["var(--kind-0)", null], ["var(--kind-1)", "6 4"], ["var(--kind-2)", "2 4"], ["var(--kind-3)", "9 4 2 4"], ["var(--kind-4)", "4 3"], ["var(--kind-5)", "12 4"]];
+const ALL_SEEDS = "all";
+const MOST_BREAK_LINES = 6; // more would hide the charts
+const SAME_TIME = 1 / 200; // of the run: faults that are this close count as the same, since real time is never exact
+
+const unique = (items) => [...new Set(items)];
+const runsOf = (variants) => variants.flatMap((variant) => variant.runs);
+
+function overlayCharts(data) {
+  const choices = document.querySelector("[data-part=choices]");
+  const chooseSet = (set) => {
+    const runs = runsOf(set.variants), seeds = unique(runs.map((run) => run.seed));
+    // A large group holds mostly failed runs, whose median would mislead. So would one over different faults.
+    const hasMedian = seeds.length > 1 && set.variants.every((variant) => variant.whole);
+    const isAlike = set.variants.every((variant) => faultSpans(variant.runs).every((span) => span.runs.size === variant.runs.length));
+    const first = hasMedian && isAlike ? ALL_SEEDS : (runs.find((run) => run.failed) ?? runs[0]).seed;
+    const options = seeds.map((seed) => [seed, `seed ${seed}${runs.some((run) => run.seed === seed && run.failed) ? " ✕" : ""}`]);
+    const field = choice("Runs", hasMedian ? [[ALL_SEEDS, `all ${seeds.length} seeds`], ...options] : options, first, (seed) => drawOverlay(set, seed, data.width));
+    choices.querySelector("[data-choice=Runs]")?.remove();
+    if (seeds.length > 1) choices.append(field);
+    drawOverlay(set, first, data.width);
+  };
+  const first = Math.max(0, data.sets.findIndex((set) => runsOf(set.variants).some((run) => run.failed)));
+  if (data.sets.length > 1) choices.append(choice("Setting", data.sets.map((set, index) => [index, set.name]), first, (index) => chooseSet(data.sets[index])));
+  chooseSet(data.sets[first]);
+}
+
+/** A labelled menu of [value, text]. */
+function choice(label, options, chosen, onChange) {
+  const menu = html("select", {}, ...options.map(([value, text]) => html("option", { value, text, selected: value === chosen })));
+  menu.addEventListener("change", () => onChange(menu.value));
+  return html("label", { "data-choice": label }, label, menu);
+}
+
+function drawOverlay(set, seed, width) {
+  const variants = set.variants
+    .map((variant, index) => ({ name: variant.name, stroke: STROKES[index], runs: variant.runs.filter((run) => seed === ALL_SEEDS || run.seed === seed) }))
+    .filter((variant) => variant.runs.length);
+  const runs = runsOf(variants), marks = runs.flatMap((run) => run.breaks);
+  const shared = {
+    view: new View(0, Math.max(...runs.map((run) => run.end), ...marks.map((mark) => mark.at * 1.01))),
+    warmUp: Math.min(...runs.map((run) => run.warmUp)),
+    faults: faultSpans(runs).filter((span) => span.runs.size === runs.length),
+    breaks: marks.filter((mark) => mark.first).length <= MOST_BREAK_LINES ? marks : [],
+  };
+  const coincide = variants.length > 1 && unique(variants.map((variant) => JSON.stringify(variant.runs.map(({ lines }) => [lines.answered, lines.p50, lines.p99, lines.errors])))).length === 1;
+  document.querySelector("[data-part=zoom]").replaceChildren(...viewButtons(shared.view));
+  document.querySelector("[data-part=legend]").replaceChildren(...variants.map(legendEntry));
+  document.querySelector("[data-part=shown]").textContent = [
+    seed === ALL_SEEDS ? "A strong line is the median over the seeds, and a faint one is a run." : `Each line is one run, with seed ${seed}.`,
+    coincide ? "The variants have the same throughput, latency and errors, so their lines coincide." : "",
+    runs.some((run) => run.moreFaults) ? `Only the first ${Math.max(...runs.map((run) => run.faults.length))} faults of a run are drawn.` : "",
+  ].join(" ");
+  for (const old of document.querySelectorAll("#overlay [data-chart]")) {
+    const host = old.cloneNode(), name = host.dataset.chart; // a new element, so that the old chart stops watching its size
+    old.replaceWith(host);
+    if (name === "faults") faultLanes(host, shared, variants);
+    else if (name === "breaks") breakLanes(host, shared, variants.map(breaksOf));
+    else variantLines(host, shared, variants, width);
+  }
+}
+
+function legendEntry({ name, stroke: [colour, dash], runs }) {
+  const sign = svg("svg", { width: 28, height: 12, "aria-hidden": "true" }, svg("path", { d: "M0 6h28", style: `stroke:${colour};stroke-width:2.4`, "stroke-dasharray": dash }));
+  const page = runs.length === 1 ? runs[0].page : null;
+  return html("span", { class: "key" }, sign, html(page ? "a" : "span", { href: page, text: name }));
+}
+
+function breaksOf({ name, runs }) {
+  const marks = runs.flatMap((run) => run.breaks.map((mark) => ({ ...mark, run: `${name}, seed ${run.seed}` })));
+  return { name, marks, empty: runs.some((run) => run.failed) ? "a check failed, but names no time" : "no check failed" };
+}
+
+/** The faults of some runs. Those of one kind and time are one span, with the runs that have it and all that it hit. */
+function faultSpans(runs) {
+  const spans = [], close = Math.max(...runs.map((run) => run.end)) * SAME_TIME;
+  for (const run of runs) {
+    for (const { fault, detail, from, to } of run.faults) {
+      const until = Math.max(from, Math.min(to, run.end));
+      let span = spans.find((other) => other.fault === fault && Math.abs(other.from - from) <= close && Math.abs(other.to - until) <= close);
+      if (!span) spans.push((span = { fault, from, to: until, runs: new Set(), details: new Map() }));
+      span.runs.add(run);
+      span.details.set(run, [...(span.details.get(run) ?? []), detail]);
+    }
+  }
+  for (const span of spans) span.detail = unique([...span.details.values()].map((details) => details.join(" and "))).join(" or ");
+  return spans.sort((a, b) => a.from - b.from);
+}
+
+/** A lane for each variant, or one for all if they have the same faults. A fault that few runs have is paler. */
+function faultLanes(host, shared, variants) {
+  const all = runsOf(variants), hits = (variant, span) => unique(variant.runs.map((run) => String(span.details.get(run)))).sort().join();
+  const isShared = faultSpans(all).every((span) => span.runs.size === all.length && unique(variants.map((variant) => hits(variant, span))).length === 1);
+  const lanes = (isShared ? [{ name: "", runs: all }] : variants).flatMap(({ name, runs }) => faultRows(faultSpans(runs)).map((spans, row) => ({ name: row ? "" : name, owner: name, total: runs.length, spans })));
+  const words = (lane, span) => `${span.fault}: ${span.detail}${span.runs.size < lane.total ? ` (${span.runs.size} of ${lane.total} runs)` : ""}`;
+  new Panel(host, { ...shared, faults: [] }, {
+    label: "Faults over time", bare: true, top: 2,
+    height: (panel) => lanes.length * laneHeight(panel, lanes),
+    draw(panel) {
+      lanes.forEach((lane, index) => {
+        const y = namedLane(panel, lanes, index) + 2;
+        if (!lane.spans.length) panel.marks.append(svg("text", { x: 8, y: y + 13, text: "no fault" }));
+        lane.spans.forEach((span, place) => {
+          const left = panel.x(span.from), width = Math.max(3, panel.x(span.to) - left);
+          const next = Math.min(panel.width, panel.x(lane.spans[place + 1]?.from ?? Infinity));
+          const spots = [[Math.max(0, left) + 5, Math.min(next, left + width)], [left + width + 5, next]]; // in the bar, or to its right
+          const [text, x] = [words(lane, span), span.fault].flatMap((label) => spots.filter(([from, to]) => from + label.length * 6.2 < to).map(([from]) => [label, from]))[0] ?? [];
+          panel.marks.append(svg("rect", { class: "fault", x: left, y, width, height: 18, rx: 3, opacity: 0.35 + (0.65 * span.runs.size) / lane.total }));
+          if (text && left + width > 0) panel.marks.append(svg("text", { class: "fault-name", x, y: y + 13, text }));
+        });
+      });
+    },
+    notes: (ns, panel) => lanes.flatMap((lane) => lane.spans
+      .filter((span) => span.from <= ns && panel.x(ns) <= panel.x(span.to) + 3)
+      .map((span) => shortened(`${lane.owner ? `${lane.owner}, ` : ""}${words(lane, span)}`, 200))),
+  });
+}
+
+/** Spread spans over a few rows, so that they overlap as little as possible. */
+function faultRows(spans, most = 4) {
+  const rows = [[]], end = (row) => row.at(-1)?.to ?? 0;
+  for (const span of spans) {
+    const free = rows.find((row) => end(row) <= span.from);
+    if (free) free.push(span);
+    else if (rows.length < most) rows.push([span]);
+    else rows.reduce((a, b) => (end(a) <= end(b) ? a : b)).push(span);
+  }
+  return rows;
+}
+
+/** The median of each bin over the lines that have a value there. */
+function medianLine(lines) {
+  return Array.from({ length: Math.max(0, ...lines.map((line) => line.length)) }, (_, bin) => {
+    const values = lines.map((line) => line[bin] ?? null).filter((value) => value !== null).sort((a, b) => a - b);
+    return values.length ? (values[(values.length - 1) >> 1] + values[values.length >> 1]) / 2 : null;
+  });
+}
+
+function variantLines(host, shared, variants, width) {
+  const name = host.dataset.chart, isLatency = name === "p50" || name === "p99";
+  const format = isLatency ? ms : (value) => (value === null || value === undefined ? "–" : `${formatNumber(value)}/s`);
+  const lines = variants.map((variant) => {
+    const each = variant.runs.map((run) => run.lines[name] ?? []);
+    return { ...variant, each, median: medianLine(each) };
+  });
+  const values = lines.flatMap((line) => line.each.flat()).filter((value) => value !== null);
+  const scale = isLatency ? logScale(values) : linearScale(values);
+  new Panel(host, shared, {
+    label: `${host.parentNode.querySelector("h3").textContent} over time`, height: 120, axis: true,
+    draw(panel) {
+      const y = (value) => panel.height * (1 - scale.share(value));
+      const path = (line, [colour, dash], more) => svg("path", { d: linePath(panel, { level: { width }, first: 0, last: line.length }, line, y), style: `stroke:${colour}`, "stroke-dasharray": dash, ...more });
+      panel.drawValues(scale.ticks.map((tick) => [y(tick), tick ? format(tick) : "0"]));
+      for (const { each, stroke } of lines) if (each.length > 1) panel.marks.append(...each.map((line) => path(line, [stroke[0], null], { class: "line one-run" })));
+      for (const line of lines) panel.marks.append(path(line.median, line.stroke, { class: "line variant-line", "data-series": line.name }));
+      if (!values.length) panel.marks.append(svg("text", { x: 12, y: 24, text: "no values" }));
+    },
+    tip: (ns) => lines.map((line) => [line.name, format(line.median[Math.floor(ns / width)])]),
+  });
+}
+
+/** A scale has `ticks`, and `share(value)`, which is 0 at the bottom of a chart and 1 at its top. */
+function linearScale(values) {
+  const bottom = Math.min(0, ...values), top = Math.max(0, ...values) * 1.08 || 1;
+  return { ticks: roundTicks(bottom, top, 4).ticks, share: (value) => (value - bottom) / (top - bottom) };
+}
+
+function logScale(values) {
+  const bottom = values.length ? Math.max(Math.min(...values) * 0.8, 1e-6) : 1, top = Math.max(bottom * 4, ...values.map((value) => value * 1.25));
+  const ticks = logTicks(bottom, top);
+  return { ticks: ticks.length > 6 ? ticks.filter((tick) => Number.isInteger(Math.round(Math.log10(tick) * 1e6) / 1e6)) : ticks, share: (value) => Math.log(Math.max(value, bottom) / bottom) / Math.log(top / bottom) };
+}
