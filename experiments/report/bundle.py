@@ -79,8 +79,8 @@ def _left_out(total: int, *, chosen: int, drawn: int, included: int) -> Iterator
     """Sentences on the runs that the file holds less of."""
     if chosen < total:
         yield (
-            f"The sentences and tables count all {total:,} runs. To keep this file small, only {chosen} are drawn over "
-            "time and have their own page, seeds with failures first."
+            f"The sentences and tables count all {total:,} runs. To keep this file small, its charts over time and its "
+            f"pages of runs cover only {chosen}, seeds with failures first."
         )
     if drawn < chosen:
         yield f"The recordings of {counted(chosen - drawn, 'run')} could not be read, so their charts are missing."

@@ -125,6 +125,11 @@ repeat: 2
         seen = browser.open(page)
         assert EVIL in seen.text("h1" if len(names) == 1 else "body")  # the sides of a comparison are named by seed
         assert nothing_ran(seen)
+        if names == ["@last-group"]:
+            seen.page.locator("#runs a").first.click()
+            seen.page.locator(".back").wait_for()
+            assert EVIL in seen.text("h1")
+            assert nothing_ran(seen)
 
 
 def rename(folder: Path) -> None:

@@ -1,7 +1,5 @@
 """The pages of a group and of a comparison, in a browser."""
 
-from urllib.parse import unquote
-
 import pytest
 from support.command import SMALL, splitbrain, write
 
@@ -41,8 +39,9 @@ def test_a_group_shows_every_run_in_its_table_and_as_a_dot_of_each_metric(store,
     assert seen.page.evaluate("document.documentElement.scrollWidth") <= 1280
     assert seen.page.locator("[data-curve]").count() == 2
     links = [link.get_attribute("href") for link in seen.page.locator("#runs tbody a").all()]
-    assert [(tmp_path / unquote(link)).resolve() for link in links] == [run.path / "report.html" for run in runs]
+    assert links == [f"#run-{run.origin.run}" for run in runs]
     seen.page.locator("#runs tbody a").last.click()
+    seen.page.locator(".back").wait_for()
     assert runs[-1].origin.run in seen.page.title()
     phone = browser.open(tmp_path / "g.html", width=390)
     assert phone.page.evaluate("document.documentElement.scrollWidth") <= 390

@@ -1,0 +1,152 @@
+"""A group's page as its reader gets it by mail: one file, with the variants over time and the pages of its runs."""
+
+import json
+import re
+import shlex
+import shutil
+from html import unescape
+
+import pytest
+from support.command import splitbrain, write
+from support.stores.damage import without_checksums
+from support.stores.made_runs import made_run
+
+from splitbrain.experiments.report import bundle, overlay
+from splitbrain.experiments.report.breaks import breaks
+from splitbrain.experiments.report.source import opened
+from splitbrain.experiments.store import find_group, open_run
+
+SHOP = """\
+from splitbrain.nodes import Service, ServiceSettings
+
+
+class Settings(ServiceSettings, frozen=True):
+    stock: int = 1_000
+
+
+class Shop(Service):
+    settings_type = Settings
+    sold = 0
+
+    def on_buy(self, key, number):
+        self.sold += 1
+
+    def check(self):
+        assert self.sold <= self.settings.stock, f"item{self.sold} was <b>sold</b> twice"
+"""
+FILE = """\
+name: shop
+services:
+  shop: {nodes: 1, use: shop.py:Shop}
+workload: {calls: {clients: 4, rate: 40/s, mix: {buy: 100%}}}
+duration: 3s
+repeat: 2
+check: [invariants]
+variants:
+  small:
+    services.shop.with.stock: 50
+    chaos: [{at: 500ms, pause: {nodes: random of shop}, for: 200ms}]
+  large:
+    chaos: [{at: 2s, crash: {nodes: random of shop}, for: 200ms}]
+"""
+
+
+@pytest.fixture(scope="module")
+def store(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("review")
+    (folder / "shop.py").write_text(SHOP)
+    said = splitbrain("run", write(folder, FILE), store=folder / "runs")
+    assert said.code == 1, said.err
+    return folder / "runs"
+
+
+@pytest.fixture(scope="module")
+def page(store, tmp_path_factory):
+    path = tmp_path_factory.mktemp("mail") / "review.html"
+    assert splitbrain("report", "@last-group", "-o", path, store=store).code == 0
+    return path
+
+
+def failed_runs(store):
+    return sorted((run for run in find_group(store, "@last-group") if not run.summary.ok), key=lambda r: r.plan.seed)
+
+
+def first_violation_ns(run):
+    return run.summary.verdicts["invariants"].violations[0].time_ns
+
+
+def test_the_page_refers_to_no_other_file(page):
+    assert {address[:1] for address in re.findall(r' (?:href|src)="(?!data:)([^"]*)"', page.read_text())} == {"#"}
+
+
+def test_a_reader_goes_from_the_answer_to_the_violation_and_back(store, page, browser):
+    run, seen = failed_runs(store)[0], browser.open(page, width=390)
+    assert seen.text(".sentence") == "small: “… was <b>sold</b> twice” in 2 of 2 runs (invariants failed)."
+    assert seen.page.evaluate("document.documentElement.scrollWidth") <= 390
+    seen.page.locator("#answer a").first.click()
+    seen.page.locator(".back").wait_for()
+    assert run.origin.run in seen.page.title()
+    assert seen.page.locator(".break-first").get_attribute("data-at") == str(first_violation_ns(run))
+    assert seen.count("[data-chart=latency] .break") == 1
+    seen.page.locator("nav a", has_text="Faults").click()
+    seen.page.reload()
+    seen.page.locator(".back").click()
+    seen.page.locator("#answer").wait_for()
+    assert (seen.count("#theme"), seen.said, set(seen.asked) - {page.as_uri()}) == (1, [], set())
+
+
+def test_variants_share_an_axis_and_each_has_its_own_faults_and_marks(store, page, browser):
+    seen = browser.open(page)
+    assert [seen.count(f"[data-chart={name}] [data-series]") for name in overlay.CHARTS] == [2] * 4
+    assert (seen.count("[data-chart=faults] .fault"), seen.count("#overlay .band")) == (2, 0)
+    assert seen.count(".break-first") == 2
+    run = failed_runs(store)[1]
+    seen.page.locator("[data-choice=Runs] select").select_option(str(run.plan.seed))
+    assert seen.page.locator(".break-first").get_attribute("data-at") == str(first_violation_ns(run))
+    assert seen.said == []
+
+
+def test_the_lines_of_a_run_add_up_to_its_operations(store):
+    run = next(run for run in find_group(store, "@last-group") if run.plan.variant == "large")
+    with opened(run) as source:
+        lines = overlay.timeline(source, 1_000_000_000)["lines"]
+        answered = [was for (was,) in source.rows("answered", "intended_ns < 3e9")]
+    unsent = run.summary.metrics.get("unsent", 0)
+    assert (sum(lines["answered"]), sum(lines["errors"])) == (answered.count(True), answered.count(False) + unsent)
+    assert sum(lines["errors"]) > 0
+
+
+def test_the_suggested_replay_stops_at_the_violation(store, page):
+    command = re.search(r"when invariants failed.*?<code[^>]*>(.*?)</code>", page.read_text())[1]
+    said = splitbrain(*shlex.split(unescape(command))[1:], "--json", store=store)
+    assert '"sold": 51' in json.dumps(said.document)
+
+
+def test_a_verdict_of_a_release_gets_its_marks_from_the_events(store, tmp_path):
+    run = failed_runs(store)[0]
+    folder = shutil.copytree(run.path, tmp_path / run.path.name)
+    without_checksums(folder)
+    summary = json.loads((folder / "summary.json").read_text())
+    del summary["verdicts"]["invariants"]["violations"]
+    (folder / "summary.json").write_text(json.dumps(summary))
+    (folder / "verdicts.json").write_text(json.dumps(summary["verdicts"]))
+    with opened(open_run(folder)) as source:
+        assert breaks(source)[0].at_ns == first_violation_ns(run)
+
+
+@pytest.mark.parametrize(
+    ("limit", "value", "pages", "said"),
+    [
+        ("MOST_RUNS", 1, 1, "pages of runs cover only 1"),
+        ("MOST_BYTES", 1_000, 0, "lacks the pages of 2 runs"),
+        ("MOST_MESSAGES", 100, 2, "hold only some of their messages"),
+    ],
+)
+def test_a_page_says_what_it_leaves_out(tmp_path, monkeypatch, limit, value, pages, said):
+    for _ in range(2):
+        made_run(tmp_path / "runs", 20, messages=80)
+    monkeypatch.setattr(bundle, limit, value)
+    splitbrain("report", "gmade", "-o", tmp_path / "page.html", store=tmp_path / "runs")
+    text = (tmp_path / "page.html").read_text()
+    assert said in text
+    assert text.count("<template") == len(set(re.findall(r'href="#(run-\w+)"', text))) == pages
