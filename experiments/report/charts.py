@@ -64,6 +64,7 @@ def over_time(drawn: dict[str, Any]) -> Markup:
         chart("availability", "Availability by client region", AVAILABILITY_KEY) if drawn["regions"] else None,
         chart("retries", "Retries a second", RETRIES_KEY) if drawn["load"]["retries"] else None,
         chart("queues", "Requests that wait for a worker", _queues_key(drawn)) if drawn["load"]["queues"] else None,
+        [meter_chart(name, line["meaning"]) for name, line in drawn["meters"]["lines"].items()],
         chart("roles", f"Roles and terms{more}", ROLES_KEY) if has_roles else chart("roles", f"Servers{more}", UP_KEY),
     )
     return h(
@@ -161,6 +162,17 @@ def _part(name: str) -> Markup:
 def chart(name: str, title: str, keys: tuple[Key, ...]) -> Markup:
     """A figure that the script draws into."""
     return h("figure", h("figcaption", h("h3", title), map(key_entry, keys)), h("div", cls="chart", data_chart=name))
+
+
+def meter_chart(name: str, meaning: str) -> Markup:
+    """The figure of a counter or a gauge of the user's own."""
+    return explained_chart("meter", name, meaning, meter=name)
+
+
+def explained_chart(name: str, title: str, meaning: str, *, meter: str | None = None) -> Markup:
+    """A figure with a few words in place of a legend."""
+    caption = h("figcaption", h("h3", title), h("span", meaning, cls="key"))
+    return h("figure", caption, h("div", cls="chart", data_chart=name, data_meter=meter))
 
 
 def key_entry(key: Key) -> Markup:

@@ -1,11 +1,11 @@
 """The counters and gauges that a run's nodes recorded, as lines over time."""
 
 from collections import defaultdict
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import numpy as np
 
-from splitbrain.experiments.report.series import Bins
+from splitbrain.experiments.report.series import COARSE, Bins, bins_for
 from splitbrain.experiments.report.source import Source
 
 MOST = 8  # lines of a run; the tables have the values of all
@@ -22,6 +22,12 @@ class MeterLine(NamedTuple):
 
     meaning: str
     values: list[float | None]
+
+
+def drawn(source: Source) -> dict[str, Any]:
+    """The lines as data for the page of their run."""
+    bins = bins_for(source.recording.end_ns, COARSE)
+    return {"width": bins.width_ns, "lines": {name: line._asdict() for name, line in meter_lines(source, bins).items()}}
 
 
 def meter_lines(source: Source, bins: Bins) -> dict[str, MeterLine]:

@@ -10,6 +10,7 @@ from splitbrain.experiments.plan.plan import matrix_label
 from splitbrain.experiments.recording.fault_details import shown_detail
 from splitbrain.experiments.report import breaks, charts, series
 from splitbrain.experiments.report.markup import Markup, h
+from splitbrain.experiments.report.meter_lines import meter_lines
 from splitbrain.experiments.report.source import Source
 from splitbrain.experiments.report.tally import has_failed_check
 from splitbrain.experiments.report.words import duration
@@ -64,6 +65,7 @@ def timeline(source: Source, width_ns: int) -> Timeline:
         "end": end_ns,
         "warmUp": run.warm_up_ns,
         "lines": {name: values[: end_ns // width_ns] for name, values in lines.items()},
+        "meters": {name: line._asdict() for name, line in meter_lines(source, bins).items()},
         "faults": faults,
         "moreFaults": len(run.faults) - len(faults),
         "breaks": breaks.marks(breaks.breaks(source)),
@@ -106,10 +108,12 @@ def section(runs: Sequence[StoredRun], timelines: Mapping[str, Timeline]) -> Mar
     """The frames of the charts."""
     about = f"An operation counts at the time when it was meant to start, in bins of {duration(bin_width_ns(runs))}. "
     about += "Shaded bands are the faults that all shown runs have at that time; hatching is the warm-up."
+    meanings = {name: line["meaning"] for one in timelines.values() for name, line in one["meters"].items()}
     frames = [
         charts.chart("faults", "Faults", ()) if any(one["faults"] for one in timelines.values()) else None,
         charts.chart("breaks", charts.BREAKS, charts.BREAKS_KEY) if any(map(has_failed_check, runs)) else None,
-        [_frame(name, title, meaning) for name, (title, meaning) in CHARTS.items()],
+        [charts.meter_chart(name, meaning) for name, meaning in meanings.items()],
+        [charts.explained_chart(name, title, meaning) for name, (title, meaning) in CHARTS.items()],
     ]
     return h(
         "div",
@@ -120,8 +124,3 @@ def section(runs: Sequence[StoredRun], timelines: Mapping[str, Timeline]) -> Mar
         h("p", cls="said", data_part="shown", role="status"),
         h("div", h("div", cls="legend", data_part="legend"), frames, cls="panels", id="overlay"),
     )
-
-
-def _frame(name: str, title: str, meaning: str) -> Markup:
-    caption = h("figcaption", h("h3", title), h("span", meaning, cls="key"))
-    return h("figure", caption, h("div", cls="chart", data_chart=name))

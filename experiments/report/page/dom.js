@@ -71,6 +71,18 @@ function logTicks(low, high) {
   return ticks.filter((tick) => tick >= low * 0.999 && tick <= high * 1.001);
 }
 
+/** A scale has `ticks`, and `share(value)`, which is 0 at the bottom of a chart and 1 at its top. */
+function linearScale(values) {
+  const bottom = Math.min(0, ...values), top = Math.max(0, ...values) * 1.08 || 1;
+  return { ticks: roundTicks(bottom, top, 4).ticks, share: (value) => (value - bottom) / (top - bottom) };
+}
+
+function logScale(values) {
+  const bottom = values.length ? Math.max(Math.min(...values) * 0.8, 1e-6) : 1, top = Math.max(bottom * 4, ...values.map((value) => value * 1.25));
+  const all = logTicks(bottom, top), ticks = all.length > 6 ? all.filter((tick) => tick.toExponential(0).startsWith("1")) : all;
+  return { ticks, share: (value) => Math.log(Math.max(value, bottom) / bottom) / Math.log(top / bottom) };
+}
+
 const reducedMotion = window.matchMedia("(prefers-reduced-motion: reduce)").matches;
 
 /** One tooltip for the whole page; shown beside the pointer, or beside an element. */

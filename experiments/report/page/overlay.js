@@ -139,10 +139,10 @@ function medianLine(lines) {
 }
 
 function variantLines(host, shared, variants, width) {
-  const name = host.dataset.chart, isLatency = name === "p50" || name === "p99";
-  const format = isLatency ? ms : (value) => (value === null || value === undefined ? "–" : `${formatNumber(value)}/s`);
+  const { chart, meter } = host.dataset, isLatency = chart === "p50" || chart === "p99";
+  const format = isLatency ? ms : (value) => formatNumber(value, 6) + (meter || !Number.isFinite(value) ? "" : "/s");
   const lines = variants.map((variant) => {
-    const each = variant.runs.map((run) => run.lines[name] ?? []);
+    const each = variant.runs.map((run) => (meter ? run.meters[meter]?.values : run.lines[chart]) ?? []);
     return { ...variant, each, median: medianLine(each) };
   });
   const values = lines.flatMap((line) => line.each.flat()).filter((value) => value !== null);
@@ -159,16 +159,4 @@ function variantLines(host, shared, variants, width) {
     },
     tip: (ns) => lines.map((line) => [line.name, format(line.median[Math.floor(ns / width)])]),
   });
-}
-
-/** A scale has `ticks`, and `share(value)`, which is 0 at the bottom of a chart and 1 at its top. */
-function linearScale(values) {
-  const bottom = Math.min(0, ...values), top = Math.max(0, ...values) * 1.08 || 1;
-  return { ticks: roundTicks(bottom, top, 4).ticks, share: (value) => (value - bottom) / (top - bottom) };
-}
-
-function logScale(values) {
-  const bottom = values.length ? Math.max(Math.min(...values) * 0.8, 1e-6) : 1, top = Math.max(bottom * 4, ...values.map((value) => value * 1.25));
-  const ticks = logTicks(bottom, top);
-  return { ticks: ticks.length > 6 ? ticks.filter((tick) => Number.isInteger(Math.round(Math.log10(tick) * 1e6) / 1e6)) : ticks, share: (value) => Math.log(Math.max(value, bottom) / bottom) / Math.log(top / bottom) };
 }

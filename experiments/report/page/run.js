@@ -1,6 +1,6 @@
 // Draws the page of a run: passes each chart its data.
 
-const CHARTS = { faults: faultTrack, breaks: breakTrack, latency: latencyChart, throughput: throughputChart, availability: availabilityChart, retries: loadChart, queues: loadChart, roles: rolesChart };
+const CHARTS = { faults: faultTrack, breaks: breakTrack, latency: latencyChart, throughput: throughputChart, availability: availabilityChart, retries: loadChart, queues: loadChart, meter: meterChart, roles: rolesChart };
 
 function runPage(run) {
   run.view = new View(0, Math.max(run.end, ...run.breaks.map((mark) => mark.at)));

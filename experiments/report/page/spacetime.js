@@ -24,7 +24,7 @@ class SpaceTime {
     const frame = root.querySelector("[data-part=frame]");
     keys(frame, this.view);
     if (stops.length) this.go(0); else { this.view.set(0, run.end / 20); this.choose(); }
-    this.panel = new Panel(this.parts.chart, { view: this.view, faults: run.faults, warmUp: run.warmUp }, {
+    this.panel = new Panel(this.parts.chart, { view: this.view, faults: run.faults, breaks: run.breaks, warmUp: run.warmUp }, {
       label: "Messages between nodes over time", axis: true, top: 14,
       height: () => Math.max(1, this.lanes().length) * this.step() + 10,
       draw: (panel) => this.draw(panel),

@@ -129,6 +129,22 @@ function loadChart(host, run) {
   });
 }
 
+/** A counter or a gauge of the user's own. */
+function meterChart(host, run) {
+  const name = host.dataset.meter, { width } = run.meters, { values } = run.meters.lines[name];
+  const scale = linearScale(values.filter((value) => value !== null));
+  return new Panel(host, run, {
+    label: `${name} over time`, height: 90,
+    draw(panel) {
+      const y = (value) => panel.height * (1 - scale.share(value));
+      panel.drawValues(scale.ticks.map((tick) => [y(tick), formatNumber(tick)]));
+      const path = linePath(panel, { level: { width }, first: 0, last: values.length }, values, y);
+      panel.marks.append(svg("path", { class: "line", "data-series": name, d: path, style: "stroke:var(--series-1)" }));
+    },
+    tip: (ns) => [[name, formatNumber(values[Math.floor(ns / width)], 6)]],
+  });
+}
+
 const SHARES = [["ok", "var(--share-ok)", "ok"], ["fail", "var(--share-fail)", "failed"], ["info", "var(--share-info)", "unknown"]];
 
 function throughputChart(host, run) {

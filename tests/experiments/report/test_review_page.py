@@ -13,6 +13,8 @@ from support.stores.made_runs import made_run
 
 from splitbrain.experiments.report import bundle, overlay
 from splitbrain.experiments.report.breaks import breaks
+from splitbrain.experiments.report.meter_lines import meter_lines
+from splitbrain.experiments.report.series import Bins
 from splitbrain.experiments.report.source import opened
 from splitbrain.experiments.store import find_group, open_run
 
@@ -30,6 +32,8 @@ class Shop(Service):
 
     def on_buy(self, key, number):
         self.sold += 1
+        self.node.count("sales")
+        self.node.gauge("sold_since_start", self.sold)
 
     def check(self):
         assert self.sold <= self.settings.stock, f"item{self.sold} was <b>sold</b> twice"
@@ -114,6 +118,17 @@ def test_the_lines_of_a_run_add_up_to_its_operations(store):
     unsent = run.summary.metrics.get("unsent", 0)
     assert (sum(lines["answered"]), sum(lines["errors"])) == (answered.count(True), answered.count(False) + unsent)
     assert sum(lines["errors"]) > 0
+
+
+def test_own_counters_and_gauges_are_drawn_and_a_crash_clears_a_gauge(store, page, browser):
+    run = next(run for run in find_group(store, "@last-group") if run.plan.variant == "large")
+    with opened(run) as source:
+        lines = meter_lines(source, Bins(50_000_000, 100))
+    assert lines["sales"].values[-1] == run.summary.metrics["sales"]
+    sold = lines["sold_since_start"].values
+    assert (sold[40], sold[41:44]) == (run.summary.metrics["sold_since_start"], [None] * 3)
+    seen = browser.open(page)
+    assert [seen.count(f"[data-meter={name}] [data-series]") for name in lines] == [2, 2]
 
 
 def test_the_suggested_replay_stops_at_the_violation(store, page):
