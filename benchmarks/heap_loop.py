@@ -12,6 +12,7 @@ from random import Random
 from typing import Any
 
 from splitbrain.actors.message import Event, Message, NodeId
+from splitbrain.actors.meters import Meters
 from splitbrain.actors.node import Actor, Stored
 from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.models.latency import profile_of
@@ -19,7 +20,7 @@ from splitbrain.cluster.models.latency import profile_of
 TRIP_NS = 150_000
 
 
-class BareNode:
+class BareNode(Meters):
     """A minimal node API: messages and timers go on a heap, saves and events are discarded."""
 
     def __init__(self, loop: "HeapLoop", node_id: NodeId, peers: Sequence[NodeId], regions: Sequence[str]) -> None:

@@ -14,7 +14,7 @@ NOT_STORED = "the run has stored none, and computing it executes Python files th
 
 def own_metric(name: str) -> Metric:
     """The definition of an own metric, as far as its name tells it."""
-    unit = next((unit for end, unit in UNITS.items() if name.endswith(end)), "count")
+    unit: Any = next((unit for end, unit in UNITS.items() if name.endswith(end)), "count")
     return Metric(name, unit, "a metric of your own", lambda _: None, of_run=True)
 
 

@@ -13,6 +13,7 @@ import msgspec
 from splitbrain.cluster.fabric import unwatched
 from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.metrics import METRICS
 from splitbrain.experiments.plan import Plan, encode
 from splitbrain.experiments.plan.unfold import unfold
 from splitbrain.experiments.run.batch import Batch, Ended, run_batch
@@ -206,7 +207,9 @@ def _flat(row: Row) -> dict[str, Any]:
     flat: dict[str, Any] = {"seed": row.plan.seed, "fabric": row.plan.fabric, **grid_point(row.plan)}
     summary = row.summary
     flat |= {"run": summary.run if summary else None, "ok": summary.ok if summary else None, "lost": row.lost}
-    return flat | (summary.metrics if summary else {})
+    metrics = summary.metrics if summary else {}
+    # An own metric that is called seed must not replace that column.
+    return flat | {name: value for name, value in metrics.items() if name in METRICS or name not in flat}
 
 
 def _split(text: str) -> Iterator[str]:

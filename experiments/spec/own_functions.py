@@ -3,7 +3,7 @@
 import ast
 import inspect
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from functools import cache
 
 from splitbrain.actors.meters import is_metric_name
@@ -41,7 +41,7 @@ def check_own(file: ExperimentFile) -> Iterator[Finding]:
     yield from _functions([(("metrics", number), place) for number, place in enumerate(file.metrics)], taken)
 
 
-def _functions(places: list[tuple[Path, str]], taken: dict[str, str]) -> Iterator[Finding]:
+def _functions(places: Iterable[tuple[Path, str]], taken: dict[str, str]) -> Iterator[Finding]:
     for path, place in places:
         from splitbrain.experiments.checkers.own.functions import load_function  # imported here: few files have any
 

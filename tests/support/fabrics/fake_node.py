@@ -8,10 +8,11 @@ from support.fabrics.scenario import REGION
 
 from splitbrain.actors.client import Command
 from splitbrain.actors.message import Event, Message, NodeId
+from splitbrain.actors.meters import Meters
 from splitbrain.actors.node import Actor, Stored, hook_of
 
 
-class FakeNode:
+class FakeNode(Meters):
     """A `Node` that carries nothing out: it records what its actor asked for, in order."""
 
     def __init__(self, node_id: NodeId = 0, *, servers: int = 3, clients: int = 0, disk: Stored | None = None) -> None:

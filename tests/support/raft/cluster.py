@@ -13,6 +13,7 @@ from support.raft.invariants import RaftInvariants
 
 from splitbrain.actors.client import Command, Redirect, Reply, Request
 from splitbrain.actors.message import Event, Message, NodeId
+from splitbrain.actors.meters import Meters
 from splitbrain.actors.node import Stored
 from splitbrain.actors.protocols.raft.messages import RequestVote
 from splitbrain.actors.protocols.raft.raft import Raft
@@ -32,7 +33,7 @@ class Letter(NamedTuple):
     message: Message
 
 
-class CoreNode:
+class CoreNode(Meters):
     """The node API for one incarnation of one core."""
 
     def __init__(self, cluster: "RaftCluster", node_id: NodeId, incarnation: int, image: Stored) -> None:
