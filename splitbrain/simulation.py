@@ -183,7 +183,7 @@ class Simulation:
         Args:
             to: a server, or any other target, such as a service or `leader`; of several servers the first is called.
 
-        Raises: as `inject`; BadRequest if the server has no such function, or no such client.
+        Raises: as `inject`; BadRequest if the server has no such function; NotInjected if it has no such client.
         """
         run = self._intact()
         with run.code.loading():
@@ -325,6 +325,8 @@ class Simulation:
         if allow_empty:
             return InjectedFault(self, None, name=event.fault, nodes=(), detail=event.reason)
         skipped = f"{event.fault} at {duration_text(self.now_ns)} was skipped ({event.reason})"
+        if event.fault == "request":
+            raise NotInjected(skipped)
         limit = "" if event.error else ", and max_affected='all' lifts the limit"
         raise NotInjected(f"{skipped}; allow_empty=True accepts that{limit}")
 

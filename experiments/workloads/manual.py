@@ -1,8 +1,9 @@
 """Clients that send nothing by themselves: only the requests of `request` steps and of `Simulation.request`."""
 
-from typing import ClassVar
+from typing import Annotated, ClassVar
 
-from splitbrain.actors.workload import Workload
+from splitbrain.actors.settings import Most
+from splitbrain.actors.workload import MAX_CLIENTS, Workload
 
 
 class Manual(Workload, frozen=True):
@@ -12,6 +13,8 @@ class Manual(Workload, frozen=True):
     """
 
     is_manual: ClassVar = True
+
+    clients: Annotated[int, Most(MAX_CLIENTS)] = 1000  # processes in total, spread over the regions in turn
 
     def problems(self) -> list[tuple[str, str]]:
         rates = [name for name in ("rate", "phases") if getattr(self, name)]

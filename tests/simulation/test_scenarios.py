@@ -98,6 +98,11 @@ def test_requests_of_one_moment_each_get_their_own_answer():
         assert [read.wait() for read in reversed(reads)] == [2, 1, 0]
 
 
+def test_many_requests_can_be_open_at_once(sim):
+    requests = [sim.request("api1", "pay", f"order{number}") for number in range(30)]
+    assert {request.wait() for request in requests} == {"paid"}
+
+
 def test_requests_go_beside_another_workload_and_leave_its_keys_alone():
     workloads = [{"register": {"rate": "50/s", "keys": 1, "mix": {"read": "100%"}}}, {"manual": {}}]
     with splitbrain.simulate(RAFT | {"workload": workloads, "check": ["linearizable"]}) as sim:
