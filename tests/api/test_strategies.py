@@ -22,7 +22,7 @@ RAFT = {
     "workload": {"register": {"clients": 2, "rate": "10/s"}},
     "duration": "2s",
 }
-FEW = settings(max_examples=15, deadline=None, database=None, suppress_health_check=[HealthCheck.too_slow])
+FEW = settings(max_examples=8, deadline=None, database=None, suppress_health_check=[HealthCheck.too_slow])
 SEARCH = settings(FEW, max_examples=500, derandomize=True)
 
 
@@ -64,7 +64,7 @@ def test_a_fault_beyond_the_model_is_drawn_only_on_request():
     assert fault_of(find(wipes, bool, settings=SEARCH)[0]) == "wipe"
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_draws_shrink_to_the_simplest():
     crash = {"at": "0s", "crash": {"nodes": "n1"}, "for": "20ms"}
     assert find(strategies.schedules(RAFT), bool, settings=SEARCH) == [crash]

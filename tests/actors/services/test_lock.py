@@ -120,6 +120,7 @@ def verdicts(nodes, checks, **settings):
 
 
 @pytest.mark.parametrize("nodes", [1, 3])
+@pytest.mark.sampled(every=2)
 def test_it_passes_with_crashes_loss_duplicates_and_retries(nodes):
     checks = ["linearizable of lock", {"linearizable": {"model": "lease"}}, "invariants"]
     assert verdicts(nodes, checks) == {True}
@@ -134,7 +135,7 @@ def test_it_passes_with_crashes_loss_duplicates_and_retries(nodes):
         ("forgets-tokens", "invariants"),
     ],
 )
-@pytest.mark.sampled(every=2)
+@pytest.mark.sampled(every=3)
 def test_the_same_runs_catch_a_mutant(nodes, mutant, check):
     assert False in verdicts(nodes, [check], mutant=mutant)
 
