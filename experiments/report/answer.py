@@ -36,7 +36,8 @@ def answer(runs: Sequence[StoredRun], pages: Mapping[str, str]) -> Markup:
     variants = by_variant(runs)
     if len(variants) > VARIANTS:
         variants.sort(key=lambda variant: _state(variant.runs) != "bad")
-    gists = {name: gist(tally) for name, tally in check_tallies(runs).items()}
+    failed = [tally for tally in check_tallies(runs).values() if tally.failed]
+    gists = {tally.name: gist(tally) for tally in failed if len(failed) == 1}  # several would bury the good news
     items = [_item(variant, gists, pages) for variant in variants[:VARIANTS]]
     rest = len(variants) - VARIANTS
     more = h("p", f"The tables below have {counted(rest, 'more variant')}.", cls="note") if rest > 0 else None
@@ -51,14 +52,15 @@ def _state(runs: Sequence[StoredRun]) -> State:
 
 
 def _item(variant: Runs, gists: Mapping[str, str | None], pages: Mapping[str, str]) -> Markup:
-    state = _state(variant.runs)
-    text = h("p", h("b", f"{variant.name}:"), " ", sentence(variant.runs, gists), cls="sentence")
+    state, (*others, last) = _state(variant.runs), _clauses(variant.runs, gists)
+    lines = [[[f"{clause}; ", h("br")] for clause in others], f"{last}."]
+    text = h("p", h("b", f"{variant.name}:"), " ", lines, cls="sentence")
     details = [h("p", line, cls="more") for line in _details(variant.runs, pages)]
     return h("li", h("span", SIGNS[state], cls="sign", aria_hidden="true"), h("div", text, details), cls=state)
 
 
-def sentence(runs: Sequence[StoredRun], gists: Mapping[str, str | None]) -> str:
-    """What the checks found in the runs of one variant.
+def _clauses(runs: Sequence[StoredRun], gists: Mapping[str, str | None]) -> list[str]:
+    """What the checks found in the runs of one variant, failures first.
 
     Args:
         gists: check -> the reason that its failures have in common in the whole group.
@@ -84,7 +86,7 @@ def sentence(runs: Sequence[StoredRun], gists: Mapping[str, str | None]) -> str:
         clauses.append(f"{counted(len(runs) - unfinished, 'run')} without checks")
     if unfinished:
         clauses.append(f"{unfinished} of {counted(len(runs), 'started run')} did not finish")
-    return f"{'; '.join(clauses)}."
+    return clauses
 
 
 def _failure(tally: Tally) -> str:

@@ -21,8 +21,7 @@ class Break(NamedTuple):
 
 def breaks(source: Source) -> list[Break]:
     """The violations that the failed checks list, in order of time."""
-    verdicts = source.stored.summary.verdicts if source.stored.summary else {}
-    failed = {check: verdict for check, verdict in verdicts.items() if verdict.valid is False}
+    failed = _failed(source)
     found = [mark for check, verdict in failed.items() for mark in _listed(check, verdict)]
     if unlisted := [check for check, verdict in failed.items() if not verdict.violations]:
         cases = contradictions(source)[0]
@@ -61,13 +60,23 @@ def _shown_at_ns(case: Contradiction) -> int:
     return max(interval.from_ns for interval in case.named)
 
 
-def marks(found: Sequence[Break]) -> list[dict[str, Any]]:
-    """The breaks as data for a page's charts; `first` is true for the earliest of each check."""
+def drawn(source: Source) -> dict[str, Any]:
+    """A run's breaks as data for charts.
+
+    Returns: `breaks`, in which `first` is true for the earliest of each check; `unmarked`, the other failed checks.
+    """
+    found = breaks(source)
     firsts = {mark.check: mark for mark in reversed(found)}
-    return [
+    marks = [
         {"at": mark.at_ns, "check": mark.check, "text": shortened(mark.text), "first": mark is firsts[mark.check]}
         for mark in found
     ]
+    return {"breaks": marks, "unmarked": [check for check in _failed(source) if check not in firsts]}
+
+
+def _failed(source: Source) -> dict[str, Verdict]:
+    verdicts = source.stored.summary.verdicts if source.stored.summary else {}
+    return {check: verdict for check, verdict in verdicts.items() if verdict.valid is False}
 
 
 def shortened(text: str) -> str:

@@ -1,5 +1,6 @@
 """The empty frames that the page's script draws charts into, with their headings, legends and controls."""
 
+from collections.abc import Iterable
 from typing import Any, NamedTuple, TypeAlias
 
 from splitbrain.experiments.report.markup import Child, Markup, h
@@ -33,7 +34,7 @@ ROLES_KEY = (
 UP_KEY = (Key("box", "--share-fail", "up"), Key("dash", "--bad", "down"))
 BREAKS = "Where checks failed"
 BREAKS_KEY = (
-    Key("cross", "--bad", "a run's first listed violation"),
+    Key("cross", "--bad", "first listed violation"),
     Key("point", "--bad", "later ones; a check lists only some"),
 )
 ROLES = ("leader", "candidate", "follower")
@@ -59,6 +60,7 @@ def over_time(drawn: dict[str, Any]) -> Markup:
     charts = (
         chart("faults", f"Faults ({faults})", ()) if faults else None,
         chart("breaks", BREAKS, BREAKS_KEY) if drawn["breaks"] else None,
+        unmarked_note(drawn["unmarked"]),
         chart("latency", "Latency", _latency_key(drawn)),
         chart("throughput", "Operations a second", THROUGHPUT_KEY),
         chart("availability", "Availability by client region", AVAILABILITY_KEY) if drawn["regions"] else None,
@@ -162,6 +164,12 @@ def _part(name: str) -> Markup:
 def chart(name: str, title: str, keys: tuple[Key, ...]) -> Markup:
     """A figure that the script draws into."""
     return h("figure", h("figcaption", h("h3", title), map(key_entry, keys)), h("div", cls="chart", data_chart=name))
+
+
+def unmarked_note(checks: Iterable[str]) -> Markup | None:
+    """A note on the failed checks that have no mark, so that nobody takes them for passed."""
+    names = ", ".join(dict.fromkeys(checks))
+    return h("p", f"Failed without naming a time, so not marked: {names}.", cls="note") if names else None
 
 
 def meter_chart(name: str, meaning: str) -> Markup:

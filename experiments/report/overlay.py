@@ -68,7 +68,7 @@ def timeline(source: Source, width_ns: int) -> Timeline:
         "meters": {name: line._asdict() for name, line in meter_lines(source, bins).items()},
         "faults": faults,
         "moreFaults": len(run.faults) - len(faults),
-        "breaks": breaks.marks(breaks.breaks(source)),
+        **breaks.drawn(source),
     }
 
 
@@ -112,6 +112,7 @@ def section(runs: Sequence[StoredRun], timelines: Mapping[str, Timeline]) -> Mar
     frames = [
         charts.chart("faults", "Faults", ()) if any(one["faults"] for one in timelines.values()) else None,
         charts.chart("breaks", charts.BREAKS, charts.BREAKS_KEY) if any(map(has_failed_check, runs)) else None,
+        charts.unmarked_note(check for one in timelines.values() for check in one["unmarked"]),
         [charts.meter_chart(name, meaning) for name, meaning in meanings.items()],
         [charts.explained_chart(name, title, meaning) for name, (title, meaning) in CHARTS.items()],
     ]

@@ -119,7 +119,7 @@ def _gather(source: Source, most_messages: int | None = None) -> PageData:
         "end": run.end_ns,
         "warmUp": run.warm_up_ns,
         "faults": bands.bands(injections, run.topology, run.end_ns),
-        "breaks": breaks.marks(breaks.breaks(source)),
+        **breaks.drawn(source),
         "levels": series.levels(operations, unsent, run.end_ns),
         "dots": series.dots(operations),
         "regions": list(operations.regions),

@@ -49,7 +49,7 @@ function drawOverlay(set, seed, width) {
   document.querySelector("[data-part=zoom]").replaceChildren(...viewButtons(shared.view));
   document.querySelector("[data-part=legend]").replaceChildren(...variants.map(legendEntry));
   document.querySelector("[data-part=shown]").textContent = [
-    seed === ALL_SEEDS ? "A strong line is the median over the seeds, and a faint one is a run." : `Each line is one run, with seed ${seed}.`,
+    seed === ALL_SEEDS ? `A faint line is a run. A strong one is the median over the seeds${document.querySelector("[data-meter]") ? ", or for a counter or gauge the largest value" : ""}.` : `Each line is one run, with seed ${seed}.`,
     coincide ? "The variants have the same throughput, latency and errors, so their lines coincide." : "",
     runs.some((run) => run.moreFaults) ? `Only the first ${Math.max(...runs.map((run) => run.faults.length))} faults of a run are drawn.` : "",
   ].join(" ");
@@ -130,11 +130,14 @@ function faultRows(spans, most = 4) {
   return rows;
 }
 
-/** The median of each bin over the lines that have a value there. */
-function medianLine(lines) {
+const median = (sorted) => (sorted[(sorted.length - 1) >> 1] + sorted[sorted.length >> 1]) / 2;
+const largest = (sorted) => sorted.at(-1);
+
+/** One line from several: `pick` gets the sorted values of each bin that has any. */
+function combined(lines, pick) {
   return Array.from({ length: Math.max(0, ...lines.map((line) => line.length)) }, (_, bin) => {
     const values = lines.map((line) => line[bin] ?? null).filter((value) => value !== null).sort((a, b) => a - b);
-    return values.length ? (values[(values.length - 1) >> 1] + values[values.length >> 1]) / 2 : null;
+    return values.length ? pick(values) : null;
   });
 }
 
@@ -143,7 +146,7 @@ function variantLines(host, shared, variants, width) {
   const format = isLatency ? ms : (value) => formatNumber(value, 6) + (meter || !Number.isFinite(value) ? "" : "/s");
   const lines = variants.map((variant) => {
     const each = variant.runs.map((run) => (meter ? run.meters[meter]?.values : run.lines[chart]) ?? []);
-    return { ...variant, each, median: medianLine(each) };
+    return { ...variant, each, strong: combined(each, meter ? largest : median) }; // a median would hide a rare double charge
   });
   const values = lines.flatMap((line) => line.each.flat()).filter((value) => value !== null);
   const scale = isLatency ? logScale(values) : linearScale(values);
@@ -154,9 +157,9 @@ function variantLines(host, shared, variants, width) {
       const path = (line, [colour, dash], more) => svg("path", { d: linePath(panel, { level: { width }, first: 0, last: line.length }, line, y), style: `stroke:${colour}`, "stroke-dasharray": dash, ...more });
       panel.drawValues(scale.ticks.map((tick) => [y(tick), tick ? format(tick) : "0"]));
       for (const { each, stroke } of lines) if (each.length > 1) panel.marks.append(...each.map((line) => path(line, [stroke[0], null], { class: "line one-run" })));
-      for (const line of lines) panel.marks.append(path(line.median, line.stroke, { class: "line variant-line", "data-series": line.name }));
+      for (const line of lines) panel.marks.append(path(line.strong, line.stroke, { class: "line variant-line", "data-series": line.name }));
       if (!values.length) panel.marks.append(svg("text", { x: 12, y: 24, text: "no values" }));
     },
-    tip: (ns) => lines.map((line) => [line.name, format(line.median[Math.floor(ns / width)])]),
+    tip: (ns) => lines.map((line) => [line.name, format(line.strong[Math.floor(ns / width)])]),
   });
 }

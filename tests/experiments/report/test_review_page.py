@@ -11,6 +11,8 @@ from support.command import splitbrain, write
 from support.stores.damage import without_checksums
 from support.stores.made_runs import made_run
 
+from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.checkers.violation import Violation
 from splitbrain.experiments.report import bundle, overlay
 from splitbrain.experiments.report.breaks import breaks
 from splitbrain.experiments.report.meter_lines import meter_lines
@@ -165,3 +167,10 @@ def test_a_page_says_what_it_leaves_out(tmp_path, monkeypatch, limit, value, pag
     text = (tmp_path / "page.html").read_text()
     assert said in text
     assert text.count("<template") == len(set(re.findall(r'href="#(run-\w+)"', text))) == pages
+
+
+def test_a_failed_check_without_a_time_is_named_instead_of_marked(tmp_path):
+    verdict = Verdict(valid=False, checked=1, reason="lost", violations=(Violation(text="lost"),))
+    run = made_run(tmp_path / "runs", 20, verdicts={"books_balance": verdict}, ok=False)
+    splitbrain("report", run.path, "-o", tmp_path / "page.html")
+    assert "not marked: books_balance." in (tmp_path / "page.html").read_text()
