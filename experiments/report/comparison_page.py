@@ -280,4 +280,4 @@ def _differences(comparison: Comparison) -> Markup:
         ]
         for difference in comparison.differs
     ]
-    return h("div", title, table(["setting", "kind", *map(comparison.title, letters)], rows))
+    return h("div", title, table(["setting", "kind", *map(comparison.title, letters)], rows, stack=True))

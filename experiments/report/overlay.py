@@ -107,7 +107,7 @@ def _variant(point: Runs, timelines: Mapping[str, Timeline], pages: Mapping[str,
 def section(runs: Sequence[StoredRun], timelines: Mapping[str, Timeline]) -> Markup:
     """The frames of the charts."""
     about = f"An operation counts at the time when it was meant to start, in bins of {duration(bin_width_ns(runs))}. "
-    about += "Shaded bands are the faults that all shown runs have at that time; hatching is the warm-up."
+    about += "A shaded band is a fault that all shown runs have at that time; hatching is the warm-up."
     meanings = {name: line["meaning"] for one in timelines.values() for name, line in one["meters"].items()}
     frames = [
         charts.chart("faults", "Faults", ()) if any(one["faults"] for one in timelines.values()) else None,

@@ -3,6 +3,7 @@
 const STROKES = [["var(--kind-0)", null], ["var(--kind-1)", "6 4"], ["var(--kind-2)", "2 4"], ["var(--kind-3)", "9 4 2 4"], ["var(--kind-4)", "4 3"], ["var(--kind-5)", "12 4"]];
 const ALL_SEEDS = "all";
 const MOST_BREAK_LINES = 6; // more would hide the charts
+const THROUGHOUT = 0.95; // of the run: a longer fault gets no band, which would only darken the charts
 const SAME_TIME = 1 / 200; // of the run: faults that are this close count as the same, since real time is never exact
 
 const unique = (items) => [...new Set(items)];
@@ -42,7 +43,7 @@ function drawOverlay(set, seed, width) {
   const shared = {
     view: new View(0, Math.max(...runs.map((run) => run.end), ...marks.map((mark) => mark.at * 1.01))),
     warmUp: Math.min(...runs.map((run) => run.warmUp)),
-    faults: faultSpans(runs).filter((span) => span.runs.size === runs.length),
+    faults: faultSpans(runs).filter((span) => span.runs.size === runs.length && span.to - span.from < runs[0].end * THROUGHOUT),
     breaks: marks.filter((mark) => mark.first).length <= MOST_BREAK_LINES ? marks : [],
   };
   const coincide = variants.length > 1 && unique(variants.map((variant) => JSON.stringify(variant.runs.map(({ lines }) => [lines.answered, lines.p50, lines.p99, lines.errors])))).length === 1;
@@ -50,7 +51,7 @@ function drawOverlay(set, seed, width) {
   document.querySelector("[data-part=legend]").replaceChildren(...variants.map(legendEntry));
   document.querySelector("[data-part=shown]").textContent = [
     seed === ALL_SEEDS ? `A faint line is a run. A strong one is the median over the seeds${document.querySelector("[data-meter]") ? ", or for a counter or gauge the largest value" : ""}.` : `Each line is one run, with seed ${seed}.`,
-    coincide ? "The variants have the same throughput, latency and errors, so their lines coincide." : "",
+    coincide ? "The variants have the same throughput, latency and errors, so those lines coincide." : "",
     runs.some((run) => run.moreFaults) ? `Only the first ${Math.max(...runs.map((run) => run.faults.length))} faults of a run are drawn.` : "",
   ].join(" ");
   for (const old of document.querySelectorAll("#overlay [data-chart]")) {
@@ -119,7 +120,7 @@ function faultLanes(host, shared, variants) {
 }
 
 /** Spread spans over a few rows, so that they overlap as little as possible. */
-function faultRows(spans, most = 4) {
+function faultRows(spans, most = 7) {
   const rows = [[]], end = (row) => row.at(-1)?.to ?? 0;
   for (const span of spans) {
     const free = rows.find((row) => end(row) <= span.from);
