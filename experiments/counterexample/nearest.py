@@ -27,6 +27,7 @@ from splitbrain.experiments.spec.systems import short_name
 MS = 1_000_000
 NUDGES_MS = (1, 2, 5, 10, 20, 50, 100, 200, 500)
 SHIFTS = {"at": ("starting", "later", "earlier"), "for": ("lasting", "longer", "less")}
+MOST_SHIFTED = 4  # steps; each costs 36 runs, so more would take longer than the shrinking that was cut short
 OTHER_SEEDS = 20
 NTH = ("first", "second", "third", "fourth", "fifth")
 
@@ -60,9 +61,9 @@ def needed(document: Document, *, try_document: TryDocument = try_document) -> l
 
 
 def neighbours(document: Document) -> Iterator[tuple[str, Document]]:
-    """Yield (description, changed document): growing time shifts, then removed faults, then other seeds."""
+    """Yield (description, changed document): growing shifts of a short schedule, removed faults, other seeds."""
     steps = document.get("chaos") or []
-    for nudge_ms in NUDGES_MS:
+    for nudge_ms in NUDGES_MS if len(steps) <= MOST_SHIFTED else ():
         for index, step in enumerate(steps):
             for key, (verb, more, less) in SHIFTS.items():
                 if key in step:

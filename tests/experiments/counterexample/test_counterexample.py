@@ -142,3 +142,9 @@ def test_an_interrupt_keeps_what_was_made_smaller_so_far(tmp_path, monkeypatch):
 
 def test_any_other_file_has_no_marks():
     assert marks_of("name: x\n# digest: of what\n") is None
+
+
+def test_a_long_schedule_has_a_neighbour_for_each_step_and_not_for_each_shift():
+    steps = [{"at": f"{second}s", "pause": {"nodes": ["n1"]}, "for": "600ms"} for second in range(1, 21)]
+    changes = [change for change, _ in neighbours({"seed": 0, "chaos": steps})]
+    assert [change.split()[0] for change in changes] == ["without"] * 20 + ["with"] * 20
