@@ -23,6 +23,7 @@ SETTINGS = {
     "repeat": ("N", "How many seeds `run` takes."),
     "runs": ("N", "How many seeds `hunt` takes; default: 100, and no limit if there is a budget."),
     "budget": ("TIME", "How long each hunt may search, such as 60s."),
+    "shrink": ("N", "How many runs `hunt` may spend on shrinking a finding; default: 200."),
     "fabric": ("NAME", "Where `run` runs: sim or ray."),
     "store": ("FOLDER", "The folder for runs and their pages; default: runs, in the root directory."),
 }

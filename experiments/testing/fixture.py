@@ -22,6 +22,7 @@ from splitbrain.simulation import Simulation, simulate
 
 RUNS = 100
 RUNS_WITHIN_BUDGET = 1_000_000_000
+SHRINK_RUNS = 200  # fewer than the command takes: a test shows no progress, and saves its finding only afterwards
 LONGEST_NAME = 80  # characters of a folder's name
 
 
@@ -54,7 +55,8 @@ class PytestFixture:
 
         Raises: AssertionError, which fails the test, for a violation, lost runs, or a check that no run decided.
         """
-        arguments = {"until_found": True} | self._with_settings(arguments, "seed", "runs", "budget_s", "jobs")
+        arguments = self._with_settings(arguments, "seed", "runs", "budget_s", "shrink_runs", "jobs")
+        arguments = {"until_found": True, "shrink_runs": SHRINK_RUNS} | arguments
         arguments.setdefault("runs", RUNS if arguments.get("budget_s") is None else RUNS_WITHIN_BUDGET)
         with chdir(self._folder):
             if isinstance(experiment, Mapping):

@@ -21,6 +21,7 @@ class Settings(NamedTuple):
     repeat: int | None
     runs: int | None
     budget_s: float | None
+    shrink_runs: int | None
     fabric: str | None
     jobs: int | None
 
@@ -57,6 +58,7 @@ def settings_of(
         repeat=number("repeat", 1),
         runs=number("runs", 1),
         budget_s=option_ns(place("budget"), given["budget"]) / 1e9 if "budget" in given else None,
+        shrink_runs=number("shrink", 0),
         fabric=fabric,
         jobs=1 if is_worker else None,
     )

@@ -216,3 +216,12 @@ def test_each_test_has_a_folder_of_its_own():
     assert names[0] == "t-a"
     assert len(set(names)) == len(names)
     assert all("/" not in name and len(name) < 100 for name in names)
+
+
+@pytest.mark.parametrize(("options", "shrink_runs"), [({}, 200), ({"shrink": "0"}, 0)])
+def test_a_hunt_shrinks_within_a_limit(project, monkeypatch, options, shrink_runs):
+    def hunt(file, **arguments):
+        raise AssertionError(arguments["shrink_runs"])
+
+    monkeypatch.setattr(splitbrain.library, "hunt", hunt)
+    assert failure(fixture_in(project, **options).hunt, "../count.yaml") == str(shrink_runs)
