@@ -139,7 +139,10 @@ def run_sweep(sweep: Sweep, store: Path, *, address: str | None, told: Callable[
 
 
 def write_parquet(sweep: Sweep, rows: Sequence[Row], store: Path) -> Path:
-    """Write one row per run: its point in the grid, whether it is ok, and all its metrics. Returns the file."""
+    """Write one row per run: its point in the grid, whether it is ok, and all its metrics. Returns the file.
+
+    The column `ok` is the metric, a number of operations, as in every release; `run_ok` is the run's result.
+    """
     path = (store / f"{sweep.name}.parquet").absolute()
     try:
         write_rows(path, [_flat(row) for row in rows])
@@ -206,10 +209,12 @@ def _row(plan: Plan, ended: Ended | Finished | Exception) -> Row:
 def _flat(row: Row) -> dict[str, Any]:
     flat: dict[str, Any] = {"seed": row.plan.seed, "fabric": row.plan.fabric, **grid_point(row.plan)}
     summary = row.summary
-    flat |= {"run": summary.run if summary else None, "ok": summary.ok if summary else None, "lost": row.lost}
+    flat |= {"run": summary.run if summary else None, "run_ok": summary.ok if summary else None}
+    flat |= {"ok": None, "lost": row.lost}
     metrics = summary.metrics if summary else {}
-    # An own metric that is called seed must not replace that column.
-    return flat | {name: value for name, value in metrics.items() if name in METRICS or name not in flat}
+    # An own metric that is called seed must not replace that column, nor be dropped.
+    taken = {name for name in flat if name not in METRICS}
+    return flat | {f"metrics.{name}" if name in taken else name: value for name, value in metrics.items()}
 
 
 def _split(text: str) -> Iterator[str]:
