@@ -1,14 +1,15 @@
 """A server's attributes at the end of a run, as JSON that keeps tuples, sets, keys of any type and objects apart.
 
-Decoding executes no code: an object comes back as `Fields`, with its attributes and without its methods.
+Decoding executes no code: an object comes back as `Fields`, with its attributes and without its methods. A member
+of an enum is itself again if the reader has its class, because code compares members with `is`.
 """
 
 import json
-from collections import deque, namedtuple
-from collections.abc import Mapping
+from collections import Counter, defaultdict, deque, namedtuple
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
-from enum import Enum
-from functools import cache
+from enum import Enum, EnumType
+from functools import cache, partial
 from typing import Any
 
 from splitbrain.actors.flow import Promise
@@ -20,6 +21,8 @@ MOST_CHARACTERS = 16_000_000  # of one server; a journal's reader refuses larger
 MOST_DEPTH = 40
 MACHINERY = ("splitbrain.cluster.", "splitbrain.actors.flow", "splitbrain.actors.service_engine", "random")
 """The modules of objects that run an actor, and are no part of its state."""
+DEFAULTS: dict[str, type] = {kind.__name__: kind for kind in (int, float, str, list, set, dict, Counter)}
+"""The factories of a `defaultdict` that are recorded."""
 
 
 class NotKept(LookupError):
@@ -48,6 +51,23 @@ class Fields:
         return f"{vars(self).get('_kind')}({fields})"
 
 
+class Queue(list[Any]):
+    """The items of a deque: a list that equals a deque too."""
+
+    def __eq__(self, other: object) -> bool:
+        return super().__eq__(list(other) if isinstance(other, deque) else other)
+
+    def __ne__(self, other: object) -> bool:
+        return not self == other
+
+
+class Member(Fields):
+    """The `name` and `value` of a member of an enum whose class the reader lacks."""
+
+    def __hash__(self) -> int:
+        return hash(self.name)  # as the member's, so that sets and dicts find it
+
+
 def final_state(actor: Actor) -> FinalState:
     """The public attributes of an actor. One that can't be recorded is listed with the reason."""
     values, left_out, room = {}, {}, MOST_CHARACTERS
@@ -63,12 +83,12 @@ def final_state(actor: Actor) -> FinalState:
     return FinalState(tuple(values.items()), tuple(left_out.items()))
 
 
-def decoded(text: str) -> Any:
-    """The value of an attribute in `FinalState.values`."""
-    return json.loads(text, object_hook=_decoded)
+def decoded(text: str, enums: Sequence[EnumType] = ()) -> Any:
+    """The value of an attribute in `FinalState.values`, with the members of these enums."""
+    return json.loads(text, object_hook=partial(_decoded, enums=enums))
 
 
-def _decoded(mapping: dict[str, Any]) -> Any:
+def _decoded(mapping: dict[str, Any], enums: Sequence[EnumType]) -> Any:
     match mapping:
         case {"$tuple": items, "names": names}:
             return _named_tuple(tuple(names))(*items)
@@ -78,6 +98,16 @@ def _decoded(mapping: dict[str, Any]) -> Any:
             return frozenset(items)
         case {"$dict": pairs}:
             return dict(pairs)
+        case {"$counter": items}:
+            return Counter(items)
+        case {"$defaultdict": items, "factory": factory}:
+            return defaultdict(DEFAULTS.get(factory), items)
+        case {"$deque": items}:
+            return Queue(items)
+        case {"$enum": kind, "name": name, "value": value, "is_value": is_value}:
+            known: list[Any] = [enum for enum in enums if enum.__qualname__ == kind]
+            unknown = value if is_value else Member(kind, {"name": name, "value": value})
+            return next((enum[name] for enum in known if name in enum.__members__), unknown)
         case {"$bytes": digits}:
             return bytes.fromhex(digits)
         case {"$object": kind, "fields": fields}:
@@ -97,26 +127,41 @@ def _is_plain(value: Any) -> bool:
 
 def _plain(value: Any, around: tuple[Any, ...]) -> Any:
     """A value as JSON can hold it. `around` has the values that contain it. Raises NotKept."""
+    if isinstance(value, Enum):
+        member = {"name": value.name, "value": _plain(value.value, around), "is_value": _is_plain(value)}
+        return {"$enum": type(value).__qualname__, **member}
     if value is None or isinstance(value, int | float | str):
         return value
     if len(around) > MOST_DEPTH or _is_in(value, around):
         raise NotKept("it contains itself, or is nested too deeply")
     around = (*around, value)
     if isinstance(value, list | deque):
-        return [_plain(item, around) for item in value]
+        items = [_plain(item, around) for item in value]
+        return {"$deque": items} if isinstance(value, deque) else items
     if isinstance(value, tuple):
         names = {"names": value._fields} if hasattr(value, "_fields") else {}
         return {"$tuple": [_plain(item, around) for item in value], **names}
     if isinstance(value, set | frozenset):
         return {"$set": sorted((_plain(item, around) for item in value), key=repr)}
     if isinstance(value, Mapping):
-        if all(isinstance(key, str) and not key.startswith("$") for key in value):
-            return {key: _plain(item, around) for key, item in value.items()}
-        return {"$dict": [[_plain(key, around), _plain(item, around)] for key, item in value.items()]}
+        return _plain_mapping(value, around)
     if isinstance(value, bytes | bytearray):
         return {"$bytes": value.hex()}
     fields = {name: _plain(item, around) for name, item in _fields(value).items() if not _is_in(item, around)}
     return {"$object": type(value).__name__, "fields": fields}
+
+
+def _plain_mapping(mapping: Mapping[Any, Any], around: tuple[Any, ...]) -> dict[str, Any]:
+    if all(type(key) is str and not key.startswith("$") for key in mapping):
+        items = {key: _plain(item, around) for key, item in mapping.items()}
+    else:
+        items = {"$dict": [[_plain(key, around), _plain(item, around)] for key, item in mapping.items()]}
+    if isinstance(mapping, Counter):
+        return {"$counter": items}
+    if isinstance(mapping, defaultdict):
+        factory = next((name for name, kind in DEFAULTS.items() if kind is mapping.default_factory), "")
+        return {"$defaultdict": items, "factory": factory}
+    return items
 
 
 def _is_in(value: Any, around: tuple[Any, ...]) -> bool:
@@ -127,8 +172,6 @@ def _fields(value: Any) -> dict[str, Any]:
     """The attributes by which an object is recorded. Raises NotKept if they don't describe it."""
     if isinstance(value, Promise):
         return {"done": value.done, "value": value.value if value.done else None}
-    if isinstance(value, Enum):
-        return {"name": value.name, "value": value.value}
     fields = _attributes(value)
     if not fields and not hasattr(value, "__struct_fields__"):  # such as a Decimal: all would be equal
         raise NotKept(f"it holds a {type(value).__name__}, which has no public attributes")

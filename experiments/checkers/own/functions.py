@@ -4,8 +4,10 @@ import inspect
 import math
 import numbers
 from collections.abc import Callable, Iterator
+from enum import EnumType
 from pathlib import Path
 from traceback import extract_tb
+from types import ModuleType
 from typing import Any
 
 import msgspec
@@ -39,9 +41,11 @@ def load_function(place: str) -> Callable[[FinishedRun], Any]:
 
 def own_verdict(name: str, recording: Recording) -> Verdict:
     """The verdict of an own check. An error in the check itself gives unknown, with `ERROR` in the evidence."""
-    place, run = recording.own.checks[name], FinishedRun(recording)
+    place = recording.own.checks[name]
     try:
-        verdict = _verdict(_called(load_function(place), run), run, place)
+        check = load_function(place)
+        run = FinishedRun(recording, _enums_of(check))
+        verdict = _verdict(_called(check, run), run, place)
         verdict = msgspec.json.decode(msgspec.json.encode(verdict), type=Verdict)  # as the run's summary will have it
     except MissingData as missing:
         evidence = {LACKS_STATE: True} if isinstance(missing, MissingState) else {}
@@ -61,7 +65,8 @@ def own_value(name: str, recording: Recording) -> float | str | None:
     """The value of an own metric; None if it returns that; or a text that says why it has no value."""
     place = recording.own.metrics[name]
     try:
-        value = load_function(place)(FinishedRun(recording))
+        metric = load_function(place)
+        value = metric(FinishedRun(recording, _enums_of(metric)))
         if value is not None and not (isinstance(value, numbers.Real) and math.isfinite(value)):
             raise TypeError(f"it returned {value!r:.60}; return a finite number, or None without data")
     except MissingData as missing:
@@ -71,15 +76,28 @@ def own_value(name: str, recording: Recording) -> float | str | None:
     return None if value is None else int(value) if isinstance(value, numbers.Integral) else float(value)
 
 
+def _enums_of(function: Callable[..., Any]) -> list[EnumType]:
+    """The enums that a function can name: those among its globals, and in the classes and modules there."""
+    named = list(getattr(inspect.unwrap(function), "__globals__", {}).values())
+    named += [inner for outer in named if isinstance(outer, type | ModuleType) for inner in vars(outer).values()]
+    return [value for value in named if isinstance(value, EnumType)]
+
+
 def _called(check: Callable[[FinishedRun], Any], run: FinishedRun) -> Any:
-    """What a check returns, or the list of what it yields; a failed assertion is its last violation."""
+    """What a check returns, or the list of what it yields if anything; a failed assertion is its last violation."""
     found: list[Any] = []
+    result = None
     try:
         result = check(run)
         if not isinstance(result, Iterator):
             return result
-        for item in result:
-            found.append(item)
+        while True:
+            found.append(next(result))
+    except StopIteration as end:
+        if not isinstance(result, Iterator):  # raised by the check, as next() of nothing does
+            raise
+        if not found:
+            return end.value
     except AssertionError as error:
         frame = extract_tb(error.__traceback__)[-1]
         if _module_of(error).startswith("splitbrain."):  # one of ours is no statement about the system

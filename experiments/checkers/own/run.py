@@ -1,6 +1,7 @@
 """A finished run, as the user's own checks and metrics see it."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
+from enum import EnumType
 from functools import cached_property
 from typing import Any, TypeVar
 
@@ -40,9 +41,9 @@ class Server:
         up: False if it had crashed, and did not start again.
     """
 
-    def __init__(self, name: str, *, up: bool, state: FinalState | None) -> None:
+    def __init__(self, name: str, *, up: bool, state: FinalState | None, enums: Sequence[EnumType] = ()) -> None:
         self.name, self.up = name, up
-        self._state = state
+        self._state, self._enums = state, enums
 
     def __getitem__(self, name: str) -> Any:
         """An attribute of the actor, even one that is called `name` or `up`."""
@@ -55,7 +56,7 @@ class Server:
             raise MissingData(f"{self.name}.{name} was not recorded: {left_out[name]}")
         if name not in values:
             raise AttributeError(f"{self.name} has no attribute {name!r}; {did_you_mean(name, values)}")
-        return decoded(values[name])
+        return decoded(values[name], self._enums)
 
     def __getattr__(self, name: str) -> Any:
         if name.startswith("_"):
@@ -75,8 +76,8 @@ class FinishedRun:
         warm_up_ns, end_ns: when the warm-up and the run ended.
     """
 
-    def __init__(self, recording: Recording) -> None:
-        self._recording = recording
+    def __init__(self, recording: Recording, enums: Sequence[EnumType] = ()) -> None:
+        self._recording, self._enums = recording, enums
         self.faults: list[FaultRecord] = list(recording.faults)
         self.warm_up_ns, self.end_ns = recording.warm_up_ns, recording.end_ns
         self.read: dict[str, int] = {}  # what the function has asked for -> how many items it got
@@ -145,7 +146,7 @@ class FinishedRun:
         for node in self._recording.topology.servers:
             name, event = self.name(node), last.get(node)
             state = event if isinstance(event, FinalState) else None
-            servers[name] = Server(name, up=not isinstance(event, NodeStopped), state=state)
+            servers[name] = Server(name, up=not isinstance(event, NodeStopped), state=state, enums=self._enums)
         return servers
 
     def _require(self, kinds: Iterable[type[Event]]) -> None:

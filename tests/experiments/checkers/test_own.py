@@ -1,7 +1,8 @@
 """What the user's own functions see of a run, and what their results mean."""
 
+import enum
 import math
-from collections import deque
+from collections import Counter, defaultdict, deque
 from dataclasses import dataclass
 from decimal import Decimal
 from types import SimpleNamespace
@@ -46,6 +47,8 @@ def with_function(folder, body):
         ("yield from ()", True, ""),
         ("assert run.server('n1').x == 2, 'x is off'", False, "x is off"),
         ("assert run.server('n1').x == 2", False, "x == 2 (own.py:3)"),
+        ("yield from (); return False", False, "own does not hold"),
+        ("yield from (); return Violation(text='at last')", False, "at last"),
         ("return False", False, "own does not hold"),
         ("return Verdict(valid=False, checked=1, reason='no')", False, "no"),
         ("yield Violation(text='first', time_ns=5); run.server('n2').x", False, "first"),
@@ -122,3 +125,27 @@ def test_a_crash_clears_a_gauge_and_keeps_a_counter():
 def test_a_counter_refuses_what_it_cannot_record(name, amount):
     with pytest.raises(ValueError, match=name):
         Meters().count(name, amount)
+
+
+@pytest.mark.parametrize("base", ["Enum", "IntEnum"])
+def test_a_check_gets_the_members_of_its_own_enums(tmp_path, base):
+    body = "assert run.server('n1').job is State.DONE and State.DONE in run.server('n1').seen"
+    run = with_function(tmp_path, f"{body}\nimport enum\nState = enum.{base}('State', 'OPEN DONE')")
+    done = getattr(enum, base)("State", "OPEN DONE").DONE
+    state = final_state(SimpleNamespace(job=done, seen={done}))
+    assert own_verdict("own", replace(recording((9, 0, state)), own=run.own)).valid is True
+
+
+def test_a_member_of_an_unknown_enum_is_found_in_a_set():
+    done = enum.Enum("State", "OPEN DONE").DONE
+    assert done in server_with(seen={done}).seen
+
+
+def test_containers_behave_as_on_the_server():
+    server = server_with(runs=Counter("aab"), owners=defaultdict(list), queue=deque([1]))
+    assert (server.runs["z"], server.runs.most_common(1), server.owners["z"]) == (0, [("a", 2)], [])
+    assert server.queue == deque([1])
+
+
+def test_a_check_that_exhausts_an_iterator_has_an_error(tmp_path):
+    assert is_error(own_verdict("own", with_function(tmp_path, "next(iter(()))")))
