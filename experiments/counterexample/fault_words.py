@@ -122,10 +122,19 @@ def fault_sentences(recording: Recording) -> Iterator[tuple[int, str]]:
             continue
         if fault.fault == "crash":  # its nodes restart now, or when another fault that keeps them down ends
             continue
-        if not fault.nodes or any((healed_ns, node) not in started for node in fault.nodes):
+        if fault.fault == "pause" and (held := sorted(_paused_at(healed_ns, recording) & set(fault.nodes))):
+            names = _spaced(recording.topology.names(held))
+            yield healed_ns, f"{_filled('a pause of {nodes} ends', fault, recording.topology)}; another holds {names}"
+        elif not fault.nodes or any((healed_ns, node) not in started for node in fault.nodes):
             yield healed_ns, ending(fault, recording.topology)
     if to_the_end:
         yield min(filter(None, to_the_end)), "the workload ends, and all remaining faults end"
+
+
+def _paused_at(time_ns: int, recording: Recording) -> set[int]:
+    """The nodes of the pauses that began before this time, and go on after it."""
+    begun = (fault for fault in recording.faults if fault.fault == "pause" and fault.injected_ns < time_ns)
+    return {node for fault in begun if fault.healed_ns is None or fault.healed_ns > time_ns for node in fault.nodes}
 
 
 def _filled(sentence: str, fault: FaultRecord, topology: Topology) -> str:

@@ -165,3 +165,10 @@ def test_a_long_answer_is_broken_before_its_server():
     line = Line(0, NAMED, "c1/0: read(k1) returns 5, answered by n1 (commit index 3, last index 3)")
     assert line.wrapped(100) == [line.written()]
     assert line.wrapped(70)[1].strip() == "answered by n1 (commit index 3, last index 3)"
+
+
+def test_a_node_resumes_only_when_the_last_of_its_pauses_ends():
+    pauses = ", ".join(f"{{at: {at}, pause: {{nodes: n1}}, for: 200ms, max_affected: all}}" for at in ("1ms", "99ms"))
+    text = f"{{name: t, cluster: {{nodes: 1}}, system: raft, workload: manual, duration: 1s, chaos: [{pauses}]}}"
+    ends = [line.text for line in everything(recording_of(text), "", ()) if re.search("pause of|resume", line.text)]
+    assert ends == ["a pause of n1 ends; another holds n1", "n1 resumes"]
