@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Iterator, Sequence
+from contextlib import closing
 from importlib.machinery import ModuleSpec, PathFinder
 from pathlib import Path
 from types import ModuleType
@@ -123,7 +124,8 @@ class ExperimentTest(pytest.Item):
     """Passes its file to the method of the fixture that has its name."""
 
     def runtest(self) -> None:
-        getattr(_fixture_of(self), self.name)(self.path)
+        with closing(_fixture_of(self)) as fixture:
+            getattr(fixture, self.name)(self.path)
 
     def repr_failure(self, excinfo: pytest.ExceptionInfo[BaseException], style: Any = None) -> Any:
         from splitbrain.experiments.testing.tracebacks import message_of

@@ -41,7 +41,7 @@ class SeedOrders(msgspec.Struct, kw_only=True):
     parts: list[tuple[Part, bool]] = []  # of the user's code, and whether the seed's run or orders reached them
     hint: str = ""  # on invariants
     left_out: list[str] = []  # the checks that don't hold in any order
-    shows_states: bool = False  # whether its states are counted for the user
+    shows_states: bool = False  # whether its states are counted for the user; they miss much of built-in systems
     is_unfinished: bool = False  # whether the budget ended before the last one
 
 

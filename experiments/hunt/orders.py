@@ -1,7 +1,6 @@
 """Tries the orders of a seed, with the settings that the seed has drawn for its run."""
 
 import time
-from collections import Counter
 from collections.abc import Iterable, Sequence
 from typing import Any, NamedTuple
 from zlib import crc32
@@ -45,11 +44,11 @@ class SeedWatch:
     """Notes which of the user's code a seed reaches. Its run and its orders belong inside `with self.probes`."""
 
     def __init__(self, plan: Plan) -> None:
-        servers = Counter(server.kind for server in servers_of(plan))
+        servers = dict.fromkeys(server.kind for server in servers_of(plan))
         self._kinds = tuple(dict.fromkeys((*servers, *(pool.kind for pool in client_pools(plan)))))
         self.probes = Probes(self._kinds)
         self.passed: set[int] = set()  # with `probes.passed`, all probes that have run
-        self.tried = SeedOrders(hint=_invariant_hint(servers, plan), shows_states=_shows_states(servers))
+        self.tried = SeedOrders(hint=_invariant_hint(servers, plan), shows_states=any(map(is_users, servers)))
 
     def default_count(self, run: Trial) -> int:
         """How many orders go with a run. Built-in systems have adversaries, and programs are slow to start."""
@@ -119,11 +118,6 @@ class OrderSearch:
             wait = duration_text(final.wait_ns * LONGER_WAIT)
             document["final"] = {**(document.get("final") or {}), "wait": wait}
         return FailingOrder(document, try_plan(plan_of_drawn(document)))
-
-
-def _shows_states(servers: Counter[type[Actor]]) -> bool:
-    """Whether the number of abstract states says something: they compare servers, and miss much of built-in ones."""
-    return any(is_users(kind) and count > 1 for kind, count in servers.items())
 
 
 def _invariant_hint(servers: Iterable[type[Actor]], plan: Plan) -> str:

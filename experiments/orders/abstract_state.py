@@ -1,5 +1,6 @@
 """The state of servers with its numbers abstracted, so that runs which differ only in how far they got are alike."""
 
+from collections import Counter
 from collections.abc import Iterable, Sized
 from enum import Enum
 from typing import Any
@@ -7,6 +8,7 @@ from typing import Any
 from splitbrain.actors.node import Actor
 
 PLAIN = frozenset((bool, int, float, str, type(None)))
+MOST_BITS = 4  # larger numbers are all alike
 
 
 def outline(actor: Actor) -> dict[str, Any]:
@@ -24,10 +26,20 @@ def outline(actor: Actor) -> dict[str, Any]:
 
 
 def abstract_state(actors: Iterable[Actor]) -> tuple[tuple[int, ...], ...]:
-    """For each server, the rank of each attribute among all servers. Which server is which does not matter."""
+    """For each server, the rank of each attribute among all servers. Which server is which does not matter.
+
+    An attribute that only one server has can't be ranked, and counts by its order of magnitude.
+    """
     outlines = list(map(outline, actors))
-    names = dict.fromkeys(name for one in outlines for name in one)
-    return tuple(sorted(zip(*(_ranks([one.get(name) for one in outlines]) for name in names), strict=True)))
+    owners = Counter(name for one in outlines for name in one)
+    columns = [
+        (_ranks if count > 1 else _magnitudes)([one.get(name) for one in outlines]) for name, count in owners.items()
+    ]
+    return tuple(sorted(zip(*columns, strict=True)))
+
+
+def _magnitudes(values: list[Any]) -> list[int]:
+    return [min(one.bit_length(), MOST_BITS) if isinstance(one, int) else int(one is not None) for one in values]
 
 
 def _ranks(values: list[Any]) -> list[int]:

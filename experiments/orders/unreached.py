@@ -24,9 +24,9 @@ class Part(NamedTuple):
 
 
 def parts_of(kinds: Iterable[type[Actor]], probes: Probes, passed: Collection[int]) -> Iterator[tuple[Part, bool]]:
-    """Each handler, and each block of a function that was entered, with whether one of these probes is in it."""
+    """Each handler, and each block of a method that was entered, with whether one of these probes is in it."""
     for number, block in probes.blocks.items():
-        if block.entry in passed:
+        if block.entry in passed and "." in block.function:  # a plain function may be a check
             yield Part("lines", block.function, block.file, block.first_line, block.last_line), number in passed
     for kind in kinds:
         for what, name, handler in _handlers(kind):

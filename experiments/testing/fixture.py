@@ -2,6 +2,7 @@
 
 import os
 import re
+import warnings
 from collections.abc import Mapping
 from contextlib import ExitStack, chdir
 from hashlib import sha256
@@ -37,6 +38,7 @@ class PytestFixture:
         self._settings, self._folder = settings, test_file.parent.resolve()
         self._test = Path(_folder_name(test_file.stem), _folder_name(test_name))
         self._simulations = ExitStack()
+        self._was_tried: dict[Path, bool] = {}  # the counterexamples that its hunts have read
 
     def run(self, experiment: str | Path | Mapping[str, Any] | Run, **arguments: Any) -> Runs:
         """Run an experiment. Raises AssertionError, which fails the test, unless the result is ok."""
@@ -83,8 +85,11 @@ class PytestFixture:
             return library.load_run(_located(name), **self._with_settings(arguments))
 
     def close(self) -> None:
-        """Close the test's simulations."""
+        """Close the test's simulations, and warn of counterexamples that belong to none of its hunts."""
         self._simulations.close()
+        for path in (path for path, was_tried in self._was_tried.items() if not was_tried):
+            why = "the test hunted no experiment and variant of the names in its last line"
+            warnings.warn(f"{path} was not tried: {why}; correct or delete it", stacklevel=2)
 
     def __getattr__(self, name: str) -> Any:
         return getattr(import_module("splitbrain"), name)
@@ -113,7 +118,8 @@ class PytestFixture:
         repository = [folder for folder in self._folder.parents if (folder / ".git").exists()][:1]
         folders = (self._folder, self._settings.root, *repository, *(() if file.parent == CATALOG else (file.parent,)))
         project = [folder.resolve() for folder in folders if folder.resolve().parent != folder.resolve()]
-        return Counterexamples(self._folder / "counterexamples" / self._test, target, project, arguments["store"])
+        folder = self._folder / "counterexamples" / self._test
+        return Counterexamples(folder, target, project, arguments["store"], self._was_tried)
 
 
 def _located(experiment: Any) -> Any:

@@ -42,13 +42,16 @@ class Counterexamples(NamedTuple):
     target: HuntTarget
     project: Sequence[Path]  # the folders whose files move with the test
     store: Path
+    was_tried: dict[Path, bool]  # by file; the hunts of a test share it
 
     def first_failing(self) -> Failure | None:
         """Replay them, until one fails. One that is no valid experiment any more is skipped with a warning."""
         for path in sorted(self.folder.glob("*.yaml")):
             try:
                 before = Saved.read(path)
-                if (saved := before.following(self.target)) is None:
+                saved = before.following(self.target)
+                self.was_tried[path] = saved is not None or self.was_tried.get(path, False)
+                if saved is None:
                     continue
                 replayed = self._replay(saved)
             except InvalidFile as error:

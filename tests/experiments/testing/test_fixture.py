@@ -161,6 +161,12 @@ def test_a_counterexample_follows_the_experiment(project):
     assert Saved.read(file).document["services"]["counter"]["use"] == f"{project}/design.py:Other"
     assert ": the same run" in typed(text, "replay:").out
 
+    experiment.write_text(EXPERIMENT.replace("durable: false", "durable: true").replace("name: count", "name: new"))
+    renamed = fixture_in(project)
+    renamed.hunt("../count.yaml", **FAULTS | {"runs": 1})
+    with pytest.warns(UserWarning, match="was not tried: the test hunted no experiment"):
+        renamed.close()
+
 
 @pytest.mark.long
 def test_a_damaged_counterexample_is_named_and_kept(project):
