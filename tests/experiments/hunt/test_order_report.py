@@ -185,7 +185,7 @@ def test_it_names_what_a_service_never_did(write):
     services, workload = {"shop": {"use": "mine.py:Shop"}}, {"calls": {"mix": {"next": "100%"}, "rate": "50/s"}}
     report = report_of(write(SERVICE, cluster=None, system=None, services=services, workload=workload))
     assert marks_of(report.unreached, SERVICE) == ["refund", "close"]
-    assert report.states
+    assert not report.states, "it has no attribute that changes"
 
 
 @pytest.mark.parametrize("value", ["unique", "[unique]", "b'bytes'", "frozenset([unique])", "1 // (unique < 2)"])
