@@ -166,6 +166,8 @@ MORE_LABELS = {
     **dict.fromkeys(("group_leaders", "group_term", "group_commit_index"), "service replica_group"),
     **dict.fromkeys(("faults_injected", "faults_active"), "fault"),
     "messages": "fate",
+    **dict.fromkeys(("own_counter", "own_gauge", "own_metric"), "name"),
+    "check_passed": "check",
 }
 
 

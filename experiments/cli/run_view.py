@@ -15,7 +15,7 @@ from splitbrain.experiments.cli.services_table import services_table
 from splitbrain.experiments.judge import Judged
 from splitbrain.experiments.judge.claims import JudgedClaim
 from splitbrain.experiments.judge.models import rows_of
-from splitbrain.experiments.metrics import metric_named, own_among
+from splitbrain.experiments.metrics import metric_definition, own_among
 from splitbrain.experiments.metrics.staleness_curves import HEAD, staleness_curves
 from splitbrain.experiments.node_ranges import with_ranges
 from splitbrain.experiments.plan import Plan
@@ -284,7 +284,7 @@ def cell(metric: str, value: float | None) -> str:
     """A metric's value in a table: a count as it is, a share in percent, a time with a decimal."""
     if value is None:
         return ""
-    unit = metric_named(metric).unit
+    unit = metric_definition(metric).unit
     if unit == "share":
         return f"{value:.2%}"
     if value == int(value) and (unit == "count" or value == 0):

@@ -23,13 +23,13 @@ from splitbrain.experiments.compare.estimate import (
 )
 from splitbrain.experiments.compare.seeds import BySeed
 from splitbrain.experiments.compare.sides import Matched
-from splitbrain.experiments.metrics import METRICS, Metric, metric_named
+from splitbrain.experiments.metrics import METRICS, Metric, metric_definition
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.store import StoredRun
 
 HIDDEN_STRICTER = 10  # metrics that are not shown are tested at ALPHA divided by this
 LEAST_SHARE = 0.05  # the smallest change that matters, for metrics whose row has none
-NO_METRIC = metric_named("")  # a release had it
+NO_METRIC = metric_definition("")  # a release had it
 TOO_GREAT = 1e100  # larger values are ignored, since products of them overflow; so are infinity and NaN
 
 
@@ -88,7 +88,7 @@ def _names(runs: Iterable[StoredRun]) -> list[str]:
 
 
 def _bare(name: str, letter: str, *, shown: bool) -> MetricRow:
-    metric = metric_named(name)
+    metric = metric_definition(name)
     return MetricRow(
         name=name, of=letter, unit=metric.unit, better=metric.better, shown=shown, a=None, b=None, ratio=None,
         low=None, high=None, word="not comparable", pairs=0, least=metric.least, least_is=metric.least_is,
@@ -97,7 +97,7 @@ def _bare(name: str, letter: str, *, shown: bool) -> MetricRow:
 
 def _measured(row: MetricRow, matched: Matched, by_seed: BySeed) -> Measured:
     """A metric's values on both sides and the estimate of their difference, not yet classified."""
-    metric = metric_named(row.name)
+    metric = metric_definition(row.name)
     a, b = ([_value(row.name, metric, run) for run in runs] for runs in (matched.a, matched.b))
     method = _method(metric, (*a, *b))
     values, runs_a, runs_b = by_seed.reduce(a, b, method=method)
@@ -117,7 +117,7 @@ def _not_compared(row: MetricRow, matched: Matched, values: Sequence[Sequence[fl
     """The row of a metric that has no value on one side, or in no pair of partner runs."""
     a, b = (_only_mean([value for value in side if value is not None]) for side in values)
     row = msgspec.structs.replace(row, a=a, b=b)
-    if distrusted := _distrusted(metric_named(row.name), (*matched.a, *matched.b)):
+    if distrusted := _distrusted(metric_definition(row.name), (*matched.a, *matched.b)):
         note = f"{counted(distrusted, 'run')} on a machine that was too small"
         return msgspec.structs.replace(row, word="unknown", note=note)
     notes = ("neither side has a value", "only one side has a value", "the runs that have a value are not partners")

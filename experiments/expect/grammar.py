@@ -13,7 +13,7 @@ from splitbrain.experiments.expect.arithmetic import (  # noqa: F401 - a release
     ArithmeticReader,
     MalformedExpectation,
 )
-from splitbrain.experiments.metrics import METRICS, SERVICE, metric_named
+from splitbrain.experiments.metrics import METRICS, SERVICE, metric_definition
 from splitbrain.experiments.near_words import did_you_mean
 
 COMPARISONS = ("<=", ">=", "==", "!=", "<", ">")
@@ -82,11 +82,11 @@ class Reference(NamedTuple):
 
     @property
     def dimension(self) -> Dimension:
-        return UNITS[METRIC_UNITS[metric_named(self.name).unit]][1]
+        return UNITS[METRIC_UNITS[metric_definition(self.name).unit]][1]
 
     def in_base_units(self, value: float) -> float:
         """Convert a value from the metric's own unit to base units."""
-        scale = UNITS[METRIC_UNITS[metric_named(self.name).unit]][0]
+        scale = UNITS[METRIC_UNITS[metric_definition(self.name).unit]][0]
         return value if scale == 1 or not math.isfinite(value) else float(Fraction(value) * scale)
 
 
@@ -293,7 +293,7 @@ def _labels(metric: str, text: str) -> str:
     if not text:
         return ""
     values: dict[str, str] = {}
-    labels, of_run = metric_named(metric).labels, metric_named(metric).of_run
+    labels, of_run = metric_definition(metric).labels, metric_definition(metric).of_run
     allowed = labels if of_run else (*labels, SERVICE)
     for part in text[1:-1].split(","):
         label, equals, value = (piece.strip() for piece in part.partition("="))

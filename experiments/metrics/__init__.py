@@ -63,7 +63,7 @@ __all__ = [
     "is_answered",
     "measure",
     "measure_with_reasons",
-    "metric_named",
+    "metric_definition",
     "own_among",
     "recoveries",
     "trusted",
@@ -97,7 +97,7 @@ KEY_METRICS = (
 """The metrics that are shown first, if a run has them."""
 
 
-def metric_named(name: str) -> Metric:
+def metric_definition(name: str) -> Metric:
     """The definition of a metric, whose name may have labels. One that is not built in is the user's own."""
     name = name.partition("[")[0]
     return METRICS.get(name) or own_metric(name)
@@ -246,7 +246,7 @@ def trusted(metrics: Mapping[str, float | None], *, too_small: bool) -> Mapping[
     """The metrics without those of performance, if the machine was too small for the run."""
     if not too_small:
         return metrics
-    return {name: value for name, value in metrics.items() if not metric_named(name).of_performance}
+    return {name: value for name, value in metrics.items() if not metric_definition(name).of_performance}
 
 
 def _labelled(sample: Sample, label: str, more: str = "") -> dict[str, Outcome]:

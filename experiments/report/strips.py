@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from math import log10
 from statistics import median
 
-from splitbrain.experiments.metrics import metric_named
+from splitbrain.experiments.metrics import metric_definition
 from splitbrain.experiments.report.markup import Markup, h
 from splitbrain.experiments.report.words import format_metric
 
@@ -23,7 +23,7 @@ def strip(metric: str, rows: Mapping[str, Sequence[tuple[str, float]]]) -> Marku
     """
     values = [value for runs in rows.values() for _, value in runs]
     low, high = min(values), max(values)
-    definition = metric_named(metric)
+    definition = metric_definition(metric)
     if high - low < definition.least * (abs(high) if definition.least_is == "share" else 1):
         low = high = median(values)  # a difference that does not matter must not look large
     scale = Scale(low, high)

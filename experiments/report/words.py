@@ -11,7 +11,7 @@ from splitbrain.experiments import expect
 from splitbrain.experiments.checkers.own.errors import is_error, metric_errors
 from splitbrain.experiments.expect.grammar import TIME, Expression
 from splitbrain.experiments.judge import Judged
-from splitbrain.experiments.metrics import KEY_METRICS, METRICS, Recovery, metric_named, own_among
+from splitbrain.experiments.metrics import KEY_METRICS, METRICS, Recovery, metric_definition, own_among
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.report.check_results import (
@@ -58,7 +58,7 @@ def format_metric(metric: str, value: float | None) -> FormattedValue:
     Args:
         metric: its name, with labels or without. That of an own metric ends in its unit.
     """
-    unit = metric_named(metric).unit
+    unit = metric_definition(metric).unit
     if value is None:
         return FormattedValue("–", "")  # noqa: RUF001 - a dash
     if unit == "ms":

@@ -17,7 +17,7 @@ from splitbrain.experiments.checkers.checker import split_check_name
 from splitbrain.experiments.checkers.linearizable.models import MODELS, UnusableModel, model_named
 from splitbrain.experiments.checkers.transactions.levels import level_named
 from splitbrain.experiments.expect.grammar import Number, Own
-from splitbrain.experiments.metrics import METRICS, metric_named
+from splitbrain.experiments.metrics import METRICS, metric_definition
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.recording.services import caller
 from splitbrain.experiments.spec.final_checks import check_final
@@ -269,7 +269,7 @@ def _missing_metrics(file: ExperimentFile) -> Iterator[Finding]:
         for name in (
             reference.name for reference in line.references if not line.variants and reference.variant is None
         ):
-            if not metric_named(name).is_told(recorded):
+            if not metric_definition(name).is_told(recorded):
                 unrecorded = " with record: history" if METRICS[name].is_told(events) else ""
                 yield ("expect", number), f"{names} has no {name}{unrecorded}"
 

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 from splitbrain.experiments import expect
 from splitbrain.experiments.expect.grammar import Arithmetic, Expression, Number
-from splitbrain.experiments.metrics import metric_named
+from splitbrain.experiments.metrics import metric_definition
 
 ABOVE_ONE = ("fullest_server", "keys_moved_share")
 """Metrics with the unit share that can exceed 1: they are relative to a mean, or can count a thing twice."""
@@ -29,7 +29,7 @@ def is_share(expression: Expression) -> bool:
     """Whether an expression is never above 1: a share, or a difference or fraction of shares."""
     match expression:
         case expect.Reference():
-            return metric_named(expression.name).unit == "share" and expression.name not in ABOVE_ONE
+            return metric_definition(expression.name).unit == "share" and expression.name not in ABOVE_ONE
         case Arithmetic(operator="-"):
             return is_share(expression.left) and is_share(expression.right)
         case Arithmetic(operator="*"):

@@ -8,7 +8,7 @@ from typing import Literal, TypeAlias
 
 from splitbrain.experiments import expect
 from splitbrain.experiments.expect.grammar import Arithmetic, Expression, Number
-from splitbrain.experiments.metrics import metric_named
+from splitbrain.experiments.metrics import metric_definition
 from splitbrain.experiments.spec.models import ExperimentFile
 from splitbrain.experiments.spec.problem import Path
 
@@ -75,7 +75,7 @@ def _kind(expression: Expression) -> Kind:
         case Number(unit="%"):
             return "share"
         case expect.Reference() if expression.name not in RATIOS:
-            return KINDS.get(metric_named(expression.name).unit, "either")
+            return KINDS.get(metric_definition(expression.name).unit, "either")
         case Arithmetic(operator="+" | "-"):
             kinds = {_kind(expression.left), _kind(expression.right)} - {"either"}
             return kinds.pop() if len(kinds) == 1 else "either"

@@ -1,1 +1,4 @@
-"""The user's own checks and metrics: `run.py` is what such a function sees, and `functions.py` loads and calls it."""
+"""The user's own checks and metrics.
+
+Read `run.py` first, which is what such a function sees. `functions.py` loads and calls it.
+"""

@@ -225,7 +225,7 @@ class TestHonesty:
 
     def test_a_metric_that_this_version_does_not_know_is_shown_without_a_side(self) -> None:
         found = row(compared("made_up_ms", BASE, times(2)))
-        assert (found.word, found.unit, found.better) == ("changed", "count", "")
+        assert (found.word, found.unit, found.better) == ("changed", "ms", "")
 
     @given(st.lists(st.tuples(st.floats(), st.floats()), min_size=1, max_size=6))
     def test_whatever_the_values_there_is_one_row_with_one_word(self, pairs: list[tuple[float, float]]) -> None:

@@ -51,7 +51,7 @@ def compare(model: str, examples: int) -> None:
 
 
 def test_every_model_has_its_brute_force() -> None:
-    assert {*MACHINES, "lease"} == set(MODELS)
+    assert {*MACHINES, "lease", "fenced-lease"} == set(MODELS)
 
 
 @pytest.mark.slow
@@ -91,6 +91,47 @@ def _lease_has_moments(left: list[Operation], holder: int | None, until: int, no
             end = 1_000 if one.value is None else moment + one.value  # type: ignore[operator]
             after = (None, 0) if one.function == "release" else (one.process, end)
             if _lease_has_moments(rest, *after, moment):
+                return True
+    return False
+
+
+@pytest.mark.slow
+def test_a_fenced_lease_is_judged_as_by_trying_every_moment() -> None:
+    seen = Counter[bool]()
+    for history in filter(is_observed, map(_fenced_leases, range(600))):
+        verdict = linearizable(history, model="fenced-lease")
+        if verdict.valid != "unknown":
+            seen[verdict.valid] += 1
+            assert verdict.valid is _fenced_lease_has_moments(history, 0, None, 0, 0), history
+    assert min(seen[True], seen[False]) > 50, seen
+
+
+def _fenced_leases(seed: int) -> list[Operation]:
+    rng, history, token = random.Random(seed), [], 0
+    for number, process, start, end, outcome in intervals(rng, 5):
+        function = rng.choice(("acquire", "acquire", "renew", "release")) if token else "acquire"
+        token += rng.choice((0, 1, 1, 1, 1)) if function == "acquire" and token else not token
+        value = rng.choice((0, 1, 3, 8)) if function == "acquire" else token - (rng.random() < 0.2)
+        result = token if function == "acquire" and outcome == "ok" else None
+        history.append(operation(number, process, start, end, outcome, function=function, value=value, result=result))
+    return sorted(history, key=lambda one: (one.invoke_ns, one.intended_ns))
+
+
+def _fenced_lease_has_moments(left: list[Operation], token: int, ttl: int | None, until: int, now: int) -> bool:
+    """`ttl` is None after a release. An unanswered acquire is left out, since nobody has its token."""
+    left = [one for one in left if one.outcome == "ok" or (one.outcome == "info" and one.function != "acquire")]
+    if all(one.outcome == "info" for one in left):
+        return True
+    for one in (one for one in left if not any(comes_first(other, one) for other in left if other is not one)):
+        rest = [other for other in left if other is not one]
+        for moment in range(max(now, one.invoke_ns), (40 if one.return_ns is None else one.return_ns) + 1):
+            if one.function == "acquire":
+                is_legal = one.result > token and (ttl is None or moment >= until)
+                after = one.result, one.value, moment + one.value
+            else:
+                is_legal = ttl is not None and one.value == token
+                after = (token, None, 0) if one.function == "release" else (token, ttl, moment + (ttl or 0))
+            if is_legal and _fenced_lease_has_moments(rest, *after, moment):
                 return True
     return False
 
