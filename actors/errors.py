@@ -30,7 +30,7 @@ ERRORS: dict[str, ErrorMeaning] = {
     "copy-refused": ErrorMeaning("info", False, "one of several copies was refused; another may have been carried out"),
     "too-few-replicas": ErrorMeaning("info", False, "too few replicas stored the write in time; some may have"),
     "read-timed-out": ErrorMeaning("info", False, "too few replicas answered the read in time"),
-    "timed-out": ErrorMeaning("info", False, "no answer within the client's time-out"),
+    "timed-out": ErrorMeaning("info", False, "no answer before the client gave up"),
     "leadership-lost": ErrorMeaning("info", False, "the leader stepped down before the entry was committed"),
     "busy": ErrorMeaning("info", False, "the leader has as much uncommitted as it may have; a late copy may be taken"),
     "session-expired": ErrorMeaning("info", False, "the client's session is gone, so whether this was done is unknown"),

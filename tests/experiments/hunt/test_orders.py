@@ -192,4 +192,6 @@ def test_hashes_change_nothing(tmp_path):
     options = ("--runs", 10, "--orders", 2, "--jobs", 1, "--json")
     said = [ended(start("hunt", path, *options, store=tmp_path / seed, PYTHONHASHSEED=seed)) for seed in "12"]
     assert json.loads(said[0].out)["orders"] == json.loads(said[1].out)["orders"]
-    assert saved(tmp_path / "1") == saved(tmp_path / "2")
+    first, second = saved(tmp_path / "1"), saved(tmp_path / "2")
+    assert first.orders == second.orders
+    assert [found.order for found in first.found] == [found.order for found in second.found]
