@@ -170,11 +170,7 @@ def hunt_answer(
 def _cases(outcome: HuntResult) -> Iterator[Case]:
     """The hunt as one test case, whose name is the same whatever it finds; lost runs are another."""
     problem = [f"{finding.violation} failed: {finding.reason}" for finding in outcome.found[:1]]
-    for finding in outcome.found[:SHOWN]:
-        problem += ["", *_finding_lines(finding, with_story=True)]
-    if len(outcome.found) > SHOWN:
-        problem.append(f"and {len(outcome.found) - SHOWN} more, in {near(Path(outcome.found[0].file).parent)}")
-    problem += accused_lines(outcome)
+    problem += (*_found_lines(outcome, with_stories=True), *accused_lines(outcome))
     if outcome.interrupted and not problem:
         yield Case("hunt", [f"interrupted after {counted(outcome.runs, 'run')}"], is_error=True)
     else:
@@ -230,15 +226,7 @@ def _view(out: Console, outcome: HuntResult, with_stories: bool) -> None:
     runs, faults = counted(outcome.runs, "run"), counted(outcome.faults, "fault")
     orders = f", {counted(outcome.orders.orders, 'order')}" if outcome.orders.orders else ""
     out.print(f"{runs}, {_rate(outcome.runs_s)}, {faults}{orders}: {status}")
-    for finding in outcome.found[:SHOWN]:
-        out.print()
-        for line in _finding_lines(finding, with_story=with_stories):
-            out.print(line, soft_wrap=True)
-    if len(outcome.found) > SHOWN:
-        out.print(
-            f"and {len(outcome.found) - SHOWN} more, in {near(Path(outcome.found[0].file).parent)}", soft_wrap=True
-        )
-    for line in accused_lines(outcome):
+    for line in (*_found_lines(outcome, with_stories=with_stories), *accused_lines(outcome)):
         out.print(line, soft_wrap=True)
     if outcome.cut_off:
         seeds = ", ".join(map(str, outcome.cut_off[:SHOWN])) + (", ..." if len(outcome.cut_off) > SHOWN else "")
@@ -269,6 +257,15 @@ def _tried_lines(report: OrderReport) -> Iterator[str]:
     if len(report.unreached) > SHOWN_UNREACHED:
         yield f"  and {len(report.unreached) - SHOWN_UNREACHED} more, which --json lists"
     yield from (f"note: {note}" for note in report.notes)
+
+
+def _found_lines(outcome: HuntResult, *, with_stories: bool) -> Iterator[str]:
+    """The first findings, each after an empty line."""
+    for finding in outcome.found[:SHOWN]:
+        yield ""
+        yield from _finding_lines(finding, with_story=with_stories)
+    if len(outcome.found) > SHOWN:
+        yield f"and {len(outcome.found) - SHOWN} more, in {near(Path(outcome.found[0].file).parent)}"
 
 
 def _finding_lines(finding: Finding, *, with_story: bool) -> Iterator[str]:

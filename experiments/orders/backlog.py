@@ -9,6 +9,11 @@ from splitbrain.cluster.sim.order import Sent
 RECENT = 12  # held messages
 
 
+def recent_index(count: int, rng: Random) -> int:
+    """A negative index among the last `count` items of a list; the later ones are likelier."""
+    return -1 - int(count * rng.random() ** 2)
+
+
 class Backlog:
     """Sorts the messages that a run has sent."""
 
@@ -39,7 +44,7 @@ class Backlog:
     def take_held(self, rng: Random) -> Sent:
         """Remove a held message: a recent one, or the last of a random type, so that rare types get their turn."""
         if rng.random() < 0.5:
-            return self.held.pop(-1 - int(min(len(self.held), RECENT) * rng.random() ** 2))
+            return self.held.pop(recent_index(min(len(self.held), RECENT), rng))
         lasts = {(sent.delivery.node, sent.delivery.name): index for index, sent in enumerate(self.held)}
         return self.held.pop(rng.choice(list(lasts.values())))
 
@@ -55,7 +60,7 @@ class Backlog:
     def old(self, receiver: NodeId, name: str, rng: Random) -> Sent | None:
         """An old message of a type, most likely a recent one; None if there is none."""
         old = self._old.get((receiver, name))
-        return old[-1 - int(len(old) * rng.random() ** 2)] if old else None
+        return old[recent_index(len(old), rng)] if old else None
 
     def old_types(self, receiver: NodeId) -> list[str]:
         """The types of a node's old messages."""

@@ -14,7 +14,7 @@ from splitbrain.actors.request import Redirect
 from splitbrain.actors.settings import MS
 from splitbrain.cluster.order_steps import OrderStep
 from splitbrain.cluster.sim.order import Sent
-from splitbrain.experiments.orders.backlog import Backlog
+from splitbrain.experiments.orders.backlog import Backlog, recent_index
 from splitbrain.experiments.orders.coverage import Coverage, StepKind
 from splitbrain.experiments.orders.fault_model import FaultModel, is_on
 from splitbrain.experiments.orders.requests import Requests
@@ -205,7 +205,7 @@ class Walk:
 
     def _repeat_request(self) -> None:
         """Deliver a request again, unless its server has restarted, which ends a client's connection."""
-        sent, incarnation = self._received[-1 - int(len(self._received) * self._rng.random() ** 2)]
+        sent, incarnation = self._received[recent_index(len(self._received), self._rng)]
         if (server := self._nodes.get(sent.delivery.node)) is not None and server.incarnation == incarnation:
             self._deliver(sent)
 
