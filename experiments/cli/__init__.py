@@ -26,6 +26,7 @@ COMMANDS = {
     "export": "splitbrain.experiments.cli.export:export",
     "compare": "splitbrain.experiments.cli.compare:compare",
     "report": "splitbrain.experiments.cli.report:report",
+    "ui": "splitbrain.experiments.cli.ui:ui",
     "list": "splitbrain.experiments.cli.list:list_runs",
     "trace": "splitbrain.experiments.cli.trace:trace",
     "grafana": "splitbrain.experiments.cli.grafana:grafana",
@@ -61,6 +62,7 @@ HELP = {  # kept here, so that --help need not import the commands
     "export": "Write runs as CSV or Parquet, or a history as EDN or JSON Lines.",
     "compare": "Compare runs or groups: what changed, and is it more than noise?",
     "report": "Make one HTML page of a run, a group or a comparison.",
+    "ui": "Browse and compare runs in a browser, or step through one.",
     "list": "List runs, or built-in names: list experiments, list faults.",
     "trace": "Write where the time of each operation went, for Perfetto or OpenTelemetry.",
     "grafana": "Show runs in Grafana: a dashboard, and an annotation for each fault.",
@@ -91,7 +93,7 @@ HELP = {  # kept here, so that --help need not import the commands
 }
 
 SECTIONS = {
-    "Main commands": ("run", "report", "compare", "new", "hunt", "list", "explain"),
+    "Main commands": ("run", "ui", "report", "compare", "new", "hunt", "list", "explain"),
     "Inspect a run": ("show", "replay", "why", "trace", "check"),
     "Check all orders": ("explore",),
     "Explore settings": ("sweep", "size", "place", "tip"),

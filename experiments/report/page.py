@@ -2,11 +2,11 @@
 
 import base64
 import hashlib
-from functools import cache
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from splitbrain.experiments.report.markup import Markup, data_block, h
+from splitbrain.experiments.report.markup import Child, Markup, data_block, h
 
 FILES = Path(__file__).with_name("page")
 SCRIPTS = (
@@ -23,9 +23,9 @@ SCRIPTS = (
     "story.js",
     "theme.js",
     "run.js",
-    "pages.js",
 )
-"""Concatenated in this order into the one script of every page; the last one starts it."""
+"""Concatenated in this order into the one script of every page."""
+START = "pages.js"  # the end of that script
 
 
 class Section(NamedTuple):
@@ -44,27 +44,13 @@ class Page(NamedTuple):
     sections: list[Section]
     data: dict[str, Any]  # JSON blocks, by the id under which the script looks them up
     inner: tuple[Markup, ...] = ()  # other pages in the same file, each made by `template`
+    files: tuple[str, ...] = ()  # further scripts and style sheets of the folder `page`
 
     def html(self) -> str:
-        """The whole document.
-
-        Its content security policy lets a browser load nothing and run only this script. So a run's text could do no
-        harm even if it were parsed as markup.
-        """
-        script = _script()
-        policy = f"default-src 'none'; style-src 'unsafe-inline'; img-src data:; script-src 'sha256-{_digest(script)}'"
-        head = h(
-            "head",
-            h("meta", charset="utf-8"),
-            h("meta", http_equiv="Content-Security-Policy", content=policy),
-            h("meta", name="viewport", content="width=device-width, initial-scale=1"),
-            h("meta", name="color-scheme", content="light dark"),
-            h("title", self.title),
-            h("style", _styles()),
-        )
+        """The whole document."""
         brand = h("a", "splitbrain", href="#content", cls="brand")
-        body = h("body", self._content("", brand), self.inner, h("script", script))
-        return f"<!doctype html>\n{h('html', head, body, lang='en')}\n"
+        files = [FILES / name for name in self.files]
+        return document(self.title, (self._content("", brand), self.inner), files=files, policy=policy_for(files))
 
     def template(self, name: str) -> Markup:
         """This page for the file of another one. The script shows it while the address ends in `#NAME`."""
@@ -73,32 +59,64 @@ class Page(NamedTuple):
 
     def _content(self, prefix: str, home: Markup) -> Markup:
         """All that is shown, and its data. `prefix` begins each anchor, and tells the script whose it is."""
-        links = [h("li", h("a", section.title, href=f"#{prefix}{section.anchor}")) for section in self.sections]
-        theme = h("button", "Theme: auto", type="button", id="theme", hidden=True)
+        links = [h("a", section.title, href=f"#{prefix}{section.anchor}") for section in self.sections]
         sections = [h("section", section.body, id=prefix + section.anchor) for section in self.sections]
         return h(
             "div",
             h("a", "Skip to the results", href=f"#{prefix}content", cls="skip"),
-            h("div", h("div", home, h("nav", h("ul", links), aria_label="Parts of this page"), theme), cls="bar"),
+            bar(home, links, "Parts of this page"),
             h("main", self.head, sections, _foot(), id=f"{prefix}content"),
             [data_block(name, value) for name, value in self.data.items()],
             id="page",
         )
 
 
+def bar(home: Markup, links: Sequence[Markup], label: str) -> Markup:
+    """The navigation bar, with the theme button."""
+    navigation = h("nav", h("ul", [h("li", link) for link in links]), aria_label=label)
+    theme = h("button", "Theme: auto", type="button", id="theme", hidden=True)
+    return h("div", h("div", home, navigation, theme), cls="bar")
+
+
+def document(title: str, body: Child, *, files: Sequence[Path], policy: str) -> str:
+    """An HTML document with the common styles and script.
+
+    Args:
+        files: further style sheets and scripts. All scripts share one scope.
+        policy: its content security policy.
+    """
+    head = h(
+        "head",
+        h("meta", charset="utf-8"),
+        h("meta", http_equiv="Content-Security-Policy", content=policy),
+        h("meta", name="viewport", content="width=device-width, initial-scale=1"),
+        h("meta", name="color-scheme", content="light dark"),
+        h("title", title),
+        h("style", Markup(_joined(".css", FILES / "style.css", *files))),
+    )
+    return f"<!doctype html>\n{h('html', head, h('body', body, h('script', _script(files))), lang='en')}\n"
+
+
+def policy_for(files: Sequence[Path]) -> str:
+    """A content security policy that lets a browser load nothing, and run only the document's own script.
+
+    So a run's text could do no harm even if it were parsed as markup.
+    """
+    digest = _digest(_script(files))
+    return f"default-src 'none'; style-src 'unsafe-inline'; img-src data:; script-src 'sha256-{digest}'"
+
+
 def _foot() -> Markup:
     return h("footer", "Made by splitbrain report. This page is complete by itself: it loads nothing from anywhere.")
 
 
-@cache
-def _styles() -> Markup:
-    return Markup((FILES / "style.css").read_text(encoding="utf-8"))
+def _script(files: Sequence[Path]) -> Markup:
+    code = _joined(".js", *(FILES / name for name in SCRIPTS), *files, FILES / START)
+    return Markup('(() => {\n"use strict";\n' + code + "\n})();")
 
 
-@cache
-def _script() -> Markup:
-    parts = [(FILES / name).read_text(encoding="utf-8") for name in SCRIPTS]
-    return Markup('(() => {\n"use strict";\n' + "\n".join(parts) + "\n})();")
+def _joined(suffix: str, *files: Path) -> str:
+    return "\n".join(file.read_text(encoding="utf-8") for file in files if file.suffix == suffix)
 
 
 def _digest(script: str) -> str:

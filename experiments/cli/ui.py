@@ -1,0 +1,52 @@
+"""`splitbrain ui`: serves the store to a browser on this machine."""
+
+import sys
+import threading
+import webbrowser
+from contextlib import closing, suppress
+from pathlib import Path
+
+import click
+
+from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.cli.output import interrupt_on_signals, refusal, store_option, to_text
+from splitbrain.experiments.short_path import near
+from splitbrain.experiments.store import StoreError
+from splitbrain.experiments.ui.server import PORT, Server
+
+
+@click.command
+@click.option(
+    "--port",
+    type=click.IntRange(0, 65535),
+    help=f"Listen on this port; 0 is any. Default: {PORT}, or the next free one.",
+)
+@click.option("--no-open", is_flag=True, help="Only print the address; do not open a browser.")
+@store_option
+@click.option("--json", "as_json", is_flag=True, help="Print one JSON document with the `url`, and go on serving.")
+def ui(*, port: int | None, no_open: bool, store: Path, as_json: bool) -> None:
+    """Browse and compare runs in a browser, or step through one.
+
+    It listens on 127.0.0.1 until Ctrl-C, and answers only a browser that has opened the address that it prints.
+
+    \b
+    splitbrain ui
+    splitbrain ui --no-open --port 8000
+    """
+    interrupt_on_signals()
+    try:
+        server = Server(store, port)
+    except (BadRequest, StoreError) as error:
+        refused = refusal([str(error)])
+        click.echo(to_text(refused.document) if as_json else "", nl=False)
+        sys.exit(refused.code)
+    with closing(server), suppress(KeyboardInterrupt):
+        url = server.url()
+        if as_json:
+            click.echo(to_text({"url": url, "store": str(server.store)}), nl=False)
+        else:
+            click.echo(f"serving {near(server.store)} until Ctrl-C\nopen: {url}")
+        sys.stdout = sys.stderr  # what users' code prints must not follow the document
+        if not no_open:  # in a thread, since some browsers' commands return only when they are closed
+            threading.Thread(target=webbrowser.open, args=(url,), daemon=True).start()
+        server.serve()
