@@ -10,6 +10,8 @@ from collections.abc import Mapping
 from heapq import heappop, heappush
 from typing import Any, ClassVar
 
+from msgspec.structs import replace
+
 from splitbrain.actors import errors
 from splitbrain.actors.caller import FOREVER, NOBODY, Caller, Due, Route, Slot
 from splitbrain.actors.draws import exponential, one_of
@@ -308,6 +310,14 @@ class Client(Caller):
             self.go_on(number)
 
     # the steps of an order
+
+    def follow_order(self) -> None:
+        """From now on, let only `StartOperation` start operations."""
+        self.settings = replace(self.settings, follows_order=True)
+        self.stop_ns = 0 if self.settings.workload.is_manual else FOREVER
+        self.backlog.clear()
+        for timer in ("arrival", "phase", "stop"):
+            self.node.cancel_timer(timer)
 
     def slots_for(self, server: NodeId) -> list[int]:
         """The indexes of the slots that may call a server, and that don't pause."""

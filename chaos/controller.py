@@ -137,6 +137,9 @@ class Controller(Director):
             self._has_failed = True
             self._agenda.begin(self._end_after(_wait_until(time_ns)), time_ns)
 
+    def end_schedule(self) -> None:
+        self._agenda.clear()
+
     def finish(self, now_ns: int) -> None:
         """Heal all active faults in reverse order, stop injecting, and begin the final phase if there is one.
 

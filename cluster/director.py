@@ -47,6 +47,9 @@ class Director:
     def observe(self, node: NodeId, event: Event, time_ns: int) -> None:
         """Called for an event that a node emitted."""
 
+    def end_schedule(self) -> None:
+        """Inject and heal nothing more until `finish`."""
+
     def finish(self, now_ns: int) -> None:
         """Heal all faults, and inject no more."""
 

@@ -20,7 +20,7 @@ from splitbrain.cluster.models.capacity import MachineModel
 from splitbrain.cluster.models.cpu import CpuModel
 from splitbrain.cluster.models.latency import Profile
 from splitbrain.cluster.models.nic import NicModel
-from splitbrain.cluster.order_steps import OrderStep
+from splitbrain.cluster.order_steps import Handover, OrderStep
 from splitbrain.cluster.settings import TCP_TIMEOUT_NS, Transport
 from splitbrain.cluster.settings import HostLoss as HostLoss
 from splitbrain.cluster.steering import Turn
@@ -66,6 +66,7 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     record: str = "events"  # a level of `splitbrain.cluster.journal.KEPT`
     script: tuple[Turn, ...] | None = None  # on Ray: the order of steps that hosts follow; None: any order
     order: tuple[OrderStep, ...] | None = None  # on the simulator: the steps that make up the workload
+    handover: Handover | None = None  # None: the order begins with the run
     checked: bool = False  # check the actor's invariants after each handler; not on unsteered hosts
     keeps_states: bool = False  # record each server's `FinalState`
     faults: tuple[str, ...] = ()  # the names of the faults in the schedule; containers need hooks for some
@@ -86,6 +87,11 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
         return any(
             issubclass(spec.kind, ProcessActor) and spec.kind.is_real_time(spec.settings) for spec in self.actors[:1]
         )
+
+    @property
+    def begins_with_order(self) -> bool:
+        """Whether an order decides all steps from the start."""
+        return self.order is not None and self.handover is None
 
     @property
     def models_tcp(self) -> bool:

@@ -216,7 +216,7 @@ class Loop(Mailboxes):
 
     def _plan_detours(self) -> None:
         due_ns = self.network.next_detours_ns(self.now_ns)
-        if due_ns is not None and self.setup.order is None:  # the steps of an order move the clock past such entries
+        if due_ns is not None and not self.setup.begins_with_order:  # its steps move the clock past such entries
             self.push(due_ns, DETOURS, NOBODY, NOBODY, None)
 
     # what nodes send and emit

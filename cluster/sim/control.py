@@ -30,6 +30,8 @@ class SimControl(Control):
 
     def start_nodes(self, nodes: tuple[NodeId, ...]) -> None:
         for node in nodes:
+            if self._loop.setup.handover is not None and node in self._loop.nodes:
+                continue  # the order has started it
             damage = self.take_damage(node)
             if damage is not None:
                 self._loop.damages[node] = damage

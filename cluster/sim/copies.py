@@ -74,9 +74,11 @@ def attributes_of(value: Any) -> dict[str, Any]:
     kind: type = type(value)
     held = {}
     for name, slot in _slots(kind):
-        with suppress(AttributeError):
+        try:  # noqa: SIM105 (the debugger calls this after each step, and `suppress` takes five times as long)
             held[name] = slot.__get__(value)
-    with suppress(AttributeError):
+        except AttributeError:
+            pass
+    if kind.__dictoffset__:
         held |= object.__getattribute__(value, "__dict__")
     return held
 

@@ -54,7 +54,7 @@ class SimLoop(Loop):
         self.most_bulks: int | None = None  # of BULK steps each; counted, so that a run is cut off at the same step
         self._bulks = 0
         self.pacer = Pacer(self) if setup.has_real_time_programs else None
-        self.order = None if setup.order is None else Order(self, setup.order)  # None again once it has ended
+        self.order = Order(self, setup.order or ()) if setup.begins_with_order else None  # while it decides the steps
         self.notes: tuple[str, ...] = ()  # on the steps of the order that were not taken
         journal.copy_to = self.digest.add_events
 
@@ -83,6 +83,16 @@ class SimLoop(Loop):
             return
         due_ns = self.now_ns + self.sync_ns(node)
         self.push(due_ns, SYNCED, node.id, node.id, (node.incarnation, self.begin_sync(node)))
+
+    def has_cpu(self, node_id: NodeId) -> bool:
+        return self.order is None and super().has_cpu(node_id)
+
+    def end_timing(self) -> list[Due]:
+        """End the director's schedule and empty the heap. Returns the heap's entries, in order."""
+        self._director.end_schedule()
+        entries, self._director_due_ns = sorted(self.heap, key=lambda due: due[:2]), None
+        self.heap.clear()
+        return entries
 
     def publish(self, node: NodeId, event: Event) -> None:
         self._journal.write(self.now_ns, node, event)

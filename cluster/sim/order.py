@@ -1,7 +1,8 @@
 """Runs the nodes of a simulator in a given order of steps.
 
 Messages wait until a step delivers them, any number of times, and timers until a step fires them. Disks sync at once,
-unless a step has stalled them. A node's messages to itself arrive at once.
+unless a step has stalled them. A node's messages to itself arrive at once. A cut link loses its messages. Over TCP a
+message arrives once and in order, waits while its link is cut, and is lost only if its receiver restarts.
 
 Every order is a run that delays and pauses could also cause, with right clocks, so a right lease holds in it:
 
@@ -42,6 +43,7 @@ class Sent(msgspec.Struct, gc=False):
     message: Message
     sent_ns: int
     is_pending: bool = True  # no step has delivered or dropped it
+    is_lost: bool = False  # with its link or its connection, so that no step can deliver it
     entry: Deferred | None = None  # of the recorder, which needs the times of its arrivals
 
 
@@ -50,8 +52,10 @@ class Order:
 
     def __init__(self, loop: "SimLoop", steps: Sequence[OrderStep]) -> None:
         self.sent: list[Sent] = []  # in the order of sending
+        self.cuts: set[tuple[NodeId, NodeId]] = set()  # (sender, receiver)
+        self.taken: list[OrderStep] = []  # by `advance`, with the timers that had to fire first
         self._loop = loop
-        self._steps = steps
+        self._steps = list(steps)
         self._next = 0  # the index of the next step
         self._skipped: list[int] = []  # the indexes of the steps that were not possible
         self._by_kind: dict[tuple[NodeId, NodeId, str], list[Sent]] = {}  # by sender, receiver and type
@@ -61,15 +65,28 @@ class Order:
 
     def hold(self, source: NodeId, target: NodeId, message: Message) -> None:
         """Keep a message that a node has sent to another."""
+        loop = self._loop
+        sent = self.adopt(source, target, message, sent_ns=loop.now_ns)
+        if loop.recorder is not None:
+            sent.entry = loop.recorder.buffered(source, target, message, now_ns=sent.sent_ns)
+        if self.cuts and (source, target) in self.cuts and loop.tcp is None:
+            self._lose(sent)
+
+    def adopt(self, source: NodeId, target: NodeId, message: Message, *, sent_ns: int) -> Sent:
+        """Keep a message that is under way."""
         name = message.body_type if type(message) is Line else type(message).__name__
         alike = self._by_kind.get((source, target, name))
         if alike is None:
             alike = self._by_kind[source, target, name] = []
-        sent = Sent(OrderStep("deliver", target, source, name, len(alike) + 1), message, self._loop.now_ns)
+        sent = Sent(OrderStep("deliver", target, source, name, len(alike) + 1), message, sent_ns)
         alike.append(sent)
         self.sent.append(sent)
-        if (recorder := self._loop.recorder) is not None:
-            sent.entry = recorder.buffered(source, target, message, now_ns=sent.sent_ns)
+        return sent
+
+    def adopt_sync(self, node: DrivenNode, mark: tuple[int, int]) -> None:
+        """Stall a sync that is under way."""
+        node.sync_at_once(False)
+        self._syncs[node.id] = mark
 
     def hold_sync(self, node: DrivenNode) -> None:
         """Begin a sync, which ends at once unless the disk is stalled."""
@@ -82,6 +99,14 @@ class Order:
     def schedule(self, after_ns: int = STEP_NS) -> None:
         """Plan the next step, after all that the last one has caused."""
         self._loop.push(self._loop.now_ns + after_ns, ORDER, NOBODY, NOBODY, None)
+
+    def add(self, step: OrderStep) -> None:
+        """Add a last step."""
+        self._steps.append(step)
+
+    @property
+    def has_steps_left(self) -> bool:
+        return self._next < len(self._steps)
 
     def advance(self) -> bool:
         """Take the next step, or fire a timer that must come before it. Returns whether the order has ended.
@@ -100,6 +125,7 @@ class Order:
             self.schedule(left_ns)
             return False
         self._next += timer is None
+        self.taken.append(step)
         if step.action != "wait":
             self.take(step)
         self.schedule(step.time_ns + STEP_NS)
@@ -114,7 +140,8 @@ class Order:
             if len(skipped) > 1:
                 which = f"were not possible and were skipped: steps {numbers}"
             yield f"{len(skipped):,} of the order's {total:,} steps {which}"
-        if self._next < total and self._loop.now_ns >= self._loop.setup.duration_ns:
+        setup = self._loop.setup
+        if self._next < total and setup.begins_with_order and self._loop.now_ns >= setup.duration_ns:
             yield f"`duration` ended the order before step {self._next + 1} of {total}; make it longer"
 
     def pending(self) -> list[Sent]:
@@ -154,9 +181,9 @@ class Order:
         node = self._loop.nodes.get(step.node)
         match step.action:
             case "deliver":
-                return node is not None and self.find(step) is not None
+                return node is not None and (sent := self.find(step)) is not None and self._can_arrive(sent)
             case "drop":
-                return self.find(step) is not None
+                return self._loop.tcp is None and self.find(step) is not None
             case "timer":
                 return node is not None and step.name in node.timer_deadlines
             case "request":
@@ -171,6 +198,15 @@ class Order:
             case "sync":
                 return node is not None and not node.at_once
         return True
+
+    def _can_arrive(self, sent: Sent) -> bool:
+        if self._loop.tcp is None:
+            return not sent.is_lost
+        link = sent.delivery.sender, sent.delivery.node
+        return link not in self.cuts and next(self._pending_on({link}), None) is sent
+
+    def _pending_on(self, links: set[tuple[NodeId, NodeId]]) -> Iterator[Sent]:
+        return (sent for sent in self.sent if sent.is_pending and (sent.delivery.sender, sent.delivery.node) in links)
 
     def timer_before(self, step: OrderStep) -> OrderStep | None:
         """The timer that must fire before a possible step, if there is one."""
@@ -205,13 +241,32 @@ class Order:
                 loop.nodes[step.node].disk.keep_only_durable()
                 loop.crash(step.node)
             case "start":
-                loop.start(step.node)
+                self._start(step.node)
+            case "cut":
+                self._cut({(step.node, step.sender), (step.sender, step.node)})
+            case "heal":
+                self.cuts -= {(step.node, step.sender), (step.sender, step.node)}
             case "stall":
                 loop.nodes[step.node].sync_at_once(False)
             case "sync":
                 self._sync(loop.nodes[step.node])
             case "wait":
                 loop.now_ns += step.time_ns
+
+    def _start(self, node: NodeId) -> None:
+        for sent in self.pending() if self._loop.tcp is not None else ():
+            if sent.delivery.node == node:
+                self._lose(sent)
+        self._loop.start(node)
+
+    def _cut(self, links: set[tuple[NodeId, NodeId]]) -> None:
+        self.cuts |= links
+        for sent in self._pending_on(links) if self._loop.tcp is None else ():
+            self._lose(sent)
+
+    def _lose(self, sent: Sent) -> None:
+        sent.is_pending, sent.is_lost = False, True
+        self._loop.dropped += 1
 
     def _deliver(self, sent: Sent) -> None:
         loop = self._loop

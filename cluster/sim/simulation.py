@@ -2,16 +2,18 @@
 
 A run has three phases: the warm-up, the workload, and the drain, in which all faults are healed and open operations may
 still end. A phase ends only when the run goes beyond its last moment, so how the caller splits the run makes no
-difference.
+difference. An order that takes over a timed run (`handover.py`) extends that phase until its own end.
 """
 
 from enum import IntEnum
 
 from splitbrain.cluster.control import Control
 from splitbrain.cluster.director import Director
+from splitbrain.cluster.engine.drive import NEVER
 from splitbrain.cluster.engine.due import Due
 from splitbrain.cluster.fabric import unwatched
 from splitbrain.cluster.sim.control import SimControl
+from splitbrain.cluster.sim.handover import hand_over
 from splitbrain.cluster.sim.loop import SimLoop, Watch
 
 
@@ -35,16 +37,20 @@ class Simulator:
         self._is_stopped = False  # the director has ended the workload early
         self._is_released = False
         self.is_before_steps = False  # nothing has happened yet at `loop.now_ns`
+        self.steps = 0  # calls of `step`
+        self._handover = setup.handover  # None once it is done
 
     def start(self, control: Control | None = None) -> None:
         """Start the director and all nodes. The director's faults act on `control`, by default on the loop."""
         loop = self.loop
-        self._director.begin(control or SimControl(loop), loop.record)
+        self._control = control or SimControl(loop)
+        self._director.begin(self._control, loop.record)
         loop.schedule_director()
         for node in range(len(loop.setup.topology.regions)):
             loop.start(node)
         if loop.order is not None:
             loop.order.schedule()
+        self._hand_over_if_due()
 
     def run(self) -> bool:
         """Do a whole run: start, all phases, release. Returns whether it was interrupted.
@@ -78,6 +84,10 @@ class Simulator:
             last: stop at the last moment of this phase, without ending it.
         """
         loop = self.loop
+        while self._handover and self.phase != Phase.ENDED and (end_ns is None or self.next_ns() < end_ns):
+            if self.phase >= last and self.next_entry() is None:
+                break
+            self.step()  # one by one, to count them
         while self.phase != Phase.ENDED and (end_ns is None or loop.now_ns < end_ns):
             if loop.now_ns < self._phase_end_ns:
                 until_ns = self._phase_end_ns if end_ns is None else min(end_ns, self._phase_end_ns)
@@ -110,6 +120,13 @@ class Simulator:
             self._end_phase()
         elif self.loop.step(self._watch):
             self._stop()
+        self.steps += 1
+        self._hand_over_if_due()
+
+    def _hand_over_if_due(self) -> None:
+        if self._handover is not None and self.steps == self._handover.after_steps and self.phase != Phase.ENDED:
+            self._handover, self._phase_end_ns = None, NEVER
+            hand_over(self.loop, self._control)
 
     def takes_faults(self) -> bool:
         """Whether the workload has time left, so that the director may still inject a fault."""
@@ -117,13 +134,17 @@ class Simulator:
 
     def end_workload(self) -> None:
         """Let the director heal all faults, and begin the drain now, unless it has begun."""
-        if self.phase < Phase.DRAIN:
-            self.phase, self._phase_end_ns = Phase.DRAIN, self.loop.now_ns + self.loop.setup.drain_ns
-            if (order := self.loop.order) is not None:
-                self.loop.notes = tuple(order.notes())
-                if self.loop.setup.drain_ns:
-                    order.end()
-            self._director.finish(self.loop.now_ns)
+        if self.phase >= Phase.DRAIN:
+            return
+        loop = self.loop
+        handover = None if loop.order is None else loop.setup.handover
+        drain_ns = (handover or loop.setup).drain_ns
+        self.phase, self._phase_end_ns = Phase.DRAIN, loop.now_ns + drain_ns
+        if loop.order is not None and drain_ns:
+            loop.notes = tuple(loop.order.notes())
+            loop.order.end()
+        if drain_ns or handover is None:  # else a heal would restart servers after the last step
+            self._director.finish(loop.now_ns)
 
     def release(self) -> None:
         """Release the actors, whose state is of no use after that: a service closes its flows."""
@@ -148,6 +169,10 @@ class Simulator:
             self.end_workload()
         else:
             self.phase = Phase.ENDED
+            if loop.order is not None:
+                loop.notes = tuple(loop.order.notes())
+            elif self._handover is not None:
+                loop.notes = ("the run ended before step `order_after`, so the order did not begin",)
             loop.record(loop.traffic())
             loop.record_states()
             if loop.recorder is not None:

@@ -75,7 +75,21 @@ _ORDER = """\
 A message that is delivered twice is a duplicate. A program's messages are named by their body's `type`.
 
 No timer fires early: the clock moves to its deadline. A node first fires its earlier timers, and those that were due
-before a delivered message was sent. Impossible steps are skipped, and a note lists them."""
+before a delivered message was sent. Impossible steps are skipped, and a note lists them.
+
+`cut` loses the messages that are under way on a link, and all that are sent on it until `heal`.
+
+With `order_after`, which `splitbrain ui` writes, the run begins as usual and the order takes over after that many
+steps of the simulator. These include internal ones, so a change of the code may move that point. From there:
+
+- Workloads and `chaos` stop, and `duration` no longer ends the run. Leave `duration` as it is, since the earlier steps
+  depend on it. Rates and uptime mean little for such a run.
+- Messages, timers and syncs that are under way wait for their steps. `nth` counts from these messages.
+- A server that is down stays down until `start`, and a partition's links stay cut until `heal`. Faults of clocks and
+  disks stay in force; pauses, other faults of links, and CPU models end. A report draws each of these faults up to the
+  end of the order.
+- With `transport: tcp`, messages arrive once and in order. They wait on a cut link, and are lost if their receiver
+  restarts."""
 
 _OUTPUT_FILES = """\
 A file is written as `.splitbrain-*.part` and then renamed, so an error leaves the old file intact. A symbolic link that

@@ -140,7 +140,7 @@ def _configuration(path: Path, sets: Mapping[str, str], variant: str | None) -> 
     cells = [cell for cell in combinations(whole) if variant in (None, cell.variant)]
     if len(cells) > 1:
         raise BadRequest(f"{path} has {len(cells)} configurations, and one is explored at a time; take out its matrix")
-    tree = without(set_again(cells[0], sets).tree, (*TIMED_KEYS, "order", "size"))
+    tree = without(set_again(cells[0], sets).tree, (*TIMED_KEYS, "order", "order_after", "size"))
     file = spec_of(tree, path, {}).points[0].file
     return tree.plain() | {"seed": file.seed[0]}, file
 

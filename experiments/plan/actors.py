@@ -313,7 +313,7 @@ def client_pools(plan: Plan) -> tuple[ActorSpec, ...]:
             stop_after_ns=plan.duration_ns,
             prefix=f"{plan.workloads[index].called}/" if has_prefix else "",
             any_server=kinds[targets[index]].any_server,
-            follows_order=plan.order is not None or workloads[index].is_manual,
+            follows_order=plan.begins_with_order or workloads[index].is_manual,
         )
         of_workload = getattr(workloads[index], "client_type", None) if has_programs(plan) else None
         specs.append(ActorSpec(_on_fabric(of_workload or client_of(kinds[targets[index]]), plan), client))

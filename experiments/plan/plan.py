@@ -91,6 +91,7 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     workloads: tuple[WorkloadPlan, ...]
     chaos: tuple[Step, ...] = ()
     order: tuple[OrderStep, ...] | None = None  # in place of the workloads' timing, the latencies and `chaos`
+    order_after: int | None = None  # the steps of the timed run before the order; None: it begins with the run
     steady_state: Steady | None = None
     stop_when: tuple[str, ...] = ()  # conditions that end the run early
     left_out: tuple[str, ...] = ()  # faults of mixes that the system can't do or does not claim to survive
@@ -108,6 +109,10 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def title(self) -> str:
         return title_of(self.experiment, self.variant, self.matrix)
+
+    @property
+    def begins_with_order(self) -> bool:
+        return self.order is not None and self.order_after is None
 
     @property
     def own_checks(self) -> dict[str, str]:

@@ -62,6 +62,7 @@ def _plans(point: Point, fabric: str) -> Iterator[Plan]:
         services=service_plans(file),
         workloads=tuple(map(workload_plan, workloads_of(file))),
         order=order_of(file),
+        order_after=file.order_after,
         check=tuple(checks),
         check_options={name: options for name, options in checks.items() if options},
         metrics=metrics_in(file),

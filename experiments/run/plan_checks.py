@@ -117,12 +117,15 @@ def _order(plan: Plan) -> Iterator[str]:
         return
     if (reason := why_no_order(plan.fabric, clock_of(plan))) is not None:
         yield reason
-    if plan.chaos or plan.crash_points or plan.warm_up_ns or plan.cluster.transport == "tcp":
+    is_timed = plan.chaos or plan.warm_up_ns or plan.cluster.transport == "tcp"
+    if plan.crash_points or (is_timed and plan.begins_with_order):
         yield "an order can't go with chaos, crash_points, a warm-up or transport: tcp"
     topology = plan_actors.topology_of(plan)
     for number, step in enumerate(plan.order, 1):
         if step.action == "wait":
             is_valid = 0 <= step.time_ns <= LONGEST_NS
+        elif step.action in ("cut", "heal"):
+            is_valid = step.time_ns == 0 and {step.node, step.sender} <= set(range(len(topology.regions)))
         else:
             is_valid = step.action in ("deliver", "drop", "timer") or step.node in topology.servers
             is_valid &= step.time_ns == 0 and (step.action != "request" or step.sender in topology.clients)

@@ -13,6 +13,7 @@ from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.cluster.models.capacity import MachineModel
 from splitbrain.cluster.models.cpu import CpuModel
 from splitbrain.cluster.models.nic import NicModel
+from splitbrain.cluster.order_steps import Handover
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import (
@@ -110,6 +111,9 @@ def setup_of(plan: Plan, *, name: str) -> Setup:
 
 def _ordered(setup: Setup, plan: Plan) -> Setup:
     """The setup of an order: its steps decide when things happen, and only a final phase follows the last one."""
+    drain_ns = setup.drain_ns if plan.final else 0
+    if plan.order_after is not None:
+        return replace(setup, order=plan.order, handover=Handover(plan.order_after, drain_ns))
     return replace(
         setup,
         order=plan.order,
@@ -118,7 +122,7 @@ def _ordered(setup: Setup, plan: Plan) -> Setup:
         cpus={},
         machine=None,
         nic=None,
-        drain_ns=setup.drain_ns if plan.final else 0,
+        drain_ns=drain_ns,
     )
 
 

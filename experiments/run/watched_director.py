@@ -112,6 +112,9 @@ class WatchedDirector(Director):
     def advance(self, now_ns: int) -> None:
         self._director.advance(now_ns)
 
+    def end_schedule(self) -> None:
+        self._director.end_schedule()
+
     def finish(self, now_ns: int) -> None:
         self._director.finish(now_ns)
 

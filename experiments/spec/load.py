@@ -151,9 +151,14 @@ def validate(
     return (None if problems else file), problems
 
 
-def read_extended(path: Path, above: tuple[Path, ...] = ()) -> Tree:
-    """A file's tree, merged over the tree of the file that it extends, if any. Raises InvalidFile."""
-    tree = resolve_paths(read_tree(path), path.parent)
+def read_extended(path: Path, above: tuple[Path, ...] = (), *, folder: Path | None = None) -> Tree:
+    """A file's tree, merged over the tree of the file that it extends, if any. Raises InvalidFile.
+
+    Args:
+        folder: where the files that it names are, if it is a copy from there.
+    """
+    folder = folder or path.parent
+    tree = resolve_paths(read_tree(path), folder)
     assert isinstance(tree.value, dict)
     extends = tree.value.get("extends")
     if extends is None:
@@ -161,9 +166,9 @@ def read_extended(path: Path, above: tuple[Path, ...] = ()) -> Tree:
     chain = (*above, path.resolve())
     if not isinstance(extends.value, str):
         raise InvalidFile([tree.problem(("extends",), "write the file that this one builds on: extends: other.yaml")])
-    base = file_in(path.parent, extends.value)
+    base = file_in(folder, extends.value)
     if base is None:
-        message = f"there is no file {str(path.parent / extends.value)!r}"
+        message = f"there is no file {str(folder / extends.value)!r}"
         raise InvalidFile([tree.problem(("extends",), message)])
     if base.resolve() in chain or len(chain) >= MAX_EXTENDED:
         cycle = " -> ".join(file.name for file in (*chain, base))

@@ -248,7 +248,7 @@ class FinalFile(FileModel):
 
 
 class OrderStepFile(FileModel):
-    """A step of an order, with exactly one of the first nine keys. A step that is not possible is skipped."""
+    """A step of an order, with exactly one of the first eleven keys. A step that is not possible is skipped."""
 
     deliver: str | None = key(default=None, description="a message's type; delivering it again duplicates it")
     drop: str | None = key(default=None, description="a message's type; it does not arrive in the final phase either")
@@ -258,9 +258,11 @@ class OrderStepFile(FileModel):
     start: str | None = key(default=None, description="a server that has crashed")
     stall: str | None = key(default=None, description="a server whose syncs don't end until sync names it")
     sync: str | None = key(default=None, description="a server whose disk was stalled")
+    cut: str | None = key(default=None, description="a node whose link with `to` loses all messages, both ways")
+    heal: str | None = key(default=None, description="a node whose link with `to` was cut")
     wait: Duration | None = key(default=None, description="time passes, and all that falls due is late")
     from_: str | None = key(default=None, alias="from", description="a message's sender; a request's client, else c1")
-    to: str | None = key(default=None, description="the receiver of a message or a request")
+    to: str | None = key(default=None, description="the receiver of a message or a request; a link's other end")
     nth: int = key(default=1, ge=1, le=MAX_WHOLE, description="which message of this type on this link")
     node: str | None = key(default=None, description="whose timer it is")
     key_: str = key(default="", alias="key", description="a request's key")
@@ -296,6 +298,12 @@ class ExperimentFile(FileModel):
         default=None,
         max_length=MAX_ORDER,
         description="every step of the run, in place of chaos and latencies; hunts write it, and the run ends with it",
+    )
+    order_after: int | None = key(
+        default=None,
+        ge=0,
+        le=MAX_WHOLE,
+        description="the run is timed, with its chaos, for this many of the simulator's own steps; then order follows",
     )
     check: list[Any] = key(
         default=[], description="checkers that must find the run valid; your own as path/to/file.py:function"

@@ -9,6 +9,7 @@ from splitbrain.actors.message import NodeId, Value
 from splitbrain.actors.programs.process import Clock, ProcessActor
 from splitbrain.actors.unchanging import with_tuples
 from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
+from splitbrain.cluster.journal import WITH_MESSAGES
 from splitbrain.cluster.order_steps import Action, OrderStep
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.near_words import did_you_mean
@@ -27,6 +28,8 @@ FURTHER_KEYS = {
     "deliver": OF_MESSAGES,
     "drop": OF_MESSAGES,
     "timer": {"node": True},
+    "cut": {"to": True},
+    "heal": {"to": True},
     "request": {"to": True, "from": False, "key": False, "value": False},
 }
 """Action -> the keys that go with it -> whether they are required."""
@@ -34,13 +37,17 @@ FURTHER_KEYS = {
 
 def check_order(file: ExperimentFile) -> Iterator[Finding]:
     """Errors in a file's order. The systems and workloads must be valid."""
+    if file.order is None and file.order_after is not None:
+        yield ("order_after",), "there is no order to follow; add order, or leave order_after out"
     if file.order is None or (topology := _topology(file)) is None:
         return
     if any(map(is_real, systems_of(file).values())):
         yield ("order",), "only the simulator can follow an order, and these servers are real"
-    if file.cluster.model_dump()["transport"] == "tcp":
+    if file.order_after is not None and file.record in WITH_MESSAGES:
+        yield ("record",), "the order changes recorded arrival times; leave record out, `splitbrain ui` shows messages"
+    if file.order_after is None and file.cluster.model_dump()["transport"] == "tcp":
         yield ("order",), "an order decides when each message arrives, so it can't go with transport: tcp"
-    for key in ("chaos", "crash_points", "warm_up"):
+    for key in ("chaos", "crash_points", "warm_up") if file.order_after is None else ("crash_points",):
         if getattr(file, key):
             yield (key,), f"an order has all steps of its run; leave {key} out, or order"
     ids, workloads = _ids(topology), _workloads_of_clients(file)
@@ -96,9 +103,9 @@ def _step_errors(step: OrderStepFile, ids: dict[str, NodeId], servers: int) -> I
     action, further = actions[0], FURTHER_KEYS.get(actions[0], {})
     yield from (((key,), f"{key} does not go with {action}") for key in given if key not in (action, *further))
     yield from (((), f"{action} needs the key {key!r}") for key in further if further[key] and key not in given)
-    for key in ("from", "to", "node", "crash", "start", "stall", "sync"):
+    for key in ("from", "to", "node", "crash", "start", "stall", "sync", "cut", "heal"):
         must_be_client = action == "request" and key == "from"
-        must_be_server = key in ACTIONS or (action == "request" and key == "to")
+        must_be_server = (key in ACTIONS and not further) or (action == "request" and key == "to")
         if key in given and given[key] not in ids:
             yield (key,), f"there is no node {given[key]!r}; {did_you_mean(given[key], ids)}"
         elif key in given and (must_be_client or must_be_server) and (ids[given[key]] < servers) != must_be_server:
@@ -131,6 +138,8 @@ def _planned(step: OrderStepFile, ids: dict[str, NodeId]) -> OrderStep:
             server, client = ids[step.to or ""], ids[step.from_ or FIRST_CLIENT]
             function = "" if word == NEXT_CALL else word
             return OrderStep(action, server, client, function, key=step.key_, value=with_tuples(step.value))
+        case "cut" | "heal":
+            return OrderStep(action, ids[word], ids[step.to or ""])
         case "wait":
             return OrderStep(action, time_ns=word)
     return OrderStep(action, ids[word])
@@ -150,6 +159,8 @@ def written(step: OrderStep, topology: Topology) -> dict[str, Any]:
             client = None if name(step.sender) == FIRST_CLIENT else name(step.sender)
             keys = call | {"from": client, "to": name(step.node)}
             return {key: value for key, value in keys.items() if value is not None}
+        case "cut" | "heal":
+            return {step.action: name(step.node), "to": name(step.sender)}
         case "wait":
             return {"wait": duration_text(step.time_ns)}
     return {step.action: name(step.node)}
