@@ -22,7 +22,7 @@ def counterexample_again(marks: Marks, trial: Trial, plan: Plan | None = None) -
     same = trial.digest == marks.digest if marks.digest else None
     fails = marks.violation in trial.violated
     lines = [f"{name} failed: {reason}" for name, reason in sorted(trial.reasons.items())]
-    if not fails:
+    if marks.violation and not fails:
         lines.append(f"{marks.violation} no longer fails")
     is_told = fails and marks.digest  # a finding that was not shrunk is too long
     story = causal_story(plan, trial.violations.get(marks.violation, ())) if is_told and plan else []
@@ -49,7 +49,8 @@ def counterexample_again(marks: Marks, trial: Trial, plan: Plan | None = None) -
         "violated": trial.reasons,
         "story": story,
     }
-    return Answer(document, view, NOT_OK if trial.violated else OK)
+    is_other_play = not marks.violation and same is False
+    return Answer(document, view, NOT_OK if trial.violated or is_other_play else OK)
 
 
 def _why_another(found_by: str, this: str) -> str:

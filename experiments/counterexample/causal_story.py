@@ -46,7 +46,7 @@ def causal_story(plan: Plan, violations: Sequence[Violation]) -> list[str]:
     A short order is taken to be shrunk, and is told whole. The last rows say how many steps are left out, and explain
     the notation.
     """
-    execution, whole = execution_of(plan), plan.order is not None and len(plan.order) <= LONGEST_WHOLE
+    execution, whole = execution_of(plan), plan.begins_with_order and len(plan.order or ()) <= LONGEST_WHOLE
     subject = Subject(execution, violations)
     steps = _every_step(execution, subject) if whole else relevant_steps(execution, subject)
     words = StepWords(execution, subject, {step.index for step in steps}, whole=whole)

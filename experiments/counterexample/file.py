@@ -32,13 +32,14 @@ WIDTH = 110
 MARK = re.compile(r"^# (violation|digest|written by): +(.*?) *$", re.MULTILINE)
 UNSHRUNK = re.compile(r"# Found in run .*\n# (.+?) failed: ")  # the header of a finding that was not shrunk
 STORY = "What happens:"
+PLAYED = "Played by hand in `splitbrain ui`."  # the first line of a saved play, which need not fail
 LISTS = ("chaos", "check", "expect", "order")
 
 
 class Marks(msgspec.Struct, frozen=True):
     """The facts about the original run that a counterexample's header records."""
 
-    violation: str
+    violation: str  # "" for a play that passed
     digest: str  # "" for a finding that was not shrunk
     version: str
 
@@ -127,7 +128,7 @@ def verdict_lines(document: Document, violation: str, reason: str, *, like: tupl
 
 def mark_lines(violation: str, digest: str) -> Iterator[str]:
     """The last lines of a header, which `marks_of` reads."""
-    yield f"violation: {violation}"
+    yield from [f"violation: {violation}"] if violation else []
     yield f"digest: {digest}"
     yield f"written by: splitbrain {own_version()}"
 
@@ -209,6 +210,8 @@ def marks_of(text: str) -> Marks | None:
     marks = dict(MARK.findall(text))
     if unshrunk := UNSHRUNK.match(text):
         marks = {"violation": unshrunk[1], "digest": ""}
+    elif text.startswith(f"# {PLAYED}"):
+        marks.setdefault("violation", "")
     if not {"violation", "digest"} <= set(marks):
         return None
     return Marks(marks["violation"], marks["digest"], marks.get("written by", "an unknown splitbrain"))

@@ -2,6 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Callable, Sequence
+from copy import copy
 from typing import Any
 
 from splitbrain.actors.message import Event, Message, NodeId
@@ -29,7 +30,7 @@ def execution_of(plan: Plan) -> Execution:
     setup, controller = runner.setup_of(plan, name="steps"), runner.controller_of(plan)
     capture = StepCapture(setup.topology.servers, lambda: setup.order is not None and loop.order is None)
     recorder = Recorder()
-    journal = _ReportingJournal(capture, plan.record)
+    journal = ReportingJournal(capture, plan.record)
     journal.follow, journal.holds_entries = recorder.take, False
     loop: SimLoop = loop_of(setup, journal, controller, messages=_no_journal())
     loop.recorder, loop.most_bulks, failure = capture, MOST_BULKS, ""
@@ -71,10 +72,7 @@ class StepCapture(MessageRecorder):
         self._crashed_with: dict[NodeId, Attributes] = {}
         self._setters: dict[tuple[NodeId, str], int] = {}
         self._disk_failures: dict[NodeId, list[Event]] = defaultdict(list)
-        self._sends: dict[tuple[int, NodeId, NodeId], list[Sent]] = defaultdict(list)  # see `_key`
-        self._dues_ns: dict[Sent, list[int]] = {}
-        self._leaving: Sent | None = None
-        self._buffered: dict[int, Sent] = {}  # by the identity of the entry, which the base class keeps alive
+        self._sends: dict[tuple[int, NodeId, NodeId], Sent] = {}  # see `_key`
 
     def _add(self, node: NodeId, kind: Any, now_ns: int) -> Step:
         step = Step(len(self.steps), now_ns, node, kind, self._last.get(node), self._has_order_ended())
@@ -116,11 +114,7 @@ class StepCapture(MessageRecorder):
     def handles(self, node: NodeId, sender: NodeId, message: Message, *, now_ns: int) -> None:
         super().handles(node, sender, message, now_ns=now_ns)
         handled, step = self._steps[node], self._add_handler(node, "message", now_ns)
-        sends = [send for send in self._sends.get(_key(message, sender, node), ()) if send.left_ns is not None]
-        step.received = min(
-            sends or [Sent(message, sender, node)],
-            key=lambda send: (handled.due_ns not in self._dues_ns.get(send, ()), send.is_dropped, len(send.deliveries)),
-        )
+        step.received = self.send_of(message, sender, node)
         step.received.deliveries.append(step.index)
         step.trigger, step.arrived_ns = step.received.step, handled.arrived_ns
 
@@ -154,11 +148,14 @@ class StepCapture(MessageRecorder):
 
     # effects
 
+    def unique(self, message: Message, sender: NodeId, receiver: NodeId) -> Message:
+        """The message, or a copy if the same object was sent on this link before: see `_key`."""
+        return copy(message) if _key(message, sender, receiver) in self._sends else message
+
     def asks(self, node: DrivenNode, target: NodeId, message: Message) -> None:
         if (step := self._running(node)) is not None:
-            super().asks(node, target, message)
             step.sent.append(Sent(message, node.id, target, step.index))
-            self._sends[_key(message, node.id, target)].append(step.sent[-1])
+            self._sends[_key(message, node.id, target)] = step.sent[-1]
 
     def sets(self, node: NodeId, timer: str) -> None:
         if (step := self._running(self._nodes[node])) is not None:
@@ -175,36 +172,29 @@ class StepCapture(MessageRecorder):
 
     # the network
 
+    def send_of(self, message: Message, sender: NodeId, receiver: NodeId) -> Sent:
+        """The `Sent` of a message; a new one if no captured step has sent it."""
+        return self._sends.get(_key(message, sender, receiver)) or Sent(message, sender, receiver)
+
     def sent(self, source: NodeId, target: NodeId, message: Message, *, dues_ns: Sequence[int], now_ns: int) -> None:
-        super().sent(source, target, message, dues_ns=dues_ns, now_ns=now_ns)
-        send = self._leaving = self._leave(source, target, message, now_ns)
-        self._dues_ns[send], send.is_dropped = list(dues_ns), not dues_ns
+        send = self.send_of(message, source, target)
+        send.left_ns, send.is_dropped = now_ns, not dues_ns
 
     def sent_itself(self, node: NodeId, message: Message, *, now_ns: int) -> None:
-        super().sent_itself(node, message, now_ns=now_ns)
-        self._leave(node, node, message, now_ns)
+        self.send_of(message, node, node).left_ns = now_ns
 
     def buffered(self, source: NodeId, target: NodeId, message: Message, *, now_ns: int) -> Deferred:
-        entry = super().buffered(source, target, message, now_ns=now_ns)
-        assert self._leaving is not None
-        self._buffered[id(entry)], self._leaving.is_dropped = self._leaving, False
-        return entry
+        self.send_of(message, source, target).left_ns = now_ns
+        return Deferred(now_ns, source, Event())
 
     def arrives(self, entry: Deferred, due_ns: int) -> None:
-        self._dues_ns[self._buffered[id(entry)]].append(due_ns)
+        """The step that handles a message has its arrival."""
 
     def resolved(self, entry: Deferred, due_ns: int | None) -> None:
-        if due_ns is not None:
-            self.arrives(entry, due_ns)
-        super().resolved(entry, due_ns)
+        """As in `arrives`."""
 
-    def _leave(self, source: NodeId, target: NodeId, message: Message, now_ns: int) -> Sent:
-        sends = self._sends.get(_key(message, source, target), ())
-        since = self._started[source]
-        waiting = (send for send in sends if send.left_ns is None and (send.step or 0) >= since)
-        send = next(waiting, None) or Sent(message, source, target)
-        send.left_ns = now_ns
-        return send
+    def _write(self, time_ns: int, node: NodeId, event: Event) -> None:
+        """The steps replace the journal of messages."""
 
 
 def _key(message: Message, sender: NodeId, receiver: NodeId) -> tuple[int, NodeId, NodeId]:
@@ -219,6 +209,12 @@ class _WriteReportingNode(RecordingNode):
         super().__init__(node, capture)
         self._capture = capture
         del self.save, self.append, self.cut, self.snapshot  # the base class binds the node's own
+
+    def send(self, to: NodeId, message: Message) -> None:
+        super().send(to, self._capture.unique(message, self.id, to))
+
+    def send_unsaved(self, to: NodeId, message: Message) -> None:
+        super().send_unsaved(to, self._capture.unique(message, self.id, to))
 
     def save(self, **facts: Any) -> None:
         self._capture.writes(self._node, "save", unshared(facts))
@@ -237,7 +233,7 @@ class _WriteReportingNode(RecordingNode):
         self._node.snapshot(state, log=log, drop=drop)
 
 
-class _ReportingJournal(Journal):
+class ReportingJournal(Journal):
     """Passes each event to the capture at once, so that it falls between the right steps."""
 
     def __init__(self, capture: StepCapture, record: str) -> None:

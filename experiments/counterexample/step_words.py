@@ -21,7 +21,7 @@ from splitbrain.experiments.counterexample.pruning import rank_of
 from splitbrain.experiments.counterexample.state_words import StateWords
 from splitbrain.experiments.counterexample.steps import Execution, Sent, Step
 from splitbrain.experiments.counterexample.story_subject import Subject, content_of
-from splitbrain.experiments.counterexample.value_words import ValueWords
+from splitbrain.experiments.counterexample.value_words import ValueWords, clock_values
 from splitbrain.experiments.printable import one_line
 
 MOST_CHANGES = 3  # of a step; twice as many in a whole story
@@ -38,7 +38,8 @@ class StepWords:
 
     def __init__(self, execution: Execution, subject: Subject, shown: Collection[int], *, whole: bool) -> None:
         self._execution, self._subject, self._shown, self._whole = execution, subject, shown, whole
-        self._words = ValueWords(execution, [*subject.values, *filter(None, [subject.key]), *(subject.field or ())[1:]])
+        wanted = [*subject.values, *filter(None, [subject.key]), *(subject.field or ())[1:]]
+        self._words = ValueWords(execution.recording.topology, wanted, clock_values(execution))
         self._states = StateWords(execution, self._words)
         self._late = execution.late_deliveries()
         self._most = MOST_IN_WHOLE if whole else MOST_CLAUSES

@@ -33,7 +33,9 @@ class Step(msgspec.Struct, eq=False):
     index: int  # in `Execution.steps`
     time_ns: int  # since the start of the run
     node: NodeId
-    kind: Literal["message", "timer", "start", "crash", "sync"]
+    kind: Literal[
+        "message", "timer", "start", "crash", "sync", "fault"
+    ]  # only the debugger adds faults, without a node
     previous: int | None  # the same node's step before this one
     is_after_order: bool = False  # the run had an `order`, which has ended
     trigger: int | None = None  # the step that sent the message or set the timer

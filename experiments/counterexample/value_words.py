@@ -1,6 +1,6 @@
 """Writes the values in messages, writes and states as short text, with names for nodes and units for times."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from enum import Enum
 from functools import cache
 from itertools import islice
@@ -12,7 +12,8 @@ import msgspec
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.request import Command
 from splitbrain.cluster.engine.drive import WALL_CLOCK_AT_START_NS
-from splitbrain.experiments.counterexample.state_changes import Attributes
+from splitbrain.cluster.topology import Topology
+from splitbrain.experiments.counterexample.state_changes import Attributes, Long
 from splitbrain.experiments.counterexample.steps import Execution
 from splitbrain.experiments.printable import one_line
 
@@ -27,13 +28,14 @@ FEWEST_CLOCK_NS, MOST_AHEAD_NS = 10 * MS, 3_600_000 * MS
 class ValueWords:
     """Writes the values of one run."""
 
-    def __init__(self, execution: Execution, wanted: Sequence[Any] = ()) -> None:
+    def __init__(self, topology: Topology, wanted: Sequence[Any] = (), times: Collection[int] = ()) -> None:
         """Args:
         wanted: values that a shortened list must still show.
+        times: numbers that are written as times; see `clock_values`.
         """
-        self._topology = execution.recording.topology
+        self._topology = topology
         self._wanted = wanted
-        self._times = _clock_values(execution)
+        self._times = times
 
     def node(self, node: NodeId) -> str:
         """A node's name."""
@@ -57,6 +59,8 @@ class ValueWords:
                 return _text(value)
             case _ if depth > DEEPEST:
                 return "..."
+            case Long():
+                return "..."
             case Command():
                 return self.call(value.function, value.key, value.value)
             case msgspec.Struct():
@@ -76,7 +80,7 @@ class ValueWords:
         """A struct's fields, except those that have their default."""
         return ", ".join(
             self.field(field.name, value, field.type, depth)
-            for field in _fields(type(struct))
+            for field in fields_of(type(struct))
             if (value := getattr(struct, field.name)) != field.default
         )
 
@@ -155,7 +159,7 @@ def atoms(value: Any) -> Iterator[int | str]:
     return (part for part in parts(value) if type(part) in (int, str))
 
 
-def _clock_values(execution: Execution) -> set[int]:
+def clock_values(execution: Execution) -> set[int]:
     """The large numbers that a step stored and that are its clock plus whole milliseconds, such as a lease's end."""
     return {
         atom
@@ -186,5 +190,6 @@ def _without_none(hint: Any) -> Any:
 
 
 @cache
-def _fields(kind: type[msgspec.Struct]) -> tuple[msgspec.structs.FieldInfo, ...]:
+def fields_of(kind: type[msgspec.Struct]) -> tuple[msgspec.structs.FieldInfo, ...]:
+    """The fields of a struct, with their types."""
     return msgspec.structs.fields(kind)
