@@ -54,6 +54,7 @@ nav:
           - guides/histories.md
           - guides/hunt.md
           - guides/counterexamples.md
+          - guides/debugger.md
           - guides/explore.md
       - Write code:
           - guides/own-code.md

@@ -10,6 +10,7 @@ import click
 from rich.console import Console
 
 from splitbrain.cluster.whole_files import write_atomically, write_output
+from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.output import Answer, answering, store_option
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.exporters.files import writing
@@ -25,38 +26,58 @@ from splitbrain.experiments.store.lost import lacks_others, lost_runs
 
 REPORT = "report.html"
 NAME_LENGTH = 60  # the maximum length of a comparison's file name
+SHORT_RUN = 10_000  # messages; recording the steps of such a run takes about two seconds
 LINKED = bundle.MOST_RUNS  # the released name
 
 
 @click.command
-@click.argument("names", metavar="RUN|GROUP [OTHER...]", nargs=-1, required=True)
+@click.argument("names", metavar="RUN|GROUP|FILE [OTHER...]", nargs=-1, required=True)
 @click.option("-o", "--out", type=click.Path(path_type=Path, dir_okay=False), help="Write the page there.")
 @click.option("--open", "show", is_flag=True, help="Open it in the browser.")
+@click.option("--steps", is_flag=True, help="Add the steps of one simulated run. This executes the run's own code.")
 @store_option
 @answering
-def report(names: Sequence[str], *, out: Path | None, show: bool, store: Path) -> Answer:
+def report(names: Sequence[str], *, out: Path | None, show: bool, steps: bool, store: Path) -> Answer:
     """Make one HTML page of a run, of a group, or of a comparison with the first.
 
     A name is a run (a folder, an id, a unique prefix, @last, @last~1) or a group (@last-group). The page needs no other
     files. Without -o it goes into the run's folder, or beside the runs in the store. A group's page begins with what
     the checks found in each variant, and holds the pages of its runs, so it can be mailed as one file.
 
+    A counterexample or another experiment file is run, and gets a page beside it to step through. A short run of
+    built-in systems that fails a check gets its steps without --steps.
+
     \b
     splitbrain report @last --open
     splitbrain report @last-group -o group.html
     splitbrain report @last-group~1 @last-group
     """
+    if len(names) == 1 and Path(names[0]).suffix in (".yaml", ".yml"):
+        path = out or Path(names[0]).with_suffix(".html")
+        return _written(_file_page(names[0], store), path, is_named=out is not None, show=show)
     runs_by_name = [find_runs(store, name) for name in names]
     sides = [_side(runs, name) for name, runs in zip(names, runs_by_name, strict=True)]
     lost = [line for name, runs in zip(names, runs_by_name, strict=True) for line in lost_runs(runs, name)]
-    path = (_default_path(sides, store) if out is None else out).absolute()
+    if steps and (len(sides) > 1 or _is_group(sides[0])):
+        raise BadRequest("--steps shows one run; name it alone, such as @last")
+    path = out or _default_path(sides, store)
+    with writing(path.absolute()):
+        page = _comparison(sides, names, lost) if len(sides) > 1 else _page(sides[0], steps=steps)
+    ids = [run.origin.run for side in sides for run in side.runs]
+    return _written(page, path, is_named=out is not None, show=show, ids=ids, lost=lost)
+
+
+def _written(
+    page: Page, path: Path, *, is_named: bool, show: bool, ids: Sequence[str] = (), lost: Sequence[str] = ()
+) -> Answer:
+    """Write a page, and say where. Only a path that the user has named may be a link or a pipe."""
+    path = path.absolute()
     with writing(path):
-        page = _comparison(sides, names, lost) if len(sides) > 1 else _page(sides[0], path)
         html = page.html().encode()
-        if out is None:
-            write_atomically(path, html)
-        else:
+        if is_named:
             write_output(path, [html])
+        else:
+            write_atomically(path, html)
     if show:
         webbrowser.open(path.as_uri())
 
@@ -65,7 +86,6 @@ def report(names: Sequence[str], *, out: Path | None, show: bool, store: Path) -
         for line in lost:
             console.print(f"lost: {line}", soft_wrap=True)
 
-    ids = [run.origin.run for side in sides for run in side.runs]
     return Answer({"report": str(path), "bytes": len(html), "runs": ids, "lost": lost}, view)
 
 
@@ -95,14 +115,30 @@ def _comparison(sides: Sequence[Runs], names: Sequence[str], lost: Sequence[str]
     return comparison_page(compare_sides(named).with_lost(lost), command)
 
 
-def _page(side: Runs, path: Path) -> Page:
-    """The page of a run or a group, which will be written to `path`."""
+def _page(side: Runs, *, steps: bool) -> Page:
+    """The page of a run or a group."""
     if _is_group(side):
         command = {"Compare its variants": shlex.join(["splitbrain", "compare", side.name])}
         return bundle.group_with_runs(side.runs, command, run_commands)
-    return _run_page(side.runs[0])
-
-
-def _run_page(stored: StoredRun) -> Page:
+    stored = side.runs[0]
     with opened(stored) as source:
-        return run_page(source, run_commands(source))
+        page = run_page(source, run_commands(source))
+    if not steps and not _is_short_failure(stored):
+        return page
+    from splitbrain.experiments.debugger.page import with_steps_of_run  # imported late: it loads the simulator
+
+    return with_steps_of_run(page, stored, is_requested=steps)
+
+
+def _is_short_failure(stored: StoredRun) -> bool:
+    summary = stored.summary
+    if summary is None or summary.digest is None or summary.messages > SHORT_RUN:
+        return False
+    return any(verdict.valid is False for verdict in summary.verdicts.values())
+
+
+def _file_page(name: str, store: Path) -> Page:
+    from splitbrain.experiments.debugger.page import file_page  # imported late, as above
+    from splitbrain.experiments.debugger.target import path_of
+
+    return file_page(path_of(name, store))

@@ -1,0 +1,73 @@
+"""Judges a captured run, and finds the step of each violation and the steps of its story."""
+
+from bisect import bisect_right
+from collections.abc import Iterator, Sequence
+
+import msgspec
+
+from splitbrain.experiments.checkers.violation import Violation
+from splitbrain.experiments.counterexample.pruning import relevant_steps
+from splitbrain.experiments.counterexample.state_changes import Attributes, differences
+from splitbrain.experiments.counterexample.steps import Execution
+from splitbrain.experiments.counterexample.story_subject import Subject
+from splitbrain.experiments.debugger.run import CapturedRun
+from splitbrain.experiments.expect.judgement import Holds
+from splitbrain.experiments.judge import named_checkers
+from splitbrain.experiments.judge.verdicts import verdicts_of
+from splitbrain.experiments.recording import Recording
+from splitbrain.experiments.run.trial import CRASHED, judged_lines
+
+LONGEST_STORY = 30_000  # steps of a run whose story is looked for
+
+
+class Check(msgspec.Struct):
+    """The result of a checker or an expectation."""
+
+    name: str
+    valid: Holds
+    reason: str = ""
+    step: int | None = None  # that shows its violation; None if that has no time
+    story: list[int] = []  # the steps that a counterexample's story would tell
+
+
+def checks_of(run: CapturedRun, names: Sequence[str] | None = None) -> list[Check]:
+    """The results so far, the earliest violation first. `names` are checkers; by default all those of the plan."""
+    checks = list(_checks(run, (*run.plan.check, *named_checkers(run.plan)) if names is None else names))
+    return sorted(checks, key=lambda check: (check.valid is not False, check.step is None, check.step))
+
+
+def _checks(run: CapturedRun, names: Sequence[str]) -> Iterator[Check]:
+    recording = run.recording()
+    verdicts = verdicts_of(dict.fromkeys(names), recording)
+    if run.failure:
+        yield Check(CRASHED, False, run.failure, run.failed_at or None)
+    for name, verdict in verdicts.items():
+        check = Check(name, verdict.valid, verdict.reason)
+        if verdict.valid is False:
+            _locate(check, [violation for violation in verdict.violations if violation.in_reason], run, recording)
+        yield check
+    for text, (holds, value) in judged_lines(run.plan.expect, recording, verdicts).items():
+        yield Check(text, holds, f"it was {value}" if holds is False else "")
+
+
+def _locate(check: Check, violations: list[Violation], run: CapturedRun, recording: Recording) -> None:
+    capture = run.capture
+    broken = [step for violation in violations if (step := capture.broken_at.get(violation.property))]
+    timed = [bisect_right(capture.times_ns, v.time_ns) for v in violations if v.time_ns is not None]
+    check.step = min(broken or timed, default=None)
+    if violations and len(capture.window) == capture.count <= LONGEST_STORY:
+        execution = _execution(run, recording)
+        subject = Subject(execution, violations)
+        if subject.marked:
+            check.step = subject.end + 1
+            check.story = [step.index + 1 for step in relevant_steps(execution, subject)]
+
+
+def _execution(run: CapturedRun, recording: Recording) -> Execution:
+    """A whole run's steps with their changes, which are not recorded because only a story needs them all."""
+    steps, setup = run.capture.window, run.loop.setup
+    for step in steps:
+        if step.kind in ("message", "timer") and step.previous is not None and step.node in run.topology.servers:
+            step.changes = step.changes or differences(Attributes(steps[step.previous].state), Attributes(step.state))
+    hints = [spec.kind.volatile for spec in setup.actors]
+    return Execution(list(steps), recording, hints, has_order=setup.begins_with_order)

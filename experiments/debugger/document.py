@@ -1,0 +1,74 @@
+"""Finds the experiment file of exactly one plan: without variants, and with absolute paths.
+
+A stored run has its file as it was given, but not the folder that it was in. So each likely folder is tried, and a
+document counts only if it gives the same plan.
+"""
+
+from collections.abc import Iterator
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.debugger.target import Target, named_in, needs_trust, run_folder
+from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan.programs import has_programs, with_clock
+from splitbrain.experiments.run.trial import plan_of
+from splitbrain.experiments.spec import InvalidFile, overrides
+from splitbrain.experiments.spec.catalogue import CATALOG
+from splitbrain.experiments.spec.document import Tree, read_tree, tree_of
+from splitbrain.experiments.spec.load import read_extended
+from splitbrain.experiments.spec.points import FOLDED, combinations
+from splitbrain.experiments.spec.program_command import files_of
+from splitbrain.experiments.spec.relative_paths import files_named, resolve_paths
+from splitbrain.experiments.store.folder import EXPERIMENT
+
+NOT_OF_ONE_RUN = ("expect", "claim", "hunt", "size", "repeat", "crash_points", "description")
+SAME_RUN = ("duration_ns", "cluster", "system", "services", "workloads", "chaos", "order", "order_after")
+
+
+def document_of(target: Target) -> dict[str, Any] | None:
+    """The document of a target's run, without expectations; None if there is none, as for a run made in Python."""
+    folder = run_folder(target.path)
+    path = target.path if folder is None else folder / EXPERIMENT
+    for base in [path.parent] if folder is None else dict.fromkeys(_likely_folders(target)):
+        with suppress(InvalidFile, BadRequest, LookupError):
+            if not target.is_trusted and named_in(read_tree(path)):
+                return None
+            tree = resolve_paths(_of_plan(read_extended(path, folder=base), target.plan), Path())
+            if (named_in(tree) and not target.is_trusted) or not all(
+                map(Path.is_absolute, map(Path, files_named(tree)))
+            ):
+                continue
+            document = overrides.without(tree, NOT_OF_ONE_RUN).plain() | {"seed": target.plan.seed}
+            if _essence(plan_of(document)) == _essence(target.plan):
+                return dict(document)
+    return None
+
+
+def _likely_folders(target: Target) -> Iterator[Path]:
+    plan = target.plan
+    files = files_of(plan.system.settings["command"]) if has_programs(plan) else needs_trust(target.path)
+    yield from (folder for file in files for folder in Path(file).parents)
+    yield from (Path.cwd(), CATALOG)
+
+
+def _of_plan(tree: Tree, plan: Plan) -> Tree:
+    """A file's tree with the variant, the point of the matrix and the `--set` of a plan. Raises LookupError."""
+    variant = {cell.variant: cell for cell in combinations(overrides.without(tree, ("matrix",)))}[plan.variant]
+    tree = variant.tree
+    for path, value in plan.params.items():
+        if path.split(".")[0] in FOLDED or (path, value) in variant.params.items():
+            continue
+        if isinstance(value, str) and path not in plan.matrix:
+            tree = overrides.merged(tree, overrides.assigned(path, value))
+        else:
+            tree = overrides.merged(tree, overrides.at_path(path, tree_of(value, tree.mark.file), tree.mark))
+    return tree
+
+
+def _essence(plan: Plan) -> bytes:
+    """What decides a run's steps, as JSON: a plan that was read has lists where a new one has tuples."""
+    return msgspec.json.encode([getattr(with_clock(plan, "virtual"), name) for name in SAME_RUN], order="sorted")

@@ -1,0 +1,98 @@
+"""Saves a play as an experiment file, after checking that the file gives the digest of what was played."""
+
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any, NamedTuple
+
+import msgspec
+from msgspec.structs import replace
+
+from splitbrain.actors.settings import SECOND
+from splitbrain.cluster.user_class import text_in
+from splitbrain.cluster.whole_files import write_atomically
+from splitbrain.experiments import plan as plans
+from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.counterexample import file
+from splitbrain.experiments.debugger.document import document_of
+from splitbrain.experiments.debugger.play import Play
+from splitbrain.experiments.debugger.play_plan import sound_checks
+from splitbrain.experiments.debugger.target import Target
+from splitbrain.experiments.exporters.files import writing
+from splitbrain.experiments.orders.checks import entry_of
+from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan.actors import topology_of
+from splitbrain.experiments.run.trial import Trial, plan_of, try_plan
+from splitbrain.experiments.spec.document import parse
+from splitbrain.experiments.spec.order import written
+from splitbrain.experiments.spec.setting_text import duration_text
+from splitbrain.experiments.store.user_code import OwnCode, code_of
+
+FOLDER = "played"  # in the store
+NO_DOCUMENT = "This run has no experiment file that gives its plan, so the play is saved as a plan."
+
+
+class Saved(NamedTuple):
+    """A saved play."""
+
+    path: Path
+    digest: str
+    notes: list[str]
+
+
+def save(play: Play, target: Target, folder: Path) -> Saved:
+    """End a play and write its file, which is named after its digest. Raises BadRequest."""
+    plan = _plan_of(play)
+    play.run.run_until()
+    digest, base = play.run.loop.hexdigest(), document_of(target)
+    text = None if base is None else file.yaml_of(_document(base, plan))
+    trial = try_plan(plan if text is None else plan_of(parse(text, "the play").plain()))
+    if trial.digest != digest:
+        remedy = "`splitbrain run FILE --twice` shows where the system's runs differ"
+        raise BadRequest(f"the play is not saved, because the same steps gave another run; {remedy}")
+    path = folder / f"{Path(plan.experiment).name}-{digest[:8]}.{'json' if text is None else 'yaml'}"
+    with writing(path):
+        folder.mkdir(parents=True, exist_ok=True)
+        head = file.comments_of(_head(plan, trial, path))
+        write_atomically(path, plans.encode(plan) if text is None else (head + text).encode())
+    return Saved(path, digest, [*([NO_DOCUMENT] if text is None else []), *_failures(trial), *_changed_files(plan)])
+
+
+def _plan_of(play: Play) -> Plan:
+    plan, checks = play.run.plan, sound_checks(play.run.plan, has_final=play.has_final)
+    options = {name: options for name, options in plan.check_options.items() if name in checks}
+    duration_ns = (play.run.loop.now_ns // SECOND + 2) * SECOND if plan.begins_with_order else plan.duration_ns
+    order = tuple(play.order.taken)
+    return replace(plan, order=order, duration_ns=duration_ns, check=tuple(checks), check_options=options)
+
+
+def _document(base: dict[str, Any], plan: Plan) -> dict[str, Any]:
+    replaced = ("order", "order_after", "record", *(("chaos", "warm_up") if plan.begins_with_order else ()))
+    document = {key: value for key, value in base.items() if key not in replaced}
+    document["duration"] = duration_text(plan.duration_ns)
+    document["check"] = [entry_of(name, plan.check_options.get(name, {})) for name in plan.check]
+    if plan.final is not None:  # that of programs may come from a check that is left out
+        document["final"] = {"wait": duration_text(plan.final.wait_ns), "timeout": duration_text(plan.final.timeout_ns)}
+    if plan.order_after is not None:
+        document["order_after"] = plan.order_after
+    topology = topology_of(plan)
+    return document | {"order": [written(step, topology) for step in plan.order or ()]}
+
+
+def _head(plan: Plan, trial: Trial, path: Path) -> Iterator[str]:
+    yield file.PLAYED
+    if plan.order_after is not None:
+        yield "The run begins as usual. At `order_after` its schedule and workload stop, and `order` takes over."
+    yield from _failures(trial)
+    yield from ("", f"  splitbrain replay {path.name}", f"  splitbrain ui {path.name}", "")
+    yield from file.mark_lines(min(trial.violated, default=""), trial.digest or "")
+
+
+def _failures(trial: Trial) -> list[str]:
+    return [f"{name} failed: {reason}" for name, reason in trial.reasons.items()]
+
+
+def _changed_files(plan: Plan) -> Iterator[str]:
+    code = msgspec.json.decode(code_of(plans.encode(plan)) or b"null", type=OwnCode | None)
+    for path, text in dict.fromkeys((*code.files, *code.modules.values()) if code else ()):
+        if text_in(path) != text:
+            yield f"{path} differs from the code that was played, so a replay with it may be another run."
