@@ -28,6 +28,7 @@ from splitbrain.experiments.spec.models import file_model
 from splitbrain.experiments.spec.parts import WrongSettings, systems_of
 from splitbrain.experiments.spec.systems import short_name
 from splitbrain.experiments.spec.warning_checks import idle_mutant
+from splitbrain.experiments.store.activity import Activity, published
 
 SAVE_EVERY_S = 2.0
 NO_FAULT = "no fault was injected in any run"
@@ -173,6 +174,7 @@ def hunt(
 
     def noted(now: Progress) -> None:
         nonlocal written_s
+        update(done=now.done, failed=len(now.found))
         told(now)
         if time.monotonic() - written_s > SAVE_EVERY_S:
             written_s = time.monotonic()
@@ -185,7 +187,8 @@ def hunt(
         except KeyboardInterrupt:
             interrupted = True
 
-    with real_runs(target, effort, store) as real:
+    activity = Activity(kind="hunt", name=target.name, total=effort.runs, done=before, budget_s=effort.budget_s)
+    with real_runs(target, effort, store) as real, published(store, activity, keep=True) as update:
         unfinished = None
         try:
             if not (progress.found and effort.until_found):
@@ -197,11 +200,13 @@ def hunt(
             progress.take(unfinished)
         took_s = max(time.monotonic() - began_s, 1e-9)
         for attempt in progress.found[:1] if effort.until_found else progress.found:
+            update(state="rerunning" if real else "shrinking")
             is_new = not interrupted and not any(set(attempt.violated) & {finding.violation} for finding in kept)
             runs, budget = attempt.seed - first + 1, shrink_runs if is_new else 0
             kept.append(
                 keep(target, attempt, runs=runs, store=store, shrink_runs=budget, told=told_of_shrinking, rerun=rerun)
             )
+        update(state="interrupted" if interrupted else "finished", done=progress.done, failed=len(kept))
     return _result(target, progress, kept, runs_s=(progress.done - before) / took_s, interrupted=interrupted)
 
 

@@ -20,6 +20,7 @@ from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.programs import is_real_time
 from splitbrain.experiments.plan.real_servers import check_machine, has_real_servers
 from splitbrain.experiments.run.execute import Finished, execute
+from splitbrain.experiments.store.activity import Activity, published
 from splitbrain.experiments.store.archive import pack, unpack
 
 R = TypeVar("R")
@@ -41,6 +42,7 @@ class Batch(msgspec.Struct, frozen=True, kw_only=True):
     keep_going: bool = False  # continue after a run that failed
     second_core: bool = False  # as in `execute`, for simulator runs that have the machine to themselves
     group_size: int = 0  # the runs of the whole group, if it has more than these plans
+    is_sweep: bool = False
 
     @property
     def total(self) -> int:
@@ -59,7 +61,8 @@ def run_batch(batch: Batch, watch: Callable[[int, Progress], None]) -> Iterator[
     Raises: FabricError, before anything starts, if this machine can't run the plans' real servers.
     """
     check_machine(batch.plans, batch.address)
-    for index, ended in _all(batch, watch):
+    is_shown_by_folder = batch.total <= 1 and batch.address is None
+    for index, ended in _all(batch, watch) if is_shown_by_folder else _all_published(batch, watch):
         yield index, ended
         if ends_batch(ended, keep_going=batch.keep_going):
             return
@@ -70,6 +73,20 @@ def ends_batch(ended: Finished | Exception, *, keep_going: bool = False) -> bool
     if isinstance(ended, Exception):
         return not keep_going
     return ended.summary.interrupted or (ended.summary.failed is not None and not keep_going)
+
+
+def _all_published(batch: Batch, watch: Callable[[int, Progress], None]) -> Iterator[Ended]:
+    """Run the plans, and keep their count in the store."""
+    name = ", ".join(dict.fromkeys(plan.experiment for plan in batch.plans))
+    done, failed = batch.total - len(batch.plans), 0
+    activity = Activity(
+        kind="sweep" if batch.is_sweep else "experiment", name=name, group=batch.group, total=batch.total, done=done
+    )
+    with published(batch.store, activity) as update:
+        for index, ended in _all(batch, watch):
+            done, failed = done + 1, failed + (isinstance(ended, Exception) or not ended.summary.ok)
+            update(done=done, failed=failed)
+            yield index, ended
 
 
 def _all(batch: Batch, watch: Callable[[int, Progress], None]) -> Iterator[Ended]:

@@ -12,8 +12,9 @@ from pathlib import Path
 import msgspec
 
 from splitbrain.cluster.fabric import FabricError, FabricResult, NodeFailed, Progress
+from splitbrain.cluster.fabric_table import SIMULATOR
 from splitbrain.cluster.failures import CannotStep, ClientMistake
-from splitbrain.cluster.journal import Follow
+from splitbrain.cluster.journal import Follow, Written
 from splitbrain.cluster.user_class import load_module
 from splitbrain.experiments.exporters.about import about
 from splitbrain.experiments.judge import Judged, judge_run
@@ -139,7 +140,19 @@ class _Execution(msgspec.Struct, frozen=True):
         if self.simulated is not None:
             return self.simulated(folder.path, follow)
         labels = about(plan, folder.origin) if self.metered else None
-        return runner.run_plan(plan, folder.path, watch=self.watch, address=self.address, about=labels, follow=follow)
+
+        def on_entries(entries: list[Written]) -> None:
+            if entries:
+                folder.reached(entries[-1][0])
+            follow(entries)
+
+        def on_progress(progress: Progress) -> None:
+            folder.reached(progress.now_ns)
+            self.watch(progress)
+
+        # A simulator that is watched must count operations, so its time is taken from its journal.
+        watch = self.watch if plan.fabric == SIMULATOR else on_progress
+        return runner.run_plan(plan, folder.path, watch=watch, address=self.address, about=labels, follow=on_entries)
 
 
 def failure_of(error: Exception, plan: Plan) -> str | None:

@@ -128,6 +128,7 @@ def run_sweep(sweep: Sweep, store: Path, *, address: str | None, told: Callable[
         address=address,
         keep_going=True,
         group_size=len(sweep.plans),
+        is_sweep=True,
     )
     for number, ended in run_batch(batch, unwatched) if remaining else ():
         index = remaining[number]
@@ -135,6 +136,7 @@ def run_sweep(sweep: Sweep, store: Path, *, address: str | None, told: Callable[
         told(len(rows), len(sweep.plans), rows[index])
         if isinstance(ended, Finished) and ended.summary.interrupted:
             raise KeyboardInterrupt
+    entries(store)  # indexes the new runs now, so that the first listing does not have to
     return [rows[index] for index in range(len(sweep.plans))]
 
 

@@ -18,6 +18,7 @@ from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.stored import to_run
 from splitbrain.experiments.store import checksums
 from splitbrain.experiments.store import origin as origins
+from splitbrain.experiments.store.activity import RunProgress, write_progress
 from splitbrain.experiments.store.checksums import CHECKSUMS, Checksums, Identity
 from splitbrain.experiments.store.description import PLAN, SUMMARY, VERDICTS, check_keys, decoded, read_description
 from splitbrain.experiments.store.errors import StoreError, note_unverified
@@ -52,6 +53,12 @@ class OpenRun:
         self.origin = origin
         self._lock = lock
         self._first = first
+        self._process = os.getpid()
+
+    def reached(self, now_ns: int) -> None:
+        """Let other processes know the run's time."""
+        if os.getpid() == self._process:  # a forked process may have closed the descriptor
+            write_progress(self._lock, RunProgress(now_ns))
 
     def finish(self, summary: Summary) -> None:
         """Write how the run ended, and the checksums of its files. Once `summary.json` exists, the run is over."""
@@ -84,6 +91,8 @@ class OpenRun:
         for draft in self.path.glob(".*.parquet"):  # of a table that an error or an interrupt left unfinished
             with suppress(OSError):
                 draft.unlink()
+        with suppress(OSError):
+            os.ftruncate(self._lock, 0)
         os.close(self._lock)
 
 

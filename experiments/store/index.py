@@ -26,9 +26,10 @@ from splitbrain.experiments.store.errors import StoreError
 from splitbrain.experiments.store.marks import MARKS, Marks, read_marks
 
 INDEX = ".index"
-FORMAT = 2  # of the index; the entries of format 1 were not verified
+FORMAT = 3  # of the index; it changes with the fields of `Entry`
 LOCK = "lock"
 FOLDER_NAME = re.compile(r"(\d{8}-\d{6})-.+-([0-9a-f]{8})")  # when the run began, and its id
+OF_ONE_RUN = ("origin", "seed", "place", "params")  # keys of a plan that may differ where its settings don't
 
 State: TypeAlias = Literal["running", "complete", "cut off", "failed", "interrupted", "unreadable"]
 Stamp: TypeAlias = tuple[int, ...]
@@ -61,6 +62,11 @@ class Entry(msgspec.Struct, kw_only=True, array_like=True):
     tags: tuple[str, ...] = ()
     note: str = ""
     problem: str = ""  # why it can't be read
+    group_size: int = 0  # as planned; 0: not known
+    release: tuple[str | None, int] = (None, 0)  # the version and the engine that recorded it
+    settings: str = ""  # a hash: runs that share it have the same settings
+    unmet: dict[str, bool | str] = {}  # the expectations that are false or unknown
+    may_have_links: bool = True  # whether symbolic links may be among its top-level files
 
 
 class _Origin(msgspec.Struct):
@@ -68,6 +74,9 @@ class _Origin(msgspec.Struct):
     group: str
     created_ns: int
     commit: str | None = None
+    group_size: int = 0
+    versions: dict[str, str] = {}
+    engine: int = 1
 
 
 class _Plan(msgspec.Struct):
@@ -87,6 +96,11 @@ class _Verdict(msgspec.Struct):
     valid: bool | str
 
 
+class _Expected(msgspec.Struct):
+    text: str
+    holds: bool | str
+
+
 class _Summary(msgspec.Struct):
     """The fields of `summary.json` that the index needs."""
 
@@ -100,6 +114,7 @@ class _Summary(msgspec.Struct):
     virtual_s: float | None = None
     metrics: dict[str, float] = {}
     verdicts: dict[str, _Verdict] = {}
+    expect: tuple[_Expected, ...] = ()
 
 
 class _Cached(msgspec.Struct, array_like=True):
@@ -179,6 +194,7 @@ def entry_of(folder: str) -> Entry:
         plan = decoded(folder, PLAN, description.plan, _Plan)
         summary = None if description.summary is None else decoded(folder, SUMMARY, description.summary, _Summary)
         marks = read_marks(Path(folder)) if os.path.exists(f"{folder}/{MARKS}") else Marks()
+        parts = decoded(folder, PLAN, description.plan, dict[str, msgspec.Raw])
     except StoreError as error:
         return _unreadable(Path(folder), str(error))
     entry = Entry(
@@ -197,8 +213,20 @@ def entry_of(folder: str) -> Entry:
         state="cut off",
         tags=marks.tags,
         note=marks.note,
+        group_size=plan.origin.group_size,
+        release=(plan.origin.versions.get("splitbrain"), plan.origin.engine),
+        settings=checksums.sha256(b",".join(part for key, part in parts.items() if key not in OF_ONE_RUN))[:16],
+        may_have_links=_may_have_links(folder),
     )
     return entry if summary is None else _with_summary(entry, summary)
+
+
+def _may_have_links(folder: str) -> bool:
+    try:
+        with os.scandir(folder) as listing:
+            return any(child.is_symlink() for child in listing)
+    except OSError:
+        return True
 
 
 def _unreadable(folder: Path, problem: str) -> Entry:
@@ -230,6 +258,7 @@ def _with_summary(entry: Entry, summary: _Summary) -> Entry:
     entry.messages, entry.wall_s, entry.virtual_s = summary.messages, summary.wall_s, summary.virtual_s
     entry.metrics = {name: value for name, value in summary.metrics.items() if "[" not in name}
     entry.verdicts = {name: verdict.valid for name, verdict in summary.verdicts.items()}
+    entry.unmet = {line.text: line.holds for line in summary.expect if line.holds is not True}
     return entry
 
 

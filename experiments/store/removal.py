@@ -11,8 +11,9 @@ from pathlib import Path
 from typing import NamedTuple
 
 from splitbrain.cluster.whole_files import DRAFTS
+from splitbrain.experiments.store.activity import PREFIX
 from splitbrain.experiments.store.errors import StoreError
-from splitbrain.experiments.store.index import INDEX, LOCK, Entry
+from splitbrain.experiments.store.index import INDEX, LOCK, Entry, locked
 
 ABANDONED_NS = 3600 * 1_000_000_000  # a draft unchanged for this long has been abandoned
 DRAFT = re.compile(r"\.\d{8}-\d{6}-.+")  # a hidden run folder: being created, unpacked or removed
@@ -57,19 +58,21 @@ def unneeded(
 
 
 def _leftovers(store: Path) -> Iterator[Unneeded]:
-    """Drafts that a killed process left."""
+    """Drafts that a killed process left, and the progress of work that has ended."""
     try:
         paths = [Path(child.path) for child in os.scandir(store) if child.name.startswith(".") and child.name != INDEX]
     except FileNotFoundError:
         return
+    ended = [path for path in paths if path.name.startswith(PREFIX) and not locked(path)]
     paths = [path for path in paths if DRAFT.fullmatch(path.name) or path.name.startswith(f"{INDEX}.")]
-    for path in sorted([*paths, *store.glob(DRAFTS), *store.glob(f"[!.]*/{DRAFTS}")]):
+    for path in sorted([*paths, *ended, *store.glob(DRAFTS), *store.glob(f"[!.]*/{DRAFTS}")]):
         try:
             idle_ns = time.time_ns() - path.stat().st_mtime_ns
         except FileNotFoundError:
             continue
         if idle_ns > ABANDONED_NS:
-            yield Unneeded(path, "left behind by a process that was killed", size_bytes=size_bytes(path))
+            why = "progress of work that has ended" if path in ended else "left behind by a process that was killed"
+            yield Unneeded(path, why, size_bytes=size_bytes(path))
 
 
 def remove(path: Path) -> None:
