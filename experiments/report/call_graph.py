@@ -13,6 +13,7 @@ from splitbrain.experiments.report.markup import Markup, h
 
 WIDE, TALL = 148, 50  # width and height of a box, in px
 APART, BELOW = 178, 46  # gap between columns, and between rows, in px
+LEVEL = 116  # px: the level part of an arrow, along which its label stands
 MARGIN = 12
 NAME_CHARS = 16  # characters of a name that fit into a box
 AT_LINE = (-6, 16, 31)  # px: offsets of an arrow's label lines; the first is above it
@@ -44,7 +45,10 @@ def picture(boxes: Sequence[Box], arrows: Sequence[Arrow], about: str = "Calls b
     }
     width = 2 * MARGIN + len(rows) * (WIDE + APART) - APART
     bottom = MARGIN + tallest * (TALL + BELOW) - BELOW
-    edges = [_arrow(positions, route, words, bottom) for route, (_, _, words) in zip(routes, arrows, strict=True)]
+    edges = [
+        _arrow(positions, route, words, bottom=bottom, routes=routes)
+        for route, (_, _, words) in zip(routes, arrows, strict=True)
+    ]
     has_back_edge = any(columns[source] >= columns[target] for source, target, _ in arrows)
     height = bottom + MARGIN + (TALL + AT_LINE[-1] if has_back_edge else AT_LINE[0] + TALL / 2)
     arrowhead = h("path", d="M0 0L8 4L0 8z")
@@ -141,11 +145,18 @@ def _box(box: Box, position: Point) -> Markup:
     )
 
 
-def _arrow(positions: Mapping[str, Point], route: Sequence[str], words: Words, bottom: float) -> tuple[Markup, Markup]:
+def _arrow(
+    positions: Mapping[str, Point],
+    route: Sequence[str],
+    words: Words,
+    *,
+    bottom: float,
+    routes: Sequence[Sequence[str]],
+) -> tuple[Markup, Markup]:
     """An arrow and its label."""
     (left, top), (right, end) = positions[route[0]], positions[route[-1]]
     if right > left:
-        path, label_at = _forward_path([positions[key] for key in route])
+        path, label_at = _forward_path([positions[key] for key in route], _level_parts(route, routes))
     else:  # a back edge or a self-loop: below all boxes
         is_loop = route[0] == route[-1]
         from_x, to_x, low = left + WIDE * 0.65, right + WIDE * 0.35, top + TALL * 1.8 if is_loop else bottom + TALL
@@ -162,18 +173,22 @@ def _arrow(positions: Mapping[str, Point], route: Sequence[str], words: Words, b
     return line, h("g", lines, cls="said-here")
 
 
-def _forward_path(points: Sequence[Point]) -> tuple[str, Point]:
+def _level_parts(route: Sequence[str], routes: Sequence[Sequence[str]]) -> tuple[int, int]:
+    """How far an arrow is level at the start and the end of its first gap. It is so at an end that no other shares."""
+    if sum(route[1] in other[1:] for other in routes) == 1:
+        return 0, LEVEL
+    return (LEVEL, 0) if sum(route[0] == other[0] for other in routes) == 1 else (0, 0)
+
+
+def _forward_path(points: Sequence[Point], level: tuple[int, int]) -> tuple[str, Point]:
     """The path of a forward edge through its slots, and the position of its label in the first gap."""
-    x, y = points[0][0] + WIDE, points[0][1] + TALL / 2
-    path = f"M{x:.0f} {y:.0f}"
-    label_at = (x, y)
-    for number, (left, top) in enumerate(points[1:], 2):
-        to_x, to_y, bend = left, top + TALL / 2, APART / 2
-        path += f"C{x + bend:.0f} {y:.0f} {to_x - bend:.0f} {to_y:.0f} {to_x:.0f} {to_y:.0f}"
-        if number == 2:
-            label_at = ((x + to_x) / 2, (y + to_y) / 2)
-        x, y = to_x, to_y
-        if number < len(points):
-            x += WIDE
-            path += f"H{x:.0f}"
-    return path, label_at
+    gaps = [(left + WIDE, top + TALL / 2, right, end + TALL / 2) for (left, top), (right, end) in pairwise(points)]
+    path = f"M{gaps[0][0]:.0f} {gaps[0][1]:.0f}"
+    for index, (x, y, to_x, to_y) in enumerate(gaps):
+        start, end = (x, to_x) if index else (x + level[0], to_x - level[1])
+        middle = (start + end) / 2
+        path += f"H{start:.0f}C{middle:.0f} {y:.0f} {middle:.0f} {to_y:.0f} {end:.0f} {to_y:.0f}H{to_x:.0f}"
+    x, y, to_x, to_y = gaps[0]
+    if not any(level):
+        return path, ((x + to_x) / 2, (y + to_y) / 2)
+    return path, (x + LEVEL / 2, y) if level[0] else (to_x - LEVEL / 2, to_y)

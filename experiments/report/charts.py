@@ -67,6 +67,7 @@ def over_time(drawn: dict[str, Any]) -> Markup:
         chart("retries", "Retries a second", RETRIES_KEY) if drawn["load"]["retries"] else None,
         chart("queues", "Requests that wait for a worker", _queues_key(drawn)) if drawn["load"]["queues"] else None,
         [meter_chart(name, line["meaning"]) for name, line in drawn["meters"]["lines"].items()],
+        more_meters_note(drawn["meters"]["more"]),
         chart("roles", f"Roles and terms{more}", ROLES_KEY) if has_roles else chart("roles", f"Servers{more}", UP_KEY),
     )
     return h(
@@ -170,6 +171,12 @@ def unmarked_note(checks: Iterable[str]) -> Markup | None:
     """A note on the failed checks that have no mark, so that nobody takes them for passed."""
     names = ", ".join(dict.fromkeys(checks))
     return h("p", f"Failed without naming a time, so not marked: {names}.", cls="note") if names else None
+
+
+def more_meters_note(names: Iterable[str]) -> Markup | None:
+    """A note on the counters and gauges that have no chart, if there are any."""
+    listed = ", ".join(dict.fromkeys(names))
+    return h("p", f"There are too many counters and gauges to draw these: {listed}.", cls="note") if listed else None
 
 
 def meter_chart(name: str, meaning: str) -> Markup:

@@ -12,6 +12,7 @@ from splitbrain.experiments.report.page import Page, Section
 from splitbrain.experiments.report.words import SIGNS, State, duration, table
 
 STATES: dict[str, State] = {"worse": "bad", "better": "ok"}
+NAMED_SIDES = 4  # the most in a page's header
 FOREST_PX = 220
 FOREST_EDGES = (1.05, 1.1, 1.25, 1.5, 2.0, 4.0, 10.0, 100.0)  # the ratios at which an axis may end
 SHIFT_WIDTH, SHIFT_HEIGHT, SHIFT_LEFT, SHIFT_RIGHT = 800, 300, 84, 10
@@ -30,14 +31,16 @@ def comparison_page(comparison: Comparison, commands: dict[str, str]) -> Page:
         Section("differences", "What differs", _differences(comparison)),
     ]
     names = [comparison.title(side.letter) for side in comparison.sides]
-    title = f"{', '.join(names[1:])} against {names[0]}"
+    others = ", ".join(names[1:]) if len(names) <= NAMED_SIDES else f"{len(names) - 1} sides"
+    title = f"{others} against {names[0]}"
     sides = zip(names, map(wording.side_facts, comparison.sides), strict=True)
+    facts = h("dl", [[h("dt", name), h("dd", text)] for name, text in sides], cls="pairs sides")
     head = h(
         "header",
         h("div", h("span", "comparison"), h("span", f"{len(comparison.sides)} sides"), cls="eyebrow"),
         h("h1", title),
         _outcome(comparison),
-        h("dl", [[h("dt", name), h("dd", text)] for name, text in sides], cls="pairs sides"),
+        _folded(comparison, "The runs of each side", facts),
         cls="head",
     )
     return Page(title=title, head=head, sections=sections, data={})
@@ -46,9 +49,13 @@ def comparison_page(comparison: Comparison, commands: dict[str, str]) -> Page:
 def _outcome(comparison: Comparison) -> Markup:
     others = comparison.sides[1:] if len(comparison.sides) > 2 else ()
     state, words = _state(comparison)
-    return verdicts.banner(
-        state, words, result(comparison), [h("p", headline(comparison, side.letter)) for side in others]
-    )
+    headlines = [h("p", headline(comparison, side.letter)) for side in others]
+    return verdicts.banner(state, words, result(comparison), [_folded(comparison, "Side by side", headlines)])
+
+
+def _folded(comparison: Comparison, summary: str, lines: Child) -> Child:
+    """A line for each side; collapsed if there are many, so that they don't fill the first screen."""
+    return lines if len(comparison.sides) <= NAMED_SIDES else h("details", h("summary", summary), lines)
 
 
 def _state(comparison: Comparison) -> tuple[State, str]:

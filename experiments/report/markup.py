@@ -51,6 +51,11 @@ def join(children: Child) -> Markup:
     return Markup("".join(map(join, children)))
 
 
+def with_code(text: str) -> list[Child]:
+    """A message, with what it has in backticks as code."""
+    return [h("code", part) if index % 2 else part for index, part in enumerate(text.split("`"))]
+
+
 def data_block(name: str, value: Any) -> Markup:
     """Data for the page's script. `<` is escaped, so that the data can't end the block or begin a tag."""
     text = json.dumps(value, separators=(",", ":"), allow_nan=False)

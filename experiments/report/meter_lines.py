@@ -24,17 +24,19 @@ class MeterLine(NamedTuple):
     values: list[float | None]
 
 
-def drawn(source: Source) -> dict[str, Any]:
-    """The lines as data for the page of their run."""
-    bins = bins_for(source.recording.end_ns, COARSE)
-    return {"width": bins.width_ns, "lines": {name: line._asdict() for name, line in meter_lines(source, bins).items()}}
+def drawn(source: Source, bins: Bins | None = None) -> dict[str, Any]:
+    """The first lines as data for a page, and the names of the others."""
+    bins = bins or bins_for(source.recording.end_ns, COARSE)
+    lines = meter_lines(source, bins)
+    shown = {name: lines[name]._asdict() for name in list(lines)[:MOST]}
+    return {"width": bins.width_ns, "lines": shown, "more": list(lines)[MOST:]}
 
 
 def meter_lines(source: Source, bins: Bins) -> dict[str, MeterLine]:
     """The lines by name, the warm-up included. A counter that the code names and never adds to is zero."""
     lines = {name: MeterLine(COUNTER, values) for name, values in _counters(source, bins).items()}
     lines |= {name: MeterLine(GAUGE, values) for name, values in _gauges(source, bins).items()}
-    return dict(sorted(lines.items())[:MOST])
+    return dict(sorted(lines.items()))
 
 
 def _counters(source: Source, bins: Bins) -> dict[str, list[float | None]]:

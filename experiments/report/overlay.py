@@ -8,9 +8,8 @@ import numpy as np
 from splitbrain.experiments.compare.sides import Runs, by_point
 from splitbrain.experiments.plan.plan import matrix_label
 from splitbrain.experiments.recording.fault_details import shown_detail
-from splitbrain.experiments.report import breaks, charts, series
+from splitbrain.experiments.report import breaks, charts, meter_lines, series
 from splitbrain.experiments.report.markup import Markup, h
-from splitbrain.experiments.report.meter_lines import meter_lines
 from splitbrain.experiments.report.source import Source
 from splitbrain.experiments.report.tally import has_failed_check
 from splitbrain.experiments.report.words import duration
@@ -18,6 +17,7 @@ from splitbrain.experiments.store import StoredRun
 
 BINS = 60  # the most over the longest run; finer ones would hold too few operations to compare
 LINES = 6  # the most variants in one chart
+CHOSEN_LINES = 12  # the most sides in one chart, where the user has chosen them
 FAULTS = 100  # the most of one run that are drawn
 CHARTS = {
     "answered": ("Throughput", "operations answered a second"),
@@ -60,12 +60,14 @@ def timeline(source: Source, width_ns: int) -> Timeline:
         }
         for fault in run.faults[:FAULTS]
     ]
+    meters = meter_lines.drawn(source, bins)
     return {
         "seed": str(source.plan.seed),  # as a number, JavaScript would round a large one
         "end": end_ns,
         "warmUp": run.warm_up_ns,
         "lines": {name: values[: end_ns // width_ns] for name, values in lines.items()},
-        "meters": {name: line._asdict() for name, line in meter_lines(source, bins).items()},
+        "meters": meters["lines"],
+        "moreMeters": meters["more"],
         "faults": faults,
         "moreFaults": len(run.faults) - len(faults),
         **breaks.drawn(source),
@@ -85,14 +87,27 @@ def data(runs: Sequence[StoredRun], timelines: Mapping[str, Timeline], pages: Ma
         plan = point.runs[0].plan
         name = plan.variant if has_variants and plan.variant else point.name
         by_setting.setdefault(matrix_label(plan.matrix) if has_variants else "", []).append(Runs(name, point.runs))
+    return {"width": bin_width_ns(runs), "sets": _sets(by_setting, timelines, pages, most=LINES)}
+
+
+def data_of_sides(sides: Sequence[Runs], timelines: Mapping[str, Timeline], pages: Mapping[str, str]) -> dict[str, Any]:
+    """Like `data`, for any sides. Their seeds may differ, so the script begins with all seeds."""
+    drawn = [side for side in sides if any(run.origin.run in timelines for run in side.runs)]
+    sets = [chart | {"mixed": True} for chart in _sets({"": drawn}, timelines, pages, most=CHOSEN_LINES)]
+    return {"width": bin_width_ns([run for side in sides for run in side.runs]), "sets": sets}
+
+
+def _sets(
+    by_setting: Mapping[str, Sequence[Runs]], timelines: Mapping[str, Timeline], pages: Mapping[str, str], *, most: int
+) -> list[dict[str, Any]]:
     sets = []
     for setting, members in by_setting.items():
-        for first in range(0, len(members), LINES):
-            some = members[first : first + LINES]
-            span = f"{some[0].name} to {some[-1].name}" if len(members) > LINES else ""
+        for first in range(0, len(members), most):
+            some = members[first : first + most]
+            span = f"{some[0].name} to {some[-1].name}" if len(members) > most else ""
             variants = [_variant(point, timelines, pages) for point in some]
             sets.append({"name": ", ".join(filter(None, (setting, span))), "variants": variants})
-    return {"width": bin_width_ns(runs), "sets": sets}
+    return sets
 
 
 def _variant(point: Runs, timelines: Mapping[str, Timeline], pages: Mapping[str, str]) -> dict[str, Any]:
@@ -114,6 +129,7 @@ def section(runs: Sequence[StoredRun], timelines: Mapping[str, Timeline]) -> Mar
         charts.chart("breaks", charts.BREAKS, charts.BREAKS_KEY) if any(map(has_failed_check, runs)) else None,
         charts.unmarked_note(check for one in timelines.values() for check in one["unmarked"]),
         [charts.meter_chart(name, meaning) for name, meaning in meanings.items()],
+        charts.more_meters_note(name for one in timelines.values() for name in one["moreMeters"]),
         [charts.explained_chart(name, title, meaning) for name, (title, meaning) in CHARTS.items()],
     ]
     return h(

@@ -13,7 +13,7 @@ from splitbrain.experiments.plan.parameters import parameters_of
 from splitbrain.experiments.recording.fault_details import shown_detail
 from splitbrain.experiments.report.bands import FaultImpact
 from splitbrain.experiments.report.caveats import of_recoveries
-from splitbrain.experiments.report.markup import Child, Markup, h
+from splitbrain.experiments.report.markup import Child, Markup, h, with_code
 from splitbrain.experiments.report.words import at, duration, plain, recovery_text, table
 from splitbrain.experiments.store import StoredRun, checksums
 from splitbrain.experiments.store.folder import EXPERIMENT
@@ -32,7 +32,8 @@ def faults_section(rows: list[FaultImpact], stored: StoredRun, skipped: list[tup
         parts.append(_faults(rows[:FAULTS_SHOWN]))
         workloads = workloads_of(stored.plan)
         timeout_note = of_recoveries(workloads, [row.recovery for row in rows], [row.hit for row in rows])
-        parts.append(h("p", f"{timeout_note[0].upper()}{timeout_note[1:]}.", cls="note") if timeout_note else None)
+        if timeout_note:
+            parts.append(h("p", with_code(f"{timeout_note[0].upper()}{timeout_note[1:]}."), cls="note"))
         if len(rows) > FAULTS_SHOWN:
             parts.append(h("p", f"And {len(rows) - FAULTS_SHOWN:,} more, not listed here.", cls="note"))
     idle = [f"{row.fault.fault} at {at(row.fault.injected_ns)}" for row in rows if row.hit.nothing]

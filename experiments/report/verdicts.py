@@ -8,8 +8,8 @@ from splitbrain.experiments.judge import named_checkers
 from splitbrain.experiments.metrics import METRICS
 from splitbrain.experiments.reference import glossary
 from splitbrain.experiments.report.caveats import caveats, of_missing_values
-from splitbrain.experiments.report.check_results import checked_text
-from splitbrain.experiments.report.markup import Child, Markup, h
+from splitbrain.experiments.report.check_results import EXPECTED_FAILURE, checked_text
+from splitbrain.experiments.report.markup import Child, Markup, h, with_code
 from splitbrain.experiments.report.words import (
     SIGNS,
     State,
@@ -79,19 +79,22 @@ def outcome(stored: StoredRun) -> Markup:
     """The banner at the top of a page: how the run ended, what failed, and why."""
     state, words, sentence = ending(stored)
     broken = all_broken(stored.summary) if stored.summary is not None else []
+    sign = SIGNS[state]
     if broken and state != "ok":
         names = [failure.name for failure in broken]
         more = f" and {len(names) - NAMED} more" if len(names) > NAMED else ""
         words = f"{words}: {', '.join(names[:NAMED])}{more}"
+    elif any(failure.outcome == EXPECTED_FAILURE for failure in broken):
+        state, sign, words = "unsure", SIGNS["bad"], EXPECTED_FAILURE.capitalize()
     reasons: list[Child] = [h("p", h("b", f"{failure.headline}: "), failure.because) for failure in broken]
-    return banner(state, words, sentence, reasons)
+    return banner(state, words, sentence, reasons, sign=sign)
 
 
-def banner(state: State, words: str, sentence: str, reasons: Sequence[Child] = ()) -> Markup:
+def banner(state: State, words: str, sentence: str, reasons: Sequence[Child] = (), *, sign: str = "") -> Markup:
     """A coloured banner with a short title, a sentence, and the reasons."""
-    sign = h("span", SIGNS[state], cls="sign", aria_hidden="true")
+    symbol = h("span", sign or SIGNS[state], cls="sign", aria_hidden="true")
     body = h("div", h("strong", words), h("p", sentence), reasons)
-    return h("div", sign, body, cls=f"outcome {state}", id="outcome", data_state=state)
+    return h("div", symbol, body, cls=f"outcome {state}", id="outcome", data_state=state)
 
 
 def section(summary: Summary | None, commands: dict[str, str]) -> Markup:
@@ -104,7 +107,7 @@ def section(summary: Summary | None, commands: dict[str, str]) -> Markup:
     if summary is not None and not summary.verdicts and not summary.expect:
         parts.append(h("p", "The file names no checks and no expectations.", cls="empty"))
     if summary is not None:
-        parts += [h("p", f"Note: {note}", cls="note") for note in summary.notes]
+        parts += [h("p", with_code(f"Note: {note}"), cls="note") for note in summary.notes]
         parts += [h("p", f"Note: {line}.", cls="note") for line in of_missing_values(summary.no_value, labelled=True)]
     if summary is not None and summary.too_small:
         small = "The machine was too small for this run. Its metrics show the machine's limits, not the system's."

@@ -1,12 +1,13 @@
 // The variants of a group over time on one axis: one seed at a time, or the median over all seeds.
 
-const STROKES = [["var(--kind-0)", null], ["var(--kind-1)", "6 4"], ["var(--kind-2)", "2 4"], ["var(--kind-3)", "9 4 2 4"], ["var(--kind-4)", "4 3"], ["var(--kind-5)", "12 4"]];
+const VARIANT_COLOURS = 7, VARIANT_DASHES = [null, "6 4", "2 4", "9 4 2 4", "4 3", "12 4"];
 const ALL_SEEDS = "all";
 const MOST_BREAK_LINES = 6; // more would hide the charts
 const THROUGHOUT = 0.95; // of the run: a longer fault gets no band, which would only darken the charts
 const SAME_TIME = 1 / 200; // of the run: faults that are this close count as the same, since real time is never exact
 
 const unique = (items) => [...new Set(items)];
+const strokeOf = (index) => [`var(--kind-${index % VARIANT_COLOURS})`, VARIANT_DASHES[index % VARIANT_DASHES.length]];
 const runsOf = (variants) => variants.flatMap((variant) => variant.runs);
 
 function overlayCharts(data) {
@@ -14,9 +15,10 @@ function overlayCharts(data) {
   const chooseSet = (set) => {
     const runs = runsOf(set.variants), seeds = unique(runs.map((run) => run.seed));
     // A large group holds mostly failed runs, whose median would mislead. So would one over different faults.
-    const hasMedian = seeds.length > 1 && set.variants.every((variant) => variant.whole);
+    const hasMedian = seeds.length > 1 && (set.mixed || set.variants.every((variant) => variant.whole));
     const isAlike = set.variants.every((variant) => faultSpans(variant.runs).every((span) => span.runs.size === variant.runs.length));
-    const first = hasMedian && isAlike ? ALL_SEEDS : (runs.find((run) => run.failed) ?? runs[0]).seed;
+    const example = runs.find((run) => run.failed) ?? runs[0];
+    const first = hasMedian && (isAlike || set.mixed) ? ALL_SEEDS : example.seed;
     const options = seeds.map((seed) => [seed, `seed ${seed}${runs.some((run) => run.seed === seed && run.failed) ? " ✕" : ""}`]);
     const field = choice("Runs", hasMedian ? [[ALL_SEEDS, `all ${seeds.length} seeds`], ...options] : options, first, (seed) => drawOverlay(set, seed, data.width));
     choices.querySelector("[data-choice=Runs]")?.remove();
@@ -37,7 +39,7 @@ function choice(label, options, chosen, onChange) {
 
 function drawOverlay(set, seed, width) {
   const variants = set.variants
-    .map((variant, index) => ({ name: variant.name, stroke: STROKES[index], runs: variant.runs.filter((run) => seed === ALL_SEEDS || run.seed === seed) }))
+    .map((variant, index) => ({ name: variant.name, stroke: strokeOf(index), runs: variant.runs.filter((run) => seed === ALL_SEEDS || run.seed === seed) }))
     .filter((variant) => variant.runs.length);
   const runs = runsOf(variants), marks = runs.flatMap((run) => run.breaks);
   const shared = {
@@ -50,7 +52,7 @@ function drawOverlay(set, seed, width) {
   document.querySelector("[data-part=zoom]").replaceChildren(...viewButtons(shared.view));
   document.querySelector("[data-part=legend]").replaceChildren(...variants.map(legendEntry));
   document.querySelector("[data-part=shown]").textContent = [
-    seed === ALL_SEEDS ? `A faint line is a run. A strong one is the median over the seeds${document.querySelector("[data-meter]") ? ", or for a counter or gauge the largest value" : ""}.` : `Each line is one run, with seed ${seed}.`,
+    meaningOfLines(variants, seed),
     coincide ? "The variants have the same throughput, latency and errors, so those lines coincide." : "",
     runs.some((run) => run.moreFaults) ? `Only the first ${Math.max(...runs.map((run) => run.faults.length))} faults of a run are drawn.` : "",
   ].join(" ");
@@ -61,6 +63,14 @@ function drawOverlay(set, seed, width) {
     else if (name === "breaks") breakLanes(host, shared, variants.map(breaksOf));
     else variantLines(host, shared, variants, width);
   }
+  announceView(shared.view);
+}
+
+function meaningOfLines(variants, seed) {
+  const isSingle = variants.every((variant) => variant.runs.length === 1);
+  if (isSingle) return `Each line is one run${seed === ALL_SEEDS ? "" : `, with seed ${seed}`}.`;
+  const ofMeters = document.querySelector("[data-meter]") ? ", or for a counter or gauge the largest value" : "";
+  return `A faint line is a run. A strong one is the median over the seeds${ofMeters}.`;
 }
 
 function legendEntry({ name, stroke: [colour, dash], runs }) {

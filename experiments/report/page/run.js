@@ -15,6 +15,7 @@ function runPage(run) {
   timeTools(run, diagram, jumpTo);
   storyTable(run, jumpTo);
   for (const scroll of document.querySelectorAll(".intervals")) showMarked(scroll);
+  announceView(run.view);
 }
 
 function drawCurves(curves) {

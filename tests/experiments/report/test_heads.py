@@ -29,7 +29,7 @@ def test_the_head_of_a_failed_run_names_the_check_and_why(tmp_path: Path) -> Non
 def test_the_head_of_a_run_that_fails_as_expected_says_so(tmp_path: Path) -> None:
     plan = {"expect": ("linearizable is invalid",)}
     run = open_run(make_run(tmp_path, 1, verdicts=STALE, ok=True, **plan))
-    assert words_of(verdicts.outcome(run)).startswith("✓ Ok linearizable failed, as this file expects.")
+    assert words_of(verdicts.outcome(run)).startswith("✕ Failed as expected linearizable failed, as this file")
 
 
 def test_the_head_of_a_group_has_a_line_a_variant_that_failed(tmp_path: Path) -> None:

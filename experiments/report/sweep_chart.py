@@ -1,0 +1,109 @@
+"""A metric against a setting: a dot for each run, and a line through the medians of each series.
+
+Positions are shares of the width, so that the chart is legible on a phone too.
+"""
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from itertools import pairwise
+from math import ceil, floor, log10
+from statistics import median
+from typing import NamedTuple
+
+from splitbrain.experiments.report.markup import Child, Markup, h
+from splitbrain.experiments.report.strips import WIDE
+from splitbrain.experiments.report.words import format_metric, table
+
+HEIGHT_PX = 240
+DASHES = (None, "6 4", "2 4", "9 4 2 4", "4 3", "12 4")  # as in overlay.js
+LABELS = 8  # the most values named on the horizontal axis
+
+
+class Dot(NamedTuple):
+    """One run."""
+
+    setting: str
+    value: float
+    title: str
+    page: str
+    is_failed: bool
+
+
+def sweep_chart(metric: str, setting: str, values: Sequence[str], series: Mapping[str, Sequence[Dot]]) -> Markup:
+    """The chart, with its legend and the same as a table.
+
+    Args:
+        values: of the setting, in the order of the axis, on which they are evenly spaced.
+    """
+    drawn = dict(list(series.items())[: len(DASHES)])
+    ticks, y, scale = _vertical_axis([dot.value for dots in drawn.values() for dot in dots])
+    x = {value: f"{(index + 0.5) / len(values):.2%}" for index, value in enumerate(values)}
+    marks = (
+        [h("line", x1=0, x2="100%", y1=y(tick), y2=y(tick), cls="grid-line") for tick in ticks],
+        [h("text", str(format_metric(metric, tick)), x=-8, y=y(tick) + 4, text_anchor="end") for tick in ticks],
+        [h("text", one[:16], x=x[one], y=HEIGHT_PX + 20, cls="middle") for one in values[:: ceil(len(x) / LABELS)]],
+        h("text", setting, x="50%", y=HEIGHT_PX + 42, cls="middle strong"),
+        [h("g", _marks(dots, x, y, index), style=_colour(index)) for index, dots in enumerate(drawn.values())],
+    )
+    note = f"A dot is a run, a cross one that failed, and a line joins the medians. The vertical axis is {scale}."
+    if len(drawn) < len(series):
+        note += f" Only {len(drawn)} of {len(series)} series are drawn; the table has all."
+    return h(
+        "figure",
+        h("figcaption", [_key(name, index) for index, name in enumerate(drawn)]),
+        h("svg", marks, height=HEIGHT_PX + 48, role="img", aria_label=f"{metric} against {setting}", cls="sweep"),
+        h("p", note, cls="note"),
+        h("details", h("summary", "The medians as a table"), _table(metric, setting, values, series)),
+    )
+
+
+def _vertical_axis(values: Sequence[float]) -> tuple[list[float], Callable[[float], float], str]:
+    """Round ticks that span the values, a function from a value to its pixel, and the name of the scale."""
+    low, high = min(values), max(values)
+    is_logarithmic = low > 0 and high / low > WIDE
+    if is_logarithmic:
+        ticks = [10.0**power for power in range(floor(log10(low)), ceil(log10(high)) + 1)]
+    else:
+        low, high = min(low, 0), max(high, 0) or 1
+        rough = (high - low) / 5
+        step = next(size for digit in (1, 2, 5, 10) if (size := digit * 10.0 ** floor(log10(rough))) >= rough)
+        ticks = [index * step for index in range(floor(low / step), ceil(high / step) + 1)]
+
+    def y(value: float) -> float:
+        bottom, at, top = (log10(one) if is_logarithmic else one for one in (ticks[0], value, ticks[-1]))
+        return round(HEIGHT_PX * (top - at) / (top - bottom), 1)
+
+    return ticks, y, "logarithmic" if is_logarithmic else "linear"
+
+
+def _marks(dots: Sequence[Dot], x: Mapping[str, str], y: Callable[[float], float], index: int) -> Iterator[Markup]:
+    medians = _medians(dots)
+    for (x1, y1), (x2, y2) in pairwise((x[value], y(medians[value])) for value in x if value in medians):
+        yield h("line", x1=x1, y1=y1, x2=x2, y2=y2, stroke_dasharray=DASHES[index], cls="trend")
+    for dot in dots:
+        left, top = x[dot.setting], y(dot.value)
+        mark = h("text", "✕", x=left, y=top + 5, cls="middle") if dot.is_failed else h("circle", cx=left, cy=top, r=4)
+        yield h("a", h("title", dot.title), mark, href=dot.page, tabindex="-1")
+
+
+def _medians(dots: Sequence[Dot]) -> dict[str, float]:
+    by_setting: dict[str, list[float]] = {}
+    for dot in dots:
+        by_setting.setdefault(dot.setting, []).append(dot.value)
+    return {setting: median(values) for setting, values in by_setting.items()}
+
+
+def _colour(index: int) -> str:
+    return f"color:var(--kind-{index})"
+
+
+def _key(name: str, index: int) -> Markup:
+    line = h("path", d="M0 6h28", stroke_dasharray=DASHES[index], cls="trend")
+    return h("span", h("svg", line, width=28, height=12, aria_hidden="true", style=_colour(index)), name, cls="key")
+
+
+def _table(metric: str, setting: str, values: Sequence[str], series: Mapping[str, Sequence[Dot]]) -> Markup:
+    rows: list[list[Child]] = [
+        [name, *(str(format_metric(metric, medians.get(value))) for value in values)]
+        for name, medians in zip(series, map(_medians, series.values()), strict=True)
+    ]
+    return table([setting, *values], rows, figures=1)
