@@ -95,8 +95,7 @@ HELP = {  # kept here, so that --help need not import the commands
 SECTIONS = {
     "Main commands": ("run", "ui", "report", "compare", "new", "hunt", "list", "explain"),
     "Inspect a run": ("show", "replay", "why", "trace", "check"),
-    "Check all orders": ("explore",),
-    "Explore settings": ("sweep", "size", "place", "tip"),
+    "Search orders, settings": ("explore", "sweep", "size", "place", "tip"),
     "Learn and teach": ("claims", "mystery", "maelstrom"),
     "Manage runs": ("tag", "note", "sql", "rm", "gc"),
     "Export runs": ("export", "prometheus", "grafana"),

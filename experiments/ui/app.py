@@ -11,11 +11,18 @@ from splitbrain.experiments.report.markup import h
 from splitbrain.experiments.spec import InvalidFile
 from splitbrain.experiments.store import StoreError
 from splitbrain.experiments.store.errors import suspecting_damage
-from splitbrain.experiments.ui import runs
+from splitbrain.experiments.ui import activity, comparison, debug, findings, reports, runs
 from splitbrain.experiments.ui.guard import Guard
 from splitbrain.experiments.ui.layout import notice, shell
 
-BLUEPRINTS = (runs.routes,)
+BLUEPRINTS = (
+    debug.routes,
+    runs.routes,
+    reports.routes,
+    comparison.routes,
+    activity.routes,
+    findings.routes,
+)
 
 
 def create_app(store: Path, guard: Guard) -> Flask:

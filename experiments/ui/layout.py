@@ -3,10 +3,11 @@
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
+from urllib.parse import urlencode
 
-from flask import Response
+from flask import Response, request
 
-from splitbrain.experiments.report.markup import Child, Markup, data_block, h
+from splitbrain.experiments.report.markup import Child, Markup, data_block, h, with_code
 from splitbrain.experiments.report.page import FILES, bar, document, policy_for
 
 STATIC = Path(__file__).with_name("static")
@@ -50,6 +51,25 @@ def notice(title: str, text: str, *more: Child) -> Markup:
     return h("div", h("h1", title), h("p", with_code(text)), more, cls="notice")
 
 
-def with_code(text: str) -> list[Child]:
-    """A message, with what it has in backticks as code."""
-    return [h("code", part) if index % 2 else part for index, part in enumerate(text.split("`"))]
+def address(path: str, /, **query: str | Sequence[str]) -> str:
+    """The address of a page. Empty values are left out."""
+    given = {key: value for key, value in query.items() if value}
+    return f"{path}?{urlencode(given, doseq=True, errors='replace')}" if given else path
+
+
+def changed_address(**changes: str | Sequence[str]) -> str:
+    """The current address with some values replaced. It has no token, and the script adds the chosen rows."""
+    query = {**request.args.to_dict(flat=False), **changes}
+    return address(request.path, **{key: value for key, value in query.items() if key not in ("token", "pick")})
+
+
+def menu(label: str, key: str, options: Mapping[str, str], chosen: str) -> Markup:
+    """A menu of value -> text, whose choice the script puts into the address under `key`."""
+    listed = options if chosen in options else {**options, chosen: chosen}
+    items = [h("option", text, value=value, selected=value == chosen) for value, text in listed.items()]
+    return h("label", label, h("select", items, id=f"menu-{key}", data_key=key, aria_label=label), cls="menu")
+
+
+def live(name: str, *children: Child, cls: str | None = None) -> Markup:
+    """A part of a page that the script keeps up to date."""
+    return h("div", children, id=name, data_live=True, cls=cls)

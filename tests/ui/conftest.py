@@ -1,16 +1,46 @@
 """A served store: through Flask's test client, or on a port with Chromium."""
 
+import shutil
 import threading
 from contextlib import ExitStack
 
 import pytest
+from support.command import splitbrain, write
 from support.waiting import PATIENCE_S
 from werkzeug.serving import make_server
 
 from splitbrain.experiments.ui.app import create_app
+from splitbrain.experiments.ui.debug import sessions_of
 from splitbrain.experiments.ui.guard import HOST, Guard
 
 TOKEN = "the-token"
+SWEPT = """
+name: tune
+description: <img src=x onerror=alert(1)> </script>
+cluster: {nodes: 3}
+system: raft
+workload: {register: {clients: 30, rate: 100/s, keys: 1, mix: {read: 50%, write: 50%}}}
+duration: 2s
+chaos: [{at: 500ms, partition: {isolate: [n1]}, for: 300ms}]
+check: [linearizable]
+expect: ["dynamo: linearizable is invalid"]
+repeat: 2
+variants: {raft: {}, dynamo: {system: {dynamo: {n: 3, r: 1, w: 1}}}}
+"""
+
+
+@pytest.fixture(scope="session")
+def swept_once(tmp_path_factory):
+    folder = tmp_path_factory.mktemp("swept")
+    said = splitbrain("sweep", write(folder, SWEPT), "--over", "cluster.fsync=500us,4ms", store=folder / "runs")
+    assert said.code == 0, said
+    return folder / "runs"
+
+
+@pytest.fixture
+def swept(swept_once, tmp_path):
+    """A store of eight runs, to change at will: two seeds and two disks of Raft, and of a faster but wrong Dynamo."""
+    return shutil.copytree(swept_once, tmp_path / "runs")
 
 
 @pytest.fixture
@@ -37,6 +67,7 @@ def serve():
             server = make_server(HOST, 0, None, threaded=True)  # unlike waitress, it can be stopped without a signal
             server.app = create_app(store, Guard(server.port, TOKEN))
             threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
+            stack.callback(sessions_of(server.app).end)
             stack.callback(server.shutdown)
             return f"http://{HOST}:{server.port}"
 

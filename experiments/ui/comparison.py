@@ -1,0 +1,98 @@
+"""Any runs, variants or groups on one time axis, with the intervals and checks of `compare` below."""
+
+from collections.abc import Sequence
+from itertools import zip_longest
+
+from flask import Blueprint, Response, request
+
+from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.compare import Runs, compare_sides
+from splitbrain.experiments.compare.sides import MOST_SIDES
+from splitbrain.experiments.report import overlay
+from splitbrain.experiments.report.comparison_page import comparison_page
+from splitbrain.experiments.report.markup import h
+from splitbrain.experiments.report.page import Page, Section
+from splitbrain.experiments.store.index import Entry
+from splitbrain.experiments.store.lost import lost_runs
+from splitbrain.experiments.ui.layout import address, menu
+from splitbrain.experiments.ui.opened_runs import OpenedRuns
+from splitbrain.experiments.ui.reports import in_shell
+from splitbrain.experiments.ui.rows import Row, labels_of, rows_named, rows_of
+from splitbrain.experiments.ui.run_settings import differing, natural_order
+from splitbrain.experiments.ui.sweep import sweep_sections
+from splitbrain.experiments.ui.table.listing import matching_rows
+
+routes = Blueprint("comparison", __name__)
+
+MOST_RUNS = 1_000
+SIDES = {"chosen": "as chosen", "variant": "by variant", "run": "by run"}
+
+
+@routes.get("/compare")
+def compare() -> Response:
+    """Compare the rows that the address picks, or else all that pass its filters."""
+    picked = request.args.getlist("pick")
+    chosen = rows_named(picked) if picked else matching_rows()
+    entries = list({entry.folder: entry for row in chosen for entry in row.entries}.values())
+    if not 0 < len(entries) <= MOST_RUNS:
+        raise BadRequest(f"These are {len(entries):,} runs. Choose or filter between 1 and {MOST_RUNS:,}.")
+    split, rows = _split(chosen, entries)
+    readable = OpenedRuns(entries)
+    titles = _titles(rows := [row for row in rows if readable.of(row.entries)])
+    rows.sort(key=lambda row: row.name != request.args.get("baseline"))
+    sides = [Runs(titles[row.name], readable.of(row.entries)) for row in rows]
+    page = _intervals(sides, readable.notes)
+    readable.notes += [line for row in chosen if row.kind == "group" for line in lost_runs(readable.of(row.entries))]
+    by_seed = (sorted(side.runs, key=lambda run: run.plan.seed) for side in sides)
+    runs = [run for turn in zip_longest(*by_seed) for run in turn if run]  # so that a limit hits all sides alike
+    timelines = readable.timelines(runs)
+    over_time = [Section("time", "Over time", overlay.section(runs, timelines))] if timelines else []
+    page = page._replace(
+        sections=[*over_time, *sweep_sections(entries), *page.sections],
+        data={"overlay": overlay.data_of_sides(sides, timelines, readable.pages)},
+    )
+    actions = (
+        menu("Sides", "sides", SIDES, split),
+        menu("Baseline", "baseline", titles, rows[0].name),
+        h("a", "List", href=address("/", of=list(titles)), cls="button"),
+    )
+    return in_shell(page, actions, readable.notes)
+
+
+def _split(chosen: list[Row], entries: Sequence[Entry]) -> tuple[str, list[Row]]:
+    """A key of SIDES, and the sides. By default one row is split, and more runs than a chart has lines are gathered."""
+    settings = differing(entries)
+    variants = sorted(
+        rows_of(entries, "variant"),
+        key=lambda row: (_has_failures(row), row.title, [natural_order(row.setting(path)) for path in settings]),
+    )
+    usual = "chosen"
+    if len(chosen) == 1 or (len(chosen) > overlay.CHOSEN_LINES and all(row.kind == "run" for row in chosen)):
+        usual = "variant" if len(variants) > 1 else "run"
+    split = wanted if (wanted := request.args.get("sides", "")) in SIDES else usual
+    return split, {"chosen": chosen, "variant": variants, "run": rows_of(entries, "run")}[split]
+
+
+def _has_failures(row: Row) -> bool:
+    """Such a variant makes a poor baseline."""
+    return any(False in entry.verdicts.values() for entry in row.entries)
+
+
+def _titles(rows: Sequence[Row]) -> dict[str, str]:
+    """A distinct title for the name of each row."""
+    seeds = [f"seed {row.first.seed}" if len(row.entries) == 1 else "" for row in rows]
+    labels = labels_of(rows, more=[seeds, [row.name for row in rows]])
+    return {row.name: label or row.title for row, label in zip(rows, labels, strict=True)}
+
+
+def _intervals(sides: Sequence[Runs], notes: list[str]) -> Page:
+    """The page of `compare`, or only a heading if the sides allow none. Adds to `notes` what it leaves out."""
+    whole = [side for side in sides if any(run.state == "complete" for run in side.runs)]
+    notes += [f"{side.name} has no complete run, and so no intervals." for side in sides if side not in whole]
+    if len(whole) < 2:
+        notes.append("Intervals need two sides with complete runs.")
+        title = ", ".join(side.name for side in sides)
+        return Page(title, h("header", h("h1", title), cls="head"), [], {})
+    if len(whole) > MOST_SIDES:
+        notes.append(f"The intervals and checks cover the first {MOST_SIDES} of {len(whole)} sides.")
+    return comparison_page(compare_sides(whole[:MOST_SIDES], metrics=request.args.getlist("metric")), {})

@@ -1,0 +1,115 @@
+"""The page of counterexamples and saved plays. Their files are read as text, since validating one executes code."""
+
+import re
+import shlex
+from collections.abc import Iterator
+from contextlib import suppress
+from pathlib import Path
+
+from flask import Blueprint, Response, request
+from werkzeug.exceptions import NotFound
+
+from splitbrain.experiments.counterexample.file import marks_of
+from splitbrain.experiments.report.markup import Child, Markup, h, with_code
+from splitbrain.experiments.report.verdicts import command_list
+from splitbrain.experiments.short_path import near
+from splitbrain.experiments.store import StoreError
+from splitbrain.experiments.ui.layout import address, changed_address, live, shell
+from splitbrain.experiments.ui.results import badge
+from splitbrain.experiments.ui.served import served_file, store
+from splitbrain.experiments.ui.table.cells import started
+
+routes = Blueprint("findings", __name__)
+
+FOLDERS = {
+    "found": ("Counterexamples", "None yet. Try `splitbrain hunt hunt-raft --mutant local-read --until-found`."),
+    "played": ("Saved plays", "None yet. Step through a run, play it on by hand, and save it."),
+}
+SUFFIXES = (".yaml", ".json")  # a play of a run without a file is saved as a plan
+SHOWN = 50  # of each folder, until the user asks for all
+LONGEST = 1_000_000  # characters that are read of a file
+REASON = re.compile(r"# What goes wrong: .*\n((?:#  .*\n)+)|(?:#.*\n){1,2}?# .+? failed: (.*)")
+NOT_REPEATABLE = "another run of this file may pass"
+
+
+@routes.get("/findings")
+def findings() -> Response:
+    """The files of each folder, newest first."""
+    lists = live("findings", map(_list, FOLDERS), cls="lists")
+    return shell("Findings", (h("div", h("h1", "Findings"), cls="heading"), lists), tab="Findings", files=["live.js"])
+
+
+@routes.get("/finding")
+def finding() -> Response:
+    """One file: the explanation in its header, and the experiment."""
+    path = served_file(request.args.get("file", ""))
+    if path.suffix not in SUFFIXES or path.parent.name not in FOLDERS:
+        raise NotFound(f"{path.name} is no finding.")
+    text = _text_of(path)
+    header = re.split(r"(?m)^(?!#)", text, maxsplit=1)[0]
+    verb = "run" if NOT_REPEATABLE in header or not header else "replay"
+    body = (
+        h("div", h("h1", path.stem), h("p", _violation(text)), _debug_link(path, text, "primary"), cls="heading"),
+        h("pre", _uncommented(header), tabindex="0", cls="whole") if header else None,
+        h("h2", "The experiment"),
+        h("pre", text.removeprefix(header), tabindex="0", cls="whole"),
+        h("p", f"Only the first {LONGEST:,} characters are shown.", cls="note") if len(text) == LONGEST else None,
+        command_list({"In a terminal": shlex.join(["splitbrain", verb, near(path)])}),
+    )
+    return shell(path.stem, h("div", body, cls="lists"), tab="Findings")
+
+
+def _list(folder: str) -> Child:
+    title, if_empty = FOLDERS[folder]
+    files = sorted(_files(folder), reverse=True)
+    cards = [_card(path, written_ns) for written_ns, path in (files if "all" in request.args else files[:SHOWN])]
+    more = h("p", h("a", f"Show all {len(files):,}", href=changed_address(all="yes")), cls="note")
+    listed = h("ul", cards, cls="cards") if cards else h("p", with_code(if_empty), cls="empty")
+    return h("h2", title), listed, more if len(cards) < len(files) else None
+
+
+def _files(folder: str) -> Iterator[tuple[int, Path]]:
+    for path in (path for suffix in SUFFIXES for path in (store() / folder).glob(f"*{suffix}")):
+        with suppress(NotFound, OSError):
+            yield served_file(_name(path)).stat().st_mtime_ns, path
+
+
+def _card(path: Path, written_ns: int) -> Markup:
+    try:
+        text = _text_of(path)
+    except StoreError as error:
+        return h("li", h("h3", path.stem), h("p", str(error), cls="more"))
+    reason = REASON.match(text)
+    return h(
+        "li",
+        h("h3", h("a", path.stem, href=address("/finding", file=_name(path))), _violation(text)),
+        h("div", h("span", started(written_ns), cls="faint"), _debug_link(path, text), cls="actions"),
+        h("p", _uncommented(reason[1] or reason[2]), cls="more") if reason else None,
+    )
+
+
+def _violation(text: str) -> Child:
+    marks = marks_of(text)
+    return badge("not ok", f"{marks.violation} failed") if marks and marks.violation else None
+
+
+def _debug_link(path: Path, text: str, style: str = "") -> Child:
+    if NOT_REPEATABLE in text:
+        return h("span", "not repeatable", cls="chip")
+    return h("a", "Step through it", href=address("/debug", file=_name(path)), cls=f"button {style}")
+
+
+def _name(path: Path) -> str:
+    return str(path.relative_to(store()))
+
+
+def _uncommented(text: str) -> str:
+    return re.sub(r"(?m)^# ?", "", text)
+
+
+def _text_of(path: Path) -> str:
+    try:
+        with path.open(encoding="utf-8", errors="replace") as file:
+            return file.read(LONGEST)
+    except OSError as error:
+        raise StoreError(f"{path.name} can't be read: {error.strerror or error}") from error

@@ -1,0 +1,64 @@
+"""The pages of a run and of a group: those of `splitbrain report`, inside the shell."""
+
+from collections.abc import Sequence
+
+from flask import Blueprint, Response, request
+
+from splitbrain.cluster.fabric_table import SIMULATOR
+from splitbrain.experiments.plan.repeatable import why_not_repeatable
+from splitbrain.experiments.report.bundle import by_interest
+from splitbrain.experiments.report.commands import run_commands
+from splitbrain.experiments.report.group_page import group_page
+from splitbrain.experiments.report.markup import Child, h, with_code
+from splitbrain.experiments.report.page import Page
+from splitbrain.experiments.report.run_page import run_page
+from splitbrain.experiments.report.source import opened
+from splitbrain.experiments.ui.layout import address, shell
+from splitbrain.experiments.ui.opened_runs import OpenedRuns
+from splitbrain.experiments.ui.rows import rows_named, rows_of
+from splitbrain.experiments.ui.served import served_entry, served_run
+from splitbrain.experiments.ui.sweep import sweep_sections
+
+routes = Blueprint("reports", __name__)
+
+
+@routes.get("/run")
+def run() -> Response:
+    """The page of one run."""
+    name = request.args.get("id", "")
+    entry, stored = served_entry(name), served_run(name)
+    with opened(stored) as source:
+        page = run_page(source, run_commands(source))
+    can_step = stored.plan.fabric == SIMULATOR and why_not_repeatable(stored.plan) is None
+    actions = (
+        [h("a", tag, href=address("/", tag=tag), cls="chip") for tag in entry.tags],
+        h("a", "Its group", href=address("/group", id=entry.group), cls="button") if entry.group_size != 1 else None,
+        h("a", "Step through it", href=address("/debug", run=name), cls="button primary") if can_step else None,
+    )
+    return in_shell(page, actions, [f"Note: {entry.note}"] if entry.note else [])
+
+
+@routes.get("/group")
+def group() -> Response:
+    """The page of the runs of one command."""
+    [row] = rows_named([request.args.get("id", "")])
+    readable = OpenedRuns(row.entries)
+    runs = readable.of(row.entries)
+    page = group_page(runs, {}, readable.pages, timelines=readable.timelines(by_interest(runs)))
+    first, *others = page.sections
+    has_variants = len(rows_of(row.entries, "variant")) > 1
+    compare = h("a", "Compare its variants", href=address("/compare", pick=row.name), cls="button primary")
+    actions = h("a", "List its runs", href=address("/", of=row.name), cls="button"), compare if has_variants else None
+    return in_shell(page._replace(sections=[first, *sweep_sections(row.entries), *others]), actions, readable.notes)
+
+
+def in_shell(page: Page, actions: Child, notes: Sequence[str]) -> Response:
+    """A report below a second bar, which has its sections and some actions."""
+    links = [h("a", section.title, href=f"#{section.anchor}") for section in page.sections]
+    body = (
+        h("div", h("nav", links, aria_label="Parts of this page"), h("div", actions, cls="actions"), cls="parts"),
+        page.head,
+        [h("p", with_code(note), cls="note caveat") for note in notes],
+        [h("section", section.body, id=section.anchor) for section in page.sections],
+    )
+    return shell(page.title, body, tab="Runs", data=page.data, files=[*page.files, "live.js", "charts.js"])

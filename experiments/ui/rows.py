@@ -1,0 +1,115 @@
+"""What can be listed and chosen: a run, the seeds of one variant and matrix point of a group, or a group."""
+
+from collections.abc import Callable, Hashable, Iterable, Sequence
+from statistics import median
+from typing import NamedTuple
+
+from werkzeug.exceptions import NotFound
+
+from splitbrain.experiments.plan.plan import matrix_label
+from splitbrain.experiments.store.index import Entry
+from splitbrain.experiments.ui.layout import address
+from splitbrain.experiments.ui.run_settings import differing, distinct, natural_order, settings_of, short_names
+from splitbrain.experiments.ui.served import name_of, served_entries
+
+SEEDS_OF = "seeds-of-"  # before the name of a run, it names its variant
+
+
+class Row(NamedTuple):
+    """Runs that are shown as one."""
+
+    kind: str  # a key of KINDS
+    entries: Sequence[Entry]
+
+    @property
+    def first(self) -> Entry:
+        """Its first readable run, if it has one."""
+        return self.entries[0]
+
+    @property
+    def name(self) -> str:
+        """Its name in addresses."""
+        if self.kind == "group" and self.first.group:
+            return self.first.group
+        return (SEEDS_OF if self.kind == "variant" else "") + name_of(self.first)
+
+    @property
+    def page(self) -> str:
+        """The address of its page."""
+        if self.kind == "run" or (len(self.entries) == 1 and self.first.group_size <= 1):
+            return address("/run", id=name_of(self.first))
+        return address("/group", id=self.name) if self.kind == "group" else address("/", of=self.name)
+
+    @property
+    def title(self) -> str:
+        """Its experiment, and its variant unless it is a group."""
+        variant = "" if self.kind == "group" else self.first.variant or ""
+        return f"{self.first.experiment or self.first.folder} {variant}".strip()
+
+    def values(self, metric: str) -> list[float]:
+        """A metric in each run that has it. Unfinished runs count only if there is no other."""
+        whole = [entry for entry in self.entries if entry.state == "complete"] or self.entries
+        return [entry.metrics[metric] for entry in whole if metric in entry.metrics]
+
+    def value(self, metric: str) -> float | None:
+        """A metric's median."""
+        if len(self.entries) == 1:
+            return self.entries[0].metrics.get(metric)
+        return median(values) if (values := self.values(metric)) else None
+
+    def setting(self, path: str) -> str:
+        """The values of a setting, as text."""
+        values = {settings_of(entry).get(path, "") for entry in distinct(self.entries)}
+        return ", ".join(sorted(values - {""}, key=natural_order))
+
+
+def variant_key(entry: Entry) -> Hashable:
+    """What the runs of a group that differ only in their seed have in common."""
+    return entry.group or entry.folder, entry.experiment, entry.fabric, entry.variant, matrix_label(entry.matrix)
+
+
+KINDS: dict[str, Callable[[Entry], Hashable]] = {
+    "run": lambda entry: entry.folder,
+    "variant": variant_key,
+    "group": lambda entry: entry.group or entry.folder,
+}
+
+
+def rows_of(entries: Iterable[Entry], kind: str) -> list[Row]:
+    """Gather runs into rows, in the order of their first runs. Unreadable runs come last."""
+    gathered: dict[Hashable, list[Entry]] = {}
+    for entry in sorted(entries, key=lambda entry: bool(entry.problem)):
+        gathered.setdefault(KINDS[kind](entry), []).append(entry)
+    return [Row(kind, members) for members in gathered.values()]
+
+
+def labels_of(rows: Sequence[Row], *, known: str = "", more: Iterable[list[str]] = ()) -> list[str]:
+    """A label for each row, of only what tells rows apart. A setting that follows from the variant is left out.
+
+    Args:
+        known: a setting whose value the reader sees anyway.
+        more: further texts for each row, to use if the settings are not enough.
+    """
+    settings = short_names(differing([entry for row in rows for entry in row.entries]))
+    columns = [
+        [row.first.experiment for row in rows],
+        ["" if row.kind == "group" else row.first.variant or "" for row in rows],
+        *([f"{name}={row.setting(path) or '-'}" for row in rows] for path, name in settings.items()),
+        *more,
+    ]
+    labels: list[tuple[str, ...]] = [(row.setting(known),) for row in rows]
+    for column in columns:
+        finer = [(*label, text) for label, text in zip(labels, column, strict=True)]
+        labels = finer if len(set(finer)) > len(set(labels)) else labels
+    return [" ".join(filter(None, label[1:])) for label in labels]
+
+
+def rows_named(names: Sequence[str]) -> list[Row]:
+    """The rows with these names, each once. Raises NotFound."""
+    entries = served_entries()
+    known = {row.name: row for kind in ("group", "run") for row in rows_of(entries, kind)}
+    if any(name.startswith(SEEDS_OF) for name in names):
+        known |= {SEEDS_OF + name_of(entry): row for row in rows_of(entries, "variant") for entry in row.entries}
+    if missing := [name for name in names if name not in known]:
+        raise NotFound(f"The store has no run or group {missing[0]!r}. It may have been removed.")
+    return [known[name] for name in dict.fromkeys(names)]

@@ -1,0 +1,141 @@
+"""Draws the table: its headings, which sort, its rows, and the links to its other pages."""
+
+import time
+from collections import Counter
+
+from splitbrain.experiments.metrics import metric_definition
+from splitbrain.experiments.plurals import counted
+from splitbrain.experiments.report.markup import Child, Markup, h
+from splitbrain.experiments.report.words import SHORT, format_metric, plain
+from splitbrain.experiments.ui.layout import address, changed_address
+from splitbrain.experiments.ui.results import RESULTS, badge, result_of
+from splitbrain.experiments.ui.rows import Row
+from splitbrain.experiments.ui.run_settings import short_names
+from splitbrain.experiments.ui.table.listing import PAGE_ROWS, Listing
+from splitbrain.experiments.ui.table.ranking import best_value
+
+STAR = "★ marks the best value among the rows without a remark on their result."
+ABOUT = {
+    "run": STAR,
+    "variant": f"Values are medians over the seeds. {STAR}",
+    "group": "Values are ranges over the runs of one command.",
+}
+
+
+def drawn_table(listing: Listing) -> Child:
+    """The current page of the table."""
+    ranked = [] if listing.kind == "group" else listing.rows
+    best = {metric: best_value(ranked, metric, listing.doubts) for metric in listing.metrics}
+    rows = [_row(listing, row, best) for row in listing.rows[listing.offset : listing.offset + PAGE_ROWS]]
+    table = h("table", h("thead", _headings(listing)), h("tbody", rows), cls="runs")
+    return h("div", table, cls="frame", id="rows", tabindex="0", role="region", aria_label="Runs"), _foot(listing)
+
+
+def best_first(column: str) -> str:
+    """The value of `sort` that puts the best values of a column first."""
+    return f"-{column}" if column == "started" or metric_definition(column).better == "higher" else column
+
+
+def _headings(listing: Listing) -> Markup:
+    def heading(column: str, text: str, cls: str | None = None, about: str | None = None) -> Markup:
+        direction, order = None, best_first(column)
+        if column == listing.sort:
+            direction, order = ("descending", column) if listing.descending else ("ascending", f"-{column}")
+        link = h("a", text, href=changed_address(sort=order, page=""), id=f"sort-{column}", data_view=True)
+        return h("th", link, scope="col", cls=cls, aria_sort=direction, title=about)
+
+    return h(
+        "tr",
+        h("th", h("input", type="checkbox", id="pick-all", aria_label="Choose all rows of this page"), cls="pick"),
+        heading("name", listing.kind),
+        heading("result", "result"),
+        [heading(path, name, about=path) for path, name in short_names(listing.settings).items()],
+        heading("seed", "seed", "figure") if listing.kind == "run" else None,
+        [heading(name, SHORT.get(name, name), "figure", _meaning(name)) for name in listing.metrics],
+        heading("started", "started", "figure"),
+    )
+
+
+def _meaning(metric: str) -> str:
+    definition = metric_definition(metric)
+    return f"{metric}: {definition.formula}" + (f"; {definition.better} is better" if definition.better else "")
+
+
+def _row(listing: Listing, row: Row, best: dict[str, float | None]) -> Markup:
+    doubt = "" if row.kind == "group" else listing.doubts.get(row.first.folder, "")
+    box = h("input", type="checkbox", value=row.name, id=f"pick-{row.name}", aria_label=f"Choose {row.name}")
+    settings = [(name, row.setting(path)) for path, name in short_names(listing.settings).items()]
+    seed = None if row.first.problem else row.first.seed
+    return h(
+        "tr",
+        h("td", box, cls="pick"),
+        h("th", _name(row), scope="row"),
+        h("td", results_of(row), _remark(row.first.problem or ("" if doubt in RESULTS else doubt)), cls="result"),
+        [h("td", text, cls="setting", title=text, data_name=name) for name, text in settings],
+        h("td", seed, cls="figure", data_name="seed") if row.kind == "run" else None,
+        [_metric(row, metric, None if doubt else value) for metric, value in best.items()],
+        h("td", started(row.first.created_ns), cls="figure faint", data_name="started"),
+        cls="doubted" if doubt else None,
+    )
+
+
+def _name(row: Row) -> Child:
+    tags = Counter(tag for entry in row.entries for tag in entry.tags)
+    chips = [
+        h("a", tag, f" ({count})" if count < len(row.entries) else None, href=address("/", tag=tag), cls="chip")
+        for tag, count in sorted(tags.items())
+    ]
+    identity = h("span", row.first.run if row.kind == "run" else row.first.group, cls="mono faint")
+    link = h("a", row.title, " ", identity, href=row.page, id=f"open-{row.name}", cls="name")
+    return link, chips, _remark(row.first.note if row.kind == "run" else "")
+
+
+def _remark(text: str) -> Child:
+    return h("span", text, cls="remark", title=text) if text else None
+
+
+def results_of(row: Row) -> Child:
+    """A run's result, or how many runs had each. A group also says how many it lacks."""
+    if row.kind == "run":
+        return badge(result_of(row.first))
+    counts = Counter(map(result_of, row.entries))
+    lacking = row.first.group_size - len(row.entries) if row.kind == "group" else 0
+    badges = [badge(result, f"{counts[result]:,} {result}") for result in RESULTS if counts[result]]
+    return badges, _remark(f"lacks {lacking:,} of its {row.first.group_size:,} runs" if lacking > 0 else "")
+
+
+def _metric(row: Row, metric: str, best: float | None) -> Markup:
+    values, value, name = row.values(metric), row.value(metric), SHORT.get(metric, metric)
+    if value is None:
+        return h("td")
+    span = " to ".join(dict.fromkeys(in_column(metric, end(values)) for end in (min, max)))
+    text = span if row.kind == "group" else in_column(metric, value)
+    star = h("span", "★ ", role="img", aria_label="best") if value == best else None
+    return h("td", star, text, cls="figure best" if star else "figure", title=span, data_name=name)
+
+
+def in_column(metric: str, value: float | None) -> str:
+    """A value to be read among others. Milliseconds stay, because 1.5 s below 1.5 ms is easily misread."""
+    if value is not None and metric_definition(metric).unit == "ms":
+        return f"{plain(value)} ms"
+    return str(format_metric(metric, value))
+
+
+def started(created_ns: int) -> str:
+    """A local time, without its date if that is today; empty if it is not known."""
+    if not 0 < created_ns < 1 << 63:
+        return ""
+    moment = time.localtime(created_ns / 1e9)
+    return time.strftime("%H:%M:%S" if moment[:3] == time.localtime()[:3] else "%Y-%m-%d %H:%M", moment)
+
+
+def _foot(listing: Listing) -> Markup:
+    page, total = listing.offset // PAGE_ROWS + 1, len(listing.rows)
+    last = min(total, listing.offset + PAGE_ROWS)
+    links = [
+        h("a", text, href=changed_address(page=str(number)), id=f"page-{text}", data_view="top", cls="button")
+        for text, number, exists in (("Previous", page - 1, page > 1), ("Next", page + 1, last < total))
+        if exists
+    ]
+    shown = f"{listing.offset + 1:,} to {last:,} of {counted(total, listing.kind)}"
+    return h("div", h("p", ABOUT[listing.kind]), h("span", shown), links, cls="table-foot")

@@ -1,0 +1,113 @@
+"""What the address asks of the table: which rows, in which order, with which columns."""
+
+from collections.abc import Callable, Sequence
+from typing import Any, NamedTuple
+
+from flask import request
+
+from splitbrain.experiments.metrics import KEY_METRICS, own_among
+from splitbrain.experiments.store.index import Entry
+from splitbrain.experiments.ui.results import RESULTS, result_of
+from splitbrain.experiments.ui.rows import KINDS, Row, rows_named, rows_of
+from splitbrain.experiments.ui.run_settings import differing, natural_order
+from splitbrain.experiments.ui.served import served_entries
+from splitbrain.experiments.ui.table.filters import FIELDS, filtered
+from splitbrain.experiments.ui.table.ranking import doubts_about
+
+PAGE_ROWS = 100
+FACETS = ("experiment", "result", "tag")
+USUAL_METRICS = ("availability", "throughput_ops_s", "latency_p50_ms", "latency_p99_ms", "longest_outage_ms")
+OWN_METRICS, SETTINGS = 3, 4  # the most columns of each kind, until the user chooses
+SORT_KEYS: dict[str, Callable[[Row], Any]] = {
+    "started": lambda row: row.first.created_ns,
+    "name": lambda row: row.title,
+    "seed": lambda row: row.first.seed,
+    "result": lambda row: max(list(RESULTS).index(result_of(entry)) for entry in row.entries),
+}
+
+
+class Listing(NamedTuple):
+    """The content of the table."""
+
+    kind: str
+    rows: list[Row]  # of all pages
+    offset: int
+    sort: str
+    descending: bool
+    metrics: list[str]
+    settings: list[str]
+    all_metrics: list[str]
+    all_settings: list[str]  # those that differ
+    doubts: dict[str, str]  # see `doubts_about`
+
+
+def matching_rows() -> list[Row]:
+    """The rows with a run that passes the filters. They keep their other runs, or a filter could hide failed seeds.
+
+    Raises: BadRequest, NotFound.
+    """
+    entries = filtered(served_entries(), request.args.get("q", ""))
+    for facet in FACETS:
+        if wanted := request.args.get(facet):
+            entries = [entry for entry in entries if wanted in FIELDS[facet](entry)]
+    folders = {entry.folder for entry in entries}
+    if names := request.args.getlist("of"):
+        folders &= {entry.folder for row in rows_named(names) for entry in row.entries}
+    return [row for row in rows_of(served_entries(), _kind()) if any(one.folder in folders for one in row.entries)]
+
+
+def listing_of(rows: Sequence[Row]) -> Listing:
+    """Sort rows and choose their columns."""
+    order = request.args.get("sort") or "-started"
+    sort, descending = order.removeprefix("-"), order.startswith("-")
+    entries = [entry for row in rows for entry in row.entries]
+    all_metrics = metrics_among(entries)
+    rows = _sorted(rows, sort, is_metric=sort in all_metrics, descending=descending)
+    offset = max(0, min(request.args.get("page", 1, int) - 1, (len(rows) - 1) // PAGE_ROWS)) * PAGE_ROWS
+    # Each combination of settings costs the reading of a plan, so a large table goes by the page that is shown.
+    is_small = len({entry.settings for entry in entries}) <= PAGE_ROWS
+    on_page = [entry for row in rows[offset : offset + PAGE_ROWS] for entry in row.entries]
+    all_settings = differing(entries if is_small else on_page)
+    usual = [*own_among(all_metrics)[:OWN_METRICS], *(name for name in USUAL_METRICS if name in all_metrics)]
+    metrics = _chosen("metric", usual)
+    return Listing(
+        kind=_kind(),
+        rows=rows,
+        offset=offset,
+        sort=sort,
+        descending=descending,
+        metrics=[*metrics, sort] if sort in all_metrics and sort not in metrics else metrics,
+        settings=_chosen("setting", all_settings[:SETTINGS]),
+        all_metrics=all_metrics,
+        all_settings=all_settings,
+        doubts=doubts_about(rows, served_entries()),
+    )
+
+
+def metrics_among(entries: Sequence[Entry]) -> list[str]:
+    """The metrics that some run has: the user's own, the key ones, then the others."""
+    names = sorted(set[str]().union(*(entry.metrics for entry in entries)))
+    return list(dict.fromkeys((*own_among(names), *(name for name in KEY_METRICS if name in names), *names)))
+
+
+def _kind() -> str:
+    return kind if (kind := request.args.get("by", "")) in KINDS else "run"
+
+
+def _chosen(key: str, default: list[str]) -> list[str]:
+    return list(dict.fromkeys(filter(None, request.args.getlist(key)))) if key in request.args else default
+
+
+def _sorted(rows: Sequence[Row], sort: str, *, is_metric: bool, descending: bool) -> list[Row]:
+    """Rows without a value come last in either direction."""
+
+    def key(row: Row) -> Any:
+        if sort in SORT_KEYS:
+            return SORT_KEYS[sort](row)
+        if is_metric:
+            return row.value(sort)
+        return natural_order(text) if (text := row.setting(sort)) else None
+
+    keyed = [(key(row), row) for row in rows]
+    known = sorted((pair for pair in keyed if pair[0] is not None), key=lambda pair: pair[0], reverse=descending)
+    return [row for _, row in known] + [row for value, row in keyed if value is None]

@@ -1,0 +1,80 @@
+"""Which rows are best in a metric. A system that is wrong, or that refuses requests, easily has the lowest latency."""
+
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from splitbrain.experiments.metrics import metric_definition
+from splitbrain.experiments.store.index import Entry
+from splitbrain.experiments.ui.results import reason_of, result_of
+from splitbrain.experiments.ui.rows import Row, variant_key
+
+ANSWERED = "availability"
+ANSWERED_MARGIN = 0.05  # a row that answered this much less than a ranked one is not ranked
+
+
+class Ranking(NamedTuple):
+    """The rows that have a metric, best first."""
+
+    metric: str
+    ranked: list[Row]
+    passed_over: list[Row]  # not ranked, though their value is as good as the best
+
+    @property
+    def best(self) -> list[Row]:
+        """The ranked rows with the best value."""
+        top = self.ranked[0].value(self.metric) if self.ranked else None
+        return [row for row in self.ranked if row.value(self.metric) == top]
+
+
+def doubts_about(rows: Sequence[Row], everything: Sequence[Entry]) -> dict[str, str]:
+    """Why rows are not ranked, by the folder of their first run.
+
+    Args:
+        everything: all runs of the store, since a filter must not hide that other seeds failed.
+    """
+    failed = {variant_key(one): name for one in everything for name, valid in one.verdicts.items() if valid is False}
+    has_checks = any(row.first.verdicts for row in rows)
+    doubts, most_answered = {}, 0.0
+    for row in rows:
+        first = row.first
+        if doubt := next(filter(None, map(_doubt, row.entries)), ""):
+            doubts[first.folder] = doubt
+        elif failed and (check := failed.get(variant_key(first))):
+            doubts[first.folder] = f"{check} failed with other seeds"
+        elif not first.verdicts and has_checks:
+            doubts[first.folder] = "nothing was checked"
+        else:
+            most_answered = max(most_answered, row.value(ANSWERED) or 0)
+    for row in rows:
+        answered = row.value(ANSWERED)
+        if answered is not None and answered < most_answered - ANSWERED_MARGIN:
+            doubts.setdefault(row.first.folder, f"answered only {answered:.0%}")
+    return doubts
+
+
+def _doubt(entry: Entry) -> str:
+    if (result := result_of(entry)) != "ok":
+        return reason_of(entry) or result
+    return "the machine was too small" if entry.too_small else ""
+
+
+def ranking(rows: Sequence[Row], metric: str, doubts: dict[str, str], *, descending: bool = False) -> Ranking:
+    """Rank rows by a metric.
+
+    Args:
+        descending: the direction for a metric that has none of its own, such as a user's.
+    """
+    sign = {"lower": 1, "higher": -1, "": -1 if descending else 1}[metric_definition(metric).better]
+    costs = [(sign * value, row) for row in rows if (value := row.value(metric)) is not None]
+    costs.sort(key=lambda pair: pair[0])
+    ranked = [pair for pair in costs if pair[1].first.folder not in doubts]
+    least = ranked[0][0] if ranked else float("inf")
+    passed_over = [row for cost, row in costs if cost <= least and row.first.folder in doubts]
+    return Ranking(metric, [row for _, row in ranked], passed_over)
+
+
+def best_value(rows: Sequence[Row], metric: str, doubts: dict[str, str]) -> float | None:
+    """The value to mark in a column; None if the metric has no direction, or all ranked rows agree."""
+    better = metric_definition(metric).better
+    values = {value for row in rows if row.first.folder not in doubts and (value := row.value(metric)) is not None}
+    return (min if better == "lower" else max)(values) if better and len(values) > 1 else None

@@ -1,0 +1,157 @@
+"""Filters, ranks and pages, without a browser."""
+
+import html
+import re
+import shutil
+from pathlib import Path
+
+import pytest
+from support.command import SMALL, ended, start, write
+
+from splitbrain.experiments.store.index import Entry, entries
+from splitbrain.experiments.ui.rows import rows_of
+from splitbrain.experiments.ui.table import listing
+from splitbrain.experiments.ui.table.ranking import best_value, doubts_about, ranking
+
+OWN = """
+from pathlib import Path
+from splitbrain.actors.protocols.raft.raft import Raft
+
+Path(MARK).touch()
+
+class Own(Raft):
+    def start(self):
+        for number in range(9):
+            self.node.count(f"starts_{number}")
+        super().start()
+"""
+
+
+def shown(client, path="/", **query):
+    answer = client.get(path, query_string=query)
+    text = html.unescape(answer.text.partition("<main")[2].partition("</main>")[0])
+    assert answer.status_code == 200, text
+    return text
+
+
+def listed(client, **query):
+    return re.findall(r'id="open-(.*?)"', shown(client, **query))
+
+
+@pytest.mark.parametrize(
+    ("text", "count"),
+    [
+        ("RAFT", 4),
+        ("-raft seed:1", 2),
+        ('result:"failed as expected"', 4),
+        ("linearizable!=failed and fsync = 0.5ms", 2),
+        ("cluster.fsync>1ms", 4),
+        ("nodes>=3 faults:partition", 8),
+        ("raft p50<3ms", 2),
+        ("raft latency_p50_ms<3", 2),
+        ("answered>50% rate<=100/s throughput>1/s", 8),
+        ("answered>100%", 0),
+        ("tag:none", 0),
+        ("p99<", 8),
+    ],
+)
+def test_a_filter_keeps_the_runs_that_pass_all_its_terms(client_of, swept_once, text, count):
+    assert len(listed(client_of(swept_once), q=text)) == count
+
+
+@pytest.mark.parametrize(
+    ("text", "message"),
+    [("fsnyc=1", "did you mean fsync"), ("p99<soon", "not an amount"), ("p99<5%", "not measured"), ("fsync>1", "unit")],
+)
+def test_a_wrong_filter_is_explained(client_of, swept_once, text, message):
+    assert message in shown(client_of(swept_once), q=text)
+
+
+@pytest.mark.parametrize("key", ["q", "sort", "page", "by", "metric", "setting", "of", "result", "path"])
+def test_no_value_in_the_address_is_a_bug(client_of, swept_once, key):
+    client = client_of(swept_once)
+    for value in ("-", "-7", "9" * 5000, '\0["', "p99<1e999s", "fsync<1e999ms", "nodes<nan", "p99<1/0"):
+        assert client.get("/", query_string={key: value}).status_code in (200, 404)
+
+
+def test_settings_sort_by_amount_across_pages(client_of, swept_once, monkeypatch):
+    monkeypatch.setattr(listing, "PAGE_ROWS", 4)
+    client = client_of(swept_once)
+    assert set(listed(client, sort="cluster.fsync", page=2)) == set(listed(client, q="fsync=4ms"))
+
+
+def entry(name, latency_ms, answered=1.0, **more):
+    metrics = {"latency_p99_ms": latency_ms, "availability": answered, "sales": latency_ms}
+    usual = {"group": name, "state": "complete", "ok": True, "verdicts": {"safe": True}}
+    return Entry(folder=name, metrics=metrics, **usual | more)
+
+
+@pytest.mark.parametrize(
+    ("flaw", "doubt"),
+    [
+        ({"verdicts": {"safe": False}}, "safe failed"),
+        ({"ok": False, "verdicts": {"safe": "unknown"}}, "safe is unknown"),
+        ({"ok": False, "unmet": {"uptime > 99%": False}}, "uptime > 99% failed"),
+        ({"verdicts": {}}, "nothing was checked"),
+        ({"answered": 0.4}, "answered only 40%"),
+        ({"state": "interrupted"}, "interrupted"),
+        ({"too_small": True}, "the machine was too small"),
+        ({"group": "hidden"}, "safe failed with other seeds"),
+    ],
+)
+def test_a_flawed_run_is_not_best(flaw, doubt):
+    runs = [entry("flawed", 1, **flaw), entry("slow", 9, 0.99), entry("good", 5)]
+    flawed, _, good = rows = rows_of(runs, "run")
+    doubts = doubts_about(rows, [*runs, entry("hidden", 1, verdicts={"safe": False})])
+    ranks = ranking(rows, "latency_p99_ms", doubts)
+    assert (doubts, ranks.best, ranks.passed_over) == ({"flawed": doubt}, [good], [flawed])
+    assert [best_value(rows, name, doubts) for name in ("latency_p99_ms", "availability", "sales")] == [5, 1, None]
+
+
+def test_damaged_and_removed_runs_are_named_and_the_others_shown(client_of, swept):
+    lost_summary, lost_table, removed, *_ = entries(swept)
+    (swept / lost_summary.folder / "summary.json").write_text("{")
+    (swept / lost_table.folder / "history.parquet").write_text("")
+    shutil.rmtree(swept / removed.folder)
+    client = client_of(swept)
+    assert listed(client, result="unreadable") == [lost_summary.run]
+    assert "lacks 1 of its 8" in shown(client, by="group")
+    assert "history.parquet is damaged" in client.get(f"/run?id={lost_table.run}").text
+    for page in (shown(client, "/group", id=removed.group), shown(client, "/compare", pick=removed.group)):
+        assert page.count("is damaged") == 2
+        assert "of its 8 runs" in page
+
+
+def test_a_run_that_fails_as_expected_is_not_plainly_ok(client_of, swept_once):
+    client = client_of(swept_once)
+    page = shown(client, "/run", id=(run := listed(client, q="dynamo")[0]))
+    assert "<strong>Failed as expected" in page
+    assert f'href="/debug?run={run}"' in page
+
+
+def test_own_metrics_are_shown_and_no_own_code_is_executed(client_of, tmp_path):
+    mark, store = tmp_path / "executed", tmp_path / "runs"
+    code = write(tmp_path, OWN.replace("MARK", repr(str(mark))), "own.py")
+    file = write(tmp_path, SMALL.replace("system: raft", f"system: {{use: '{code}:Own'}}"))
+    said = ended(start("run", file, "--repeat", 2, store=store))  # so that this process has not loaded the code
+    assert said.code == 0, said
+    mark.unlink()
+    (store / "played").mkdir()
+    shutil.copy(file, store / "played")
+    client, run = client_of(store), entries(store)[0]
+    assert "Highest" in shown(client, q="starts_0>0 nodes=3", sort="-starts_8")
+    for page in (shown(client, "/run", id=run.run), shown(client, "/group", id=run.group), shown(client, "/compare")):
+        assert "to draw these: starts_8" in page
+    for page in (shown(client, "/findings"), shown(client, "/finding", file="played/small.yaml")):
+        assert "/debug?file=played%2Fsmall.yaml" in page
+    assert not mark.exists()
+
+
+@pytest.mark.parametrize("release", ["8c98307", pytest.param("d2d33dd", marks=pytest.mark.long)])
+def test_runs_of_releases_are_shown(client_of, swept, release):
+    shutil.copytree(Path(__file__).parents[1] / "released" / release / "store", swept, dirs_exist_ok=True)
+    client = client_of(swept)
+    assert not listed(client, result="unreadable")
+    for run in (old := listed(client, q="released")):
+        shown(client, "/run", id=run)
+    assert "measured again" in shown(client, "/compare", pick=[listed(client)[0], *old], sides="chosen")
