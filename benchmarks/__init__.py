@@ -8,6 +8,7 @@ BENCHES = {
     "blind": "splitbrain.benchmarks.blind_hunt:figures",
     "check": "splitbrain.benchmarks.check:figures",
     "commands": "splitbrain.benchmarks.commands:figures",
+    "debugger": "splitbrain.benchmarks.debugger:figures",
     "dynamo": "splitbrain.benchmarks.dynamo:figures",
     "events": "splitbrain.benchmarks.events:figures",
     "faults": "splitbrain.benchmarks.faults:figures",
@@ -24,6 +25,7 @@ BENCHES = {
     "shrink": "splitbrain.benchmarks.shrink:figures",
     "sim": "splitbrain.benchmarks.sim:figures",
     "store": "splitbrain.benchmarks.store:figures",
+    "ui": "splitbrain.benchmarks.ui:figures",
     "why": "splitbrain.benchmarks.why:figures",
 }
 

@@ -44,6 +44,7 @@ nav:
       - Measure and compare:
           - guides/compare.md
           - guides/sweep.md
+          - guides/ui.md
           - guides/report.md
           - guides/traces.md
           - guides/store.md

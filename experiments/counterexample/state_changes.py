@@ -76,6 +76,7 @@ class StateWatch:
         """
         self._actor, self._shows_private = actor, shows_private
         self.copied = 0  # items in all copies, as a measure of their memory
+        self.visited = 0  # values that were looked at, as a measure of the time
         self.state = self._copy_of_object(actor, None, 0)  # as of the last call of `update`
 
     def update(self) -> Attributes:
@@ -88,6 +89,7 @@ class StateWatch:
         return differences(self.state, self.update())
 
     def _copy(self, value: Any, earlier: Any, depth: int) -> Any:
+        self.visited += 1
         shape = _shape_of(value.__class__)
         if shape == "value" or (shape == "frozen" and _is_hashable(value)):
             return value

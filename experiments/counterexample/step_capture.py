@@ -177,14 +177,13 @@ class StepCapture(MessageRecorder):
         return self._sends.get(_key(message, sender, receiver)) or Sent(message, sender, receiver)
 
     def sent(self, source: NodeId, target: NodeId, message: Message, *, dues_ns: Sequence[int], now_ns: int) -> None:
-        send = self.send_of(message, source, target)
-        send.left_ns, send.is_dropped = now_ns, not dues_ns
+        self._leave(message, source, target, now_ns).is_dropped = not dues_ns
 
     def sent_itself(self, node: NodeId, message: Message, *, now_ns: int) -> None:
-        self.send_of(message, node, node).left_ns = now_ns
+        self._leave(message, node, node, now_ns)
 
     def buffered(self, source: NodeId, target: NodeId, message: Message, *, now_ns: int) -> Deferred:
-        self.send_of(message, source, target).left_ns = now_ns
+        self._leave(message, source, target, now_ns)
         return Deferred(now_ns, source, Event())
 
     def arrives(self, entry: Deferred, due_ns: int) -> None:
@@ -192,6 +191,11 @@ class StepCapture(MessageRecorder):
 
     def resolved(self, entry: Deferred, due_ns: int | None) -> None:
         """As in `arrives`."""
+
+    def _leave(self, message: Message, source: NodeId, target: NodeId, now_ns: int) -> Sent:
+        send = self.send_of(message, source, target)
+        send.left_ns = now_ns
+        return send
 
     def _write(self, time_ns: int, node: NodeId, event: Event) -> None:
         """The steps replace the journal of messages."""

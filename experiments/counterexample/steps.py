@@ -23,6 +23,7 @@ class Sent(msgspec.Struct, eq=False):
     receiver: NodeId
     step: int | None = None  # that sent it; None: the controller did, or the network corrupted it
     left_ns: int | None = None  # None: it waited for a sync that never ended
+    sync: int | None = None  # the step of the sync that let it leave; only the debugger notes it
     is_dropped: bool = False  # by the network
     deliveries: list[int] = []  # the steps that handled it: none, one, or more if it was duplicated
 

@@ -62,7 +62,7 @@ class ValueWords:
             case Long():
                 return "..."
             case Command():
-                return self.call(value.function, value.key, value.value)
+                return self.call(value.function, value.key, value.value, min(depth, 1))
             case msgspec.Struct():
                 return f"{'' if hint is type(value) else type(value).__name__}({self.fields(value, depth + 1)})"
             case Attributes():
@@ -71,9 +71,9 @@ class ValueWords:
                 return self._container(value, hint, depth + 1)
         return f"<{type(value).__name__}>"
 
-    def call(self, function: str, key: str, value: Any) -> str:
+    def call(self, function: str, key: str, value: Any, depth: int = 0) -> str:
         """An operation or a call: "write(k1, 5)"."""
-        arguments = (_text(key) if key else "", "" if value is None else self.value(value))
+        arguments = (_text(key) if key else "", "" if value is None else self.value(value, None, depth))
         return f"{one_line(function)}({', '.join(filter(None, arguments))})"
 
     def fields(self, struct: msgspec.Struct, depth: int = 0) -> str:
@@ -105,7 +105,7 @@ class ValueWords:
     def _container(self, value: Any, hint: Any, depth: int) -> str:
         if isinstance(value, dict):
             keys, items = part_hints(hint)
-            texts = [f"{self.value(key, keys)}: {self.value(item, items, depth)}" for key, item in value.items()]
+            texts = [f"{self.value(key, keys, 1)}: {self.value(item, items, depth)}" for key, item in value.items()]
             return f"{{{self._joined(texts, list(value.items()))}}}"
         if hasattr(value, "_fields"):
             named = zip(value._fields, value, strict=True)
@@ -184,6 +184,7 @@ def _text(value: str) -> str:
     return repr(value) if len(value) <= LONGEST else f"{value[:LONGEST]!r}..."
 
 
+@cache
 def _without_none(hint: Any) -> Any:
     kinds = [kind for kind in get_args(hint) if kind is not NoneType] if get_origin(hint) in (Union, UnionType) else ()
     return kinds[0] if len(kinds) == 1 else hint

@@ -19,13 +19,14 @@ from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.journal import NOBODY, FaultHealed, FaultInjected, InvariantBroken
 from splitbrain.experiments.counterexample.state_changes import Attributes, StateWatch
 from splitbrain.experiments.counterexample.step_capture import StepCapture
-from splitbrain.experiments.counterexample.steps import Step
+from splitbrain.experiments.counterexample.steps import Sent, Step
 from splitbrain.experiments.debugger.code_trace import CodeTrace
 from splitbrain.experiments.debugger.faults import FaultLog
 from splitbrain.experiments.orders.probes import is_users
 
 MOST_STEPS = 120_000  # of a window
 MOST_COPIED = 20_000_000  # items in the states of a window: about 700 MB
+MOST_VISITED = 6_000_000  # values that are compared for them: about 15 s
 MOST_STDERR_BYTES = 8_000  # of a step
 
 _is_users = cache(is_users)
@@ -70,7 +71,7 @@ class WindowCapture(StepCapture):
         self._latest: dict[NodeId, RecordedStep] = {}
         self._open: RecordedStep | None = None  # the recorded step whose handler is running
         self._down: set[NodeId] = set()
-        self._copied = 0
+        self._copied = self._visited = 0
 
     @property
     def count(self) -> int:
@@ -127,7 +128,7 @@ class WindowCapture(StepCapture):
         if step.kind == "sync" and previous is not None:
             step.state, step.timers = previous.state, previous.timers
         self.window.append(step)
-        is_large = len(self.window) >= MOST_STEPS or self._copied > MOST_COPIED
+        is_large = len(self.window) >= MOST_STEPS or self._copied > MOST_COPIED or self._visited > MOST_VISITED
         self.is_full = is_large and self.count >= self._needed
 
     def _add_handler(self, node: NodeId, kind: str, now_ns: int) -> Step:
@@ -161,7 +162,9 @@ class WindowCapture(StepCapture):
         elif actor is not None and not isinstance(actor, ProcessActor):
             watch = self._watches.get(node.id) or self._watches.setdefault(node.id, StateWatch(actor, _is_users))
             step.state = watch.update()
-            self._copied, watch.copied = self._copied + watch.copied, 0
+            self._copied += watch.copied
+            self._visited += watch.visited
+            watch.copied = watch.visited = 0
 
     def published(self, node: NodeId, event: Event, now_ns: int) -> None:
         super().published(node, event, now_ns)
@@ -179,6 +182,11 @@ class WindowCapture(StepCapture):
 
     def _running(self, node: DrivenNode) -> Step | None:
         return self._open if self._open is not None and self._open.node == node.id else None
+
+    def _leave(self, message: Message, source: NodeId, target: NodeId, now_ns: int) -> Sent:
+        send, latest = super()._leave(message, source, target, now_ns), self._latest[source]
+        send.sync = latest.index if latest.kind == "sync" else None
+        return send
 
     def unique(self, message: Message, sender: NodeId, receiver: NodeId) -> Message:
         may_be_under_way = self.first > 1 and self._open is not None and sender != receiver  # since before the window

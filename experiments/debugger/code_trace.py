@@ -10,12 +10,11 @@ from textwrap import dedent
 from types import FrameType
 from typing import Any, NamedTuple, TypeAlias
 
-import splitbrain
 from splitbrain.cluster.engine import invariant_checker
 from splitbrain.cluster.user_class import loaded_sources
 from splitbrain.experiments.short_path import near
 
-PACKAGE = f"{Path(splitbrain.__file__).parent}/"
+PACKAGE = f"{Path(__file__).parents[2]}/"
 SYSTEMS = ("actors/protocols/", "actors/services/", "actors/state/", "benchmarks/")
 MUTANTS = "chaos/zoo/"
 LIBRARIES = ("<", *(sysconfig.get_path(name) for name in ("stdlib", "purelib", "platlib")))

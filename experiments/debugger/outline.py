@@ -11,7 +11,7 @@ KINDS = {"message": "m", "timer": "t", "start": "s", "crash": "c", "sync": "d", 
 
 
 def outline_of(run: CapturedRun, checks: Sequence[Check], notes: Sequence[str]) -> dict[str, Any]:
-    """The outline. `kinds`, `nodes`, `triggers` and `undelivered` have an item for each step from `first` on."""
+    """The outline. The lists from `kinds` to `undelivered` have an item for each step from `first` on."""
     capture, topology = run.capture, run.topology
     steps, first = capture.window, capture.first
     return {
@@ -24,6 +24,7 @@ def outline_of(run: CapturedRun, checks: Sequence[Check], notes: Sequence[str]) 
         "kinds": "".join(KINDS[step.kind] for step in steps),
         "nodes": [step.node for step in steps],
         "triggers": [0 if step.trigger is None else step.trigger + first for step in steps],
+        "syncs": [step.received.sync + first if step.received and step.received.sync else 0 for step in steps],
         "undelivered": [len(undelivered(step)) for step in steps],
         "before": {node: step.index + first for node, step in capture.before.items()},
         "faults": capture.fault_steps,

@@ -32,7 +32,6 @@ from splitbrain.experiments.spec.document import composed
 from splitbrain.experiments.spec.order import NEXT_CALL
 from splitbrain.experiments.spec.overrides import assigned
 
-STEPS_BEFORE = 2_000  # that are recorded ahead of a play
 MOST_MOVES = 200  # of one `settle`, since some systems never fall silent
 MOST_STEPS = 50_000  # that one move may cause, by messages of nodes to themselves
 
@@ -42,14 +41,14 @@ Move: TypeAlias = list[Any]
 class Play:
     """A run that waits for its next move."""
 
-    def __init__(self, plan: Plan, origin: int, progress: Progress) -> None:
-        """Run a plan of `play_plan` to the end of its order, which is near step `origin`. Raises BadRequest."""
+    def __init__(self, plan: Plan, origin: int, progress: Progress, *, first: int) -> None:
+        """Run a plan of `play_plan` to the end of its order, and record from step `first`. Raises BadRequest."""
         self.origin = origin
         self.moves: list[Move] = []
         self.starts: list[int] = []  # for each move, the number of the last step before it
         self.held: set[int] = set()
         self.copies: Counter[int] = Counter()  # of each message, besides the one that the order has pending
-        self.run = CapturedRun(plan, progress, first=max(1, origin - STEPS_BEFORE), needed=sys.maxsize)
+        self.run = CapturedRun(plan, progress, first=first, needed=sys.maxsize)
         self.run.run_until(self._waits)
         if self.run.order is None:
             self.run.close()

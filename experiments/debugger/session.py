@@ -10,6 +10,7 @@ from typing import Any
 import msgspec
 
 from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.debugger.capture import MOST_STEPS
 from splitbrain.experiments.debugger.checks import checks_of
 from splitbrain.experiments.debugger.outline import outline_of
 from splitbrain.experiments.debugger.play import Move, Play
@@ -19,8 +20,9 @@ from splitbrain.experiments.debugger.run import CapturedRun, Progress
 from splitbrain.experiments.debugger.saving import Saved, save
 from splitbrain.experiments.debugger.step_view import StepView
 from splitbrain.experiments.debugger.target import Target
+from splitbrain.experiments.run.collecting import collect_cycles, keep_survivors
 
-STEPS_BEFORE = 20_000  # that a window has ahead of the step for which it is recorded
+PLAY_SHARE = 60  # a play records this fraction of a window ahead of its origin, since each undo does so again
 MOST_CHOICES = 500  # runs of a file that the page offers
 ANOTHER_RUN = (
     "This is not the run that was recorded: its digest differs. The file, its code or splitbrain has changed since, or "
@@ -42,6 +44,8 @@ class Session:
         self.target, self._progress = target, progress
         self._play: tuple[Play, StepView] | None = None
         self._record(first=1, needed=1)
+        capture = self.run.capture
+        self._window_steps = len(capture.window) if capture.is_full else MOST_STEPS  # fewer if states are large
         self.digest = self.run.loop.hexdigest()
         self.notes = [ANOTHER_RUN] if target.digest and target.digest != self.digest else []
         progress("Checking the run")
@@ -54,12 +58,13 @@ class Session:
             self.run.run_until()  # also beyond the window, to learn which of its messages arrive
         finally:
             self.run.close()
+        keep_survivors()
         self.run.note_drops()
 
     def _reach(self, step: int) -> None:
         """Make the window hold a step."""
         if self.run.capture.step_at(step - self.run.capture.first) is None:
-            self._record_again(first=max(1, step - STEPS_BEFORE), needed=step)
+            self._record_again(first=max(1, step - self._window_steps // 2), needed=step)
 
     def _record_again(self, *, first: int, needed: int) -> None:
         self._record(first=first, needed=needed)
@@ -92,8 +97,10 @@ class Session:
             if not 0 <= played.origin <= self.run.capture.count:
                 raise BadRequest(f"the run has no step {played.origin}")
             self._reach(played.origin or self.run.capture.first)
-            last = Play(play_plan(self.run, played.origin), played.origin, self._progress)
+            first = max(1, played.origin - self._window_steps // PLAY_SHARE)
+            last = Play(play_plan(self.run, played.origin), played.origin, self._progress, first=first)
             self._play = last, StepView(last.run)
+            collect_cycles()  # of the last play
         for move in played.moves[len(last.moves) :]:
             last.apply(move)
         last.run.note_drops()

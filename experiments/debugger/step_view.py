@@ -123,7 +123,10 @@ class StepView:
                 case InvariantBroken():
                     yield "bad", "breaks an invariant"
                 case RoleChanged(role, term) if step.kind != "start":
-                    yield "leader" if role == "leader" else "role", cut(f"{role}, term {term}")
+                    yield (
+                        "leader" if role == "leader" else "role",
+                        cut(f"{self._words.node(step.node)}: {role}, term {term}"),
+                    )
                 case Invoke():
                     yield "plain", cut(self._words.call(event.function, event.key, event.value))
                 case Return(outcome="info"):

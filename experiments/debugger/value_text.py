@@ -1,6 +1,7 @@
 """Writes messages and states for the debugger: short for a label, or whole."""
 
 from collections.abc import Iterator
+from itertools import islice
 from typing import Any
 
 import msgspec
@@ -9,6 +10,8 @@ from splitbrain.actors.client import StartOperation
 from splitbrain.actors.message import Message
 from splitbrain.actors.programs import lines
 from splitbrain.actors.request import Command, Reply, Request
+from splitbrain.cluster.models.disk import PLAIN
+from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.counterexample.state_changes import Long, Printed, Unseen
 from splitbrain.experiments.counterexample.story_subject import content_of
 from splitbrain.experiments.counterexample.value_words import DEEPEST, ValueWords, fields_of, part_hints
@@ -18,6 +21,7 @@ from splitbrain.experiments.printable import one_line
 LONGEST_LABEL = 200  # characters
 LONGEST_ITEM = 2_000
 ONE_LINE = 72  # a longer container is listed item by item
+MOST_VALUES = 200  # that are written of one item, which fill about as many characters as it may have
 MOST_NESTED = 50  # items of a container inside an item
 
 
@@ -32,7 +36,16 @@ class Field(msgspec.Struct, frozen=True, array_like=True):
 class ValueText(ValueWords):
     """Unlike a story, it rounds nothing and leaves out no default."""
 
+    def __init__(self, topology: Topology) -> None:
+        super().__init__(topology)
+        self._left = 0  # of the values inside the current one
+
     def value(self, value: Any, hint: Any = None, depth: int = 0) -> str:
+        self._left = self._left - 1 if depth else MOST_VALUES
+        if hint is None and type(value) in PLAIN:
+            return repr(value)
+        if self._left < 0:
+            return "..."
         match value:
             case Long():
                 return f"<{value.length:,} items>"
@@ -44,10 +57,13 @@ class ValueText(ValueWords):
                 return repr(value)
             case list() | tuple() if len(value) > MOST_NESTED:
                 return f"{self.value(list(value[:MOST_NESTED]), hint, depth)[:-1]}, ... ({len(value):,} in all)]"
+            case dict() if len(value) > MOST_NESTED and type(value) is dict:
+                first = dict(islice(value.items(), MOST_NESTED))
+                return f"{self.value(first, hint, depth)[:-1]}, ... ({len(value):,} in all)}}"
             case tuple() if type(value) is tuple and depth <= DEEPEST:
                 return f"({super().value(value, hint, depth)[1:-1]})"
             case Command():
-                return f"{super().value(value)} #{value.process}.{value.serial}"
+                return f"{super().value(value, hint, depth)} #{value.process}.{value.serial}"
         text = super().value(value, hint, depth)
         return repr(value) if text == f"<{type(value).__name__}>" else text  # a key or a member of a set
 

@@ -1,4 +1,4 @@
-"""The README's pictures. `python -m splitbrain.experiments.reference.picture` retakes them with Chromium."""
+"""The manual's pictures. `python -m splitbrain.experiments.reference.picture` retakes them with Chromium."""
 
 import shutil
 import subprocess
@@ -19,13 +19,14 @@ WIDTH, MARGIN = 1100, 16  # pixels
 
 
 def main() -> None:
-    """Take both pictures."""
+    """Take all pictures."""
     from playwright.sync_api import sync_playwright
 
     PICTURES.mkdir(exist_ok=True)
     with tempfile.TemporaryDirectory() as folder, sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=shutil.which("chromium"))
         report(browser, Path(folder))
+        _debugger(browser, Path(folder))
         chapter(browser, Path(folder))
         browser.close()
 
@@ -38,6 +39,23 @@ def report(browser: "Browser", folder: Path) -> None:
     splitbrain(folder, "report", "@last", "--out", str(folder / "page.html"))
     page = opened(browser, folder / "page.html", height=2600)  # the whole page, so that its sticky header hides nothing
     page.locator("#panels").screenshot(path=PICTURES / "report.png")
+
+
+def _debugger(browser: "Browser", folder: Path) -> None:
+    """Take a picture of the first step with two leaders in the run of `report`."""
+    command = [sys.executable, "-m", "splitbrain", "ui", "@last", "--no-open", "--port", "0", "--store", str(folder)]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as server:
+        try:
+            page = browser.new_page(viewport={"width": 1360, "height": 860})
+            page.goto(next(line for line in server.stdout or () if "http" in line).split()[-1])
+            page.get_by_label("Next fault").click()
+            while page.locator("[data-role=leader]").count() < 2:
+                page.keyboard.press("ArrowRight")
+                page.wait_for_selector(f"[data-shown='{page.input_value('[type=number]')}']")
+            page.locator("h1").click()  # takes the focus from the button
+            page.screenshot(path=PICTURES / "debugger.png")
+        finally:
+            server.terminate()
 
 
 def chapter(browser: "Browser", folder: Path) -> None:

@@ -43,6 +43,20 @@ def own_process() -> None:
     _is_own_process = True
 
 
+def collect_cycles() -> None:
+    """Free all unreachable objects that are not frozen. Does nothing before `own_process`."""
+    if _is_own_process:
+        gc.collect()
+
+
+def keep_survivors() -> None:
+    """Free all unreachable objects and freeze the others, so that later collections are short. As `collect_cycles`."""
+    if _is_own_process:
+        gc.unfreeze()
+        gc.collect()
+        gc.freeze()
+
+
 _times = count()  # counts the calls of `seldom_collected`
 
 

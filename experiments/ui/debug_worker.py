@@ -22,7 +22,7 @@ from splitbrain.experiments.debugger.play import Move
 from splitbrain.experiments.debugger.saving import FOLDER
 from splitbrain.experiments.debugger.session import Played, Session
 from splitbrain.experiments.debugger.target import opened_target
-from splitbrain.experiments.run.collecting import collect_seldom
+from splitbrain.experiments.run.collecting import collect_seldom, own_process
 from splitbrain.experiments.short_path import near
 from splitbrain.experiments.spec import InvalidFile
 from splitbrain.experiments.store import StoreError
@@ -88,6 +88,7 @@ def main() -> None:
     """Serve the socket and the `Opening` that the arguments name."""
     signal.signal(signal.SIGINT, signal.default_int_handler)
     threading.Thread(target=_end_with_server, daemon=True).start()
+    own_process()
     collect_seldom()
     with suppress(EOFError, ConnectionError, KeyboardInterrupt):
         serve(Connection(int(sys.argv[1])), msgspec.json.decode(sys.argv[2], type=Opening))

@@ -43,16 +43,18 @@ class StepOutline {
     return this.spans.filter((span) => span.first <= step && step <= (span.last ?? Infinity));
   }
 
-  /** A test for the steps that happen before this one (Lamport, 1978), itself included. */
+  /** A test for the steps that happen before this one (Lamport, 1978), itself, and the syncs that they waited for. */
   pastOf(step) {
     const isPast = new Uint8Array(this.nodes.length), isReached = new Uint8Array(this.names.length);
+    const syncs = new Set();
     isPast[step - this.first] = 1;
     for (let index = step - this.first; index >= 0; index -= 1) {
       if (!isPast[index] && !isReached[this.nodes[index]]) continue;
       isPast[index] = isReached[this.nodes[index]] = 1;
+      if (this.syncs[index]) syncs.add(this.syncs[index]);
       if (this.triggers[index]) isPast[this.triggers[index] - this.first] = 1;
     }
-    return (other) => isPast[other - this.first] === 1;
+    return (other) => isPast[other - this.first] === 1 || syncs.has(other);
   }
 
   /** A step, its trigger, that one's trigger, and so on. */

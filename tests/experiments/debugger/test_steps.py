@@ -107,8 +107,7 @@ def test_recording_changes_neither_the_run_nor_the_tracer(tmp_path):
 def test_windows_show_what_a_whole_recording_shows(tmp_path, monkeypatch):
     with session_of(written(tmp_path, RAFT)) as session:
         total, whole, triggers = session.run.capture.count, session.view(1, 1), session.outline()["triggers"]
-    monkeypatch.setattr(capture, "MOST_STEPS", 70)
-    monkeypatch.setattr(sessions, "STEPS_BEFORE", 0)
+    monkeypatch.setattr(capture, "MOST_STEPS", 100)
     with session_of(tmp_path / "target.yaml") as session:
         for step in range(1, total + 1):
             outline = session.outline(step)
