@@ -312,11 +312,15 @@ class Client(Caller):
     # the steps of an order
 
     def follow_order(self) -> None:
-        """From now on, let only `StartOperation` start operations."""
+        """From now on, let only `StartOperation` start operations. Faults of the load and final reads end."""
         self.settings = replace(self.settings, follows_order=True)
         self.stop_ns = 0 if self.settings.workload.is_manual else FOREVER
         self.backlog.clear()
-        for timer in ("arrival", "phase", "stop"):
+        self.load, self.final_reads = Load(), None
+        self.rests.clear()
+        for slot in self.slots:
+            slot.resting = False
+        for timer in ("arrival", "phase", "stop", "rest", "resend"):
             self.node.cancel_timer(timer)
 
     def slots_for(self, server: NodeId) -> list[int]:

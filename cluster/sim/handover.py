@@ -48,7 +48,8 @@ def hand_over(loop: SimLoop, control: Control) -> None:
             loop.push(loop.now_ns, DELIVER, target, source, message)
         else:
             order.adopt(source, target, message, sent_ns=sent_ns)
-    order.cuts.update(link for rule in control.rules() if rule.drop for link in product(rule.sources, rule.targets))
+    cut = (link for rule in control.rules() if rule.drop for link in product(rule.sources, rule.targets))
+    order.cuts.update((source, target) for source, target in cut if source != target)
     for server in loop.setup.topology.servers:
         if (damage := control.take_damage(server)) is not None:
             loop.damages[server] = damage

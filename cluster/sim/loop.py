@@ -87,6 +87,9 @@ class SimLoop(Loop):
     def has_cpu(self, node_id: NodeId) -> bool:
         return self.order is None and super().has_cpu(node_id)
 
+    def sync_ns(self, node: DrivenNode) -> int:
+        return super().sync_ns(node) if self.order is None else 0
+
     def end_timing(self) -> list[Due]:
         """End the director's schedule and empty the heap. Returns the heap's entries, in order."""
         self._director.end_schedule()

@@ -54,7 +54,7 @@ class Order:
         self.sent: list[Sent] = []  # in the order of sending
         self.cuts: set[tuple[NodeId, NodeId]] = set()  # (sender, receiver)
         self.taken: list[OrderStep] = []  # by `advance`, with the timers that had to fire first
-        self._loop = loop
+        self._loop, self._began_ns = loop, loop.now_ns
         self._steps = list(steps)
         self._next = 0  # the index of the next step
         self._skipped: list[int] = []  # the indexes of the steps that were not possible
@@ -132,7 +132,12 @@ class Order:
         return False
 
     def notes(self) -> Iterator[str]:
-        """What a user must know of the steps that were not taken, at the end of the workload."""
+        """What a user must know of the order, such as skipped steps, at the end of the workload."""
+        if self._loop.setup.handover is not None:
+            yield (
+                f"an order took over at {self._began_ns / 1e9:.3f} s: from then on its steps decided requests, links, "
+                "pauses and restarts, even where a fault is listed as lasting longer"
+            )
         total, skipped = len(self._steps), self._skipped
         if skipped:
             numbers = ", ".join(str(index + 1) for index in skipped[:SHOWN]) + (", ..." if skipped[SHOWN:] else "")

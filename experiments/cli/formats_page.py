@@ -86,8 +86,8 @@ steps of the simulator. These include internal ones, so a change of the code may
   depend on it. Rates and uptime mean little for such a run.
 - Messages, timers and syncs that are under way wait for their steps. `nth` counts from these messages.
 - A server that is down stays down until `start`, and a partition's links stay cut until `heal`. Faults of clocks and
-  disks stay in force; pauses, other faults of links, and CPU models end. A report draws each of these faults up to the
-  end of the order.
+  disks stay in force; pauses, CPU models and other faults of links or clients end. A report draws
+  each fault up to the end of the order.
 - With `transport: tcp`, messages arrive once and in order. They wait on a cut link, and are lost if their receiver
   restarts."""
 

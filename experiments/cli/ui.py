@@ -1,5 +1,6 @@
 """`splitbrain ui`: serves the store to a browser on this machine."""
 
+import signal
 import sys
 import threading
 import webbrowser
@@ -56,7 +57,20 @@ def ui(target: str | None, *, trust: bool, port: int | None, no_open: bool, stor
         sys.stdout = sys.stderr  # what users' code prints must not follow the document
         if not no_open:  # in a thread, since some browsers' commands return only when they are closed
             threading.Thread(target=webbrowser.open, args=(url,), daemon=True).start()
+        _end_workers_on_signals(server)
         server.serve()
+
+
+def _end_workers_on_signals(server: Server) -> None:
+    """End the debugger's processes before the server, which waits for the requests that they work on."""
+
+    def interrupt(*_: object) -> None:
+        interrupt_on_signals()
+        sessions_of(server.app).end()
+        raise KeyboardInterrupt
+
+    for number in (signal.SIGINT, signal.SIGTERM):
+        signal.signal(number, interrupt)
 
 
 def _debugger_url(server: Server, target: str, *, trust: bool) -> str:

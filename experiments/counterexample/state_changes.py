@@ -2,7 +2,7 @@
 
 from array import array
 from collections import deque
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Hashable, Iterator
 from datetime import date, timedelta
 from enum import Enum
 from functools import cache, lru_cache
@@ -91,7 +91,7 @@ class StateWatch:
     def _copy(self, value: Any, earlier: Any, depth: int) -> Any:
         self.visited += 1
         shape = _shape_of(value.__class__)
-        if shape == "value" or (shape == "frozen" and _is_hashable(value)):
+        if shape == "value" or (shape == "frozen" and isinstance(value, msgspec.Struct) and _is_constant(value)):
             return value
         if depth > DEEPEST or shape == "unseen" or value is self._actor:
             return Unseen.VALUE
@@ -114,15 +114,20 @@ class StateWatch:
 
     def _copy_of_container(self, value: Any, earlier: Any, depth: int) -> Any:
         try:
-            if value == earlier:
+            if value == earlier and not (value and isinstance(value, dict) and list(value) != list(earlier)):
                 return earlier
         except Exception:  # an item can't be compared with a copy: an array, or an object with its own `__eq__`
             pass
         if isinstance(value, dict):
-            return self._copy_of_items(dict(value), earlier if type(earlier) is dict else {}, depth)
+            earlier = earlier if type(earlier) is dict else {}
+            entries = _with_constant_keys(value, earlier)
+            copy = self._copy_of_items(entries, earlier, depth)
+            return copy if list(copy) == list(entries) else entries
         if isinstance(value, set | frozenset):
             self.copied += len(value)
-            return frozenset(value)
+            if all(map(_is_constant, value - earlier if isinstance(earlier, frozenset) else value)):
+                return frozenset(value)
+            return sorted((self._copy(item, None, depth + 1) for item in value), key=repr)
         known = earlier if isinstance(earlier, list | tuple) else ()
         pairs = zip(value, chain(known, repeat(None)), strict=False)
         items = [item if item is old else self._copy(item, old, depth + 1) for item, old in pairs]
@@ -151,6 +156,8 @@ def _shape_of(kind: type) -> Literal["value", "frozen", "container", "unseen", "
         return "value"
     if issubclass(kind, msgspec.Struct):
         return "frozen" if kind.__struct_config__.frozen else "object"
+    if getattr(getattr(kind, "__dataclass_params__", None), "frozen", False):
+        return "frozen"
     if issubclass(kind, dict | list | tuple | deque | set | frozenset):
         return "container"
     if issubclass(kind, Number | bytearray | range | date | timedelta | UUID | array) or kind.__module__ == "numpy":
@@ -160,13 +167,21 @@ def _shape_of(kind: type) -> Literal["value", "frozen", "container", "unseen", "
     return "unseen" if is_of_engine or is_hidden or issubclass(kind, Random | Promise | ModuleType) else "object"
 
 
-def _is_hashable(value: Any) -> bool:
-    """A frozen struct that holds a list is not, and may change."""
-    try:
-        hash(value)
-    except TypeError:
-        return False
-    return True
+def _is_constant(value: Any) -> bool:
+    """Whether nothing inside a value can change, so that it needs no copy."""
+    if (shape := _shape_of(value.__class__)) == "frozen":
+        return all(map(_is_constant, attributes_of(value).values()))
+    if isinstance(value, tuple | frozenset):
+        return all(map(_is_constant, value))
+    return shape == "value" or (shape == "opaque" and isinstance(value, Hashable))
+
+
+def _with_constant_keys(items: dict[Any, Any], known: dict[Any, Any]) -> dict[Any, Any]:
+    """A new dict in which a key that can change is replaced by its class and its position."""
+    if all(map(_is_constant, items.keys() - known.keys())):
+        return dict(items)
+    keys = (key if _is_constant(key) else Printed(f"<{type(key).__name__} {at}>") for at, key in enumerate(items))
+    return dict(zip(keys, items.values(), strict=True))
 
 
 @lru_cache(maxsize=1024)

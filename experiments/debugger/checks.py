@@ -15,7 +15,7 @@ from splitbrain.experiments.expect.judgement import Holds
 from splitbrain.experiments.judge import named_checkers
 from splitbrain.experiments.judge.verdicts import verdicts_of
 from splitbrain.experiments.recording import Recording
-from splitbrain.experiments.run.trial import CRASHED, judged_lines
+from splitbrain.experiments.run.trial import judged_lines
 
 LONGEST_STORY = 30_000  # steps of a run whose story is looked for
 
@@ -40,7 +40,7 @@ def _checks(run: CapturedRun, names: Sequence[str]) -> Iterator[Check]:
     recording = run.recording()
     verdicts = verdicts_of(dict.fromkeys(names), recording)
     if run.failure:
-        yield Check(CRASHED, False, run.failure, run.failed_at or None)
+        yield Check("a handler", False, run.failure, run.failed_at or None)
     for name, verdict in verdicts.items():
         check = Check(name, verdict.valid, verdict.reason)
         if verdict.valid is False:

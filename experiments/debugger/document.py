@@ -6,12 +6,15 @@ document counts only if it gives the same plan.
 
 from collections.abc import Iterator
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 from typing import Any
 
 import msgspec
 
+from splitbrain.cluster.user_class import file_ending_in
 from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.debugger.own_code import with_paths
 from splitbrain.experiments.debugger.target import Target, named_in, needs_trust, run_folder
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.programs import has_programs, with_clock
@@ -22,7 +25,7 @@ from splitbrain.experiments.spec.document import Tree, read_tree, tree_of
 from splitbrain.experiments.spec.load import read_extended
 from splitbrain.experiments.spec.points import FOLDED, combinations
 from splitbrain.experiments.spec.program_command import files_of
-from splitbrain.experiments.spec.relative_paths import files_named, resolve_paths
+from splitbrain.experiments.spec.relative_paths import resolve_paths
 from splitbrain.experiments.store.folder import EXPERIMENT
 
 NOT_OF_ONE_RUN = ("expect", "claim", "hunt", "size", "repeat", "crash_points", "description")
@@ -33,16 +36,15 @@ def document_of(target: Target) -> dict[str, Any] | None:
     """The document of a target's run, without expectations; None if there is none, as for a run made in Python."""
     folder = run_folder(target.path)
     path = target.path if folder is None else folder / EXPERIMENT
+    loaded = partial(file_ending_in, paths=needs_trust(target.path))  # finds a file that only the run has kept
     for base in [path.parent] if folder is None else dict.fromkeys(_likely_folders(target)):
         with suppress(InvalidFile, BadRequest, LookupError):
             if not target.is_trusted and named_in(read_tree(path)):
                 return None
             tree = resolve_paths(_of_plan(read_extended(path, folder=base), target.plan), Path())
-            if (named_in(tree) and not target.is_trusted) or not all(
-                map(Path.is_absolute, map(Path, files_named(tree)))
-            ):
-                continue
-            document = overrides.without(tree, NOT_OF_ONE_RUN).plain() | {"seed": target.plan.seed}
+            if not target.is_trusted and named_in(tree):  # a plan's parameters may name files too
+                return None
+            document = with_paths(overrides.without(tree, NOT_OF_ONE_RUN).plain(), loaded) | {"seed": target.plan.seed}
             if _essence(plan_of(document)) == _essence(target.plan):
                 return dict(document)
     return None

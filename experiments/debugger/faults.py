@@ -18,6 +18,11 @@ OF_ORDERS = {
     "wait": "{time_ms:g} ms pass",
 }
 """The actions of an order that run no handler -> the sentence of their step."""
+OUTLASTING = frozenset(
+    """buggify clock_drift clock_freeze clock_jump clock_strobe clock_sync configure disk_full failed_fsync leap_second
+    less_memory lost_writes read_only torn_write upgrade""".split()  # noqa: SIM905
+)
+"""The faults whose effects no order replaces."""
 HANDOVER = "from here on, an order chooses each step"
 
 
@@ -53,9 +58,10 @@ class FaultLog:
         return "" if is_silent else ending(record, self._topology)
 
     def end_spans(self, step: int) -> None:
-        """End all spans, because an order takes over."""
-        for span in self.spans.values():
-            span.last = span.last or step
+        """End the spans of the faults that an order replaces."""
+        for injection, span in self.spans.items():
+            if self._records[injection].fault not in OUTLASTING:
+                span.last = span.last or step
 
     def note_status(self, node: NodeId, event: Event, step: int) -> None:
         """Note what an event of a step says about its node. Starts, pauses and their ends precede their steps."""

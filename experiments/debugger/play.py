@@ -73,9 +73,14 @@ class Play:
         timers = ((due_ns, node.id, name) for node in nodes for name, due_ns in node.timer_deadlines.items())
         return sorted(timer for timer in timers if timer[0] < LATEST_NS)
 
+    def syncing(self) -> list[NodeId]:
+        """The servers whose sync was under way when the play began, and which no move has stalled."""
+        stalled = {step.node for step in self.order.taken if step.action == "stall"}
+        return [node.id for node in self.run.loop.nodes.values() if not node.at_once and node.id not in stalled]
+
     def _prompt_moves(self) -> Iterator[Move]:
         """The moves that need no time to pass, in the order in which a fast cluster would make them."""
-        yield from (["sync", node.id] for node in self.run.loop.nodes.values() if not node.at_once)
+        yield from (["sync", node] for node in self.syncing())
         for due_ns, node, name in self.timers():
             if (setter := self.run.capture.setter_of(node, name)) is not None and due_ns - setter.time_ns < MS:
                 yield ["timer", node, name]
@@ -168,4 +173,6 @@ class Play:
             msgspec.convert(value, Value)
         except (InvalidFile, msgspec.ValidationError):
             raise BadRequest(f"{text!r} is no value; write a number, a text, or a list such as [1, 2]") from None
+        if function == "cas" and not (isinstance(value, list) and len(value) == 2):
+            raise BadRequest("cas takes two values; write [expected, new]")
         return OrderStep("request", server, client, function, key=composed(key), value=with_tuples(value))

@@ -1,5 +1,6 @@
 """Describes a play for its page: the checks so far, and the moves that are possible."""
 
+from collections.abc import Iterator
 from itertools import islice
 from typing import Any
 
@@ -9,6 +10,7 @@ from splitbrain.experiments.debugger.outline import outline_of
 from splitbrain.experiments.debugger.play import Play
 from splitbrain.experiments.debugger.play_plan import beyond_models, functions_of, sound_checks
 from splitbrain.experiments.debugger.step_view import StepView
+from splitbrain.experiments.spec.order import NEXT_CALL
 
 MOST_OFFERED = 300  # messages
 
@@ -38,21 +40,33 @@ def play_outline(play: Play, view: StepView) -> dict[str, Any]:
         ],
         "down": [server for server in play.run.topology.servers if server not in loop.nodes],
         "stalled": [node.id for node in loop.nodes.values() if not node.at_once],
+        "syncing": play.syncing(),
         "cuts": sorted(play.order.cuts),
         "clients": [_client(play, client) for client in play.run.topology.clients if client in loop.nodes],
     }
-    return outline_of(play.run, _checks(play), list(beyond_models(loop.setup))) | {"play": offers}
+    return outline_of(play.run, _checks(play), list(_notes(play))) | {"play": offers}
+
+
+def _notes(play: Play) -> Iterator[str]:
+    yield from beyond_models(play.run.loop.setup)
+    if lasting := [span.text for span in play.run.capture.faults.spans.values() if span.last is None]:
+        yield f"In force during the whole play: {'; '.join(lasting)}."
+    if play.run.failure and any(move[0] == "request" and move[3] != NEXT_CALL for move in play.moves):
+        yield "A request that you wrote may have a value that the system does not expect."
 
 
 def _checks(play: Play) -> list[Check]:
-    plan = play.run.plan
-    now, later = sound_checks(plan, has_final=False), sound_checks(plan, has_final=play.has_final)
-    reasons = {
-        True: "judged when you save, after the final reads",
-        False: "not judged: late messages alone may fail it",
-    }
-    others = [Check(name, "unknown", reasons[name in later]) for name in plan.check if name not in now]
+    now = sound_checks(play.run.plan, has_final=False)
+    others = [Check(name, "unknown", _why_not_judged(play, name)) for name in play.run.plan.check if name not in now]
     return [*checks_of(play.run, now), *others]
+
+
+def _why_not_judged(play: Play, check: str) -> str:
+    if check in sound_checks(play.run.plan, has_final=play.has_final):
+        return "judged when you save, after the final reads"
+    if check in play.run.plan.own_checks:
+        return "neither judged nor saved; if no delay can fail it, say so with any_order: true"
+    return "neither judged nor saved, since late messages alone may fail it"
 
 
 def _message(play: Play, view: StepView, index: int) -> dict[str, Any]:

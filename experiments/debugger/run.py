@@ -1,6 +1,6 @@
 """A simulated run whose steps are captured. It has the digest of the same run without a debugger."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Container
 from contextlib import suppress
 from pathlib import Path
 from typing import Any, TypeAlias
@@ -114,8 +114,8 @@ class CapturedRun:
             capture.add_fault(order_sentence(step, self.topology), now_ns)
         self._noted_steps = len(order.taken)
 
-    def note_drops(self) -> None:
-        """Mark the messages that the order has dropped or lost."""
-        for sent in self.order.sent if self.order is not None else ():
+    def note_drops(self, doubled: Container[int] = ()) -> None:
+        """Mark the messages that the order has dropped or lost, except those of which a play has a copy left."""
+        for index, sent in enumerate(self.order.sent if self.order is not None else ()):
             send = self.capture.send_of(sent.message, sent.delivery.sender, sent.delivery.node)
-            send.is_dropped = not (sent.is_pending or send.deliveries)
+            send.is_dropped = not (sent.is_pending or send.deliveries or index in doubled)

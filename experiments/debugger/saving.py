@@ -8,12 +8,11 @@ import msgspec
 from msgspec.structs import replace
 
 from splitbrain.actors.settings import SECOND
-from splitbrain.cluster.user_class import text_in
 from splitbrain.cluster.whole_files import write_atomically
-from splitbrain.experiments import plan as plans
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.counterexample import file
 from splitbrain.experiments.debugger.document import document_of
+from splitbrain.experiments.debugger.own_code import changed_files, with_paths, write_copies
 from splitbrain.experiments.debugger.play import Play
 from splitbrain.experiments.debugger.play_plan import sound_checks
 from splitbrain.experiments.debugger.target import Target
@@ -25,7 +24,6 @@ from splitbrain.experiments.run.trial import Trial, plan_of, try_plan
 from splitbrain.experiments.spec.document import parse
 from splitbrain.experiments.spec.order import written
 from splitbrain.experiments.spec.setting_text import duration_text
-from splitbrain.experiments.store.user_code import OwnCode, code_of
 
 FOLDER = "played"  # in the store
 NO_DOCUMENT = "This run has no experiment file that gives its plan, so the play is saved as a plan."
@@ -44,17 +42,23 @@ def save(play: Play, target: Target, folder: Path) -> Saved:
     plan = _plan_of(play)
     play.run.run_until()
     digest, base = play.run.loop.hexdigest(), document_of(target)
-    text = None if base is None else file.yaml_of(_document(base, plan))
-    trial = try_plan(plan if text is None else plan_of(parse(text, "the play").plain()))
+    content = msgspec.to_builtins(plan) if base is None else _document(base, plan)
+    trial = try_plan(plan if base is None else plan_of(parse(file.yaml_of(content), "the play").plain()))
     if trial.digest != digest:
         remedy = "`splitbrain run FILE --twice` shows where the system's runs differ"
         raise BadRequest(f"the play is not saved, because the same steps gave another run; {remedy}")
-    path = folder / f"{Path(plan.experiment).name}-{digest[:8]}.{'json' if text is None else 'yaml'}"
+    path = folder / f"{Path(plan.experiment).name}-{digest[:8]}.{'json' if base is None else 'yaml'}"
+    notes = [*([NO_DOCUMENT] if base is None else []), *_failures(trial)]
     with writing(path):
         folder.mkdir(parents=True, exist_ok=True)
+        if changed := changed_files(plan):
+            content = with_paths(content, write_copies(plan, path.with_suffix("")).get)
+            notes.append(f"{changed[0]} has changed or is gone, so the file names copies of the code that was played.")
         head = file.comments_of(_head(plan, trial, path))
-        write_atomically(path, plans.encode(plan) if text is None else (head + text).encode())
-    return Saved(path, digest, [*([NO_DOCUMENT] if text is None else []), *_failures(trial), *_changed_files(plan)])
+        write_atomically(
+            path, msgspec.json.encode(content) if base is None else (head + file.yaml_of(content)).encode()
+        )
+    return Saved(path, digest, notes)
 
 
 def _plan_of(play: Play) -> Plan:
@@ -89,10 +93,3 @@ def _head(plan: Plan, trial: Trial, path: Path) -> Iterator[str]:
 
 def _failures(trial: Trial) -> list[str]:
     return [f"{name} failed: {reason}" for name, reason in trial.reasons.items()]
-
-
-def _changed_files(plan: Plan) -> Iterator[str]:
-    code = msgspec.json.decode(code_of(plans.encode(plan)) or b"null", type=OwnCode | None)
-    for path, text in dict.fromkeys((*code.files, *code.modules.values()) if code else ()):
-        if text_in(path) != text:
-            yield f"{path} differs from the code that was played, so a replay with it may be another run."

@@ -9,21 +9,25 @@ from typing import Any
 
 import msgspec
 
+from splitbrain.cluster.user_class import text_in
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.debugger.capture import MOST_STEPS
 from splitbrain.experiments.debugger.checks import checks_of
 from splitbrain.experiments.debugger.outline import outline_of
+from splitbrain.experiments.debugger.own_code import changed_files
 from splitbrain.experiments.debugger.play import Move, Play
 from splitbrain.experiments.debugger.play_plan import play_plan
 from splitbrain.experiments.debugger.play_view import play_outline
 from splitbrain.experiments.debugger.run import CapturedRun, Progress
 from splitbrain.experiments.debugger.saving import Saved, save
 from splitbrain.experiments.debugger.step_view import StepView
-from splitbrain.experiments.debugger.target import Target
+from splitbrain.experiments.debugger.target import Target, run_folder
 from splitbrain.experiments.run.collecting import collect_cycles, keep_survivors
 
 PLAY_SHARE = 60  # a play records this fraction of a window ahead of its origin, since each undo does so again
 MOST_CHOICES = 500  # runs of a file that the page offers
+EDITED = "{} has changed since these steps were recorded. Record again to see the effect."
+KEPT_COPY = "This is the run's copy of {}, which has changed or is gone. Open the experiment file to run new code."
 ANOTHER_RUN = (
     "This is not the run that was recorded: its digest differs. The file, its code or splitbrain has changed since, or "
     "the system is not deterministic. The steps and checks here are those of the new run."
@@ -43,6 +47,7 @@ class Session:
     def __init__(self, target: Target, progress: Progress = lambda _: None) -> None:
         self.target, self._progress = target, progress
         self._play: tuple[Play, StepView] | None = None
+        self._text = text_in(str(target.path))
         self._record(first=1, needed=1)
         capture = self.run.capture
         self._window_steps = len(capture.window) if capture.is_full else MOST_STEPS  # fewer if states are large
@@ -81,7 +86,13 @@ class Session:
         step = max(1, min(step, total))
         self._reach(step)
         facts = {"step": step, "digest": self.digest, "choices": self.target.choices[:MOST_CHOICES]}
-        return outline_of(self.run, self.checks, self.notes) | facts
+        return outline_of(self.run, self.checks, [*self.notes, *self._changes()]) | facts
+
+    def _changes(self) -> list[str]:
+        """A note for each file that is no longer what was recorded."""
+        path = self.target.path
+        changed = [*changed_files(self.target.plan), *([path] if text_in(str(path)) != self._text else [])]
+        return [(EDITED if run_folder(path) is None else KEPT_COPY).format(file) for file in changed]
 
     def view(self, first: int, last: int) -> StepView:
         """The steps of the window that an outline has described."""
@@ -103,7 +114,7 @@ class Session:
             collect_cycles()  # of the last play
         for move in played.moves[len(last.moves) :]:
             last.apply(move)
-        last.run.note_drops()
+        last.run.note_drops(+last.copies)
         assert self._play is not None
         return self._play
 
@@ -112,7 +123,7 @@ class Session:
         play, view = self.play(played)
         for action in actions:
             play.act(action)
-        play.run.note_drops()
+        play.run.note_drops(+play.copies)
         return play_outline(play, view)
 
     def save(self, played: Played, folder: Path) -> Saved:

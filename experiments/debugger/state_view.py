@@ -70,7 +70,10 @@ def _narrowed(change: Change) -> Iterator[Change]:
     if kind == "set" and isinstance(before, list) and isinstance(after, list):
         start = _common(before, after)
         end = _common(before[start:][::-1], after[start:][::-1])
-        path = (*path, slice(start, len(before) - end)) if start or end else path
+        if start + end == len(after):
+            kind = "remove"
+        elif start or end:
+            path = (*path, slice(start, len(before) - end))
         yield Change(path, kind, before[start : len(before) - end], after[start : len(after) - end])
         return
     yield change

@@ -157,7 +157,7 @@ class StepView:
             case ("save", facts):
                 return ", ".join(self._text.field(name, value, hints.get(name)) for name, value in facts.items())
             case ("append", log, items):
-                return f"{log} += {self._text.value(items)}"
+                return f"{log} += {self._text.value(list(items))}"
             case ("cut", log, length):
                 return f"{log} cut to length {length}"
         return "a snapshot"

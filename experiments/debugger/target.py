@@ -25,8 +25,10 @@ from splitbrain.experiments.spec.relative_paths import files_named
 from splitbrain.experiments.store import find_run, open_run
 from splitbrain.experiments.store.description import PLAN
 
-RUNNING_KEY = re.compile(r"(.*\.)?(command|client|extends)")
+OUTSIDE_KEY = re.compile(r"(.*\.)?(capacity|client|command|extends|file|prices)")
 """The keys whose text names something to execute or to read, other than a Python file."""
+PATH_KEY = re.compile(r"(.*\.)?(latency|model)")
+"""The keys whose text is a built-in name or a path."""
 PYTHON_FILE = re.compile(r"(.+\.py):\w+", re.DOTALL)
 
 
@@ -75,7 +77,9 @@ def _executed(value: Any, key: str = "") -> Iterator[str]:
         yield from (name for item in value for name in _executed(item, key))
     elif isinstance(value, str) and (file := PYTHON_FILE.fullmatch(value)):
         yield file[1]
-    elif isinstance(value, str) and value and RUNNING_KEY.fullmatch(key):
+    elif (
+        isinstance(value, str) and value and (OUTSIDE_KEY.fullmatch(key) or ("/" in value and PATH_KEY.fullmatch(key)))
+    ):
         yield value
 
 
@@ -101,7 +105,7 @@ def opened_target(path: Path, choice: int = 0, *, is_trusted: bool) -> Iterator[
 
 
 def _refuse(name: str) -> None:
-    raise BadRequest(f"this run would execute {name}; allow that with `ui --trust RUN` or `report --steps RUN`")
+    raise BadRequest(f"this run would execute or read {name}; allow that with `ui --trust RUN` or `report --steps RUN`")
 
 
 def _steppable(plan: Plan) -> Plan:

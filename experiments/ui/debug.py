@@ -16,8 +16,8 @@ from splitbrain.experiments.ui.served import is_inside, served_file, served_run,
 routes = Blueprint("debug", __name__)
 
 TRUST = (
-    "The debugger repeats this run to record its steps. That executes the following with your permissions, and all "
-    "that it imports; a stored run brings its own copies of Python files. Go on only if you trust whoever made it."
+    "The debugger repeats this run to record its steps. That executes or reads the following, and all that it "
+    "imports, with your permissions. A stored run brings its own copies. Go on only if you trust whoever made it."
 )
 
 
@@ -41,7 +41,7 @@ def page() -> Response:
     data = {"debug": {name: query[name] for name in ("file", "target", "choice") if name in query}}
     if not sessions_of(current_app).is_trusted(path) and (names := needs_trust(path)):
         listed = h("ul", [h("li", h("code", name)) for name in names])
-        button = h("p", h("button", "Trust and execute", type="button", id="trust", cls="primary"))
+        button = h("p", h("button", "Trust and execute", type="button", id="trust", cls="button primary"))
         body = notice("This run has code of its own", TRUST, listed, button)
         return shell("Debugger", body, data=data, files=["debug_trust.js"])
     files = [*FILES, "debug.css", "debug_source.js", "play.js", "debug.js"]

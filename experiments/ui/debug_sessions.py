@@ -15,7 +15,7 @@ from splitbrain.experiments.bad_request import BadRequest
 PROGRESS, RESULT, ERROR = b"P", b"R", b"E"  # the first byte of a worker's message
 MOST_WORKERS = 3  # each may hold a gigabyte
 EXIT_WITHIN_S = 3
-ENDED = "The recording has stopped. If you did not stop it, the terminal of `splitbrain ui` shows why."
+ENDED = "The debugger's process has ended. If you did not stop it, see the terminal, or whether memory is short."
 
 
 class Opening(msgspec.Struct, frozen=True):

@@ -17,6 +17,7 @@ from typing import Any, Literal
 import msgspec
 
 from splitbrain.cluster.failures import FabricError
+from splitbrain.cluster.user_class import user_frame
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.debugger.play import Move
 from splitbrain.experiments.debugger.saving import FOLDER
@@ -77,17 +78,23 @@ def serve(connection: Connection, opening: Opening) -> None:
                 connection.send_bytes(RESULT + msgspec.json.encode(answer(session, request, Path(opening.store))))
             except (BadRequest, StoreError, InvalidFile, FabricError, msgspec.DecodeError) as error:
                 connection.send_bytes(ERROR + str(error).encode(errors="replace"))
+            except (KeyboardInterrupt, SystemExit) as error:
+                what = "The system's code exits" if isinstance(error, SystemExit) else "Stopped"
+                where = f" at {frame.filename}:{frame.lineno}, in {frame.name}" if (frame := user_frame(error)) else ""
+                connection.send_bytes(ERROR + f"{what}{where}.".encode(errors="replace"))
+                return
 
 
-def _end_with_server() -> None:
-    os.read(sys.stdin.fileno(), 1)  # returns when the server closes the pipe, or ends
+def _end_with_server(pipe: int) -> None:
+    os.read(pipe, 1)  # returns when the server closes the pipe, or ends
     signal.pthread_kill(threading.main_thread().ident or 0, signal.SIGINT)
 
 
 def main() -> None:
     """Serve the socket and the `Opening` that the arguments name."""
     signal.signal(signal.SIGINT, signal.default_int_handler)
-    threading.Thread(target=_end_with_server, daemon=True).start()
+    threading.Thread(target=_end_with_server, args=[os.dup(0)], daemon=True).start()
+    os.dup2(os.open(os.devnull, os.O_RDONLY), 0)  # or `breakpoint()` in a handler would wait for ever
     own_process()
     collect_seldom()
     with suppress(EOFError, ConnectionError, KeyboardInterrupt):

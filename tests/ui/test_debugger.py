@@ -1,12 +1,16 @@
 """The debugger in Chromium: served, and in a report."""
 
 import re
+from contextlib import closing
+from http.client import HTTPConnection
+from pathlib import Path
+from urllib.parse import urlsplit
 
 import pytest
 from playwright.sync_api import expect
-from support.command import splitbrain
+from support.command import ROOT, ended, splitbrain, start
 from support.debugging import FORGETFUL, RAFT, written
-from support.waiting import PATIENCE_S
+from support.waiting import PATIENCE_S, until
 
 pytestmark = pytest.mark.slow
 expect.set_options(timeout=PATIENCE_S * 1000)
@@ -88,8 +92,29 @@ def test_a_report_has_the_same_debugger_and_keeps_text_as_text(chromium, tmp_pat
         page = context.new_page()
         page.goto((tmp_path / "target.html").as_uri())
         find_the_forgotten_vote(page)
+        page.get_by_role("button", name="vote", exact=True).click()
+        expect(page.locator(".sequence [aria-selected=true]")).to_contain_text("Accept ballot=10, value=7")
         expect(page.locator(".sequence")).to_contain_text(MARKUP)
         assert page.locator("img").count() == 0
+
+
+@pytest.mark.parametrize("endless", ["while True: pass", pytest.param("sum(iter(int, 1))", marks=pytest.mark.long)])
+def test_the_command_opens_a_file_and_ends_its_endless_handler(endless, tmp_path):
+    code = (ROOT / "tests/support/paxos.py").read_text()
+    code += f"        import os; os.symlink(str(os.getpid()), __file__ + '.pid')\n        {endless}\n"
+    (tmp_path / "own.py").write_text(code)
+    file = written(tmp_path, FORGETFUL | {"system": {"use": "own.py:ForgetsVote"}})
+    server = start("ui", file, "--no-open", "--port", 0, store=tmp_path / "runs")
+    try:
+        url = urlsplit(next(line for line in server.stdout if "http" in line).split()[-1])
+        with closing(HTTPConnection(url.netloc)) as connection:
+            headers = {"Content-Type": "application/json"}
+            connection.request("POST", f"/api{url.path}?{url.query}", '{"what": "outline"}', headers)
+            until((tmp_path / "own.py.pid").is_symlink)
+    finally:
+        server.terminate()
+    assert ended(server).code == 0
+    assert not (Path("/proc") / (tmp_path / "own.py.pid").readlink()).exists()
 
 
 @pytest.mark.parametrize("query", ["file=../target.yaml", "file=link.yaml", "target=target.yaml", "run=..", ""])

@@ -2,10 +2,16 @@
 // A source has an `outline`, and `load({rows, details, states})`, which takes lists of steps and returns their data.
 
 class StepDebugger {
+  static SEARCHED = 3000; // steps of a node, for the last change of an attribute
+  static BATCH = 100;
+
   /** `onMove` is called after each move. `onMissing` gets a step that the source does not have. */
   constructor(root, { onMove = () => {}, onMissing }) {
     Object.assign(this, { root, onMove, onMissing, filter: "all", tab: "Step" });
-    const inspector = new StepInspector((step) => this.go(step));
+    const inspector = new StepInspector(
+      (step) => this.go(step),
+      (node, name) => this.goToChange(node, name).catch((error) => this.warn(error.message)),
+    );
     this.panels = {
       Step: () => inspector.stepPanel(this.source, this.step),
       State: () => inspector.statePanel(this.source, this.step),
@@ -115,6 +121,21 @@ class StepDebugger {
     } catch (error) {
       this.warn(error.message);
     }
+  }
+
+  /** Go back to the last step that changed an attribute of a node. */
+  async goToChange(node, name) {
+    const { outline, source, turn } = this, { SEARCHED, BATCH } = StepDebugger, earlier = [];
+    for (let step = this.step - 1; outline.has(step) && earlier.length < SEARCHED; step -= 1) {
+      if (outline.nodeOf(step) === node) earlier.push(step);
+    }
+    for (let from = 0; from < earlier.length; from += BATCH) {
+      const { details } = await source.load({ details: earlier.slice(from, from + BATCH) });
+      const found = details.findIndex(({ changes }) => changes.some((change) => isChangeOf(name, change)));
+      if (turn !== this.turn) return;
+      if (found >= 0) return this.go(earlier[from + found]);
+    }
+    this.warn(`No change of ${name} is recorded in the ${earlier.length} steps of ${outline.name(node)} before this.`);
   }
 
   showTab(tab) {

@@ -3,6 +3,7 @@
 
 class SequenceDiagram {
   static ROW_PX = 38;
+  static NAME_PX = 40; // a narrower column has its name upright
   static SPARE_ROWS = 12; // above and below the view
   static MOST_COLUMNS = 10; // with more nodes, only those of the rows in view have a column
 
@@ -46,7 +47,7 @@ class SequenceDiagram {
 
   async draw() {
     const { ROW_PX, SPARE_ROWS } = SequenceDiagram, { steps, root } = this, turn = (this.turn = Symbol());
-    const from = Math.max(0, this.lines.findIndex((line) => line >= root.scrollTop / ROW_PX) - SPARE_ROWS);
+    const from = Math.max(0, countBelow(this.lines, root.scrollTop / ROW_PX) - SPARE_ROWS);
     const shown = steps.slice(from, from + root.clientHeight / ROW_PX + 2 * SPARE_ROWS);
     const { rows } = await this.source.load({ rows: shown });
     if (turn !== this.turn || steps !== this.steps) return;
@@ -64,6 +65,7 @@ class SequenceDiagram {
     const all = [...this.outline.names.keys()];
     this.columns = all.length <= SequenceDiagram.MOST_COLUMNS ? all : all.filter((node) => used.has(node));
     this.root.style.setProperty("--columns", this.columns.length);
+    this.root.classList.toggle("narrow", this.root.clientWidth / (this.columns.length + 1) < SequenceDiagram.NAME_PX);
   }
 
   /** The position of a node's lifeline, in percent. */

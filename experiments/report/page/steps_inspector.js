@@ -18,8 +18,8 @@ class StepInspector {
   static FEW_ITEMS = 6; // of a container that is open at first
   static OPEN_FUNCTIONS = 4;
 
-  constructor(go) {
-    this.go = go;
+  constructor(go, goToChange) {
+    Object.assign(this, { go, goToChange });
     this.isOpen = new Map(); // what the user has opened or closed, which lasts from step to step
   }
 
@@ -80,15 +80,18 @@ class StepInspector {
     return this.fold(key, isOpen, summary, () => [html("pre", { class: "source" }, ...lines())]);
   }
 
-  fields(owner, fields, changes = []) {
+  /** The fields of a message, or with `changes` the attributes of the node `owner`. */
+  fields(owner, fields, changes) {
     return keyedList(fields.map(([name, text, items]) => {
-      const own = changes.filter(({ path }) => path.split("[")[0] === name);
+      const own = changes?.filter((change) => isChangeOf(name, change)) ?? [];
+      const attributes = { class: "step-link", title: "Go to its last change", "data-key": `change ${owner} ${name}` };
+      const key = changes ? actionButton(name, () => this.goToChange(owner, name), attributes) : name;
       const list = () => items.map((item) => html("div", { text: item }));
       const isFew = items.length <= StepInspector.FEW_ITEMS;
       const value = items.length ? this.fold(`${owner} ${name}`, isFew, [text], list) : text;
       const old = own.find(({ path, before, after }) => path === name && before && after)?.before;
       const shown = old && !items.length ? html("span", {}, html("del", { text: old }), " ", value) : value;
-      return [name, shown, { class: own.length > 0 && "changed" }];
+      return [key, shown, { class: own.length > 0 && "changed" }];
     }));
   }
 
@@ -125,6 +128,10 @@ class StepInspector {
       panelPart("Standard error", stderr.length && html("pre", { text: stderr.join("\n") })),
     ];
   }
+}
+
+function isChangeOf(attribute, { path }) {
+  return `${attribute}.`.startsWith(`${path.split("[")[0]}.`);
 }
 
 function codePlace({ source, ran, raised }) {

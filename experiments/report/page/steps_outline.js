@@ -45,29 +45,39 @@ class StepOutline {
 
   /** A test for the steps that happen before this one (Lamport, 1978), itself, and the syncs that they waited for. */
   pastOf(step) {
-    const isPast = new Uint8Array(this.nodes.length), isReached = new Uint8Array(this.names.length);
-    const syncs = new Set();
-    isPast[step - this.first] = 1;
-    for (let index = step - this.first; index >= 0; index -= 1) {
-      if (!isPast[index] && !isReached[this.nodes[index]]) continue;
-      isPast[index] = isReached[this.nodes[index]] = 1;
-      if (this.syncs[index]) syncs.add(this.syncs[index]);
-      if (this.triggers[index]) isPast[this.triggers[index] - this.first] = 1;
-    }
-    return (other) => isPast[other - this.first] === 1 || syncs.has(other);
+    const { nodes, triggers, syncs, first } = this, [SYNC, PAST] = [1, 2];
+    const marks = new Uint8Array(nodes.length), reached = [];
+    let index = step - first; // it looks back only as far as it is asked
+    marks[index] = PAST;
+    return (other) => {
+      for (; index >= other - first; index -= 1) {
+        if (nodes[index] < 0 || (marks[index] !== PAST && !reached[nodes[index]])) continue;
+        marks[index] = PAST;
+        reached[nodes[index]] = true;
+        if (syncs[index]) marks[syncs[index] - first] = SYNC;
+        if (triggers[index]) marks[triggers[index] - first] = PAST;
+      }
+      return marks[other - first] > 0;
+    };
   }
 
-  /** A step, its trigger, that one's trigger, and so on. */
+  /** A step, its trigger, that one's trigger, and so on, up to the timer at which a client began. */
   chainOf(step) {
     const chain = new Set();
-    for (let link = step; link; link = this.triggerOf(link)) chain.add(link);
+    for (let link = step; link; link = this.triggerOf(link)) {
+      chain.add(link);
+      if (link !== step && this.nodeOf(link) >= this.servers && this.kindOf(link) === "timer") break;
+    }
     return chain;
   }
 
   /** The steps that a filter keeps: "all", "story", "node:ID", "past:STEP" or "chain:STEP". */
   filtered(filter) {
     const [name, argument] = filter.split(":"), number = Number(argument);
-    if (name === "past") return this.all.filter(this.pastOf(number));
+    if (name === "past" && this.has(number)) {
+      const isPast = this.pastOf(number), faults = new Set(this.faults); // a fault may cause a step by a lost message
+      return this.all.filter((step) => isPast(step) || (step < number && faults.has(step)));
+    }
     if (name === "chain") return [...this.chainOf(number)].reverse().filter(this.has);
     if (name === "node") {
       const isOfNode = (step) => this.nodeOf(step) === number || this.nodeOf(this.triggerOf(step)) === number;
@@ -81,8 +91,20 @@ class StepOutline {
 
 /** The nearest of some ascending steps after (`direction` 1) or before (-1) a step that passes a test. */
 function nearestStep(steps, step, direction, test = () => true) {
-  if (direction > 0) return steps.find((other) => other > step && test(other));
-  return steps.findLast((other) => other < step && test(other));
+  let index = direction > 0 ? countBelow(steps, step + 1) : countBelow(steps, step) - 1;
+  while (steps[index] !== undefined && !test(steps[index])) index += direction;
+  return steps[index];
+}
+
+/** How many of some ascending numbers are less than a value. */
+function countBelow(numbers, value) {
+  let [low, high] = [0, numbers.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (numbers[middle] < value) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }
 
 function stepTime(ns) {

@@ -1,8 +1,6 @@
 // The debugger's page. The address holds the step, the filter, the tab and the moves of a play after its "#".
 
 class DebugPage {
-  static PROGRESS_EVERY_MS = 300;
-
   constructor(root) {
     this.root = root;
     this.head = html("div", { class: "debug-head", tabindex: -1 });
@@ -32,19 +30,11 @@ class DebugPage {
     else if (this.play) ofPlay[event.key]?.();
   }
 
-  /** Do a task after the earlier ones, and show its progress or its error. */
+  /** Do a task after the earlier ones, and show its error. */
   run(task) {
     const queued = (this.queue = this.queue.then(async () => {
-      const text = html("span", { text: "Recording" }), stop = actionButton("Stop", () => debugRequest({}, "/stop"));
-      const progress = html("p", { class: "working" }, html("progress"), text, stop);
-      const timer = setInterval(async () => {
-        if (!progress.isConnected) this.status.append(progress);
-        text.textContent = (await debugRequest({}, "/progress").catch(() => ({}))).text || "Working";
-      }, DebugPage.PROGRESS_EVERY_MS);
       this.status.replaceChildren();
       await task().catch((error) => this.view.warn(error.message));
-      clearInterval(timer);
-      progress.remove();
       this.drawHead();
       this.root.setAttribute("aria-busy", queued !== this.queue);
     }));
@@ -115,8 +105,8 @@ class DebugPage {
 
   undo() {
     this.run(() => {
-      const { origin, moves } = this.play;
-      return this.open({ play: { origin, moves: moves.slice(0, this.undoTo.findLast((n) => n < moves.length) ?? -1) } });
+      const { origin, moves } = this.play, kept = this.undoTo.findLast((count) => count < moves.length) ?? -1;
+      return this.open({ play: { origin, moves: moves.slice(0, kept) } });
     });
   }
 
@@ -124,7 +114,7 @@ class DebugPage {
     const { file, digest, notes, command } = await debugRequest({ what: "save", play: this.play });
     const link = html("a", { href: `/debug?${new URLSearchParams({ file })}`, text: "Replay it here" });
     const lines = [
-      [html("b", { text: "✓ Saved." }), ` The file gives the same digest, ${digest.slice(0, 16)}. `, link, ", or with:"],
+      [html("b", { text: "✓ Saved." }), ` The file gives the same digest, ${digest.slice(0, 16)}. `, link, ", or:"],
       [html("code", { text: command })],
       ...notes.map((note) => [note]),
     ];
@@ -145,20 +135,20 @@ class DebugPage {
   // the head
 
   drawHead() {
-    const outline = this.view.source?.outline, { play } = this;
+    const outline = this.view.source?.outline, { play } = this, primary = { class: "button primary" };
     const button = (text, onClick, attributes) => actionButton(text, onClick, { "data-key": text, ...attributes });
-    const reload = () => this.run(() => debugRequest({}, "/stop").then(() => this.readAddress()));
+    const reload = () => this.run(() => debugPost("/stop").then(() => this.readAddress()));
     const again = button("Record again", reload, { title: "Read the file and its code again" });
     const leave = button("Back to the run", () => this.run(() => this.open({ step: play?.origin || undefined })));
     if (!outline) return redraw(this.head, html("h1", { text: "Debugger" }), again, location.hash && leave);
     const buttons = play ? [
       leave,
       button("Undo", () => this.undo(), { disabled: !play.moves.length, title: "Undo the last move (u)" }),
-      button("Save", () => this.run(() => this.save()), { class: "primary", title: "Save as an experiment file" }),
+      button("Save", () => this.run(() => this.save()), { ...primary, title: "Save as an experiment file" }),
     ] : [
       again,
       button("Play from the start", () => this.begin(0), { title: "In a new cluster, without faults or requests" }),
-      button("Play from here", () => this.playFromHere(), { class: "primary", title: "Choose the next steps (p)" }),
+      button("Play from here", () => this.playFromHere(), { ...primary, title: "Choose the next steps (p)" }),
     ];
     document.title = `${outline.title} · Debugger · splitbrain`;
     redraw(this.head, html("h1", { text: outline.title }), this.facts(outline), html("div", {}, ...buttons));
@@ -170,7 +160,9 @@ class DebugPage {
     const options = choices.map((text, value) => html("option", { value, text }));
     const menu = html("select", { "aria-label": "Run of the file" }, ...options), target = dataOf("debug");
     menu.value = target.choice ?? 0;
-    menu.addEventListener("change", () => location.assign(`?${new URLSearchParams({ ...target, choice: menu.value })}`));
+    menu.addEventListener("change", () => {
+      location.assign(`?${new URLSearchParams({ ...target, choice: menu.value })}`);
+    });
     return html("p", {}, menu);
   }
 }

@@ -1,7 +1,32 @@
 // The debugger's source of steps in the UI: the server, with a cache.
 
-function debugRequest(body, path = "") {
+const PROGRESS_EVERY_MS = 500;
+
+function debugPost(path, body = {}) {
   return postJson(`/api/debug${path}?${new URLSearchParams(dataOf("debug"))}`, body);
+}
+
+let lastDebugRequest = Promise.resolve();
+
+/** Send a request after the earlier ones. Those that wait would take the server's threads, which Stop needs. */
+function debugRequest(body) {
+  const answer = lastDebugRequest.then(() => withProgress(debugPost("", body)));
+  lastDebugRequest = answer.catch(() => {});
+  return answer;
+}
+
+/** Show what the server is doing while an answer takes long. */
+function withProgress(answer) {
+  const text = html("span", { text: "Working" }), stop = actionButton("Stop", () => debugPost("/stop"));
+  const progress = html("p", { class: "working" }, html("progress"), text, stop);
+  const timer = setInterval(async () => {
+    if (!progress.isConnected) document.querySelector(".debug-status").append(progress);
+    text.textContent = (await debugPost("/progress").catch(() => ({}))).text || "Working";
+  }, PROGRESS_EVERY_MS);
+  return answer.finally(() => {
+    clearInterval(timer);
+    progress.remove();
+  });
 }
 
 class ServedSource {

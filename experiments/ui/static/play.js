@@ -21,7 +21,7 @@ class MovesPanel {
         { class: "move-line" },
         this.button("Next", "Next: the oldest message, or else the earliest timer (n)", [["next"]]),
         this.button("Deliver all", "Deliver all that is not held, and the answers to it (a)", [["settle"]]),
-        html("span", { class: "aside", text: `now ${stepTime(this.play.now)}` }),
+        html("span", { class: "aside", text: `keys: n, a, u · now ${stepTime(this.play.now)}` }),
       ),
       panelPart(`Messages under way: ${pending}`, this.list(messages, this.message), hint && html("p", { text: hint })),
       panelPart("Timers", this.list(timers, this.timer), timers.length > 1 && html("p", { text: TIMER_RULE })),
@@ -50,7 +50,8 @@ class MovesPanel {
   message({ index, from, to, label, copies, isHeld, canArrive, after }, row) {
     const [sender, receiver] = [from, to].map((node) => this.outline.name(node)), { isTcp, down } = this.play;
     const move = (verb, disabled) => {
-      const what = `${verb} ${label[0]} from ${sender} to ${receiver}`, key = `${verb.replace("Release", "Hold")} ${row}`;
+      const what = `${verb} ${label[0]} from ${sender} to ${receiver}`;
+      const key = `${verb.replace("Release", "Hold")} ${row}`;
       return this.button(verb, what, [[verb.toLowerCase(), index]], { key, disabled });
     };
     const blocked = !canArrive && (down.includes(to) ? `${receiver} is down` : "waits in TCP");
@@ -79,11 +80,14 @@ class MovesPanel {
     const name = this.outline.name(node), peers = [...Array(this.outline.servers).keys()].filter((id) => id !== node);
     const linked = peers.filter((peer) => !this.isCut(node, peer) || !this.isCut(peer, node));
     const isDown = this.play.down.includes(node), isStalled = this.play.stalled.includes(node);
+    const disk = this.play.syncing.includes(node) ? "syncing" : "disk stalled";
     const isAlone = peers.length > 0 && !linked.length;
     const links = isAlone ? peers.map((peer) => ["heal", node, peer]) : linked.map((peer) => ["cut", node, peer]);
-    const move = (verb, moves, key, disabled) => this.button(verb, `${verb} ${name}`, moves, { key: key + node, disabled });
+    const move = (verb, moves, key, disabled) => {
+      return this.button(verb, `${verb} ${name}`, moves, { key: key + node, disabled });
+    };
     return [
-      this.subject(name, [isDown && "down", isAlone && "isolated", isStalled && "disk stalled"]),
+      this.subject(name, [isDown && "down", isAlone && "isolated", isStalled && disk]),
       move(isDown ? "Start" : "Crash", [[isDown ? "start" : "crash", node]], "power"),
       move(isAlone ? "Rejoin" : "Isolate", links, "links", !peers.length),
       move(isStalled ? "Sync disk" : "Stall disk", [[isStalled ? "sync" : "stall", node]], "disk", isDown),

@@ -3,7 +3,7 @@
 from random import Random
 
 import pytest
-from support.command import ROOT, splitbrain
+from support.command import ROOT, ended, splitbrain, start
 from support.debugging import FORGETFUL, RAFT, Player, session_of, written
 from support.toolchains import needs_stepper
 
@@ -25,6 +25,7 @@ SYSTEMS = {
             {"at": "500ms", "torn_write": {"nodes": "n2"}, "for": "300ms"},
         ],
     },
+    "reads": RAFT | {"final": {"wait": "2s"}},
     "dynamo": RAFT | {"system": "dynamo", "check": []},
     "order": FORGETFUL | {"system": {"use": f"{ROOT}/tests/support/paxos.py:Paxos"}},
     "final": {"extends": f"{ROOT}/tests/support/programs/gossip_set.yaml"},
@@ -105,7 +106,15 @@ def test_moves_decide_how_often_a_message_arrives(raft, moves, arrivals):
 
 @pytest.mark.parametrize(
     "move",
-    [[], ["deliver", 9], ["start", 0], ["crash", 3], ["cut", 1, 1], ["request", 3, 0, "write", "k", "{a: 1}"]],
+    [
+        [],
+        ["deliver", 9],
+        ["start", 0],
+        ["crash", 3],
+        ["cut", 1, 1],
+        ["request", 3, 0, "write", "k", "{a: 1}"],
+        ["request", 3, 0, "cas", "k", "1"],
+    ],
 )
 def test_an_impossible_move_changes_nothing(raft, move):
     player = Player(raft, 0)
@@ -113,6 +122,52 @@ def test_an_impossible_move_changes_nothing(raft, move):
         player.act(move)
     player.act()
     assert player.played.moves == []
+
+
+def test_a_stalled_disk_waits_for_its_move_and_a_dropped_copy_loses_nothing(raft):
+    player = Player(raft, 0)
+    player.act(["stall", 2], ["timer", 0, "election"], ["double", 0], ["drop", 0], ["hold", 0], ["settle"])
+    assert player.offers["stalled"] == [2]
+    assert raft.play(player.played)[1].details(6)["sent"][0]["fate"] == "not delivered"
+
+
+def test_a_faulty_disk_fails_within_the_move_that_writes(tmp_path):
+    with session_of(written(tmp_path, RAFT | {"chaos": [{"at": "1ms", "torn_write": {"nodes": "n1"}}]})) as session:
+        player = Player(session, session.outline()["faults"][0])
+        player.act(["timer", 0, "election"])
+    assert player.offers["down"] == [0]
+
+
+def test_a_play_names_the_faults_that_stay_in_force(tmp_path):
+    chaos = [{"at": "1ms", fault: {"nodes": "n1"}, "for": "900ms"} for fault in ("read_only", "half_open")]
+    with session_of(written(tmp_path, RAFT | {"chaos": chaos})) as session:
+        player = Player(session, 20)
+    assert player.outline["notes"] == ["In force during the whole play: read_only n1 read-only."]
+    assert [0, 0] not in player.offers["cuts"]
+
+
+@pytest.mark.parametrize(
+    "keys", [{"chaos": [], "final": {"wait": "100ms"}}, {"chaos": [{"at": "1ms", "slow_client": {"time": "9ms"}}]}]
+)
+def test_requests_replace_those_of_a_client_that_pauses(keys, tmp_path):
+    workload = {"register": {"clients": 1, "rate": "20/s", "timeout": "50ms"}}
+    with session_of(written(tmp_path, RAFT | {"workload": workload} | keys)) as session:
+        player = Player(session, session.run.capture.count if "final" in keys else 30)
+        player.act(*[["request", 3, 0, "next", "", ""]] * 2)
+        while timers := [["timer", 3, timer["name"]] for timer in player.offers["timers"] if timer["node"] == 3]:
+            player.act(min(timers))
+    assert not player.offers["hasEnded"]
+
+
+@pytest.mark.slow
+def test_a_play_of_code_that_is_gone_is_saved_with_copies(tmp_path):
+    (tmp_path / "gone.py").write_text((ROOT / "tests/support/paxos.py").read_text())
+    splitbrain("run", written(tmp_path, FORGETFUL | {"system": {"use": "gone.py:Paxos"}}), store=tmp_path)
+    (tmp_path / "gone.py").unlink()
+    with session_of(next(tmp_path.glob("*/plan.json"))) as session:
+        assert "gone.py" in session.outline()["notes"][0]
+        saved = session.save(Played(9, []), tmp_path)
+    assert "the same run" in ended(start("replay", saved.path, store=tmp_path)).out
 
 
 def test_tcp_keeps_order_and_loses_nothing_on_a_cut_link(tmp_path):

@@ -1,6 +1,7 @@
 """What the debugger shows is what the run did. The oracles are the run without it, and the nodes themselves."""
 
 import sys
+from collections import OrderedDict
 from fractions import Fraction
 from typing import ClassVar
 
@@ -11,6 +12,7 @@ from support.debugging import FORGETFUL, RAFT, session_of, written
 from support.toolchains import needs_stepper
 
 from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.counterexample.state_changes import StateWatch
 from splitbrain.experiments.debugger import capture
 from splitbrain.experiments.debugger import session as sessions
 from splitbrain.experiments.debugger.target import needs_trust, opened_target
@@ -78,6 +80,29 @@ def test_a_state_is_that_of_its_step_whatever_changes_later(ticker):
     assert {"path": "long", "before": None, "after": "[2]"} in changes
 
 
+def test_a_copy_shares_no_changing_object_and_follows_the_order_of_a_dict():
+    class Cell:
+        value = None
+
+    actor, cell = Cell(), Cell()
+    cell.value, actor.members, actor.by_cell, actor.box = 1, {cell}, {cell: 1}, Box(cell)
+    actor.cache = OrderedDict(a=1, b=2)
+    watch = StateWatch(actor)
+    before, cell.value = watch.state, 2
+    actor.cache.move_to_end("a")
+    assert (before["members"], before["box"]) == ([{"value": 1}], {"items": {"value": 1}})
+    assert before["by_cell"] == {"<Cell 0>": 1}
+    assert (list(watch.update()["cache"]), watch.state["members"]) == (["b", "a"], [{"value": 2}])
+
+
+def test_a_message_that_waited_for_the_disk_names_its_sync(tmp_path):
+    with session_of(written(tmp_path, RAFT)) as session:
+        outline, view = session.outline(), session.view(1, 1)
+    vote = next(step for step in range(1, 99) if view.row(step)["label"][0] == "Vote")
+    sync = outline["syncs"][vote - 1]
+    assert (outline["kinds"][sync - 1], outline["nodes"][sync - 1]) == ("d", view.row(vote)["from"])
+
+
 def test_only_the_lines_that_ran_are_marked(ticker):
     _, view, ticks = ticker
     first, second = (set(lines_of(view.details(tick)["code"][0], "ran")) for tick in ticks[:2])
@@ -138,6 +163,8 @@ def test_another_digest_is_reported(tmp_path):
     path.write_text("# violation: invariants\n# digest: 123\n" + path.read_text())
     with session_of(path) as session:
         assert session.outline()["notes"] == [sessions.ANOTHER_RUN]
+        written(tmp_path, RAFT)
+        assert "target.yaml has changed" in session.outline()["notes"][1]
 
 
 def test_a_mystery_does_not_show_its_mutant(tmp_path):
@@ -159,6 +186,8 @@ def test_a_mystery_does_not_show_its_mutant(tmp_path):
         {"variants": {"a": {"system.program.command": "./own.py"}}},
         {"chaos": [{"at": "1ms", "fault": "own.py:Own"}]},
         {"extends": "../other.yaml"},
+        {"cluster": {"nodes": 3, "capacity": "../outside"}},
+        {"cluster": {"nodes": 3, "latency": {"file": "outside"}}},
     ],
 )
 def test_nothing_is_executed_without_trust(keys, tmp_path):
