@@ -13,6 +13,7 @@ from splitbrain.experiments.report.words import SIGNS, State, duration, table
 
 STATES: dict[str, State] = {"worse": "bad", "better": "ok"}
 NAMED_SIDES = 4  # the most in a page's header
+MEANS = "Values are means over the compared seeds: geometric ones, except for shares and values that can be zero."
 FOREST_PX = 220
 FOREST_EDGES = (1.05, 1.1, 1.25, 1.5, 2.0, 4.0, 10.0, 100.0)  # the ratios at which an axis may end
 SHIFT_WIDTH, SHIFT_HEIGHT, SHIFT_LEFT, SHIFT_RIGHT = 800, 300, 84, 10
@@ -54,7 +55,7 @@ def _outcome(comparison: Comparison) -> Markup:
 
 
 def _folded(comparison: Comparison, summary: str, lines: Child) -> Child:
-    """A line for each side; collapsed if there are many, so that they don't fill the first screen."""
+    """A part for each side; collapsed if there are many, so that they don't fill the screen."""
     return lines if len(comparison.sides) <= NAMED_SIDES else h("details", h("summary", summary), lines)
 
 
@@ -82,7 +83,7 @@ def _against(comparison: Comparison, of: str) -> str:
 
 def _changes(comparison: Comparison, commands: dict[str, str]) -> Markup:
     """The section with each side's metrics against those of the baseline."""
-    parts: list[Child] = [h("h2", "Metrics")]
+    parts: list[Child] = [h("h2", "Metrics"), h("p", MEANS, cls="lead")]
     letters = [side.letter for side in comparison.sides[1:]]
     for letter in letters:
         if len(letters) > 1:
@@ -104,11 +105,8 @@ def _metrics(comparison: Comparison, among: Sequence[MetricRow], of: str) -> Mar
     edge = _edge(rows)
     cells: list[list[Child]] = [
         [
-            row.name,
-            [
-                _word(wording.assessment(row)),
-                h("span", wording.remark(row), cls="more") if wording.remark(row) else None,
-            ],
+            [row.name, h("span", wording.remark(row), cls="more") if wording.remark(row) else None],
+            _word(wording.assessment(row)),
             wording.format_value(row.a, row.unit),
             wording.format_value(row.b, row.unit),
             wording.change(row),
@@ -172,7 +170,7 @@ def _shift(comparison: Comparison) -> Markup:
         "div",
         h("h2", "Change in latency by percentile"),
         h("p", introduction, cls="lead"),
-        pictures,
+        _folded(comparison, "The chart of each side", pictures),
         h("details", h("summary", "The same as a table"), tables),
     )
 

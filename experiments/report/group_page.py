@@ -69,8 +69,9 @@ def group_page(
         timelines: id of a run -> its data for the charts over time, for those that are drawn.
         shortened: sentences on what the page leaves out.
     """
+    if not (lost := lost_runs(runs)):  # then a resumed sweep has repeated each unfinished run
+        runs = [run for run in runs if run.state == "complete"] or runs
     judged = [(run.plan, run.summary) for run in runs if run.summary is not None]
-    lost = lost_runs(runs)
     is_complete = not lost and len(judged) == len(runs) and all(run.state == "complete" for run in runs)
     expected = judge_group(judged) if is_complete else ()
     claims = judge_claims(judged) if is_complete else ()

@@ -123,6 +123,8 @@ def section(runs: Sequence[StoredRun], timelines: Mapping[str, Timeline]) -> Mar
     """The frames of the charts."""
     about = f"An operation counts at the time when it was meant to start, in bins of {duration(bin_width_ns(runs))}. "
     about += "A shaded band is a fault that all shown runs have at that time; hatching is the warm-up."
+    if short := sum(not one["lines"]["answered"] for one in timelines.values()):
+        about += f" Runs that are shorter than one bin have no line: {short} of {len(timelines)}."
     meanings = {name: line["meaning"] for one in timelines.values() for name, line in one["meters"].items()}
     frames = [
         charts.chart("faults", "Faults", ()) if any(one["faults"] for one in timelines.values()) else None,

@@ -44,7 +44,7 @@ def sweep_chart(metric: str, setting: str, values: Sequence[str], series: Mappin
         h("text", setting, x="50%", y=HEIGHT_PX + 42, cls="middle strong"),
         [h("g", _marks(dots, x, y, index), style=_colour(index)) for index, dots in enumerate(drawn.values())],
     )
-    note = f"A dot is a run, a cross one that failed, and a line joins the medians. The vertical axis is {scale}."
+    note = f"A dot is a run, a cross one that did not pass, and a line joins medians. The vertical axis is {scale}."
     if len(drawn) < len(series):
         note += f" Only {len(drawn)} of {len(series)} series are drawn; the table has all."
     return h(

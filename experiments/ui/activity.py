@@ -42,11 +42,12 @@ def activity() -> Response:
 
 
 def _ended(known: Sequence[Activity], busy_groups: set[str]) -> list[Markup]:
-    """The newest groups, hunts and killed batches."""
+    """The newest groups, hunts, and batches that were killed before their first run."""
     groups = [row for row in rows_of(served_entries(), "group") if row.first.group not in {"", *busy_groups}]
-    cards = [(one.began_ns, _work(one)) for one in known if one.state in ENDED]
+    stored = {entry.group for entry in served_entries() if entry.group}
+    cards = [(one.began_ns, _work(one)) for one in known if one.state in ENDED and one.group not in stored]
     for row in groups[-RECENT:]:
-        facts = [counted(len(row.entries), "run"), f"started {started(row.first.created_ns)}"]
+        facts = [counted(len(row.current), "run"), f"started {started(row.first.created_ns)}"]
         cards.append((row.first.created_ns, _card("group", h("a", row.title, href=row.page), results_of(row), facts)))
     return [card for _, card in sorted(cards, reverse=True)[:RECENT]]
 
@@ -54,19 +55,26 @@ def _ended(known: Sequence[Activity], busy_groups: set[str]) -> list[Markup]:
 def _work(work: Activity) -> Markup:
     is_hunt, is_over = work.kind == "hunt", work.state in ENDED
     passed_s = max(0, (work.updated_ns if is_over else time.time_ns()) - work.began_ns) / 1e9
+    took = f"{passed_s:,.0f} s" + (f" of a budget of {work.budget_s:,.0f} s" if work.budget_s else "")
     facts = [
         f"{work.done:,} of {'at most ' if is_hunt else ''}{counted(work.total, 'run')}",
         f"{work.failed:,} found" if is_hunt else f"{work.failed:,} not ok" if work.failed else "",
-        f"{passed_s:,.0f} s" + (f" of a budget of {work.budget_s:,.0f} s" if work.budget_s else ""),
+        "" if work.state == "killed" else took,  # when it was killed is not known
         f"started {started(work.began_ns)}",
     ]
     page = "/findings" if is_hunt else address("/", q=f"group:{work.group}")
     link = h("a", work.name, href=page, id=f"work-{work.began_ns}")
     if is_over:
-        style = "interrupted" if work.state != "finished" else "not ok" if work.failed else "ok"
-        return _card(work.kind, link, badge(style, work.state), facts)
+        return _card(work.kind, link, _ending(work), facts)
     share = max(work.done / max(1, work.total), passed_s / work.budget_s if work.budget_s else 0)
     return _card(work.kind, link, badge("running", work.state), facts, _bar(share if work.state == "running" else None))
+
+
+def _ending(work: Activity) -> Markup:
+    """A hunt without findings gets no tick, because it may have lost its runs, or checked none."""
+    if work.state != "finished":
+        return badge("failed" if work.state == "failed" else "interrupted", work.state)
+    return badge("not ok", counted(work.failed, "finding")) if work.failed else h("span", "ended", cls="word")
 
 
 def _run(row: Row) -> Markup:

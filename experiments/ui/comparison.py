@@ -14,6 +14,7 @@ from splitbrain.experiments.report.markup import h
 from splitbrain.experiments.report.page import Page, Section
 from splitbrain.experiments.store.index import Entry
 from splitbrain.experiments.store.lost import lost_runs
+from splitbrain.experiments.store.naming import some
 from splitbrain.experiments.ui.layout import address, menu
 from splitbrain.experiments.ui.opened_runs import OpenedRuns
 from splitbrain.experiments.ui.reports import in_shell
@@ -33,7 +34,7 @@ def compare() -> Response:
     """Compare the rows that the address picks, or else all that pass its filters."""
     picked = request.args.getlist("pick")
     chosen = rows_named(picked) if picked else matching_rows()
-    entries = list({entry.folder: entry for row in chosen for entry in row.entries}.values())
+    entries = list({entry.folder: entry for row in chosen for entry in row.current}.values())
     if not 0 < len(entries) <= MOST_RUNS:
         raise BadRequest(f"These are {len(entries):,} runs. Choose or filter between 1 and {MOST_RUNS:,}.")
     split, rows = _split(chosen, entries)
@@ -43,6 +44,10 @@ def compare() -> Response:
     sides = [Runs(titles[row.name], readable.of(row.entries)) for row in rows]
     page = _intervals(sides, readable.notes)
     readable.notes += [line for row in chosen if row.kind == "group" for line in lost_runs(readable.of(row.entries))]
+    if mixed := [titles[row.name] for row in rows if _mixes_variants(row)]:
+        readable.notes.append(
+            f"The lines of {some(mixed)} mix several variants. Choose Sides: by variant to part them."
+        )
     by_seed = (sorted(side.runs, key=lambda run: run.plan.seed) for side in sides)
     runs = [run for turn in zip_longest(*by_seed) for run in turn if run]  # so that a limit hits all sides alike
     timelines = readable.timelines(runs)
@@ -71,6 +76,10 @@ def _split(chosen: list[Row], entries: Sequence[Entry]) -> tuple[str, list[Row]]
         usual = "variant" if len(variants) > 1 else "run"
     split = wanted if (wanted := request.args.get("sides", "")) in SIDES else usual
     return split, {"chosen": chosen, "variant": variants, "run": rows_of(entries, "run")}[split]
+
+
+def _mixes_variants(row: Row) -> bool:
+    return len(rows_of((entry for entry in row.entries if not entry.problem), "variant")) > 1
 
 
 def _has_failures(row: Row) -> bool:

@@ -9,10 +9,18 @@ from werkzeug.exceptions import NotFound
 from splitbrain.experiments.plan.plan import matrix_label
 from splitbrain.experiments.store.index import Entry
 from splitbrain.experiments.ui.layout import address
-from splitbrain.experiments.ui.run_settings import differing, distinct, natural_order, settings_of, short_names
+from splitbrain.experiments.ui.run_settings import (
+    differing,
+    distinct,
+    natural_order,
+    settings_of,
+    short_names,
+    swept_among,
+)
 from splitbrain.experiments.ui.served import name_of, served_entries
 
 SEEDS_OF = "seeds-of-"  # before the name of a run, it names its variant
+NAMED_SETTINGS = 3  # the most in a label, beside those that were swept or are needed to tell rows apart
 
 
 class Row(NamedTuple):
@@ -23,8 +31,19 @@ class Row(NamedTuple):
 
     @property
     def first(self) -> Entry:
-        """Its first readable run, if it has one."""
+        """Its first complete run, or else its first readable one, if it has one."""
+        for entry in self.entries:
+            if entry.state == "complete":
+                return entry
         return self.entries[0]
+
+    @property
+    def current(self) -> Sequence[Entry]:
+        """Its runs, without the unfinished ones that a resumed sweep has repeated."""
+        if len(self.entries) == 1 or all(entry.state == "complete" for entry in self.entries):
+            return self.entries
+        done = {(variant_key(one), one.seed) for one in self.entries if one.state == "complete"}
+        return [one for one in self.entries if one.state == "complete" or (variant_key(one), one.seed) not in done]
 
     @property
     def name(self) -> str:
@@ -84,23 +103,29 @@ def rows_of(entries: Iterable[Entry], kind: str) -> list[Row]:
 
 
 def labels_of(rows: Sequence[Row], *, known: str = "", more: Iterable[list[str]] = ()) -> list[str]:
-    """A label for each row, of only what tells rows apart. A setting that follows from the variant is left out.
+    """A label for each row, of what tells rows apart. A setting that follows from the variant is left out.
 
     Args:
-        known: a setting whose value the reader sees anyway.
+        known: a setting whose value the reader sees anyway. Settings that follow from it are left out too.
         more: further texts for each row, to use if the settings are not enough.
     """
-    settings = short_names(differing([entry for row in rows for entry in row.entries]))
-    columns = [
-        [row.first.experiment for row in rows],
-        ["" if row.kind == "group" else row.first.variant or "" for row in rows],
-        *([f"{name}={row.setting(path) or '-'}" for row in rows] for path, name in settings.items()),
-        *more,
-    ]
+    entries = [entry for row in rows for entry in row.entries]
+    paths = differing(entries)
+    settings = {
+        path: [f"{name}={row.setting(path) or '-'}" for row in rows] for path, name in short_names(paths).items()
+    }
+    experiments = [row.first.experiment for row in rows]
+    variants = ["" if row.kind == "group" else row.first.variant or "" for row in rows]
+    # If two settings differ and a label named only one, that one would get the blame for the other's effect.
+    is_one_variant = len({row.title for row in rows}) == 1
+    named = [] if known else swept_among(paths, entries) + (paths[:NAMED_SETTINGS] if is_one_variant else [])
+    wanted = [settings[path] for path in named if len(set(settings[path])) > 1]
+    is_one_experiment = len(set(experiments)) == 1
     labels: list[tuple[str, ...]] = [(row.setting(known),) for row in rows]
-    for column in columns:
+    for column in (experiments, variants, *settings.values(), *more):
         finer = [(*label, text) for label, text in zip(labels, column, strict=True)]
-        labels = finer if len(set(finer)) > len(set(labels)) else labels
+        if len(set(finer)) > len(set(labels)) or (is_one_experiment and column in wanted):
+            labels = finer
     return [" ".join(filter(None, label[1:])) for label in labels]
 
 
@@ -112,4 +137,4 @@ def rows_named(names: Sequence[str]) -> list[Row]:
         known |= {SEEDS_OF + name_of(entry): row for row in rows_of(entries, "variant") for entry in row.entries}
     if missing := [name for name in names if name not in known]:
         raise NotFound(f"The store has no run or group {missing[0]!r}. It may have been removed.")
-    return [known[name] for name in dict.fromkeys(names)]
+    return list({known[name].name: known[name] for name in names}.values())

@@ -45,14 +45,20 @@ def differing(entries: Sequence[Entry]) -> list[str]:
     counts = Counter(path for path, _ in pairs)
     # A setting of one system says nothing about another, but a cluster without a setting differs from one with it.
     counts.update([path for path in counts if path.startswith("cluster.") and any(path not in run for run in runs)])
-    swept = set(map(last_word, {path for entry in entries for path in entry.matrix}))
+    swept = swept_among(counts, entries)
     chosen = set(map(last_word, {path for entry in entries for path in entry.params}))
 
     def rank(path: str) -> tuple[bool, ...]:
         word, is_rare = last_word(path), sum(path in run for run in runs) < len(runs) / 2
-        return is_rare, word not in swept, word not in chosen, path not in MAIN, path.startswith("chaos.")
+        return is_rare, path not in swept, word not in chosen, path not in MAIN, path.startswith("chaos.")
 
     return sorted((path for path, count in counts.items() if count > 1), key=rank)
+
+
+def swept_among(paths: Iterable[str], entries: Sequence[Entry]) -> list[str]:
+    """Those of some settings that a sweep or a matrix chose."""
+    words = set(map(last_word, {path for entry in entries for path in entry.matrix}))
+    return [path for path in paths if last_word(path) in words]
 
 
 def short_names(paths: Sequence[str]) -> dict[str, str]:

@@ -1,6 +1,6 @@
 """The section that draws any metric of some runs against any setting in which they differ."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 from flask import request
 
@@ -9,32 +9,46 @@ from splitbrain.experiments.report.page import Section
 from splitbrain.experiments.report.sweep_chart import Dot, sweep_chart
 from splitbrain.experiments.report.words import SHORT, format_metric
 from splitbrain.experiments.store.index import Entry
+from splitbrain.experiments.store.naming import some
 from splitbrain.experiments.ui.layout import live, menu
 from splitbrain.experiments.ui.results import result_of
 from splitbrain.experiments.ui.rows import Row, labels_of, rows_of
-from splitbrain.experiments.ui.run_settings import differing, natural_order, settings_of
+from splitbrain.experiments.ui.run_settings import differing, natural_order, settings_of, swept_among
 from splitbrain.experiments.ui.table.best import USUAL_METRIC
 from splitbrain.experiments.ui.table.listing import metrics_among
 
 
-def sweep_sections(entries: Sequence[Entry]) -> list[Section]:
+def sweep_sections(runs: Sequence[Entry]) -> list[Section]:
     """The section; none unless the complete runs differ in a setting."""
-    entries = [entry for entry in entries if entry.state == "complete" and entry.metrics]
+    entries = [entry for entry in runs if entry.state == "complete" and entry.metrics]
     if not (settings := differing(entries)):
         return []
-    setting = _offered(settings, request.args.get("x"))
+    swept = sorted(swept_among(settings, entries), key=lambda path: -len(_values(entries, path)))
+    setting = _offered(settings, request.args.get("x"), *swept)
     entries = [entry for entry in entries if setting in settings_of(entry)]
     metrics = metrics_among(entries)
     metric = _offered(metrics, request.args.get("y"), USUAL_METRIC)
     series = _series([entry for entry in entries if metric in entry.metrics], setting)
-    dots = {name: [_dot(entry, setting, metric) for entry in members] for name, members in sorted(series.items())}
-    values = sorted({settings_of(entry)[setting] for entry in entries}, key=natural_order)
+    dots = {name: [_dot(entry, setting, metric) for entry in members] for name, members in series.items()}
     menus = (
         menu("Metric", "y", {name: SHORT.get(name, name) for name in metrics}, metric),
         menu("Setting", "x", {path: path for path in settings}, setting),
     )
-    parts = h("h2", "By setting"), h("div", menus, cls="tools"), sweep_chart(metric, setting, values, dots)
+    caveats = [h("p", text, cls="note caveat") for text in _caveats(series, setting, len(runs))]
+    chart = sweep_chart(metric, setting, _values(entries, setting), dots)
+    parts = h("h2", "By setting"), h("div", menus, cls="tools"), caveats, chart
     return [Section("sweep", "By setting", live("sweep-chart", parts))]
+
+
+def _values(entries: Sequence[Entry], setting: str) -> list[str]:
+    return sorted({settings_of(one)[setting] for one in entries if setting in settings_of(one)}, key=natural_order)
+
+
+def _caveats(series: Mapping[str, Sequence[Entry]], setting: str, runs: int) -> Iterator[str]:
+    if others := dict.fromkeys(path for line in series.values() for path in differing(line) if path != setting):
+        yield f"Other settings change along a line too, and may be the cause: {some(others)}."
+    if lacking := runs - sum(map(len, series.values())):
+        yield f"Left out, as unfinished or without this metric or setting: {lacking:,} of {runs:,} runs."
 
 
 def _offered(names: Sequence[str], *wanted: str | None) -> str:
@@ -46,7 +60,8 @@ def _series(entries: Sequence[Entry], setting: str) -> dict[str, list[Entry]]:
     series: dict[str, list[Entry]] = {}
     for label, entry in zip(labels_of(rows_of(entries, "run"), known=setting), entries, strict=True):
         series.setdefault(label or "median", []).append(entry)
-    return series
+    in_order = sorted(series, key=lambda label: [natural_order(word.rpartition("=")[2]) for word in label.split()])
+    return {label: series[label] for label in in_order}
 
 
 def _dot(entry: Entry, setting: str, metric: str) -> Dot:

@@ -26,6 +26,7 @@ def test_a_sweep_shows_its_progress_until_it_is_killed(client_of, tmp_path):
         ended(process)
     until(lambda: "Nothing is running" in client.get("/activity").text)
     assert [(one.kind, one.done, one.state) for one in activities(store)] == [("sweep", 1, "killed")]
+    assert client.get("/activity").text.count("<li><h3>") == 1
     assert "has no complete run" in client.get("/compare").text
 
 
@@ -34,6 +35,12 @@ def test_a_hunt_leaves_its_result_and_its_finding(client_of, swept_once, tmp_pat
     splitbrain("hunt", file, "--variant", "dynamo", "--until-found", "--shrink", 0, "--jobs", 1, store=tmp_path)
     assert [(one.state, one.failed) for one in activities(tmp_path)] == [("finished", 1)]
     assert "linearizable failed" in client_of(tmp_path).get("/findings").text
+
+
+def test_a_hunt_without_findings_is_not_shown_as_passed(client_of, tmp_path):
+    with published(tmp_path, HUNT, keep=True) as update:
+        update(state="finished")
+    assert 'class="word">ended' in client_of(tmp_path).get("/activity").text
 
 
 def test_a_batch_that_ends_leaves_no_file(swept_once):

@@ -94,6 +94,9 @@ def test_pages_follow_the_store(visit, swept, tmp_path):
     assert "does not exist" in page.inner_text("main")
     shutil.move(swept, store)
     wait_for_rows(page, 8)
+    page.focus("#menu-experiment")  # as after a choice in it
+    shutil.rmtree(store / entries(store)[0].folder)
+    wait_for_rows(page, 7)
     with published(store, Activity(kind="hunt", name="h", total=9)) as update:
         page.goto("/activity")
         update(done=4)

@@ -6,8 +6,9 @@ import shutil
 from pathlib import Path
 
 import pytest
-from support.command import SMALL, ended, start, write
+from support.command import SMALL, ended, splitbrain, start, write
 
+from splitbrain.experiments.store import checksums
 from splitbrain.experiments.store.index import Entry, entries
 from splitbrain.experiments.ui.rows import rows_of
 from splitbrain.experiments.ui.table import listing
@@ -51,6 +52,7 @@ def listed(client, **query):
         ("raft latency_p50_ms<3", 2),
         ("answered>50% rate<=100/s throughput>1/s", 8),
         ("answered>100%", 0),
+        ("linearizable=invalid", 4),
         ("tag:none", 0),
         ("p99<", 8),
     ],
@@ -61,7 +63,15 @@ def test_a_filter_keeps_the_runs_that_pass_all_its_terms(client_of, swept_once, 
 
 @pytest.mark.parametrize(
     ("text", "message"),
-    [("fsnyc=1", "did you mean fsync"), ("p99<soon", "not an amount"), ("p99<5%", "not measured"), ("fsync>1", "unit")],
+    [
+        ("fsnyc=1", "did you mean fsync"),
+        ("p99<soon", "not an amount"),
+        ("p99<5%", "not measured"),
+        ("fsync>1", "unit"),
+        ("answered<99", "write 99%"),
+        ("result:not ok", '"not ok"'),
+        ("linearizable=false", "one of passed"),
+    ],
 )
 def test_a_wrong_filter_is_explained(client_of, swept_once, text, message):
     assert message in shown(client_of(swept_once), q=text)
@@ -106,6 +116,73 @@ def test_a_flawed_run_is_not_best(flaw, doubt):
     ranks = ranking(rows, "latency_p99_ms", doubts)
     assert (doubts, ranks.best, ranks.passed_over) == ({"flawed": doubt}, [good], [flawed])
     assert [best_value(rows, name, doubts) for name in ("latency_p99_ms", "availability", "sales")] == [5, 1, None]
+
+
+def test_an_error_with_another_seed_counts_against_a_run():
+    runs = [entry("lucky", 1), entry("raised", 1, group="lucky", state="failed", seed=2)]
+    assert doubts_about(rows_of(runs[:1], "run"), runs) == {"lucky": "failed with other seeds"}
+
+
+def test_a_run_that_a_resumed_sweep_repeated_does_not_count(client_of, swept):
+    run = next(one for one in entries(swept) if one.variant == "raft")
+    killed = shutil.copytree(swept / run.folder, swept / "0-killed", ignore=shutil.ignore_patterns("summary.json"))
+    listed = checksums.load(killed)
+    initial = checksums.Checksums(listed.identity, {"plan.json": listed.files["plan.json"]})
+    (killed / checksums.CHECKSUMS).write_bytes(initial.encoded())
+    client = client_of(swept)
+    assert "0-killed" in shown(client, result="cut off")
+    assert not re.search("cut off|nothing was checked", shown(client, by="variant").partition("<tbody")[2])
+    assert "8 of 8 runs are ok" in shown(client, "/group", id=run.group)
+
+
+@pytest.fixture
+def altered(swept_once, monkeypatch):
+    """The entries that the server lists, to change at will. The first two are Raft's seeds with the fast disk."""
+    runs = sorted(entries(swept_once), key=lambda one: (one.variant != "raft", "500us" not in str(one.matrix)))
+    monkeypatch.setattr("splitbrain.experiments.ui.served.entries", lambda store: runs)
+    return runs
+
+
+def test_several_experiments_are_ranked_only_on_request(client_of, swept_once, altered):
+    altered[0].experiment = "other"
+    altered[0].metrics |= {"availability": 0.5, "sales": 1}
+    client = client_of(swept_once)
+    assert not re.search("★|answered only|sort-sales", shown(client))
+    assert "★" in shown(client, experiment="tune")
+    assert "answered only 50%" in shown(client, sort="latency_p50_ms")
+
+
+def test_seeds_without_a_value_are_not_hidden(client_of, swept_once, altered):
+    del altered[0].metrics["latency_p50_ms"]
+    client = client_of(swept_once)
+    assert "1 gave no value" in shown(client, sort="latency_p50_ms")
+    assert "in 1 of 2 runs" in shown(client, by="variant")
+    assert "or setting: 1 of 8 runs" in shown(client, "/compare", y="latency_p50_ms")
+
+
+def test_a_failure_of_the_best_settings_in_another_command_is_named(client_of, swept_once, altered):
+    altered[0].group, altered[0].verdicts = "other", {"safe": False}
+    assert "same settings, and safe failed" in shown(client_of(swept_once), sort="latency_p50_ms")
+
+
+def test_one_setting_is_not_blamed_for_another(client_of, swept_once, altered):
+    page = shown(client_of(swept_once), "/compare", pick=[altered[0].run, altered[-1].run])
+    assert "dynamo fsync=4ms against raft fsync=500us" in page
+    assert "may be the cause: system" in page
+
+
+def test_a_comparison_says_what_its_lines_mix_or_lack(client_of, swept, tmp_path):
+    splitbrain("run", write(tmp_path, re.sub("(warm_up|chaos):.*", "", SMALL)), "--duration", "20ms", store=swept)
+    page = shown(client_of(swept), "/compare", by="group")
+    assert "tune mix several variants" in page
+    assert "no line: 1 of 9" in page
+
+
+def test_a_group_of_ok_runs_may_fail_as_a_whole(client_of, tmp_path):
+    text = re.sub("expect:.*", "", SMALL) + "\nvariants: {a: {}, b: {}}\nexpect: [a.operations < b.operations]"
+    assert splitbrain("run", write(tmp_path, text), store=tmp_path).code == 1
+    for path in ("/", "/activity"):
+        assert "an expectation failed" in shown(client_of(tmp_path), path, by="group")
 
 
 def test_damaged_and_removed_runs_are_named_and_the_others_shown(client_of, swept):

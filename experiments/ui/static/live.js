@@ -2,6 +2,7 @@
 
 const POLL_MS = 1000, LONGEST_POLL_MS = 10000;
 const REST_PER_POLL = 20; // a large store is polled less often, since experiments need the processor
+const OPEN_MENU = CSS.supports("selector(:open)") ? "select:open" : "select";
 const liveParts = (root) => [...root.querySelectorAll("[data-live]")];
 const lastMarkup = new Map(liveParts(document).map((part) => [part.id, part.innerHTML]));
 const toast = document.body.appendChild(html("div", { class: "toast", role: "status" }));
@@ -62,7 +63,7 @@ function swapPart(fresh) {
 
 async function poll() {
   const began = performance.now();
-  const isChoosing = document.activeElement.matches("select"); // a swap would close the open menu
+  const isChoosing = document.activeElement.matches(OPEN_MENU); // a swap would close the open menu
   if (!document.hidden && !isChoosing) await refresh();
   pollLater(performance.now() - began);
 }

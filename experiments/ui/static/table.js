@@ -54,6 +54,7 @@ async function followViewLink(event) {
   event.preventDefault();
   await navigate(addressWith({ pick: inAddress("pick") }, link.href));
   if (link.dataset.view === "top") rowBoxes()[0]?.focus();
+  else if (document.activeElement === document.body) document.getElementById("menu-sort")?.focus(); // the link is gone
 }
 
 function focusRow(from, step) {

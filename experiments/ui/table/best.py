@@ -8,16 +8,18 @@ from splitbrain.experiments.compare.builder import COMPARED
 from splitbrain.experiments.metrics import metric_definition
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.report.markup import Child, h
-from splitbrain.experiments.report.words import SHORT, format_metric
+from splitbrain.experiments.report.words import SHORT
 from splitbrain.experiments.store.naming import some
-from splitbrain.experiments.ui.layout import address, menu
+from splitbrain.experiments.ui.layout import address, changed_address, menu
 from splitbrain.experiments.ui.rows import Row, variant_key
 from splitbrain.experiments.ui.run_settings import differing, short_names
-from splitbrain.experiments.ui.table.cells import best_first, in_column
-from splitbrain.experiments.ui.table.listing import Listing
-from splitbrain.experiments.ui.table.ranking import ANSWERED, Ranking, ranking
+from splitbrain.experiments.ui.served import served_entries
+from splitbrain.experiments.ui.table.cells import best_first, in_column, range_of
+from splitbrain.experiments.ui.table.listing import Listing, experiments_of
+from splitbrain.experiments.ui.table.ranking import ANSWERED, TOO_FEW, Ranking, failure_of, ranking
 
 USUAL_METRIC = "latency_p99_ms"
+OFFERED_EXPERIMENTS = 6
 
 
 def best_panel(listing: Listing) -> Child:
@@ -25,10 +27,12 @@ def best_panel(listing: Listing) -> Child:
     metric = next((name for name in (listing.sort, USUAL_METRIC, *listing.metrics) if name in listing.all_metrics), "")
     if not metric or len(listing.rows) < 2 or listing.kind == "group":
         return None
+    options = {best_first(name): SHORT.get(name, name) for name in listing.all_metrics}
+    if not listing.is_ranked:
+        return _choice(experiments_of(listing.rows), options)
     descending = listing.descending and metric == listing.sort
     ranks = ranking(listing.rows, metric, listing.doubts, descending=descending)
     label = "Best" if metric_definition(metric).better else "Highest" if descending else "Lowest"
-    options = {best_first(name): SHORT.get(name, name) for name in listing.all_metrics}
     value = in_column(metric, ranks.ranked[0].value(metric) if ranks.ranked else None)
     reasons = _reasons(listing, ranks) if ranks.ranked else [h("b", f"No {listing.kind} can be called best.")]
     return h(
@@ -44,6 +48,15 @@ def best_panel(listing: Listing) -> Child:
     )
 
 
+def _choice(experiments: list[str], metrics: dict[str, str]) -> Child:
+    links = [
+        h("a", name, href=changed_address(experiment=name, page=""), id=f"rank-{name}", data_view=True, cls="chip")
+        for name in experiments[:OFFERED_EXPERIMENTS]
+    ]
+    across = menu(f"or of all {len(experiments):,} experiments by", "sort", {"": "a metric"} | metrics, "")
+    return h("aside", "Find the best of", links, across, cls="best-panel unranked", aria_label="What to rank")
+
+
 def _reasons(listing: Listing, ranks: Ranking) -> Iterator[Child]:
     best, *tied = ranks.best
     settings = [(name, best.setting(path)) for path, name in short_names(listing.settings).items()]
@@ -53,15 +66,32 @@ def _reasons(listing: Listing, ranks: Ranking) -> Iterator[Child]:
     middle = median(row.value(ranks.metric) or 0 for row in ranks.ranked)
     yield (
         f"It passed {some(checks)}" if checks else "It has no checks",
-        "." if answered is None else f", and answered {format_metric(ANSWERED, answered)} of its operations.",
+        "." if answered is None else f", and answered {range_of(best, ANSWERED)} of its operations.",
         f" It ties with {counted(len(tied), f'other {listing.kind}')}." if tied else None,
         f" The median of the {len(ranks.ranked):,} that count is {in_column(ranks.metric, middle)}."
         if len(ranks.ranked) > 2
         else None,
     )
+    yield from _over_seeds(best, ranks.metric)
     others = (row for row in ranks.ranked if row.first.settings != best.first.settings)
     if rival := next((row for row in others if variant_key(row.first) != variant_key(best.first)), None):
         yield _against(best, rival, ranks.metric)
+
+
+def _over_seeds(best: Row, metric: str) -> Iterator[Child]:
+    """How all seeds of the best row did, since the best of many runs is often a lucky one."""
+    key = variant_key(best.first)
+    seeds = Row(
+        "variant", [one for one in served_entries() if one.group == best.first.group and variant_key(one) == key]
+    )
+    if (count := len(seeds.current)) > 1 and (values := seeds.values(metric)):
+        is_run = best.kind == "run"
+        yield (
+            f"Its {count:,} seeds gave {range_of(seeds, metric)}",
+            f" ({count - len(values):,} gave no value)" if len(values) < count else None,
+            f", and answered {range_of(seeds, ANSWERED)}. " if is_run and seeds.values(ANSWERED) else ". ",
+            h("a", "Rank by medians", href=changed_address(by="variant", page=""), data_view=True) if is_run else None,
+        )
 
 
 def _against(best: Row, rival: Row, metric: str) -> Child:
@@ -72,7 +102,7 @@ def _against(best: Row, rival: Row, metric: str) -> Child:
     usual = [name for name in COMPARED if name in best.first.metrics]
     comparison = address("/compare", pick=sides, y=metric, metric=[] if metric in usual else [metric, *usual])
     return (
-        f"The best with other settings{f' ({changes})' if changes else ''} is ",
+        f"The next that counts with other settings{f' ({changes})' if changes else ''} is ",
         _link(rival),
         f" with {in_column(metric, rival.value(metric))}. ",
         h("a", "Is the difference more than noise?", href=comparison),
@@ -81,10 +111,16 @@ def _against(best: Row, rival: Row, metric: str) -> Child:
 
 def _caveats(listing: Listing, ranks: Ranking) -> Iterator[str]:
     if ranks.passed_over:
-        reasons = Counter(listing.doubts[row.first.folder] for row in ranks.passed_over).most_common()
+        doubts = (listing.doubts[row.first.folder] for row in ranks.passed_over)
+        reasons = Counter("answered too few" if doubt.startswith(TOO_FEW) else doubt for doubt in doubts).most_common()
         rows = counted(len(ranks.passed_over), listing.kind) + (" as good or better" if ranks.ranked else "")
         yield f"Not counted: {rows}. Why: {some(f'{reason} ({count:,})' for reason, count in reasons)}."
-    if (count := len({row.first.experiment for row in listing.rows if row.first.metrics})) > 1:
+    if lacking := sum(row.value(ranks.metric) is None for row in listing.rows):
+        yield f"This metric has no value in {lacking:,} of the {counted(len(listing.rows), listing.kind)}."
+    alike = (one for best in ranks.ranked[:1] for one in served_entries() if one.settings == best.first.settings)
+    if failed := next(filter(failure_of, alike), None):  # it stays ranked, since its code may have been corrected
+        yield f"Run {failed.run} of another command had the same settings, and {failure_of(failed)}."
+    if (count := len(experiments_of(listing.rows))) > 1:
         yield f"These are {count} experiments, whose loads and faults may differ."
     if len({row.first.release for row in ranks.ranked}) > 1:
         yield "Several releases recorded these runs, and their metrics may differ. A comparison measures them alike."

@@ -7,6 +7,7 @@ from splitbrain.experiments.metrics import metric_definition
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.report.markup import Child, Markup, h
 from splitbrain.experiments.report.words import SHORT, format_metric, plain
+from splitbrain.experiments.ui.group_result import group_result
 from splitbrain.experiments.ui.layout import address, changed_address
 from splitbrain.experiments.ui.results import RESULTS, badge, result_of
 from splitbrain.experiments.ui.rows import Row
@@ -16,15 +17,15 @@ from splitbrain.experiments.ui.table.ranking import best_value
 
 STAR = "★ marks the best value among the rows without a remark on their result."
 ABOUT = {
-    "run": STAR,
-    "variant": f"Values are medians over the seeds. {STAR}",
+    "run": "",
+    "variant": "Values are medians over the seeds. ",
     "group": "Values are ranges over the runs of one command.",
 }
 
 
 def drawn_table(listing: Listing) -> Child:
     """The current page of the table."""
-    ranked = [] if listing.kind == "group" else listing.rows
+    ranked = listing.rows if listing.is_ranked else []
     best = {metric: best_value(ranked, metric, listing.doubts) for metric in listing.metrics}
     rows = [_row(listing, row, best) for row in listing.rows[listing.offset : listing.offset + PAGE_ROWS]]
     table = h("table", h("thead", _headings(listing)), h("tbody", rows), cls="runs")
@@ -95,23 +96,31 @@ def _remark(text: str) -> Child:
 
 
 def results_of(row: Row) -> Child:
-    """A run's result, or how many runs had each. A group also says how many it lacks."""
+    """A run's result, or how many runs had each. A group also says how many it lacks, or how it failed as a whole."""
     if row.kind == "run":
         return badge(result_of(row.first))
-    counts = Counter(map(result_of, row.entries))
-    lacking = row.first.group_size - len(row.entries) if row.kind == "group" else 0
+    counts = Counter(map(result_of, row.current))
+    lacking = row.first.group_size - counts.total() if row.kind == "group" else 0
     badges = [badge(result, f"{counts[result]:,} {result}") for result in RESULTS if counts[result]]
-    return badges, _remark(f"lacks {lacking:,} of its {row.first.group_size:,} runs" if lacking > 0 else "")
+    if lacking > 0:
+        return badges, _remark(f"lacks {lacking:,} of its {row.first.group_size:,} runs")
+    return badges, group_result(row) if row.kind == "group" else None
 
 
 def _metric(row: Row, metric: str, best: float | None) -> Markup:
     values, value, name = row.values(metric), row.value(metric), SHORT.get(metric, metric)
     if value is None:
         return h("td")
-    span = " to ".join(dict.fromkeys(in_column(metric, end(values)) for end in (min, max)))
+    span, runs = range_of(row, metric), len(row.current)
+    basis = _remark(f"in {len(values):,} of {runs:,} runs" if len(values) < runs else "")
     text = span if row.kind == "group" else in_column(metric, value)
     star = h("span", "★ ", role="img", aria_label="best") if value == best else None
-    return h("td", star, text, cls="figure best" if star else "figure", title=span, data_name=name)
+    return h("td", star, text, basis, cls="figure best" if star else "figure", title=span, data_name=name)
+
+
+def range_of(row: Row, metric: str) -> str:
+    """From the lowest to the highest value of a row that has the metric."""
+    return " to ".join(dict.fromkeys(in_column(metric, end(row.values(metric))) for end in (min, max)))
 
 
 def in_column(metric: str, value: float | None) -> str:
@@ -138,4 +147,10 @@ def _foot(listing: Listing) -> Markup:
         if exists
     ]
     shown = f"{listing.offset + 1:,} to {last:,} of {counted(total, listing.kind)}"
-    return h("div", h("p", ABOUT[listing.kind]), h("span", shown), links, cls="table-foot")
+    return h(
+        "div",
+        h("p", ABOUT[listing.kind], STAR if listing.is_ranked else None),
+        h("span", shown),
+        links,
+        cls="table-foot",
+    )

@@ -5,16 +5,16 @@ raft -tag:old result:ok linearizable=passed nodes>=5 fsync=2ms latency_p99_ms<1.
 
 import operator
 import re
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from typing import Any, TypeAlias
 
 from splitbrain.experiments import expect
 from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.metrics import METRICS
+from splitbrain.experiments.metrics import METRICS, metric_definition
 from splitbrain.experiments.near_words import did_you_mean
-from splitbrain.experiments.report.check_results import result_word
+from splitbrain.experiments.report.check_results import FAILED, PASSED, UNKNOWN, result_word
 from splitbrain.experiments.store.index import Entry
-from splitbrain.experiments.ui.results import result_of
+from splitbrain.experiments.ui.results import RESULTS, result_of
 from splitbrain.experiments.ui.run_settings import amount_of, distinct, settings_of
 
 Test: TypeAlias = Callable[[Entry], bool]
@@ -33,6 +33,7 @@ ALIASES = {
     "answered": "availability",
     "throughput": "throughput_ops_s",
 }
+VERDICTS = {PASSED: PASSED, FAILED: FAILED, UNKNOWN: UNKNOWN, "valid": PASSED, "invalid": FAILED}
 FIELDS: dict[str, Texts] = {
     "experiment": lambda entry: [entry.experiment],
     "variant": lambda entry: [entry.variant or ""],
@@ -69,6 +70,10 @@ def _comparison(entries: Sequence[Entry], name: str, compare: Callable[[Any, Any
     if name not in FIELDS and (metric in METRICS or any(metric in entry.metrics for entry in entries)):
         limit = _limit(metric, value)
         return lambda entry: metric in entry.metrics and compare(entry.metrics[metric], limit)
+    if name == "result":
+        value = _one_of(name, value, RESULTS)
+    elif name not in FIELDS and any(name in entry.verdicts for entry in entries):
+        value = VERDICTS[_one_of(name, value, VERDICTS)]
     texts, wanted = FIELDS.get(name) or _check_or_setting(entries, name), amount_of(value)
     if compare is operator.eq and (wanted is None or name in FIELDS):
         return lambda entry: value.lower() in map(str.lower, texts(entry))
@@ -84,6 +89,14 @@ def _comparison(entries: Sequence[Entry], name: str, compare: Callable[[Any, Any
     return lambda entry: any(map(holds, texts(entry)))
 
 
+def _one_of(name: str, value: str, words: Collection[str]) -> str:
+    """Refuse a word that no run can have: an empty table would say that nothing failed."""
+    if value.lower() not in words:
+        listed = ", ".join(f'"{word}"' if " " in word else word for word in words)
+        raise BadRequest(f"{name} is never {value!r}; write one of {listed}")
+    return value.lower()
+
+
 def _limit(metric: str, text: str) -> float:
     """An amount in the metric's own unit, which a bare number has already."""
     reference = expect.Reference(None, metric, "")
@@ -93,6 +106,8 @@ def _limit(metric: str, text: str) -> float:
         raise BadRequest(f"{metric}: {text!r} is not an amount, such as 3, 20ms or 99%") from error
     if number.unit and number.dimension != reference.dimension:
         raise BadRequest(f"{metric} is not measured in {number.unit}")
+    if not number.unit and number.value > 1 and metric_definition(metric).unit == "share":
+        raise BadRequest(f"{metric} is a share; write {text}%")
     return number.value / reference.in_base_units(1) if number.unit else number.value
 
 

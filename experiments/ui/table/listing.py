@@ -1,5 +1,6 @@
 """What the address asks of the table: which rows, in which order, with which columns."""
 
+from collections import Counter
 from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple
 
@@ -39,6 +40,7 @@ class Listing(NamedTuple):
     all_metrics: list[str]
     all_settings: list[str]  # those that differ
     doubts: dict[str, str]  # see `doubts_about`
+    is_ranked: bool  # rows of several experiments are ranked only once the user has chosen a metric
 
 
 def matching_rows() -> list[Row]:
@@ -68,8 +70,8 @@ def listing_of(rows: Sequence[Row]) -> Listing:
     is_small = len({entry.settings for entry in entries}) <= PAGE_ROWS
     on_page = [entry for row in rows[offset : offset + PAGE_ROWS] for entry in row.entries]
     all_settings = differing(entries if is_small else on_page)
-    usual = [*own_among(all_metrics)[:OWN_METRICS], *(name for name in USUAL_METRICS if name in all_metrics)]
-    metrics = _chosen("metric", usual)
+    metrics = _chosen("metric", _usual_metrics(entries, all_metrics))
+    is_ranked = _kind() != "group" and (sort in all_metrics or len(experiments_of(rows)) == 1)
     return Listing(
         kind=_kind(),
         rows=rows,
@@ -80,8 +82,22 @@ def listing_of(rows: Sequence[Row]) -> Listing:
         settings=_chosen("setting", all_settings[:SETTINGS]),
         all_metrics=all_metrics,
         all_settings=all_settings,
-        doubts=doubts_about(rows, served_entries()),
+        doubts=doubts_about(rows, served_entries(), are_rivals=is_ranked),
+        is_ranked=is_ranked,
     )
+
+
+def experiments_of(rows: Sequence[Row]) -> list[str]:
+    """The experiments that have measured something, in the order of their rows."""
+    return list(dict.fromkeys(row.first.experiment for row in rows if any(entry.metrics for entry in row.entries)))
+
+
+def _usual_metrics(entries: Sequence[Entry], names: Sequence[str]) -> list[str]:
+    """The default columns. Own metrics of another experiment than most runs have would be nearly empty."""
+    counts = Counter(entry.experiment for entry in entries if entry.metrics)
+    main = {experiment for experiment, count in counts.items() if 2 * count >= counts.total()}
+    own = own_among(names if len(counts) == 1 else metrics_among([one for one in entries if one.experiment in main]))
+    return [*own[:OWN_METRICS], *(name for name in USUAL_METRICS if name in names)]
 
 
 def metrics_among(entries: Sequence[Entry]) -> list[str]:

@@ -10,6 +10,7 @@ from splitbrain.experiments.ui.rows import Row, variant_key
 
 ANSWERED = "availability"
 ANSWERED_MARGIN = 0.05  # a row that answered this much less than a ranked one is not ranked
+TOO_FEW = "answered only"
 
 
 class Ranking(NamedTuple):
@@ -26,30 +27,39 @@ class Ranking(NamedTuple):
         return [row for row in self.ranked if row.value(self.metric) == top]
 
 
-def doubts_about(rows: Sequence[Row], everything: Sequence[Entry]) -> dict[str, str]:
+def doubts_about(rows: Sequence[Row], everything: Sequence[Entry], *, are_rivals: bool = True) -> dict[str, str]:
     """Why rows are not ranked, by the folder of their first run.
 
     Args:
         everything: all runs of the store, since a filter must not hide that other seeds failed.
+        are_rivals: whether the rows are also held against each other.
     """
-    failed = {variant_key(one): name for one in everything for name, valid in one.verdicts.items() if valid is False}
-    has_checks = any(row.first.verdicts for row in rows)
+    failed = {variant_key(one): failure for one in everything if (failure := failure_of(one))}
+    has_checks = are_rivals and any(row.first.verdicts for row in rows)
     doubts, most_answered = {}, 0.0
     for row in rows:
         first = row.first
-        if doubt := next(filter(None, map(_doubt, row.entries)), ""):
+        if doubt := next(filter(None, map(_doubt, row.current)), ""):
             doubts[first.folder] = doubt
-        elif failed and (check := failed.get(variant_key(first))):
-            doubts[first.folder] = f"{check} failed with other seeds"
+        elif failed and (failure := failed.get(variant_key(first), "")):
+            doubts[first.folder] = f"{failure} with other seeds"
         elif not first.verdicts and has_checks:
             doubts[first.folder] = "nothing was checked"
-        else:
+        elif are_rivals:
             most_answered = max(most_answered, row.value(ANSWERED) or 0)
     for row in rows:
         answered = row.value(ANSWERED)
         if answered is not None and answered < most_answered - ANSWERED_MARGIN:
-            doubts.setdefault(row.first.folder, f"answered only {answered:.0%}")
+            doubts.setdefault(row.first.folder, f"{TOO_FEW} {answered:.0%}")
     return doubts
+
+
+def failure_of(entry: Entry) -> str:
+    """What shows that a run's system is wrong, if anything: a failed check, or an error that ended the run."""
+    for name, valid in entry.verdicts.items():
+        if valid is False:
+            return f"{name} failed"
+    return "failed" if entry.state == "failed" else ""
 
 
 def _doubt(entry: Entry) -> str:
