@@ -138,7 +138,9 @@ def test_a_run_that_a_resumed_sweep_repeated_does_not_count(client_of, swept):
 @pytest.fixture
 def altered(swept_once, monkeypatch):
     """The entries that the server lists, to change at will. The first two are Raft's seeds with the fast disk."""
-    runs = sorted(entries(swept_once), key=lambda one: (one.variant != "raft", "500us" not in str(one.matrix)))
+    runs = sorted(
+        entries(swept_once), key=lambda one: (one.variant != "raft", "500us" not in str(one.matrix), one.seed)
+    )
     monkeypatch.setattr("splitbrain.experiments.ui.served.entries", lambda store: runs)
     return runs
 
