@@ -25,6 +25,7 @@ SYSTEMS = {
             {"at": "500ms", "torn_write": {"nodes": "n2"}, "for": "300ms"},
         ],
     },
+    "machine": RAFT | {"cluster": {"nodes": 3, "capacity": "machine.yaml"}},
     "reads": RAFT | {"final": {"wait": "2s"}},
     "dynamo": RAFT | {"system": "dynamo", "check": []},
     "order": FORGETFUL | {"system": {"use": f"{ROOT}/tests/support/paxos.py:Paxos"}},
@@ -38,6 +39,11 @@ SYSTEMS = {
     },
 }
 CASES = [pytest.param(name, marks=[needs_stepper] * (name == "program")) for name in SYSTEMS]
+
+
+@pytest.fixture(autouse=True)
+def machine(tmp_path):
+    written(tmp_path, {"fsync_ns": 10**6, "costs": {"cores": 1, "turn_ns": 10**6, "frame_ns": 10**6}}, "machine.yaml")
 
 
 @pytest.mark.slow
@@ -59,7 +65,7 @@ def test_random_plays_replay_to_their_digests(name, seeds, tmp_path):
     )
 
 
-@pytest.mark.parametrize("name", ["raft", "tcp", "cpu"])
+@pytest.mark.parametrize("name", ["raft", "tcp", "cpu", "machine"])
 def test_a_play_has_the_steps_before_it_and_the_messages_under_way(name, tmp_path):
     with session_of(written(tmp_path, SYSTEMS[name])) as session:
         steps = session.run.capture.window
