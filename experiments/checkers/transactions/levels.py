@@ -6,6 +6,7 @@ Daudjee and Salem (VLDB 2006), under the names that Elle gives them.
 
 from collections.abc import Collection, Iterable
 from difflib import get_close_matches
+from functools import cache
 from typing import NamedTuple
 
 from splitbrain.experiments.checkers.linearizable.models import UnusableModel
@@ -216,8 +217,13 @@ def broken_by(anomalies: Iterable[str]) -> set[str]:
 
 def weaker(level: str) -> set[str]:
     """All levels that `level` implies, excluding itself."""
+    return set(_weaker(level))
+
+
+@cache  # many paths lead to the same level
+def _weaker(level: str) -> frozenset[str]:
     above = LEVELS[level].above
-    return {*above, *(weaker_level for name in above for weaker_level in weaker(name))}
+    return frozenset(above).union(*map(_weaker, above))
 
 
 def certain(kept: Collection[str]) -> set[str]:
