@@ -4,6 +4,7 @@ import os
 import sys
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
+from functools import cache
 from importlib.abc import InspectLoader, MetaPathFinder
 from importlib.machinery import ModuleSpec
 from importlib.util import spec_from_loader
@@ -24,14 +25,23 @@ def imported_beside() -> dict[str, Source]:
     for name, module in list(sys.modules.items()):
         if isinstance(loader := getattr(module, "__loader__", None), SentModules) and name in loader.sources:
             sources[name] = loader.sources[name]
-        file, relative = getattr(module, "__file__", None), os.sep + name.replace(".", os.sep)
-        if not isinstance(file, str) or name.partition(".")[0] == "splitbrain":
-            continue
-        ends = (end for end in (f"{relative}.py", f"{relative}{os.sep}{PACKAGE}") if file.endswith(end))
-        is_beside = any(os.path.normpath(file.removesuffix(end) or os.sep) in folders for end in ends)
+        file = getattr(module, "__file__", None)
+        is_beside = isinstance(file, str) and _import_folder(name, file) in folders
         if is_beside and (source := source_of(name, module)) is not None:
             sources[name] = source
     return sources
+
+
+@cache  # each run of a user's code asks this of thousands of modules
+def _import_folder(name: str, file: str) -> str | None:
+    """The folder in which importing `name` finds `file`; None if there is none, or the module is splitbrain's."""
+    if name.partition(".")[0] == "splitbrain":
+        return None
+    relative = os.sep + name.replace(".", os.sep)
+    for end in (f"{relative}.py", f"{relative}{os.sep}{PACKAGE}"):
+        if file.endswith(end):
+            return os.path.normpath(file.removesuffix(end) or os.sep)
+    return None
 
 
 def source_of(name: str, module: ModuleType) -> Source | None:

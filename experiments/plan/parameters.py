@@ -1,6 +1,7 @@
 """A plan's parameters, named as in an experiment file: dotted path -> value."""
 
 from collections.abc import Iterator, Sequence
+from functools import lru_cache
 from itertools import islice
 from typing import Any
 
@@ -41,6 +42,8 @@ CLUSTER_KEYS = {
 }
 BANDWIDTHS = {"disk_throughput_bytes_s": ("disk_throughput", 1), "bandwidth_bits_s": ("bandwidth", 8)}
 """Field of a cluster's plan -> (its key in a file, its units per byte)."""
+
+_fields = lru_cache(maxsize=128)(msgspec.structs.fields)  # it evaluates a class's annotations anew for each run
 
 
 def parameters_of(plan: Plan) -> dict[str, Any]:
@@ -138,7 +141,7 @@ def _part(path: str, part: PartPlan | Step, kind: type[Settings] | None) -> Iter
         for name, value in part.settings.items():
             yield from _plain(f"{path}.{file_key(name)}", name, value)
         return
-    for field in msgspec.structs.fields(type(settings)):
+    for field in _fields(type(settings)):
         value = getattr(settings, field.name)
         plain = isinstance(value, bool | int | float | str) and unit_of(field.type) is None
         yield f"{path}.{file_key(field.name)}", value if plain or value is None else value_text(value, field.type)
