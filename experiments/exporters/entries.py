@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from itertools import count
+from pathlib import Path
 from typing import Any
 
 import duckdb
@@ -21,7 +22,7 @@ from splitbrain.cluster.journal import (
 )
 from splitbrain.experiments.plan.actors import event_types, topology_of
 from splitbrain.experiments.recording import Recording, parquet, record
-from splitbrain.experiments.recording.databases import small_connection
+from splitbrain.experiments.recording.databases import connection_for
 from splitbrain.experiments.recording.stored_values import OPERATION, from_json, operation_of
 from splitbrain.experiments.store import StoredRun, StoreError, load_recording, tables
 from splitbrain.experiments.store.verified import required_table
@@ -45,9 +46,9 @@ def entries(
     tags = [str(kind.__struct_config__.tag) for kind in kinds if kind not in (Invoke, Return)]
     query = f"""SELECT time_ns, node, kind, fields FROM {parquet.FILE}
                WHERE list_contains(?, kind) AND time_ns >= ? AND time_ns <= ?"""
-    values = [_table(stored, tables.EVENTS), tags, from_ns, _end(to_ns)]
+    path = required_table(stored, tables.EVENTS)
     with _as_store_error(stored):
-        for time_ns, node, kind, fields in _rows(query, values):
+        for time_ns, node, kind, fields in _rows(query, path, tags, from_ns, _end(to_ns)):
             values_in_order = from_json(fields).values()
             yield Entry(time_ns, node, msgspec.convert([kind, *values_in_order], types_by_tag[kind], str_keys=True))
 
@@ -61,7 +62,7 @@ def operations(stored: StoredRun, *, from_ns: int = 0, to_ns: int | None = None)
     query = f"""SELECT {columns} FROM {parquet.FILE} WHERE invoke_ns >= ? AND coalesce(ended_ns, invoke_ns) <= ?
                 ORDER BY ended_ns NULLS LAST, invoke_ns"""
     with _as_store_error(stored):
-        for row in _rows(query, [_table(stored, tables.HISTORY), from_ns, _end(to_ns)]):
+        for row in _rows(query, required_table(stored, tables.HISTORY), from_ns, _end(to_ns)):
             yield operation_of(row)
 
 
@@ -71,7 +72,7 @@ def begun_before(stored: StoredRun, time_ns: int) -> dict[int, int]:
         return {}
     query = f"SELECT process, count(*) FROM {parquet.FILE} WHERE invoke_ns < ? GROUP BY process"
     with _as_store_error(stored):
-        return dict(_rows(query, [_table(stored, tables.HISTORY), time_ns]))
+        return dict(_rows(query, required_table(stored, tables.HISTORY), time_ns))
 
 
 def count_operations(stored: StoredRun, *, from_ns: int, to_ns: int | None) -> tuple[int, int]:
@@ -82,23 +83,23 @@ def count_operations(stored: StoredRun, *, from_ns: int, to_ns: int | None) -> t
     query = f"""SELECT count(*), count(*) - count(ended_ns) FROM {parquet.FILE}
                 WHERE (ended_ns IS NULL OR ended_ns >= ?) AND invoke_ns <= ?"""
     with _as_store_error(stored):
-        total, unfinished = next(_rows(query, [_table(stored, tables.HISTORY), from_ns, _end(to_ns)]))
+        total, unfinished = next(_rows(query, required_table(stored, tables.HISTORY), from_ns, _end(to_ns)))
     return total, unfinished
 
 
 def count_events(stored: StoredRun, kind: type[Event], *, from_ns: int, to_ns: int | None) -> int:
     """The number of events of a kind within a period. Raises: see `entries`."""
     query = f"SELECT count(*) FROM {parquet.FILE} WHERE kind = ? AND time_ns >= ? AND time_ns <= ?"
-    values = [_table(stored, tables.EVENTS), str(kind.__struct_config__.tag), from_ns, _end(to_ns)]
+    path = required_table(stored, tables.EVENTS)
     with _as_store_error(stored):
-        return int(next(_rows(query, values))[0])
+        return int(next(_rows(query, path, str(kind.__struct_config__.tag), from_ns, _end(to_ns)))[0])
 
 
 def longest_ns(stored: StoredRun) -> int:
     """How long the longest operation was open. Raises: see `entries`."""
     query = f"SELECT coalesce(max(ended_ns - invoke_ns), 0) FROM {parquet.FILE}"
     with _as_store_error(stored):
-        return int(next(_rows(query, [_table(stored, tables.HISTORY)]))[0])
+        return int(next(_rows(query, required_table(stored, tables.HISTORY)))[0])
 
 
 def outline(stored: StoredRun) -> Recording:
@@ -123,17 +124,13 @@ def recorded(stored: StoredRun) -> tuple[Recording, list[tuple[int, Traffic]]]:
     return recording, traffic
 
 
-def _table(stored: StoredRun, name: str) -> str:
-    return parquet.exactly(required_table(stored, name))
-
-
 def _end(to_ns: int | None) -> int:
     return (1 << 62) if to_ns is None else to_ns
 
 
-def _rows(query: str, values: list[Any]) -> Iterator[tuple[Any, ...]]:
-    with small_connection() as connection:  # this connection preserves the order of rows
-        cursor = connection.execute(query, values)
+def _rows(query: str, path: Path, *values: object) -> Iterator[tuple[Any, ...]]:
+    with connection_for(path) as connection:  # this connection preserves the order of rows
+        cursor = connection.execute(query, [parquet.exactly(path), *values])
         for _ in count():
             rows = cursor.fetchmany(ROWS)
             if not rows:
