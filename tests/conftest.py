@@ -2,14 +2,17 @@
 
 import gc
 import os
+import re
 import sys
 from collections import Counter
 from collections.abc import Iterator
 from contextlib import ExitStack
+from pathlib import Path
 from unittest.mock import patch
 
 import hypothesis
 import pytest
+from hypothesis.internal.conjecture import providers
 from support.chromium import started_chromium
 from support.fabrics.runs import Ended, RunOn, entries_of
 
@@ -25,12 +28,33 @@ hypothesis.settings.register_profile("few", deadline=None, derandomize=True, max
 hypothesis.settings.register_profile("search", deadline=None)
 hypothesis.settings.load_profile(os.environ.get("SPLITBRAIN_EXAMPLES", "same"))
 
+if hypothesis.settings().derandomize:
+    # Hypothesis also draws constants from the source of all imported modules, and has no setting for it. Parsing them
+    # takes seconds, and makes a test's examples depend on what its process has run before.
+    _no_constants = providers.Constants()
+    patch.object(providers, "_get_local_constants", lambda: _no_constants).start()
+
 os.environ.pop("COLUMNS", None)  # set by pytest-xdist: tables are as wide with as without it
+
+RAY_USE = re.compile(r"mark\.ray\b|\brun_on\b|[(, ]fabric[:,)]")
+"""What each file with a test on Ray contains: the mark, or a fixture that brings it."""
 
 
 def pytest_collection() -> None:
     """Keep the garbage collector from looking through thousands of tests and modules again and again."""
     gc.disable()
+
+
+def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
+    """Spare `make test-ray` the import of hundreds of files without a test on Ray."""
+    if config.option.markexpr == "ray and not long" and collection_path.match("test_*.py"):
+        return None if RAY_USE.search(collection_path.read_text()) else True
+    return None
+
+
+def pytest_itemcollected(item: pytest.Item) -> None:
+    if item.get_closest_marker("ray") and not RAY_USE.search(item.path.read_text()):
+        raise pytest.UsageError(f"`make test-ray` would miss {item.nodeid}: see RAY_USE in tests/conftest.py")
 
 
 @pytest.hookimpl(tryfirst=True)
