@@ -2,6 +2,7 @@
 
 import re
 import shlex
+import shutil
 import sys
 from contextlib import suppress
 
@@ -49,16 +50,24 @@ def test_no_line_ends_in_padding_or_runs_past_the_terminal(width, tmp_path, monk
     assert wrong == []
 
 
+@pytest.fixture(scope="module")
+def earlier_runs(tmp_path_factory):
+    """The folder of a reader who has made runs before."""
+    folder = tmp_path_factory.mktemp("reader")
+    for seed in (1, 3):
+        assert splitbrain("run", write(folder, TWO), "--seed", seed, store=folder / "runs").code == 0
+    return folder
+
+
 @pytest.mark.parametrize(
     "command",
     [pytest.param(name, marks=pytest.mark.long if name in LONG else pytest.mark.slow) for name in COMMANDS],
 )
-def test_the_examples_of_help_work_in_an_empty_folder(command, tmp_path):
+def test_the_examples_of_help_work_in_an_empty_folder(command, tmp_path, earlier_runs):
     examples = re.findall(r"^ +splitbrain (.*?)(?: > \S+|  .*)?$", splitbrain(command, "--help").out, re.MULTILINE)
     assert examples
-    if command in ("list", "sql") or any("@last" in example for example in examples):  # the reader has made runs before
-        for seed in (1, 3):
-            assert splitbrain("run", write(tmp_path, TWO), "--seed", seed).code == 0
+    if command in ("list", "sql") or any("@last" in example for example in examples):
+        shutil.copytree(earlier_runs, tmp_path, dirs_exist_ok=True)
     for example in examples:
         said = splitbrain(*shlex.split(example))
         assert said.code in ((0, 1) if command in ("hunt", "mystery", "compare", "maelstrom") else (0,)), (
