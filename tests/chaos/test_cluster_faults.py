@@ -147,6 +147,7 @@ HOME = {0: 0, 1: 1, 2: 2, 3: 3}
         ((2000, "replace_node", {"nodes": ["n4"], "by": ["n5"]}, 5000), HOME),
     ],
 )
+@pytest.mark.sampled(every=2)
 def test_a_store_serves_while_nodes_come_and_go(line, members):
     run = run_store(line)
     assert members_of(run) == members

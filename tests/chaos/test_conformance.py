@@ -22,7 +22,7 @@ def test_every_fault_has_its_line_in_the_table():
 
 
 @pytest.mark.parametrize("group", [ALONE, PROCESS, LOAD], ids=["alone", "process", "load"])
-@pytest.mark.parametrize("seed", [1, 2])
+@pytest.mark.parametrize("seed", [1, pytest.param(2, marks=pytest.mark.long)])
 def test_faults_bite_and_heal_on_the_simulator(group, seed):
     outcomes = outcomes_of(group, "sim", seed=seed)
     judged(outcomes, "sim")

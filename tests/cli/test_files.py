@@ -83,6 +83,7 @@ class TestFiles:
         assert [bar["start_ns"] for bar in document["timelines"][0]] == [1_000_000_000]
 
     @pytest.mark.parametrize("path", sorted(CATALOG.glob("*.yaml")), ids=lambda path: path.stem)
+    @pytest.mark.sampled(every=4)
     def test_every_catalogue_file_is_valid_and_so_says_the_schema(self, path: Path) -> None:
         assert splitbrain("validate", path).code == 0
         schema().validate(parse(path.read_text(), "f").plain())

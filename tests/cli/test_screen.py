@@ -36,6 +36,7 @@ def _empty_folder(tmp_path, monkeypatch):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("width", [60, 80, 120])
+@pytest.mark.sampled(every=3)
 def test_no_line_ends_in_padding_or_runs_past_the_terminal(width, tmp_path, monkeypatch, capfd):
     monkeypatch.setenv("COLUMNS", str(width))
     write(tmp_path, TWO)

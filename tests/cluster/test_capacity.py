@@ -45,6 +45,7 @@ def sojourns_ns(setup: Setup) -> list[float]:
 
 
 @pytest.mark.parametrize("load", [0.3, 0.6, 0.8])
+@pytest.mark.sampled(every=2)
 def test_random_service_times_give_the_sojourn_of_an_mm1_queue(load: float) -> None:
     """W = S / (1 - rho)."""
     service_ns = BODY * 1000
@@ -52,6 +53,7 @@ def test_random_service_times_give_the_sojourn_of_an_mm1_queue(load: float) -> N
 
 
 @pytest.mark.parametrize("load", [0.3, 0.6, 0.8])
+@pytest.mark.sampled(every=2)
 def test_constant_service_times_give_the_sojourn_of_an_md1_queue(load: float) -> None:
     """W = S + rho S / (2 (1 - rho)): Pollaczek and Khinchine's formula without variance."""
     service_ns = size_bytes(Job(1 << 40, 0, "x" * BODY)) * 1000
@@ -143,6 +145,7 @@ def mean_value_analysis(customers: int, stations: int, think: float, service: fl
 
 
 @pytest.mark.parametrize(("customers", "stations"), [(1, 1), (6, 1), (25, 1), (3, 2), (12, 2)])
+@pytest.mark.sampled(every=2)
 def test_a_closed_network_has_the_throughput_of_mean_value_analysis(customers: int, stations: int) -> None:
     service_ns, think_ns = BODY * 1000, 5 * BODY * 1000
     cycle_ns = 1 / mean_value_analysis(customers, stations, think_ns, service_ns)

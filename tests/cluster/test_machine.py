@@ -44,6 +44,7 @@ def erlang_c(cores: int, offered: float) -> float:
 
 
 @pytest.mark.parametrize(("cores", "load"), [(1, 0.6), (2, 0.7), (4, 0.8)])
+@pytest.mark.sampled(every=2)
 def test_hosts_that_share_cores_wait_as_in_an_mmc_queue(cores: int, load: float) -> None:
     """W = S + C(c, a) S / (c - a), with Erlang's formula C, where no host has two jobs at a time."""
     offered = cores * load

@@ -155,7 +155,7 @@ def hunted_plan(path, number, most_steps):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("path", HUNTS, ids=lambda path: path.stem)
-@pytest.mark.sampled(every=4)
+@pytest.mark.sampled(every=8)
 def test_a_run_of_a_hunt(path):
     assert_alike(hunted_plan(path, 0, 30_000))
 

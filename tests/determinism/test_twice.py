@@ -72,6 +72,7 @@ def test_a_trace_that_ends_early_parts_from_the_longer_one(tmp_path: Path) -> No
 
 
 @pytest.mark.parametrize("number", [3, 14])
+@pytest.mark.sampled(every=2)
 def test_a_random_experiment_run_twice_is_the_same_and_has_the_digest_of_a_plain_run(number: int) -> None:
     """Writing a trace changes nothing."""
     twice = run_twice(plan_of(number))

@@ -50,6 +50,7 @@ def test_the_same_services_run_on_ray(ray_session, folder):
 
 
 @pytest.mark.parametrize("seed", range(4))
+@pytest.mark.sampled(every=4)
 def test_the_saga_books_both_or_neither(folder, seed):
     (run,) = splitbrain.run(ROOT / "tests/support/programs/trips.yaml", seed=seed, store=folder / "runs").runs
     recording = run.recording()

@@ -26,6 +26,7 @@ def site(tmp_path_factory):
 
 
 @pytest.mark.parametrize("target", ["missing.md", "index.md#missing"])
+@pytest.mark.sampled(every=2)
 def test_a_broken_link_fails_the_build(target, tmp_path):
     (tmp_path / "docs").mkdir()
     (tmp_path / "docs/index.md").write_text(f"# Home\n\n[link]({target})\n")

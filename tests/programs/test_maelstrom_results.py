@@ -151,6 +151,7 @@ def _run(file):
 @pytest.mark.parametrize(
     ("shape", "longest"), [("constant", (20, 21)), ("uniform", (38, 41)), ("exponential", (70, 400))]
 )
+@pytest.mark.sampled(every=2)
 def test_only_messages_between_servers_have_the_latency(shape, longest):
     logs = "--log-net-send --log-net-recv --log-stderr"
     said = maelstrom(

@@ -106,7 +106,7 @@ def test_a_storm_catches_it(mutant: str) -> None:
 
 
 @pytest.mark.parametrize("mutant", sorted(TRAPS))
-@pytest.mark.sampled(every=4)
+@pytest.mark.sampled(every=8)
 def test_the_right_code_is_never_accused_in_its_storms(mutant: str) -> None:
     trap = TRAPS[mutant]
     count = 1 if trap.steps else BESIDE  # given steps are the same for each seed

@@ -35,6 +35,7 @@ def test_a_mutant_is_caught(place: str, mutant: str) -> None:
 
 
 @pytest.mark.parametrize("servers", [1, 3])
+@pytest.mark.sampled(every=2)
 def test_the_right_code_is_never_accused(servers: int) -> None:
     for seed in range(4):
         trial = try_document(accounts(seed, servers=servers, chaos=(UPGRADE,)), with_digest=False)

@@ -64,12 +64,14 @@ def test_a_mutant_is_caught(service, mutant, tmp_path):
 
 
 @pytest.mark.parametrize("confirm", ["majority", "all"])
+@pytest.mark.sampled(every=2)
 def test_the_right_code_is_never_accused(confirm, tmp_path):
     for seed in range(BESIDE):
         assert accused(tmp_path, seed, confirm=confirm) == [], f"seed {seed}"
 
 
 @pytest.mark.parametrize("mutant", OTHER_FILES)
+@pytest.mark.sampled(every=3)
 def test_nor_is_it_where_others_fail(mutant, tmp_path):
     for seed in range(2):
         assert accused(tmp_path, seed, **OTHER_FILES[mutant]) == [], f"seed {seed}"

@@ -80,7 +80,7 @@ def test_every_mutant_is_on_trial() -> None:
 
 
 @pytest.mark.parametrize("mutant", TRIALS)
-@pytest.mark.sampled(every=4)
+@pytest.mark.sampled(every=8)
 def test_a_mutant_is_caught_and_the_right_code_is_not(mutant: str) -> None:
     trial = TRIALS[mutant]
     assert any(accused(ZOO[mutant], trial, seed) for seed in range(SEEDS))

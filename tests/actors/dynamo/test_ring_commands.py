@@ -28,7 +28,7 @@ def test_after_any_commands_and_outages_the_ring_is_as_the_last_commands_say(see
 
 
 @pytest.mark.parametrize("name", STORIES)
-@pytest.mark.sampled(every=4)
+@pytest.mark.sampled(every=8)
 def test_every_command_ends_or_is_refused_aloud(name: str) -> None:
     story = STORIES[name]
     run = tell(*story.steps)

@@ -59,7 +59,7 @@ def test_who_is_cut_off_for_longer_than_that_may_read_by_an_old_ring_but_no_writ
 
 
 @pytest.mark.parametrize("name", CONFIGURATIONS)
-@pytest.mark.sampled(every=4)
+@pytest.mark.sampled(every=8)
 def test_it_keeps_its_promises_in_storms(name: str) -> None:
     changes, promises = CONFIGURATIONS[name]
     for seed in range(2):

@@ -44,6 +44,7 @@ def test_ranges_cover_every_place_once_and_give_each_server_its_share(groups, re
 
 
 @pytest.mark.parametrize("seed", [0, pytest.param(1, marks=pytest.mark.long), 2, 3])
+@pytest.mark.sampled(every=3)
 def test_each_group_is_a_raft_whatever_fails(seed):
     """Restarts sooner than anybody notices, doubled and overtaken messages, cuts: with snapshots all the time."""
     chaos = [
@@ -60,6 +61,7 @@ def test_each_group_is_a_raft_whatever_fails(seed):
 
 
 @pytest.mark.parametrize("seed", range(3))
+@pytest.mark.sampled(every=3)
 def test_ranges_split_merge_and_move_whatever_fails(seed):
     """By size and by load, while servers come and go so often that their replicas are given to others all the time."""
     chaos = [

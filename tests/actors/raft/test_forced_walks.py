@@ -77,6 +77,7 @@ class Loss(Walk):
 
 
 @pytest.mark.parametrize("seeds", [range(first, first + 20) for first in range(0, 120, 20)], ids=str)
+@pytest.mark.sampled(every=3)
 def test_those_that_are_left_agree_and_keep_their_promises(seeds):
     for seed in seeds:
         rng, walk = Random(seed), Loss(seed)

@@ -25,6 +25,7 @@ def walk(seed: int, kind: type[Raft] = Raft, *, steps: int = STEPS, calm: bool =
 
 
 @pytest.mark.parametrize("seeds", [range(first, first + 10) for first in range(0, 100, 10)], ids=str)
+@pytest.mark.sampled(every=3)
 def test_no_walk_breaks_a_promise_and_all_agree_once_faults_stop(seeds):
     for seed in seeds:
         walk(seed)

@@ -106,7 +106,7 @@ def rates(shape: Shape, noises: Sequence[str]) -> tuple[float, float]:
 
 
 @pytest.mark.parametrize("name", SHAPES)
-@pytest.mark.sampled(every=4)
+@pytest.mark.sampled(every=8)
 def test_false_alarms_and_intervals_keep_their_rates(name: str) -> None:
     alarms, misses = rates(SHAPES[name], [*NOISES] * 50)
     assert max(alarms, misses) <= most(200)

@@ -45,7 +45,7 @@ BASE: dict[str, Any] = {
 
 
 @pytest.mark.parametrize("path", sorted(CATALOG.glob("*.yaml")), ids=lambda path: path.stem)
-@pytest.mark.sampled(every=4)
+@pytest.mark.sampled(every=8)
 def test_any_file_can_be_hunted(path: Path) -> None:
     """Those too whose faults have one time each, or none, and whose expectations speak of variants."""
     swarm = swarm_of(path)

@@ -1,5 +1,7 @@
 """Mysteries are made of mutants that their hunts can run."""
 
+from functools import cache
+
 import pytest
 
 from splitbrain.chaos.zoo import huntable
@@ -9,9 +11,12 @@ from splitbrain.experiments.spec.catalogue import CATALOG
 from splitbrain.experiments.teaching.mystery import HUNTED
 
 
-@pytest.mark.parametrize("system", HUNTED)
-@pytest.mark.sampled(every=4)
-def test_a_hunt_takes_the_mutants_of_its_system(system):
-    swarm = swarm_of(CATALOG / HUNTED[system])
-    for mutant in huntable(system):
-        assert target_in(swarm, mutant).mutant == mutant
+@cache
+def swarm(system):
+    return swarm_of(CATALOG / HUNTED[system])
+
+
+@pytest.mark.parametrize(("system", "mutant"), [(system, mutant) for system in HUNTED for mutant in huntable(system)])
+@pytest.mark.sampled(every=16)
+def test_a_hunt_takes_the_mutants_of_its_system(system, mutant):
+    assert target_in(swarm(system), mutant).mutant == mutant

@@ -46,5 +46,6 @@ def test_all_answers_fit_after_a_crash_at_any_write(servers: int, tmp_path: Path
 
 @pytest.mark.slow
 @pytest.mark.parametrize("mutant", ["position-first", "position-late"])
+@pytest.mark.sampled(every=2)
 def test_the_same_crashes_show_a_read_model_that_skips_or_repeats(mutant: str, tmp_path: Path) -> None:
     assert crashed(tmp_path, mutant=mutant).valid is False

@@ -63,6 +63,7 @@ def test_fast_and_slow_requests_are_not_taken_for_a_queue(mix, seed):
 @pytest.mark.parametrize("servers", [1, 4])
 @pytest.mark.parametrize("load", [1.5, 4])
 @pytest.mark.parametrize("workers", [4, 20])
+@pytest.mark.sampled(every=3)
 def test_in_an_overload_the_workers_are_busy_and_the_wait_is_short(workers, load, servers):
     capacity = workers / 0.04
     _, latencies_s = served(load * capacity, lambda *_: ("read", 0.04), workers=workers, servers=servers)

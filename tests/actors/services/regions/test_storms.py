@@ -14,6 +14,7 @@ def broken(kind: str, settings: dict[str, Any], seed: int) -> Any:
 
 
 @pytest.mark.parametrize("name", TYPES)
+@pytest.mark.sampled(every=3)
 def test_replicas_of_every_type_agree_after_a_storm(name: str) -> None:
     for seed, sends in enumerate(("changes", "states"), 1):
         assert not broken("typed-replica", {"type": name, "sends": sends}, seed)

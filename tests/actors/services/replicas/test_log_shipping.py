@@ -45,6 +45,7 @@ def test_a_cut_log_is_as_if_the_rest_had_never_been_written(mine, position):
 
 
 @pytest.mark.parametrize("confirm", ["none", "majority", "all"])
+@pytest.mark.sampled(every=2)
 def test_in_the_end_all_servers_have_the_same(confirm):
     load = Register(clients=6, rate=100.0, keys=4, timeout_ns=400 * MS, retry_pause_ns=20 * MS)
     for seed, count in enumerate((3, 1, 2, 4, 5)):

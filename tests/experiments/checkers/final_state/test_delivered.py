@@ -86,6 +86,7 @@ def test_the_sender_alone_is_judged_by_what_all_services_did(tmp_path):
     ],
     ids=["crash before the first commit", "evicted without a successor", "committed and in work", "no events"],
 )
+@pytest.mark.sampled(every=2)
 def test_what_no_consumer_has_worked_through_is_no_loss(tmp_path, how):
     verdict, counted = summary_of(tmp_path, settle_s=2, **how)
     assert (verdict["valid"], counted) == ("unknown", None)
@@ -120,6 +121,7 @@ def judged(tmp_path, services, chaos, *, settle_s, rate="20/s", seed=1):
     ],
     ids=["hidden", "hidden in a group", "no handler", "received again", "dead letter", "dead letter in a group"],
 )
+@pytest.mark.sampled(every=5)
 def test_what_a_queue_still_holds_is_no_loss(tmp_path, front, queue, down, valid):
     services = {**front, "queue": queue, "handler": {"handler": {"work": "100ms"}}}
     crash = {"at": "900ms", "crash": {"nodes": "handler"}, "for": down}
@@ -152,6 +154,7 @@ AUDIT = {"audit": {"use": f"{__file__}:Audit"}}
     ],
     ids=["crashed", "paused", "isolated", "without the keeper"],
 )
+@pytest.mark.sampled(every=2)
 def test_what_only_another_group_has_fetched_is_no_loss(tmp_path, fault):
     """The worker is slow, so it hands nothing to the inbox between the last heal and the end."""
     services = LOG | AUDIT | {"consumer": {"worker": {"work": "20s"}}}

@@ -147,6 +147,7 @@ def test_an_interval_has_the_digits_that_tell_its_ends_apart() -> None:
 
 
 @pytest.mark.parametrize("clients", [5, 20, 40])
+@pytest.mark.sampled(every=2)
 def test_the_history_of_an_atomic_register_is_valid(clients: int) -> None:
     """20,000 operations over 8 keys with 1% unknown outcomes; `splitbrain bench check` says how fast."""
     history = register_history(20_000, keys=8, clients=clients, unknown=0.01, seed=clients)

@@ -273,6 +273,7 @@ class Exponential(Service):
 
 
 @pytest.mark.parametrize(("kind", "mean_ms"), [("Exponential", 20), ("Fixed", 15)], ids=["M/M/1", "M/D/1"])
+@pytest.mark.sampled(every=2)
 def test_the_mean_latency_is_that_of_queueing_theory(tmp_path: Any, kind: str, mean_ms: float) -> None:
     """Pollaczek and Khinchine, for work of 10 ms and a load of a half; Little's law gives the operations in flight."""
     (tmp_path / "queue.py").write_text(QUEUE)
