@@ -108,6 +108,7 @@ def test_a_size_on_each_side_of_the_tipping_point_is_run_on_ray(tmp_path, ray_si
     assert Path(above["run"], "summary.json").exists()
 
 
+@pytest.mark.long
 def test_what_was_found_is_told_though_ray_fails(tmp_path, monkeypatch):
     def fail(*_):
         raise FabricError("no room")

@@ -64,6 +64,7 @@ def test_the_saga_books_both_or_neither(folder, seed):
     assert 50 < len(booked) <= len(held["hotel"]) <= 100
 
 
+@pytest.mark.long
 def test_a_lock_is_held_by_one_unless_a_crash_makes_the_server_forget(folder):
     (folder / "wrong.py").write_text(FORGETFUL)
     wrong = {"services.locks.mutant": f"{folder}/wrong.py:Forgetful"}

@@ -54,6 +54,7 @@ def test_search_leads_to_a_page_without_any_request_to_a_host(site, chromium):
     assert [url for url in requests if not url.startswith((site.as_uri(), "data:"))] == []
 
 
+@pytest.mark.long
 def test_no_page_is_wider_than_a_phone(site, chromium):
     with chromium.new_context(
         viewport={"width": 390, "height": 800}, offline=True, java_script_enabled=False

@@ -3,6 +3,8 @@
 import re
 from pathlib import Path
 
+import pytest
+
 import splitbrain
 from splitbrain.actors.services.transactions.levels import LEVELS
 from splitbrain.actors.services.transactions.steps import STEPS
@@ -18,6 +20,7 @@ def test_it_names_what_there_is() -> None:
     assert {*LEVELS, *STEPS, *Transactions.functions} <= named
 
 
+@pytest.mark.long
 def test_what_it_shows_is_valid_and_invalid_at_a_weaker_level(tmp_path: Path) -> None:
     (tmp_path / "levels.yaml").write_text(FILES["levels.yaml"])
     for level, valid in (("serializable", True), ("read-committed", False)):

@@ -29,6 +29,7 @@ def test_what_a_release_offered_is_there(release, missed):
     assert {name for of, name in missed if of == release} == withdrawn, ADVICE
 
 
+@pytest.mark.long
 def test_the_list_for_a_later_release_has_the_public_names_and_no_others(tmp_path):
     listed = subprocess.run([sys.executable, HERE / "names.py"], capture_output=True, text=True, check=True).stdout
     assert [line for line in listed.splitlines() if line[0] != " "] == list(MODULES)

@@ -96,9 +96,8 @@ def test_the_right_code_is_never_accused(trial: Trial) -> None:
         assert accused(trial, seed) == [], f"seed {seed}"
 
 
-@pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.parametrize("file", ["hunt-two-phase-commit", "hunt-saga", "hunt-events"])
-@pytest.mark.sampled(every=3)
 def test_a_hunt_never_accuses_the_right_code(file: str) -> None:
     progress = Progress(first=31)
     search(read_target(CATALOG / f"{file}.yaml"), progress, Effort(runs=HUNTED_RUNS), lambda _: None)

@@ -54,7 +54,7 @@ def test_a_read_model_that_waits_for_events_holds_no_worker_of_the_store() -> No
     assert not try_document(document, with_digest=False).violated
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_a_hunt_never_accuses_the_right_code() -> None:
     progress = Progress(first=31)
     search(read_target(CATALOG / "hunt-event-store.yaml"), progress, Effort(runs=10), lambda _: None)

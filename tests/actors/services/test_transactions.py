@@ -91,7 +91,7 @@ def test_it_recovers_at_each_of_its_crash_points_also_behind_a_checkpoint(tmp_pa
     assert verdict.evidence["writes"] > 14, "there were two checkpoints at least"
 
 
-@pytest.mark.slow
+@pytest.mark.long
 def test_the_same_crashes_show_who_answers_before_a_commit_is_on_the_disk(tmp_path):
     assert at_crash_points(tmp_path, mutant="logged-later").valid is False
 

@@ -73,6 +73,7 @@ def test_a_service_of_ones_own_needs_nothing_for_it(tmp_path, chaos, cause, serv
     assert (found.cause, found.service) == (cause, service), found
 
 
+@pytest.mark.long
 def test_it_says_the_same_of_a_run_whose_schedule_is_gone(tmp_path):
     plan = plan_of(tmp_path, "delay: {nodes: stove, time: 30ms}")
     execute(plan, tmp_path / "runs", group="g", watch=lambda _: None)

@@ -169,14 +169,15 @@ def test_runs_that_are_cut_off_are_counted_and_nobody_is_accused_of_them(
     assert (outcome.cut_off, outcome.found) == ([5, 6, 7], [])
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("name", ["hunt-raft", "hunt-dynamo"])
-@pytest.mark.sampled(every=2)
 def test_hardly_any_run_of_the_right_code_is_cut_off(name: str) -> None:
     """A run that nobody judges finds nothing."""
     target = read_target(CATALOG / f"{name}.yaml")
     assert not searched(target, Effort(runs=12, jobs=1), Progress(first=300)).cut_off
 
 
+@pytest.mark.long
 def test_a_wrong_protocol_of_the_users_own_is_found_as_the_documents_say(tmp_path: Path) -> None:
     """The example of docs/guides/hunt.md."""
     import yaml

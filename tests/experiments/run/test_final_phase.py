@@ -334,6 +334,7 @@ def test_a_history_on_disk_gets_the_verdicts_of_one_in_memory(tmp_path: Path) ->
     assert judged.metrics == pytest.approx(stored.metrics)
 
 
+@pytest.mark.long
 def test_a_hunt_shrinks_neither_the_wait_nor_the_system(file: Path, tmp_path: Path) -> None:
     path, chaos = tmp_path / "hunt.yaml", [{"random": {"between": "1s"}, "restart": {"nodes": "random"}}]
     path.write_text(yaml.safe_dump(document(file, durable=False, check=["set"], chaos=chaos)))

@@ -93,6 +93,7 @@ def test_the_command_that_is_offered_repeats_the_run_that_did_not_come_back(tmp_
     assert availability(tmp_path, *shlex.split(look)[2:]) == 0
 
 
+@pytest.mark.long
 def test_the_command_that_is_offered_ignores_stop_when_as_the_search_does(tmp_path):
     workload = calls(14, "timeout: 1s, retry: {attempts: 3, after: 900ms}")
     head, chaos = SHOP.format(workload=f"{{calls: {workload}}}", duration_s=8, factor=8).split("chaos: ")
@@ -108,6 +109,7 @@ def test_a_large_workload_does_not_hide_a_small_one_that_gets_no_answers():
     assert has_recovered(calm | {"small": WorkloadCounts(100, 85, True)}, calm), "within chance"
 
 
+@pytest.mark.long
 def test_a_setting_that_the_variant_overrides_is_reported_and_stays_out_of_the_follow_up_run(tmp_path):
     workload = calls(14, "timeout: 1s, retry: {attempts: 3, after: 900ms}")
     text = SHOP.format(workload=f"{{calls: {workload}}}", duration_s=8, factor=8)

@@ -73,8 +73,7 @@ WRONG = {
 }
 
 
-@pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.parametrize("document", WRONG.values(), ids=WRONG)
-@pytest.mark.sampled(every=4)
 def test_the_same_crashes_show_who_is_wrong(document: dict[str, Any], tmp_path: Path) -> None:
     assert crashed(document, tmp_path).valid is False

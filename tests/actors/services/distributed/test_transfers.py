@@ -60,6 +60,7 @@ def held_ms(servers: int) -> float:
     return float(METRICS["blocked_max_ms"].measure(Sample(run.recording, run.recording.history)) or 0)
 
 
+@pytest.mark.long
 def test_participants_are_blocked_while_a_lone_coordinator_is_gone_and_not_with_a_group() -> None:
     assert held_ms(servers=1) >= 900
     assert held_ms(servers=3) <= 700

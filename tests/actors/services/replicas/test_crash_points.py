@@ -8,9 +8,8 @@ import splitbrain
 LOAD = {"register": {"clients": 3, "rate": "30/s", "keys": 2, "timeout": "300ms", "retry_pause": "20ms"}}
 
 
-@pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.parametrize("confirm", ["majority", "all"])
-@pytest.mark.sampled(every=2)
 def test_nothing_that_was_confirmed_is_lost(confirm, tmp_path):
     file = file_of(confirm, workload=LOAD, duration="1200ms", chaos=[], crash_points="all")
     verdicts = splitbrain.run(file, store=tmp_path).runs[0].verdicts
