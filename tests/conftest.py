@@ -12,7 +12,6 @@ from unittest.mock import patch
 
 import hypothesis
 import pytest
-from hypothesis.internal.conjecture import providers
 from support.chromium import started_chromium
 from support.fabrics.runs import Ended, RunOn, entries_of
 
@@ -27,12 +26,6 @@ hypothesis.settings.register_profile("same", deadline=None, derandomize=True)
 hypothesis.settings.register_profile("few", deadline=None, derandomize=True, max_examples=15)
 hypothesis.settings.register_profile("search", deadline=None)
 hypothesis.settings.load_profile(os.environ.get("SPLITBRAIN_EXAMPLES", "same"))
-
-if hypothesis.settings().derandomize:
-    # Hypothesis also draws constants from the source of all imported modules, and has no setting for it. Parsing them
-    # takes seconds, and makes a test's examples depend on what its process has run before.
-    _no_constants = providers.Constants()
-    patch.object(providers, "_get_local_constants", lambda: _no_constants).start()
 
 os.environ.pop("COLUMNS", None)  # set by pytest-xdist: tables are as wide with as without it
 
