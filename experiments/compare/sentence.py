@@ -54,7 +54,8 @@ def _direction(comparison: Comparison, of: str) -> str:
     judged, metrics = _rows(comparison, of)
     classifications = {row.word for row in judged} | {row.word for row in metrics}
     if directions := [word for word in ("better", "worse") if word in classifications]:
-        return "partly better and partly worse" if len(directions) > 1 else directions[0]
+        direction = "partly better and partly worse" if len(directions) > 1 else directions[0]
+        return direction if any(row.word in directions for row in metrics) else f"{direction} in checks"
     if "changed" in classifications:
         return "different"
     if _is_identical(judged, metrics):

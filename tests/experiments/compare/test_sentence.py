@@ -22,3 +22,11 @@ def test_a_side_with_a_small_change_has_been_shown_to_differ() -> None:
         for name, values in (("a", base), ("b", near), ("c", near))
     ]
     assert result(compare_sides(sides, with_shift=False)) == "Compared with a: b and c are not shown to differ much."
+
+
+def test_a_side_that_only_passes_a_check_is_not_called_better_in_all() -> None:
+    sides = [
+        side(name, "latency_p99_ms", [5.0, 5.1, 5.2, 5.3, 5.4, 5.5], verdicts={"linearizable": name != "a"})
+        for name in "abc"
+    ]
+    assert result(compare_sides(sides, with_shift=False)) == "Compared with a: b and c are better in checks."
