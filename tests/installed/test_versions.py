@@ -4,6 +4,7 @@ import json
 import re
 import time
 from functools import cache
+from urllib.request import ProxyHandler, Request, build_opener
 
 import pytest
 from packaging.version import Version
@@ -157,6 +158,21 @@ def test_a_hunt_finds_a_mutant_and_a_sweep_writes_its_table(user):
     (found,) = (user.folder / "runs/found").glob("*.yaml")
     user.run("splitbrain", "replay", str(found), code=1)
     user.run("splitbrain", "sweep", "crash.yaml", "--over", "cluster.nodes=3,5", "--seeds", "2")
+
+
+def test_the_ui_lists_a_run_and_shows_its_code(user):
+    user.run("splitbrain", "run", "crash.yaml")
+    server, opener = user.start("splitbrain", "ui", "@last", "--no-open", "--port", "0"), build_opener(ProxyHandler({}))
+    try:
+        url = next(line for line in server.stdout if "http" in line).split()[-1]
+        assert b"StepDebugger" in opener.open(url).read()
+        assert b"crash" in opener.open(url.replace("/debug", "/")).read()
+        body, headers = b'{"what": "steps", "details": [1]}', {"Content-Type": "application/json"}
+        (details,) = json.load(opener.open(Request(url.replace("/debug", "/api/debug"), body, headers)))["details"]
+        assert "start" in [code["source"]["name"] for code in details["code"]]
+    finally:
+        server.terminate()
+    output_of(server)
 
 
 def test_a_run_whose_history_stays_on_disk(user):

@@ -4,10 +4,10 @@ from contextlib import contextmanager
 
 import msgspec
 import yaml
+from support.command import ROOT
 
 from splitbrain.experiments.debugger.session import Played, Session
 from splitbrain.experiments.debugger.target import opened_target
-from support.command import ROOT
 
 RAFT = {
     "name": "small",

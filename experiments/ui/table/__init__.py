@@ -1,1 +1,1 @@
-"""The table of runs. `listing.py` turns an address into rows; `controls.py`, `best.py` and `cells.py` draw them."""
+"""The table of runs. Read `listing.py` first, which turns an address into rows; `cells.py` draws them."""
