@@ -4,7 +4,7 @@
 class SequenceDiagram {
   static ROW_PX = 38;
   static NAME_PX = 40; // a narrower column has its name upright
-  static SPARE_ROWS = 12; // above and below the view
+  static SPARE_ROWS = 8; // above and below the view
   static MOST_COLUMNS = 10; // with more nodes, only those of the rows in view have a column
 
   constructor(onChoose, onError) {
@@ -16,7 +16,7 @@ class SequenceDiagram {
       if (row) onChoose(Number(row.dataset.step));
     });
     const draw = () => this.step && this.draw().catch(onError);
-    this.root.addEventListener("scroll", draw, { passive: true });
+    this.root.addEventListener("scroll", () => this.root.scrollTop !== this.drawnTop && draw(), { passive: true });
     new ResizeObserver(draw).observe(this.root);
   }
 
@@ -49,6 +49,7 @@ class SequenceDiagram {
     const { ROW_PX, SPARE_ROWS } = SequenceDiagram, { steps, root } = this, turn = (this.turn = Symbol());
     const from = Math.max(0, countBelow(this.lines, root.scrollTop / ROW_PX) - SPARE_ROWS);
     const shown = steps.slice(from, from + root.clientHeight / ROW_PX + 2 * SPARE_ROWS);
+    this.drawnTop = root.scrollTop;
     const { rows } = await this.source.load({ rows: shown });
     if (turn !== this.turn || steps !== this.steps) return;
     this.chooseColumns(shown, rows);
