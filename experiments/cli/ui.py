@@ -4,14 +4,16 @@ import signal
 import sys
 import threading
 import webbrowser
-from contextlib import closing, suppress
+from contextlib import closing, redirect_stdout, suppress
 from pathlib import Path
 
 import click
 
 from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.cli.output import interrupt_on_signals, refusal, store_option, to_text
+from splitbrain.experiments.cli.output import interrupt_on_signals, refusal, store_option, text, to_text
+from splitbrain.experiments.cli.whole_number import WholeNumber
 from splitbrain.experiments.short_path import near
+from splitbrain.experiments.spec import InvalidFile
 from splitbrain.experiments.store import StoreError
 from splitbrain.experiments.ui.debug import sessions_of
 from splitbrain.experiments.ui.server import PORT, Server
@@ -22,7 +24,7 @@ from splitbrain.experiments.ui.server import PORT, Server
 @click.option("--trust", is_flag=True, help="For a stored run: execute its code without asking in the browser.")
 @click.option(
     "--port",
-    type=click.IntRange(0, 65535),
+    type=WholeNumber(0, 65535),
     help=f"Listen on this port; 0 is any. Default: {PORT}, or the next free one.",
 )
 @click.option("--no-open", is_flag=True, help="Only print the address; do not open a browser.")
@@ -39,30 +41,29 @@ def ui(target: str | None, *, trust: bool, port: int | None, no_open: bool, stor
     splitbrain ui
     splitbrain ui @last
     splitbrain ui raft-under-partition
-    splitbrain ui --no-open --port 8000
+    splitbrain ui --no-open --port 0
     """
     interrupt_on_signals()
     try:
+        with redirect_stdout(sys.stderr):  # what a user's file prints must not precede the document
+            path = None if target is None else _checked_path(target, store)
         server = Server(store, port)
-        url = server.url() if target is None else _debugger_url(server, target, trust=trust)
-    except (BadRequest, StoreError) as error:
-        refused = refusal([str(error)])
+    except (BadRequest, StoreError, InvalidFile) as error:
+        problems = error.problems if isinstance(error, InvalidFile) else ()
+        refused = refusal([*map(text, problems)] or [str(error)], problems=problems)
         click.echo(to_text(refused.document) if as_json else "", nl=False)
         sys.exit(refused.code)
     with closing(server), suppress(KeyboardInterrupt):
+        url = server.url() if path is None else _debugger_url(server, path, trust=trust)
         if as_json:
             click.echo(to_text({"url": url, "store": str(server.store)}), nl=False)
         else:
             click.echo(f"serving {near(server.store)} until Ctrl-C\nopen: {url}")
-        sys.stdout = sys.stderr  # what users' code prints must not follow the document
-        if not no_open:  # in a thread, since some browsers' commands return only when they are closed
-            threading.Thread(target=webbrowser.open, args=(url,), daemon=True).start()
-        _end_workers_on_signals(server)
-        server.serve()
+        _serve(server, opened=None if no_open else url)
 
 
-def _end_workers_on_signals(server: Server) -> None:
-    """End the debugger's processes before the server, which waits for the requests that they work on."""
+def _serve(server: Server, *, opened: str | None) -> None:
+    """Serve until a signal. That first ends the debugger's processes, since the server waits for their requests."""
 
     def interrupt(*_: object) -> None:
         interrupt_on_signals()
@@ -71,14 +72,29 @@ def _end_workers_on_signals(server: Server) -> None:
 
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, interrupt)
+    if opened is not None:  # in a thread, since some browsers' commands return only when they are closed
+        threading.Thread(target=webbrowser.open, args=(opened,), daemon=True).start()
+    server.serve()
 
 
-def _debugger_url(server: Server, target: str, *, trust: bool) -> str:
+def _checked_path(target: str, store: Path) -> Path:
+    """A target's file. Its errors are raised now, unless finding them would execute a stored run's code."""
+    from splitbrain.experiments.debugger import target as targets  # imported late: it loads the simulator
+
+    path = targets.path_of(target, store)
+    is_file = targets.run_folder(path) is None
+    if is_file or not targets.needs_trust(path):
+        with targets.opened_target(path, is_trusted=is_file):
+            pass
+    return path
+
+
+def _debugger_url(server: Server, path: Path, *, trust: bool) -> str:
     """The address of a target. As with `run`, naming an experiment file trusts it; naming a stored run does not."""
-    from splitbrain.experiments.debugger.target import path_of, run_folder  # imported late: it loads the simulator
+    from splitbrain.experiments.debugger.target import run_folder  # imported late, as above
 
     sessions = sessions_of(server.app)
-    path = sessions.target = path_of(target, server.store)
+    sessions.target = path
     sessions.trusts_target = trust or run_folder(path) is None
     if path.is_relative_to(server.store):
         return server.url("/debug", file=str(path.relative_to(server.store)))

@@ -13,7 +13,7 @@ from splitbrain.experiments.report.words import SIGNS, State, duration, table
 
 STATES: dict[str, State] = {"worse": "bad", "better": "ok"}
 NAMED_SIDES = 4  # the most in a page's header
-MEANS = "Values are means over the compared seeds: geometric ones, except for shares and values that can be zero."
+MEANS = "Values are means over the compared seeds, taken on a log scale except for shares and values that can be zero."
 FOREST_PX = 220
 FOREST_EDGES = (1.05, 1.1, 1.25, 1.5, 2.0, 4.0, 10.0, 100.0)  # the ratios at which an axis may end
 SHIFT_WIDTH, SHIFT_HEIGHT, SHIFT_LEFT, SHIFT_RIGHT = 800, 300, 84, 10

@@ -76,7 +76,10 @@ def serve(connection: Connection, opening: Opening) -> None:
                     session = Session(target, lambda text: connection.send_bytes(PROGRESS + text.encode()))
                     stack.callback(session.end_play)
                 connection.send_bytes(RESULT + msgspec.json.encode(answer(session, request, Path(opening.store))))
-            except (BadRequest, StoreError, InvalidFile, FabricError, msgspec.DecodeError) as error:
+            except InvalidFile as error:
+                lines = (f"{one.file}:{one.line}: {one.path}: {one.message}" for one in error.problems)
+                connection.send_bytes(ERROR + "\n".join(lines).encode(errors="replace"))
+            except (BadRequest, StoreError, FabricError, msgspec.DecodeError) as error:
                 connection.send_bytes(ERROR + str(error).encode(errors="replace"))
             except (KeyboardInterrupt, SystemExit) as error:
                 what = "The system's code exits" if isinstance(error, SystemExit) else "Stopped"

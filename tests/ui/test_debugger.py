@@ -8,7 +8,7 @@ from urllib.parse import urlsplit
 
 import pytest
 from playwright.sync_api import expect
-from support.command import ROOT, ended, splitbrain, start
+from support.command import ROOT, ended, refused, splitbrain, start
 from support.debugging import FORGETFUL, RAFT, written
 from support.waiting import PATIENCE_S, until
 
@@ -115,6 +115,11 @@ def test_the_command_opens_a_file_and_ends_its_endless_handler(endless, tmp_path
         server.terminate()
     assert ended(server).code == 0
     assert not (Path("/proc") / (tmp_path / "own.py.pid").readlink()).exists()
+
+
+def test_a_target_without_steps_is_refused_before_serving(tmp_path):
+    assert "target.yaml:4: system" in refused(splitbrain("ui", written(tmp_path, RAFT | {"system": "rafts"})))
+    assert "ran on Ray" in refused(splitbrain("ui", next(ROOT.glob("tests/released/8c98307/store/*-ray-*"))))
 
 
 @pytest.mark.parametrize("query", ["file=../target.yaml", "file=link.yaml", "target=target.yaml", "run=..", ""])
