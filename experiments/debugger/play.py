@@ -50,9 +50,11 @@ class Play:
         self.copies: Counter[int] = Counter()  # of each message, besides the one that the order has pending
         self.run = CapturedRun(plan, progress, first=first, needed=sys.maxsize)
         self.run.run_until(self._waits)
-        if self.run.order is None:
+        if self.run.order is None or (last := self.run.capture.count) < origin:
             self.run.close()
-            raise BadRequest(f"the run ends with step {origin}; play from an earlier one")
+            if self.run.order is None:
+                raise BadRequest(f"the run ends with step {origin}; play from an earlier one")
+            raise BadRequest(f"step {origin} comes after this run's own order; play from step {last} or an earlier one")
         self.order: Order = self.run.order
         self.has_final = plan.final is not None and (self.run.simulator.phase < Phase.DRAIN or self.run.has_ended)
 

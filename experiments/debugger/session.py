@@ -103,20 +103,24 @@ class Session:
     def play(self, played: Played) -> tuple[Play, StepView]:
         """A play after its moves, with its steps."""
         last = self._play and self._play[0]
-        if not last or last.origin != played.origin or last.moves != played.moves[: len(last.moves)]:
+        if last and (last.origin != played.origin or last.moves != played.moves[: len(last.moves)]):
             self.end_play()
-            if not 0 <= played.origin <= self.run.capture.count:
-                raise BadRequest(f"the run has no step {played.origin}")
-            self._reach(played.origin or self.run.capture.first)
-            first = max(1, played.origin - self._window_steps // PLAY_SHARE)
-            last = Play(play_plan(self.run, played.origin), played.origin, self._progress, first=first)
-            self._play = last, StepView(last.run)
-            collect_cycles()  # of the last play
-        for move in played.moves[len(last.moves) :]:
-            last.apply(move)
-        last.run.note_drops(+last.copies)
-        assert self._play is not None
+        if self._play is None:
+            begun = self._begin_play(played.origin)
+            self._play = begun, StepView(begun.run)
+        play, _ = self._play
+        for move in played.moves[len(play.moves) :]:
+            play.apply(move)
+        play.run.note_drops(+play.copies)
         return self._play
+
+    def _begin_play(self, origin: int) -> Play:
+        if not 0 <= origin <= self.run.capture.count:
+            raise BadRequest(f"the run has no step {origin}")
+        self._reach(origin or self.run.capture.first)
+        collect_cycles()  # of earlier plays
+        first = max(1, origin - self._window_steps // PLAY_SHARE)
+        return Play(play_plan(self.run, origin), origin, self._progress, first=first)
 
     def act(self, played: Played, actions: list[Move]) -> dict[str, Any]:
         """Continue a play, and return its outline."""

@@ -144,6 +144,12 @@ def test_a_faulty_disk_fails_within_the_move_that_writes(tmp_path):
     assert player.offers["down"] == [0]
 
 
+def test_no_play_begins_in_the_final_phase_after_an_order(tmp_path):
+    path = written(tmp_path, RAFT | {"chaos": [], "order": [{"crash": "n1"}], "final": {"wait": "500ms"}})
+    with session_of(path) as session, pytest.raises(BadRequest, match="play from step 5 or"):
+        Player(session, 20)
+
+
 def test_a_play_names_the_faults_that_stay_in_force(tmp_path):
     chaos = [{"at": "1ms", fault: {"nodes": "n1"}, "for": "900ms"} for fault in ("read_only", "half_open")]
     with session_of(written(tmp_path, RAFT | {"chaos": chaos})) as session:
