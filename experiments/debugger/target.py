@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -58,11 +58,10 @@ def run_folder(path: Path) -> Path | None:
 
 def needs_trust(path: Path) -> list[str]:
     """The files and commands that opening a target would read or execute. This only parses it. Raises InvalidFile."""
-    try:
-        plan = plans.decode(path.read_bytes())
-    except (msgspec.DecodeError, UnicodeDecodeError):
-        return named_in(read_tree(path))
-    return list(dict.fromkeys(_executed(msgspec.to_builtins(plan))))
+    if path.suffix == ".json":  # any other file is loaded as an experiment, with keys that a plan would ignore
+        with suppress(msgspec.DecodeError, UnicodeDecodeError):
+            return list(dict.fromkeys(_executed(msgspec.to_builtins(plans.decode(path.read_bytes())))))
+    return named_in(read_tree(path))
 
 
 def named_in(tree: Tree) -> list[str]:

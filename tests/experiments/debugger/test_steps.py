@@ -16,7 +16,7 @@ from splitbrain.experiments.counterexample.state_changes import StateWatch
 from splitbrain.experiments.debugger import capture
 from splitbrain.experiments.debugger import session as sessions
 from splitbrain.experiments.debugger.target import needs_trust, opened_target
-from splitbrain.experiments.run.trial import try_document
+from splitbrain.experiments.run.trial import plan_of, try_document
 from splitbrain.experiments.teaching.obfuscation import obfuscated_mutant
 from splitbrain.nodes import MS, Actor, Message, Request
 
@@ -197,6 +197,12 @@ def test_nothing_is_executed_without_trust(keys, tmp_path):
     with pytest.raises(BadRequest, match="would execute"), opened_target(path, is_trusted=False):
         pass
     assert not (tmp_path / "own.py.ran").exists()
+
+
+def test_an_experiment_file_that_also_reads_as_a_plan_needs_trust(tmp_path):
+    path = tmp_path / "both.yaml"
+    path.write_bytes(msgspec.json.encode(msgspec.to_builtins(plan_of(RAFT)) | {"extends": "../other.yaml"}))
+    assert needs_trust(path) == ["../other.yaml"]
 
 
 @pytest.mark.slow
