@@ -3,6 +3,7 @@
 import base64
 import hashlib
 from collections.abc import Sequence
+from functools import cache
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -115,6 +116,7 @@ def _script(files: Sequence[Path]) -> Markup:
     return Markup('(() => {\n"use strict";\n' + code + "\n})();")
 
 
+@cache
 def _joined(suffix: str, *files: Path) -> str:
     return "\n".join(file.read_text(encoding="utf-8") for file in files if file.suffix == suffix)
 
