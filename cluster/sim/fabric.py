@@ -123,3 +123,8 @@ def code_that_failed(error: Exception, loop: SimLoop) -> str | None:
         return None
     name, function = loop.setup.topology.name(node), extract_tb(error.__traceback__)[-1].name
     return f"{type(error).__name__}: {error} ({name}, {loop.now_ns / 1e6:.1f} ms, in {function})"
+
+
+def failure_text(error: Exception, loop: SimLoop) -> str:
+    """Describe any error that has ended a run: as `code_that_failed` does, or else by its type and message."""
+    return code_that_failed(error, loop) or f"{type(error).__name__}: {error}"

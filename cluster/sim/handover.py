@@ -1,8 +1,8 @@
 """Hands a timed run over to an order, between two of its steps.
 
-No node's state changes. All that is under way waits for the order's steps: messages, wherever they are, timers and
-syncs. Servers that are down stay down, and links that are cut stay cut. Pauses and CPUs end, since an order delays
-what it likes. Faults of clocks and disks stay in force.
+No server's state changes. All that is under way waits for the order's steps: messages, wherever they are, timers and
+syncs. Servers that are down stay down, and links that are cut stay cut. Pauses and CPUs end, since an order can delay
+any step. Faults of clocks and disks stay in force.
 """
 
 from collections.abc import Iterator

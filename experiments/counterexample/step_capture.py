@@ -13,7 +13,7 @@ from splitbrain.cluster.engine.message_recorder import Deferred, MessageRecorder
 from splitbrain.cluster.failures import FabricError
 from splitbrain.cluster.journal import DiskFailed, InvariantBroken, Journal, NodeStopped
 from splitbrain.cluster.models.disk import unshared
-from splitbrain.cluster.sim.fabric import code_that_failed, loop_of
+from splitbrain.cluster.sim.fabric import failure_text, loop_of
 from splitbrain.cluster.sim.loop import CutOff, SimLoop
 from splitbrain.cluster.sim.simulation import Simulator
 from splitbrain.experiments.counterexample.state_changes import Attributes, StateWatch, differences
@@ -42,7 +42,7 @@ def execution_of(plan: Plan) -> Execution:
     except FabricError:
         raise
     except Exception as error:
-        failure = code_that_failed(error, loop) or f"{type(error).__name__}: {error}"
+        failure = failure_text(error, loop)
     journal.flush()
     for server in setup.topology.servers:
         capture.watch(server)

@@ -70,7 +70,6 @@ class WindowCapture(StepCapture):
         self._ids = {topology.name(server): server for server in topology.servers}
         self._latest: dict[NodeId, RecordedStep] = {}
         self._open: RecordedStep | None = None  # the recorded step whose handler is running
-        self._down: set[NodeId] = set()
         self._copied = self._visited = 0
 
     @property
@@ -110,18 +109,15 @@ class WindowCapture(StepCapture):
             self._begin_window()
         if step.index >= 0 and not self.is_full:
             self._keep(step, previous)
-        if kind == "crash":
-            self._down.add(node)
-        elif kind == "start":
-            self._down.discard(node)
         if kind != "fault":
             self._latest[node] = step
         return step
 
     def _begin_window(self) -> None:
         self.before = dict(self._latest)
-        for node in self.before.keys() - self._down:
-            self._copy_state(self.before[node])
+        for step in self.before.values():
+            if step.kind != "crash":
+                self._copy_state(step)
 
     def _keep(self, step: RecordedStep, previous: RecordedStep | None) -> None:
         step.position = self._position()

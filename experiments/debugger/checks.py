@@ -12,8 +12,8 @@ from splitbrain.experiments.counterexample.steps import Execution
 from splitbrain.experiments.counterexample.story_subject import Subject
 from splitbrain.experiments.debugger.run import CapturedRun
 from splitbrain.experiments.expect.judgement import Holds
-from splitbrain.experiments.judge import named_checkers
 from splitbrain.experiments.judge.verdicts import verdicts_of
+from splitbrain.experiments.plan.actors import checkers_of
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.run.trial import judged_lines
 
@@ -32,7 +32,7 @@ class Check(msgspec.Struct):
 
 def checks_of(run: CapturedRun, names: Sequence[str] | None = None) -> list[Check]:
     """The results so far, the earliest violation first. `names` are checkers; by default all those of the plan."""
-    checks = list(_checks(run, (*run.plan.check, *named_checkers(run.plan)) if names is None else names))
+    checks = list(_checks(run, checkers_of(run.plan) if names is None else names))
     return sorted(checks, key=lambda check: (check.valid is not False, check.step is None, check.step))
 
 

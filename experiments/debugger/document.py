@@ -45,7 +45,7 @@ def document_of(target: Target) -> dict[str, Any] | None:
             if not target.is_trusted and named_in(tree):  # a plan's parameters may name files too
                 return None
             document = with_paths(overrides.without(tree, NOT_OF_ONE_RUN).plain(), loaded) | {"seed": target.plan.seed}
-            if _essence(plan_of(document)) == _essence(target.plan):
+            if _run_key(plan_of(document)) == _run_key(target.plan):
                 return dict(document)
     return None
 
@@ -71,6 +71,6 @@ def _of_plan(tree: Tree, plan: Plan) -> Tree:
     return tree
 
 
-def _essence(plan: Plan) -> bytes:
+def _run_key(plan: Plan) -> bytes:
     """What decides a run's steps, as JSON: a plan that was read has lists where a new one has tuples."""
     return msgspec.json.encode([getattr(with_clock(plan, "virtual"), name) for name in SAME_RUN], order="sorted")

@@ -5,14 +5,12 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-import msgspec
-
 from splitbrain.cluster.user_class import Source, text_in
 from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments import plan as plans
 from splitbrain.experiments.debugger.target import PYTHON_FILE
 from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.store.user_code import OwnCode, code_of
+from splitbrain.experiments.store.user_code import loaded_code
 
 
 def changed_files(plan: Plan) -> list[str]:
@@ -44,7 +42,5 @@ def with_paths(value: Any, path_of: Callable[[str], str | None]) -> Any:
 
 
 def _sources(plan: Plan) -> list[Source]:
-    if (encoded := code_of(plans.encode(plan))) is None:
-        return []
-    code = msgspec.json.decode(encoded, type=OwnCode)
+    code = loaded_code(plans.encode(plan))
     return list(dict.fromkeys((*code.files, *code.modules.values())))

@@ -11,11 +11,11 @@ from splitbrain.actors.service import Service
 from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.journal import WITH_MESSAGES
 from splitbrain.experiments.debugger.run import CapturedRun
-from splitbrain.experiments.judge import named_checkers
 from splitbrain.experiments.orders.checks import holds_in_any_order
+from splitbrain.experiments.orders.fault_model import limited_faults
 from splitbrain.experiments.orders.run import LONGEST_NS
 from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.actors import checks_invariants
+from splitbrain.experiments.plan.actors import checkers_of, checks_invariants
 from splitbrain.experiments.spec.order import NEXT_CALL
 
 FAULTS_OF_MOVES = ("delay", "reorder", "pause", "partition", "loss", "duplicate", "crash", "restart")
@@ -24,7 +24,7 @@ FAULTS_OF_MOVES = ("delay", "reorder", "pause", "partition", "loss", "duplicate"
 def play_plan(base: CapturedRun, origin: int) -> Plan:
     """The plan of a play that begins after a recorded step; with `origin` 0, in a new cluster without a workload."""
     plan, step = base.plan, base.capture.step_at(origin - base.capture.first)
-    checks = dict.fromkeys((*plan.check, *named_checkers(plan)))
+    checks = dict.fromkeys(checkers_of(plan))
     if not checks_invariants(plan) and any(has_invariants(spec.kind) for spec in base.loop.setup.actors):
         checks["invariants"] = None
     record = "events" if plan.record in WITH_MESSAGES or "invariants" in checks else plan.record
@@ -63,6 +63,6 @@ def beyond_models(setup: Setup) -> Iterator[str]:
     """A warning for each system that may rightly fail under some moves."""
     for servers in setup.topology.services.values():
         spec = setup.actors[servers[0]]
-        limited = {bound.fault for bound in spec.kind.bounds(spec.settings)} | set(spec.kind.beyond_model)
+        limited = limited_faults(spec.kind, spec.settings)
         if faults := [fault for fault in FAULTS_OF_MOVES if fault in limited]:
             yield f"{spec.kind.__name__} does not claim to survive every {', '.join(faults)}; a play may exceed that."

@@ -9,7 +9,7 @@ from splitbrain.actors.message import NodeId
 from splitbrain.cluster.failures import FabricError
 from splitbrain.cluster.journal import Entry
 from splitbrain.cluster.sim.checked_loop import PlainLoop
-from splitbrain.cluster.sim.fabric import code_that_failed
+from splitbrain.cluster.sim.fabric import failure_text
 from splitbrain.cluster.sim.simulation import Phase, Simulator
 from splitbrain.experiments.counterexample.step_capture import ReportingJournal
 from splitbrain.experiments.debugger.capture import Position, WindowCapture
@@ -78,7 +78,7 @@ class CapturedRun:
 
     def _fail(self, error: Exception) -> None:
         self.capture.end_step(has_raised=True)
-        self.failure = code_that_failed(error, self.loop) or f"{type(error).__name__}: {error}"
+        self.failure = failure_text(error, self.loop)
         self.failed_at = self.capture.count
         was_started, self._is_started = self._is_started, True
         if was_started:

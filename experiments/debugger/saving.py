@@ -7,7 +7,6 @@ from typing import Any, NamedTuple
 import msgspec
 from msgspec.structs import replace
 
-from splitbrain.actors.settings import SECOND
 from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.counterexample import file
@@ -18,6 +17,7 @@ from splitbrain.experiments.debugger.play_plan import sound_checks
 from splitbrain.experiments.debugger.target import Target
 from splitbrain.experiments.exporters.files import writing
 from splitbrain.experiments.orders.checks import entry_of
+from splitbrain.experiments.orders.counterexample import duration_ns_for
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import topology_of
 from splitbrain.experiments.run.trial import Trial, plan_of, try_plan
@@ -64,7 +64,7 @@ def save(play: Play, target: Target, folder: Path) -> Saved:
 def _plan_of(play: Play) -> Plan:
     plan, checks = play.run.plan, sound_checks(play.run.plan, has_final=play.has_final)
     options = {name: options for name, options in plan.check_options.items() if name in checks}
-    duration_ns = (play.run.loop.now_ns // SECOND + 2) * SECOND if plan.begins_with_order else plan.duration_ns
+    duration_ns = duration_ns_for(play.run.loop.now_ns) if plan.begins_with_order else plan.duration_ns
     order = tuple(play.order.taken)
     return replace(plan, order=order, duration_ns=duration_ns, check=tuple(checks), check_options=options)
 

@@ -22,7 +22,7 @@ from splitbrain.experiments.debugger.run import CapturedRun, Progress
 from splitbrain.experiments.debugger.saving import Saved, save
 from splitbrain.experiments.debugger.step_view import StepView
 from splitbrain.experiments.debugger.target import Target, run_folder
-from splitbrain.experiments.run.collecting import collect_cycles, keep_survivors
+from splitbrain.experiments.run.collecting import collect_and_freeze, collect_cycles
 
 PLAY_SHARE = 60  # a play records this fraction of a window ahead of its origin, since each undo does so again
 MOST_CHOICES = 500  # runs of a file that the page offers
@@ -63,7 +63,7 @@ class Session:
             self.run.run_until()  # also beyond the window, to learn which of its messages arrive
         finally:
             self.run.close()
-        keep_survivors()
+        collect_and_freeze()
         self.run.note_drops()
 
     def _reach(self, step: int) -> None:

@@ -12,7 +12,7 @@ from splitbrain.experiments.hunt.search_space import Kind, SearchSpace
 from splitbrain.experiments.hunt.swarm import PROGRAM
 from splitbrain.experiments.orders.checks import entry_of, holds_in_any_order
 from splitbrain.experiments.orders.counterexample import ordered
-from splitbrain.experiments.orders.fault_model import FaultModel, Links
+from splitbrain.experiments.orders.fault_model import FaultModel, Links, limited_faults
 from splitbrain.experiments.spec.models import ExperimentFile, checks_of
 from splitbrain.experiments.spec.parts import ChosenSystem, systems_of, workloads_of
 from splitbrain.experiments.spec.systems import short_name, why_unsupported
@@ -49,7 +49,7 @@ def _why_not(system: ChosenSystem, *, is_bounded: bool) -> str | None:
     kind, settings = system.kind, system.settings
     if issubclass(kind, ProcessActor) and getattr(settings, "clock", None) == "real":
         return "runs in real time"
-    bounded = {bound.fault for bound in kind.bounds(settings)} | set(kind.beyond_model) if is_bounded else set()
+    bounded = limited_faults(kind, settings) if is_bounded else set()
     excluded = [fault for fault in DELAYS if fault in bounded or why_unsupported(kind, fault, settings)]
     return f"does not claim to survive every {excluded[0]}" if excluded else None
 

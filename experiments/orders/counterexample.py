@@ -34,9 +34,14 @@ def document_of(base: Mapping[str, Any], subject: Subject, seed: int, steps: Seq
             run.follow(steps)
         finally:
             end_ns = run.loop.now_ns
-    duration = duration_text((end_ns // SECOND + 2) * SECOND)
+    duration = duration_text(duration_ns_for(end_ns))
     head = {key: value for key, value in base.items() if key != "order"}
     return head | {"seed": seed, "duration": duration, "order": [written(step, subject.topology) for step in steps]}
+
+
+def duration_ns_for(end_ns: int) -> int:
+    """A `duration` in whole seconds that does not cut off an order which ends at this time."""
+    return (end_ns // SECOND + 2) * SECOND
 
 
 def save_order(document: Mapping[str, Any], path: Path, *, violation: str, origin: str) -> Trial:

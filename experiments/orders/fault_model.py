@@ -4,6 +4,8 @@ from collections.abc import Container, Iterable
 from typing import NamedTuple
 
 from splitbrain.actors.message import NodeId
+from splitbrain.actors.node import Actor
+from splitbrain.actors.settings import Settings
 from splitbrain.cluster.order_steps import OrderStep
 
 
@@ -27,3 +29,8 @@ class FaultModel(NamedTuple):
 def is_on(links: Iterable[Links], delivery: OrderStep) -> bool:
     """Whether a message takes one of these links."""
     return any(delivery.sender in senders and delivery.node in receivers for senders, receivers in links)
+
+
+def limited_faults(system: type[Actor], settings: Settings) -> set[str]:
+    """The faults that a system claims to survive only within a bound, or not at all."""
+    return {bound.fault for bound in system.bounds(settings)} | set(system.beyond_model)

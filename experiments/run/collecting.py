@@ -49,7 +49,7 @@ def collect_cycles() -> None:
         gc.collect()
 
 
-def keep_survivors() -> None:
+def collect_and_freeze() -> None:
     """Free all unreachable objects and freeze the others, so that later collections are short. As `collect_cycles`."""
     if _is_own_process:
         gc.unfreeze()

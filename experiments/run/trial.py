@@ -16,7 +16,7 @@ import msgspec
 from splitbrain.chaos.controller import Controller
 from splitbrain.cluster.failures import CannotStep, FabricError
 from splitbrain.cluster.journal import Journal
-from splitbrain.cluster.sim.fabric import code_that_failed, loop_of
+from splitbrain.cluster.sim.fabric import failure_text, loop_of
 from splitbrain.cluster.sim.loop import CutOff
 from splitbrain.cluster.sim.simulation import Simulator
 from splitbrain.experiments import expect
@@ -221,7 +221,7 @@ def run_in_memory(plan: Plan, controller: Controller, *, with_digest: bool = Tru
         raise
     except Exception as error:
         failure = error
-        failed = code_that_failed(error, loop) or f"{type(error).__name__}: {error}"
+        failed = failure_text(error, loop)
     digest = loop.hexdigest() if with_digest and loop.pacer is None else None
     journal.flush()
     journal.follow = None  # the loop is in reference cycles, and the recording is freed sooner without it

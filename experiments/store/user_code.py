@@ -21,11 +21,15 @@ class OwnCode(msgspec.Struct, frozen=True):
 
 def code_of(plan: bytes) -> bytes | None:
     """The content of `code.json` for a plan given as JSON; None if the plan names none of the user's files."""
+    code = loaded_code(plan)
+    return msgspec.json.encode(code) if code.files else None
+
+
+def loaded_code(plan: bytes) -> OwnCode:
+    """The user's files that this process has loaded for a plan given as JSON."""
     named = (source for source in loaded_sources() if msgspec.json.encode(f"{source.path}:")[1:-1] in plan)
     files = tuple({source.path: source for source in sorted(named, key=is_current)}.values())  # one version per file
-    if not files:
-        return None
-    return msgspec.json.encode(OwnCode(files, _modules_beside(files)))
+    return OwnCode(files, _modules_beside(files) if files else {})
 
 
 def code_with_late_modules(folder: Path) -> bytes | None:
