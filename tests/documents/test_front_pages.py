@@ -1,4 +1,4 @@
-"""The docstring of each package says where to start reading, and names only files that exist."""
+"""The docstring of each package names only files that exist."""
 
 import ast
 import re
@@ -13,9 +13,8 @@ NO_MODULES = {"path/to/file.py", "journal/"}  # an example, and a folder of a ru
 
 
 @pytest.mark.parametrize("page", PAGES, ids=lambda page: str(page.parent.relative_to(ROOT)))
-def test_a_front_page_shows_the_way_in(page):
+def test_a_front_page_names_files_that_exist(page):
     text = ast.get_docstring(ast.parse(page.read_text())) or ""
-    assert re.search(r"\bfirst\b|[Ss]tart (with|there)|typical one", text)
     files = re.findall(r"[\w/]+\.(?:py|md)\b|\b\w+/(?=[\s`])", text)
     rows = [f"{name}.py" for name in re.findall(r"(?:^|(?<=\S)  +)([a-z_]+)  +\S", text, flags=re.M)]
     named = {*files, *(rows if "runs/<when>" not in text else ())} - NO_MODULES

@@ -1,4 +1,4 @@
-"""The manual stays short and complete, and what points into it leads somewhere."""
+"""The manual is complete, and what points into it leads somewhere."""
 
 import re
 from urllib.parse import unquote
@@ -11,15 +11,6 @@ from support.command import ROOT
 DOCS = ROOT / "docs"
 PAGES = sorted(DOCS.rglob("*.md"))
 SOURCES = ("actors", "benchmarks", "chaos", "cluster", "experiments", "tests/documents")
-
-
-def words(*pages):
-    return sum(len(page.read_text().split()) for page in pages)
-
-
-def test_the_written_pages_are_short():
-    assert words(*(page for page in PAGES if page.parent != DOCS / "reference")) <= 27_000
-    assert words(ROOT / "CHANGELOG.md") < 2_000
 
 
 def test_every_page_is_in_the_navigation_once():

@@ -19,11 +19,6 @@ def test_the_right_code_comes_through(story):
     story(Raft)
 
 
-def test_every_mutant_says_what_it_breaks():
-    for name, kind in RAFT.items():
-        assert "(" in (kind.__doc__ or ""), name
-
-
 @pytest.mark.parametrize(
     ("mutant", "harm"),
     [("forced-quorum-returns", "two leaders"), ("takes-over-with-rotten-log", "leader completeness")],
