@@ -56,7 +56,11 @@ setup_commands:
 head_start_ray_commands:
   - ray stop
   # The control plane listens inside the private network only; never open these ports to the world.
-  - ray start --head --port=6379 --include-dashboard=false --autoscaling-config=~/ray_bootstrap_config.yaml
+  # Without the empty URL, Ray reports to its makers that usage statistics are disabled.
+  # RAY_worker_niceness=0 is not needed here: splitbrain sets it for its own workers.
+  - >-
+    RAY_USAGE_STATS_REPORT_URL= ray start --head --port=6379 --include-dashboard=false --disable-usage-stats
+    --autoscaling-config=~/ray_bootstrap_config.yaml
 
 worker_start_ray_commands:
   - ray stop

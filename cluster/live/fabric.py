@@ -17,6 +17,7 @@ from splitbrain.cluster.live.memory import refuse_too_large
 from splitbrain.cluster.live.payload import pack
 from splitbrain.cluster.live.startup.cluster_start import last_line, ray_cluster
 from splitbrain.cluster.processes.data_folder import data_folder
+from splitbrain.cluster.ray_job import cluster_address
 
 START_TIMEOUT_S = 90.0
 CALL_TIMEOUT_S = 30.0
@@ -43,7 +44,7 @@ def run(
         apart: treat every Ray node as a separate machine, even if several share one; for tests.
     """
     (folder / "journal").mkdir(parents=True, exist_ok=True)
-    if address is None:
+    if cluster_address(address) is None:
         refuse_too_large(setup)
     with data_folder(folder) if setup.has_containers else nullcontext(), ray_cluster(address):
         began_s = time.monotonic()

@@ -6,6 +6,7 @@ from splitbrain.actors.real.container import ContainerActor
 from splitbrain.actors.settings import settings_from
 from splitbrain.chaos.schedule import every_step
 from splitbrain.cluster.failures import FabricError
+from splitbrain.cluster.ray_job import cluster_address
 from splitbrain.cluster.user_class import NoSuchClass, load_class
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.plan.actors import class_of, system_in_plan
@@ -54,7 +55,7 @@ def check_machine(plans: Iterable[Plan], address: str | None = None) -> None:
     With the address of a Ray cluster they may run on other machines, so each host checks its own.
     """
     systems = [(part.system, plan_faults(plan)) for plan in plans if has_real_servers(plan) for part in plan.parts]
-    if not systems or address not in (None, "local"):
+    if not systems or cluster_address(address) not in (None, "local"):
         return
     from splitbrain.actors.real.server import RealServer, RealSettings  # imported late: few plans have real servers
     from splitbrain.cluster.processes.preflight import problems

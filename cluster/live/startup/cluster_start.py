@@ -27,10 +27,10 @@ from splitbrain.cluster.live.startup.lean_start import AGENTS_WATCH_A_PIPE, TEST
 from splitbrain.cluster.live.startup.process_state import restoring_process
 from splitbrain.cluster.live.startup.ray_internals import private, replaced
 from splitbrain.cluster.live.startup.reaper import MARK, dismiss, start_reaper
+from splitbrain.cluster.ray_job import JOB, cluster_address
 
 OUR_PACKAGE = str(Path(__file__).parents[3])
 """The package that is uploaded to a joined cluster, so that its workers run this code and not an installed copy."""
-JOB = "RAY_JOB_CONFIG_JSON_ENV_VAR"  # set by `ray job submit` for the driver that it starts
 
 PROBE_TIMEOUT_S = 5.0
 PERHAPS_A_TOKEN = (
@@ -50,10 +50,11 @@ def ray_cluster(address: str | None) -> Iterator[None]:
     """Provide Ray for the duration of the context. If Ray is already initialised, it is used and left running.
 
     Args:
-        address: of a running cluster; None, or "local", starts one on this machine.
+        address: of a running cluster; "local" starts one on this machine, and so does None outside a Ray job.
 
     Raises: FabricError if it can't be started or reached.
     """
+    address = cluster_address(address)
     if ray.is_initialized():
         yield
     elif address and address != HERE:
@@ -100,25 +101,35 @@ def _runtime_env() -> Iterator[dict[str, Any]]:
     Without a `working_dir`, workers first look for modules at the path of the driver's working directory, which on
     their machine may hold another version. So pass an empty one, unless this is a Ray job that already has one.
     """
-    job = json.loads(os.environ.get(JOB, "{}"))
-    if (job.get("runtime_env") or {}).get("working_dir"):
-        yield {"py_modules": [OUR_PACKAGE]}
+    of_job = json.loads(os.environ.get(JOB, "{}")).get("runtime_env") or {}
+    # Ray refuses a variable that both the job and its driver set.
+    variables = {name: value for name, value in AS_ANY_PROCESS.items() if name not in of_job.get("env_vars", {})}
+    ours = {"py_modules": [OUR_PACKAGE], "env_vars": variables}
+    if of_job.get("working_dir"):
+        yield ours
         return
-    with tempfile.TemporaryDirectory() as empty:
-        yield {"py_modules": [OUR_PACKAGE], "working_dir": empty}
+    with tempfile.TemporaryDirectory() as empty, _ignoring_uv():
+        yield {**ours, "working_dir": empty}
+
+
+def _ignoring_uv() -> contextlib.AbstractContextManager[object]:
+    """Under `uv run`, stop Ray from copying the project and building its environment again for the workers."""
+    return replaced(private("ray_constants"), "RAY_ENABLE_UV_RUN_RUNTIME_ENV", False)
 
 
 @contextlib.contextmanager
 def _started_here() -> Iterator[None]:
     """Start a local Ray, all of whose processes end with this process, even if it is killed."""
     _refuse_partial_telemetry()
-    _provide_token()
     mark = secrets.token_hex(4)
     folder = _short_temporary_folder() / f"sb-{mark}"
+    variables = {MARK: mark, **AS_ANY_PROCESS, **AGENTS_WATCH_A_PIPE}
+    if JOB in os.environ:
+        variables[JOB] = "{}"  # the job's files are stored in its own cluster
     with contextlib.ExitStack() as stack:
         stack.callback(dismiss, start_reaper(mark, str(folder)))
         try:
-            with _on_loopback(), _environment({MARK: mark, **AS_ANY_PROCESS, **AGENTS_WATCH_A_PIPE}):
+            with private_start(), _environment(variables):
                 folder.mkdir(mode=0o700)
                 stack.enter_context(lean_start(folder))
                 stack.callback(_shut_down)
@@ -126,6 +137,7 @@ def _started_here() -> Iterator[None]:
                     address="local",
                     include_dashboard=False,
                     num_cpus=cores(),
+                    resources=dict(NO_TPU),
                     object_store_memory=OBJECT_STORE_BYTES,
                     _node_ip_address=LOOPBACK,
                     _temp_dir=str(folder / "r"),  # a subfolder, since Ray makes it accessible to all users
@@ -245,6 +257,35 @@ was imported, so `_on_loopback` sets the value in Ray's module as well.
 """
 
 
+NO_TPU = {"TPU": 0}
+"""Turns off the search for TPUs. Ray takes a laptop's NPU or VFIO device for one, and then requests its type from
+Google's metadata service.
+"""
+
+
+@contextlib.contextmanager
+def private_start() -> Iterator[None]:
+    """Keep a Ray that is started within the context to this machine and this Python. Give its nodes `NO_TPU`.
+
+    Raises: FabricError if this version of Ray can't be kept to this machine.
+    """
+    _provide_token()
+    with _on_loopback(), without_api_server(), _ignoring_uv():
+        yield
+
+
+@contextlib.contextmanager
+def without_api_server() -> Iterator[None]:
+    """Omit the process that requests the clouds' metadata addresses, even with the dashboard and usage statistics off.
+
+    Raises: FabricError if this Ray starts it in another way.
+    """
+    with replaced(private("node.Node"), "start_api_server", lambda *_, **__: None) as applied:
+        if not applied:
+            raise _not_started("from contacting the metadata services of cloud providers")
+        yield
+
+
 @contextlib.contextmanager
 def _on_loopback() -> Iterator[None]:
     """Apply `KEEP_TO_LOOPBACK` to a Ray instance started within the context.
@@ -253,12 +294,15 @@ def _on_loopback() -> Iterator[None]:
     """
     with _environment(KEEP_TO_LOOPBACK), replaced(private("ray_constants"), "ENABLE_RAY_CLUSTER", False) as applied:
         if not applied or not ipaddress.ip_address(ray.util.get_node_ip_address()).is_loopback:
-            raise FabricError(
-                f"Ray {ray.__version__} was not started: splitbrain can't keep this version on {LOOPBACK}, so other "
-                f"machines could reach it. Install a tested one (pip install 'ray=={TESTED_RAY}*'), join a cluster "
-                "with --address, or use --fabric sim"
-            )
+            raise _not_started(f"on {LOOPBACK}, so other machines could reach it")
         yield
+
+
+def _not_started(limit: str) -> FabricError:
+    return FabricError(
+        f"Ray {ray.__version__} was not started: splitbrain can't keep this version {limit}. Install a tested one "
+        f"(pip install 'ray=={TESTED_RAY}*'), join a cluster with --address, or use --fabric sim"
+    )
 
 
 @contextlib.contextmanager

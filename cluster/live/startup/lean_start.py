@@ -19,8 +19,8 @@ from splitbrain.cluster.user_class import loaded_sources
 
 TESTED_RAY = "2.60."
 
-NOT_NEEDED = ("start_monitor", "start_log_monitor", "start_api_server")
-"""The methods that start the autoscaler, the relay of workers' output, and the server of the dashboard."""
+NOT_NEEDED = ("start_monitor", "start_log_monitor")
+"""The methods that start the autoscaler and the relay of workers' output."""
 
 AGENT_COMMAND, WORKER_FLAGS = "_build_python_executable_command_memory_profileable", "_site_flags"
 """The functions that build the part before the script in the command lines of agents and workers."""

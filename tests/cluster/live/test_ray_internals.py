@@ -52,7 +52,7 @@ def test_an_optional_patch_is_left_out(owner, name, init, monkeypatch):
     assert not hasattr(owner, name)
 
 
-@pytest.mark.parametrize("module", ["node", "services", "worker"])
+@pytest.mark.parametrize("module", ["services", "worker"])
 def test_a_module_with_optional_patches_may_be_gone(module, init, monkeypatch):
     monkeypatch.setattr(lean_start, "TESTED_RAY", "another" if module == "worker" else "")
     monkeypatch.setitem(sys.modules, f"ray._private.{module}", None)
@@ -76,6 +76,54 @@ def test_a_ray_that_cannot_be_kept_on_loopback_is_not_started(change, init, monk
         start()
     init.assert_not_called()
     assert not cluster_start.KEEP_TO_LOOPBACK.keys() & os.environ.keys()
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        lambda patch: patch.delattr(node.Node, "start_api_server"),
+        lambda patch: patch.setitem(sys.modules, "ray._private.node", None),
+    ],
+    ids=["no method", "no module"],
+)
+def test_a_ray_whose_api_server_cannot_be_omitted_is_not_started(change, init, monkeypatch):
+    change(monkeypatch)
+    with pytest.raises(FabricError, match=r"not started: .* metadata .*pip install 'ray=="):
+        start()
+    init.assert_not_called()
+
+
+def test_any_version_starts_without_its_api_server(init):
+    own, seen = node.Node.start_api_server, []
+    init.side_effect = lambda **_: seen.append(node.Node.start_api_server is own)
+    start()
+    assert (seen, node.Node.start_api_server) == ([False], own)
+
+
+@pytest.mark.parametrize("address", [None, "cluster"])
+def test_uv_run_is_not_passed_on_to_workers(address, init):
+    seen = []
+    init.side_effect = lambda **_: seen.append(ray_constants.RAY_ENABLE_UV_RUN_RUNTIME_ENV)
+    with ray_cluster(address):
+        assert (seen, ray_constants.RAY_ENABLE_UV_RUN_RUNTIME_ENV) == ([False], True)
+
+
+@pytest.mark.parametrize(("address", "used", "has_files"), [(None, "cluster", True), ("local", "local", False)])
+def test_a_job_joins_its_cluster_unless_an_address_is_given(address, used, has_files, init):
+    os.environ.update({"RAY_ADDRESS": "cluster", cluster_start.JOB: '{"runtime_env": {"working_dir": "gcs://a.zip"}}'})
+    seen = []
+    init.side_effect = lambda address, **_: seen.append((address, "a.zip" in os.environ[cluster_start.JOB]))
+    with ray_cluster(address):
+        assert seen == [(used, has_files)]
+
+
+@pytest.mark.parametrize(
+    ("of_job", "ours"), [("{}", {"RAY_worker_niceness": "0"}), ('{"RAY_worker_niceness": "5"}', {})]
+)
+def test_workers_of_a_cluster_have_normal_priority_unless_the_job_sets_it(of_job, ours, init):
+    os.environ[cluster_start.JOB] = f'{{"runtime_env": {{"env_vars": {of_job}}}}}'
+    with ray_cluster("cluster"):
+        assert init.call_args.kwargs["runtime_env"]["env_vars"] == ours
 
 
 def test_the_switch_for_loopback_is_set_during_the_start_only(init, monkeypatch):

@@ -24,10 +24,10 @@ NEEDED = ("unshare", "nsenter", "ip", "nft", "tar")
 STORE = "/home/runs"
 RAY = """python -c '
 from ray.scripts.scripts import main
-from splitbrain.cluster.live.startup.cluster_start import more_time
-with more_time():
+from splitbrain.cluster.live.startup.cluster_start import more_time, without_api_server
+with more_time(), without_api_server():
     main()'"""
-"""The command `ray`, which gives up after 30 s by itself, on a busy machine as on an idle one."""
+"""The command `ray`, with more than its 30 s to start on a busy machine, and without its requests to the internet."""
 FILE = """
 name: hosts
 cluster:

@@ -25,7 +25,7 @@ from splitbrain.cluster.engine.flight import flights_of, merged
 from splitbrain.cluster.fabric import ActorSpec, FabricError, Progress, Setup
 from splitbrain.cluster.journal import HostClock, NodeStarted, NodeStopped
 from splitbrain.cluster.live.fabric import run
-from splitbrain.cluster.live.startup.cluster_start import more_time
+from splitbrain.cluster.live.startup.cluster_start import NO_TPU, more_time, private_start
 from splitbrain.cluster.sim.flight_replay import FlightLoop
 from splitbrain.experiments.workloads.append import Append
 
@@ -74,7 +74,7 @@ def main() -> None:
     folder.mkdir(parents=True, exist_ok=True)
     with more_time():
         cluster = Cluster()
-        raylets = {region: cluster.add_node(resources={f"region_{region}": 9}, **SMALL) for region in REGIONS}
+        raylets = {region: cluster.add_node(resources={f"region_{region}": 9, **NO_TPU}, **SMALL) for region in REGIONS}
     doomed, killed = raylets[KILLED], threading.Event()
 
     def watch(_: Progress) -> None:
@@ -112,4 +112,5 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    main()
+    with private_start():
+        main()
