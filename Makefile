@@ -1,9 +1,18 @@
 # `make demo` and `make test` are each enough on a fresh clone: both install what they need.
-# The distribution's Python comes first if it can make a .venv and compile: pyenv's usual build takes a fifth longer.
-SYSTEM_PYTHON = /usr/bin/python3.11
-IS_COMPLETE = import ensurepip, sysconfig; open(sysconfig.get_path("include") + "/Python.h")
-PYTHON ?= $(shell $(SYSTEM_PYTHON) -c '$(IS_COMPLETE)' 2>/dev/null && echo $(SYSTEM_PYTHON) || command -v python3.11 || command -v python3)
 BIN = .venv/bin
+PYTHONS := $(shell sed -n 's/.*Python :: \(3\.[0-9]*\)$$/\1/p' setup.cfg)
+# Prints the interpreter behind a command or a venv, if its version is supported.
+PRINT_BASE = import os, sys; "%d.%d" % sys.version_info[:2] in "$(PYTHONS)".split() or sys.exit(1); print(os.path.realpath(sys._base_executable))
+IS_COMPLETE = import ensurepip, sysconfig; open(sysconfig.get_path("include") + "/Python.h")
+# Without PYTHON, an installed .venv keeps its own. A new one gets the first that can make a venv and compile, if any.
+# The distribution's Python comes first: pyenv's usual build takes a fifth longer.
+CANDIDATES = /usr/bin/python3 python3 $(PYTHONS:%=python%) python
+first_python = $(shell for python in $(1); do "$$python" -c '$(2); $(PRINT_BASE)' 2>/dev/null && break; done)
+VENV_PYTHON := $(if $(wildcard $(BIN)/pip),$(call first_python,$(BIN)/python,pass))
+FOUND_PYTHON = $(or $(call first_python,$(CANDIDATES),$(IS_COMPLETE)),$(call first_python,$(CANDIDATES),import ensurepip),$(call first_python,$(CANDIDATES),pass))
+BASE_PYTHON := $(if $(PYTHON),$(call first_python,"$(PYTHON)",pass),$(or $(VENV_PYTHON),$(FOUND_PYTHON)))
+UNSUPPORTED = splitbrain needs Python $(firstword $(PYTHONS)) to $(lastword $(PYTHONS)), and $(if $(PYTHON),$(PYTHON) is none of them,there is none on the PATH); name one with: make PYTHON=/path/to/python
+VENV = .venv/pyvenv.cfg
 INSTALLED = .venv/.installed
 TOOLS = .venv/.tools
 PIP = $(BIN)/pip install --quiet --disable-pip-version-check --no-compile --constraint constraints.txt
@@ -25,27 +34,35 @@ install: $(INSTALLED) ## .venv with splitbrain
 
 setup: $(TOOLS) ## the same, and all that its tests need
 
+# The venv is made again unless it has the chosen Python.
+ifneq ($(BASE_PYTHON),$(or $(VENV_PYTHON),none))
+.PHONY: $(VENV)
+endif
+$(VENV):
+	$(if $(BASE_PYTHON),,$(error $(UNSUPPORTED)))
+	@echo "making .venv with $(BASE_PYTHON)"
+	@"$(BASE_PYTHON)" -m venv --clear .venv
+
 # Bytecode is written here, by all cores: where Python may write none, each command would compile all that it imports.
-$(INSTALLED): setup.cfg setup.py constraints.txt $(COMPILED) $(STEPPER)
-	@$(PYTHON) -c 'import sys; sys.exit(sys.version_info < (3, 11))' || \
-		{ echo "splitbrain needs Python 3.11 or later; name one with: make PYTHON=/path/to/python3.11 ..."; exit 1; }
+$(INSTALLED): $(VENV) setup.cfg setup.py constraints.txt $(COMPILED) $(STEPPER)
 	@echo "installing into .venv and compiling the simulator: a minute or two"
-	@test -x $(BIN)/pip || $(PYTHON) -m venv .venv
 	@rm -f cluster/processes/lockstep
 	@SPLITBRAIN_WERROR=1 $(PIP) --editable .
 	@$(BIN)/python -m compileall -qq -j0 $(PACKAGES) splitbrain/*.py .venv/lib || true
 	@touch $@
 
 # OpenTelemetry's types get a folder of their own: Ray's agent takes any package of that name for the whole of it, and dies.
-$(TOOLS): setup.cfg constraints.txt | $(INSTALLED)
+$(TOOLS): $(VENV) setup.cfg constraints.txt | $(INSTALLED)
 	@echo "installing what the tests need"
-	@$(PYTHON) -c '$(PRINT_DEV_PACKAGES)' | $(PIP) --requirement /dev/stdin
+	@$(BIN)/python -c '$(PRINT_DEV_PACKAGES)' | $(PIP) --requirement /dev/stdin
 	@$(PIP) --no-deps --target .venv/opentelemetry --upgrade opentelemetry-proto
 	@touch $@
 
+# On a busy machine the run on Ray can't check its times, and exits 1. The comparison then says so.
 demo: install ## leader election on the simulator and on Ray, compared
 	$(BIN)/splitbrain run $(CATALOG)/leader-election.yaml --fabric sim
-	$(BIN)/splitbrain run $(CATALOG)/leader-election.yaml --fabric ray
+	$(BIN)/splitbrain run $(CATALOG)/leader-election.yaml --fabric ray || \
+		{ [ $$? = 1 ] && $(BIN)/splitbrain show @last --json | grep -c '"too_small": true' >/dev/null; }
 	$(BIN)/splitbrain compare @last~1 @last
 
 lint: setup ## ruff, import contracts, types

@@ -73,7 +73,8 @@ def judge_run(
     with_metrics = with_metrics or any(expect.parse(line).references for line in plan.expect)
     measured, no_value = measure_with_reasons(recording, views) if with_metrics else ({}, {})
     trusted_metrics = trusted(measured, too_small=too_small)
-    expected = tuple(_expected(line, trusted_metrics, verdicts, no_value) for line in plan.expect)
+    reasons = _why_unusable(measured, no_value, too_small=too_small)
+    expected = tuple(_expected(line, trusted_metrics, verdicts, reasons) for line in plan.expect)
     unnamed = [verdict for name, verdict in verdicts.items() if name not in named]
     is_met = all(line.holds is True for line in expected) and all(verdict.valid is True for verdict in unnamed)
     judged = Judged(
@@ -102,13 +103,22 @@ def named_checkers(plan: Plan) -> tuple[str, ...]:
     return expect.checkers_named((*plan.expect, *plan.group_expect), plan.variant)
 
 
+def _why_unusable(
+    metrics: Mapping[str, float | None], no_value: Mapping[str, str], *, too_small: bool
+) -> dict[str, str]:
+    """For each metric of a run that expectations can't use, the reason, worded to follow its name."""
+    usable = trusted(metrics, too_small=too_small)
+    reasons = {name: "was not checked: the machine was too small for the run" for name in metrics if name not in usable}
+    return reasons | {name: f"has no value: {reason}" for name, reason in no_value.items()}
+
+
 def _expected(
-    text: str, metrics: Mapping[str, float | None], verdicts: dict[str, Verdict], no_value: Mapping[str, str]
+    text: str, metrics: Mapping[str, float | None], verdicts: dict[str, Verdict], reasons: Mapping[str, str]
 ) -> Expected:
     line = expect.parse(text)
     holds, value = expect.judge(line, metrics, verdicts)
     right = expect.judge(swapped, metrics, verdicts)[1] if (swapped := _right_side_first(line)) else msgspec.UNSET
-    return Expected(text=text, holds=holds, value=value, reason=_reason(line, [(None, no_value)]), right=right)
+    return Expected(text=text, holds=holds, value=value, reason=_reason(line, [(None, reasons)]), right=right)
 
 
 def _right_side_first(line: expect.Expectation) -> expect.Expectation | None:
@@ -122,16 +132,16 @@ def _right_side_first(line: expect.Expectation) -> expect.Expectation | None:
 
 
 def _reason(line: expect.Expectation, runs: Iterable[tuple[str | None, Mapping[str, str]]]) -> str | msgspec.UnsetType:
-    """The first metric of a line whose assumptions don't hold in one of the runs, with the reason.
+    """The first metric of a line that can't be used in one of the runs, with the reason.
 
     Args:
-        runs: the variant and the `no_value` of each.
+        runs: the variant and the `_why_unusable` of each.
     """
-    for variant, no_value in runs:
+    for variant, reasons in runs:
         for reference in line.references:
             name = reference.name + reference.labels
-            if name in no_value and reference.variant in (None, variant):
-                return f"{f'{variant}.' if reference.variant else ''}{name} has no value: {no_value[name]}"
+            if name in reasons and reference.variant in (None, variant):
+                return f"{f'{variant}.' if reference.variant else ''}{name} {reasons[name]}"
     return msgspec.UNSET
 
 
@@ -151,9 +161,11 @@ def judge_group(runs: Sequence[tuple[Plan, Summary]]) -> tuple[GroupExpected, ..
     for text in lines:
         line = expect.parse(text)
         holds, value, variants = expect.judge_group(line, group)
-        relevant = [
-            (plan.variant, summary.no_value) for plan, summary in runs if not variants or plan.variant in variants
-        ]
+        relevant = (
+            (plan.variant, _why_unusable(summary.metrics, summary.no_value, too_small=summary.too_small))
+            for plan, summary in runs
+            if not variants or plan.variant in variants
+        )
         reason = _reason(line, relevant if holds == "unknown" else ())
         right = expect.judge_group(swapped, group)[1] if (swapped := _right_side_first(line)) else msgspec.UNSET
         judged.append(GroupExpected(text=text, holds=holds, value=value, variants=variants, reason=reason, right=right))

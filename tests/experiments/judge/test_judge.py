@@ -120,3 +120,16 @@ def test_on_a_machine_that_is_too_small_performance_is_unknown_and_counts_are_no
     assert [line.holds for line in small.expect] == ["unknown", "unknown", True]
     assert not small.ok
     assert what_broke(small).count("the machine was too small") == 2, "and not that there was no value"
+
+
+def test_an_expectation_on_a_group_names_a_machine_that_was_too_small(plan: Plan) -> None:
+    lines = ("a.availability <= b.availability", "a.operations <= b.operations")
+    group = []
+    for variant in "ab":
+        planned, summary = ran(plan, variant, 1, availability=1, operations=5)
+        summary = msgspec.structs.replace(summary, too_small=variant == "b")
+        group.append((msgspec.structs.replace(planned, group_expect=lines), summary))
+    assert [(line.holds, line.reason) for line in judge_group(group)] == [
+        ("unknown", "b.availability was not checked: the machine was too small for the run"),
+        (True, msgspec.UNSET),
+    ]
