@@ -45,6 +45,7 @@ class Postgres(RealServer):
     leader_names = ("primary",)
     events: ClassVar = (*RealServer.events, TriedAgain)  # metrics know a transactional store by this event
     libraries = ("psycopg",)
+    ignored_variables = "PG.*|LC_.*|LANG.*"
 
     @classmethod
     def commands(cls, settings: PostgresSettings, servers: Mapping[str, str]) -> Commands:

@@ -66,6 +66,7 @@ class Redis(RealServer):
     settings_type = RedisSettings
     leader_names = ("primary",)
     libraries = ("redis",)
+    ignored_variables = "LC_.*|LANG.*"  # it exits if the locale is not installed
 
     @classmethod
     def commands(cls, settings: RedisSettings, servers: Mapping[str, str]) -> Commands:

@@ -66,6 +66,7 @@ class RealServer(ContainerActor):
         FsyncFaultMissed,
     )
     libraries: ClassVar[tuple[str, ...]] = ()  # the modules of the extra `servers` that its connection imports
+    ignored_variables: ClassVar[str] = ""  # a pattern of the user's variables that would configure it or its client
 
     def __init__(self, node: Node, settings: Any) -> None:
         super().__init__(node, settings)

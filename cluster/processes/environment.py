@@ -16,9 +16,10 @@ from splitbrain.cluster.user_modules import imported_beside
 OF_THE_MACHINE = re.compile(r"RAY_.*|TMPDIR|XDG_RUNTIME_DIR|NOTIFY_SOCKET|(?i:(https?|all)_proxy)")
 
 
-def inherited() -> dict[str, str]:
-    """The user's environment, without the variables that name folders and services outside a container."""
-    return {name: value for name, value in os.environ.items() if not OF_THE_MACHINE.fullmatch(name)}
+def inherited(kind: type[RealServer]) -> dict[str, str]:
+    """The user's environment, without what names folders and services outside a container, or configures the system."""
+    ignored = re.compile(f"{OF_THE_MACHINE.pattern}|{kind.ignored_variables}")
+    return {name: value for name, value in os.environ.items() if not ignored.fullmatch(name)}
 
 
 def variables_of(node: NodeId, topology: Topology, kind: type[RealServer], settings: RealSettings) -> dict[str, str]:

@@ -30,13 +30,15 @@ def become_init(control: int) -> None:
     Path("/proc/self/setgroups").write_text("deny")
     Path("/proc/self/uid_map").write_text(f"{user or NOBODY} {user} 1")
     Path("/proc/self/gid_map").write_text(f"{group or NOBODY} {group} 1")
+    ended, alive = os.pipe()  # only process 1 keeps `alive` open; some builds of Python lack `os.pidfd_open`
     init = os.fork()
+    os.close(alive if init else ended)
     if not init:
         _libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL, 0, 0, 0)
         return
     poller = select.poll()
     poller.register(control, select.POLLHUP)
-    poller.register(os.pidfd_open(init), select.POLLIN)
+    poller.register(ended, select.POLLHUP)
     poller.poll()
     os.kill(init, signal.SIGKILL)
     os.waitpid(init, 0)  # returns once the namespace is empty

@@ -44,7 +44,10 @@ def problems(
             yield f"there is no program {' or '.join(program.names)} on the PATH; {program.remedy}"
     for library in kind.libraries:
         if find_spec(library) is None:
-            yield f"the client needs the Python package {library}; install the extra: pip install 'splitbrain[servers]'"
+            yield (
+                f"the client needs the Python package {library}; "
+                "install the extra, as with `pip install '.[servers]'` in splitbrain's checkout"
+            )
     if (refusal := _refusal()) is not None:
         yield f"real servers need unprivileged user namespaces ({refusal}); {_remedy()}"
     if with_programs:
@@ -103,7 +106,7 @@ def _refusal() -> str | None:
             text=True,
             check=False,
         )
-    if ended.stdout == "created\n":
+    if ended.stdout == "created\n" and not ended.returncode:
         return None
     return ended.stderr.strip().rpartition("\n")[2] or f"the test of them exited with status {ended.returncode}"
 

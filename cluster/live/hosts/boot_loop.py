@@ -146,7 +146,7 @@ class BootLoop(HostLoop):
             is_wiped=self.damages.get(node) == "wiped",
             setup=commands.setup,
             run=commands.run,
-            environment=inherited()
+            environment=inherited(kind)
             | (with_client_files(variables, self._data / ".client") if self._far else variables),
             version=kind.version_command(settings) if is_server and is_first else "",
             needed=tuple(sys.path),
