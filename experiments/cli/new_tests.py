@@ -104,17 +104,19 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-python@v5
+      - uses: actions/checkout@v6
+      - uses: actions/setup-python@v6
         with: {python-version: "3.12"}
       - name: Install
         env: # a repository variable with what pip installs: git+https://HOST/splitbrain.git@COMMIT, or a wheel
           SOURCE: ${{ vars.SPLITBRAIN_SOURCE }}
         run: pip install pytest pytest-xdist "${SOURCE:?set the repository variable SPLITBRAIN_SOURCE}"
+      # Real servers need user namespaces, which Ubuntu restricts. To test one, add:
+      # - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: pytest -n auto --junitxml runs/junit.xml
       - name: Keep the pages and new counterexamples
         if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: failures
           path: |
