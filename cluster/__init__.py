@@ -4,6 +4,7 @@ fabric    the input and the result of a fabric
 control   the primitives that faults use, on either fabric
 topology  the nodes and their regions
 journal   the events that each host records
+features  what this machine can do
 whole_files  writes files atomically
 engine/   code that both fabrics share: run a handler, execute its calls, queue messages
 models/   links, disks, CPUs and clocks, and their impairments

@@ -1,5 +1,6 @@
 """The process of a program, in virtual or in real time. Both implement `splitbrain.actors.programs.process.Process`."""
 
+import ctypes
 import errno
 import os
 import platform
@@ -30,6 +31,12 @@ COPY_ERRORS_EVERY_MS = 10  # during a step, so that a full pipe does not block t
 STEPPER_END_MS = 1_000
 LAST_LINES = 10
 PIPE_BYTES = 1 << 16
+ADDR_NO_RANDOMIZE = 0x4_0000
+NO_COMPILER = "splitbrain was installed without a C compiler; install one, as with `apt install gcc`, and reinstall"
+RANDOM_ADDRESSES = (
+    "address randomization can't be turned off here, so a seed may not repeat a program that depends on addresses, "
+    "as a set of objects does; in Docker, add `--security-opt seccomp=unconfined`"
+)
 GUARDIAN = '(read -r _ || { kill -s KILL -- "-$0"; rm -rf -- "$1"; }); exit'
 """Ends a process group and removes its folder if its input closes without a line, as after a SIGKILL of ours.
 
@@ -204,8 +211,19 @@ def _how_it_ended(status: int) -> str:
 def why_no_stepper() -> str | None:
     """Why this installation has no virtual time; None if it has the stepper."""
     if (platform.system(), platform.machine()) != ("Linux", "x86_64"):
-        return "that needs Linux on x86-64"
-    return None if os.access(LOCKSTEP, os.X_OK) else "splitbrain was installed without a C compiler"
+        return "that needs Linux on x86-64; use such a machine or VM"
+    return None if os.access(LOCKSTEP, os.X_OK) else NO_COMPILER
+
+
+def why_addresses_vary() -> str | None:
+    """Why the stepper gives a program other memory addresses in each run, with the remedy; None if it does not."""
+    if why_no_stepper() is not None:
+        return None
+    personality = ctypes.CDLL(None).personality
+    if (before := personality(ADDR_NO_RANDOMIZE)) < 0:
+        return RANDOM_ADDRESSES
+    personality(before)
+    return None
 
 
 def start_process(launch: Launch, log: Path | None, write: logs.Append = logs.append) -> SteppedProcess | FreeProcess:

@@ -54,6 +54,7 @@ COMMANDS = {
     "schema": "splitbrain.experiments.cli.schema:schema",
     "bench": "splitbrain.experiments.cli.bench:bench",
     "calibrate": "splitbrain.experiments.cli.calibrate:calibrate",
+    "doctor": "splitbrain.experiments.cli.doctor:doctor",
 }
 
 HELP = {  # kept here, so that --help need not import the commands
@@ -90,6 +91,7 @@ HELP = {  # kept here, so that --help need not import the commands
     "schema": "Print the JSON Schema of experiment files.",
     "bench": "Measure splitbrain itself on this machine.",
     "calibrate": "Measure what messages and syncs cost on this machine, for the simulator.",
+    "doctor": "Check what this machine can do, and say how to get what it lacks.",
 }
 
 SECTIONS = {
@@ -100,7 +102,7 @@ SECTIONS = {
     "Manage runs": ("tag", "note", "sql", "rm", "gc"),
     "Export runs": ("export", "prometheus", "grafana"),
     "Experiment files": ("validate", "schema"),
-    "Measure this machine": ("calibrate", "bench"),
+    "This machine": ("doctor", "calibrate", "bench"),
 }
 """The commands by topic. --help describes those of the first section, and only names the others."""
 

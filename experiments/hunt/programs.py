@@ -17,6 +17,7 @@ from splitbrain.experiments.counterexample.shrink.numbers import quantity
 from splitbrain.experiments.counterexample.shrink.passes import BESIDE
 from splitbrain.experiments.hunt.search_space import Kind, SearchSpace
 from splitbrain.experiments.maelstrom.nemesis import partitions_of
+from splitbrain.experiments.plan.programs import address_notes
 from splitbrain.experiments.run.trial import plan_of_drawn
 from splitbrain.experiments.spec.setting_text import duration_text
 
@@ -44,7 +45,9 @@ def for_programs(space: SearchSpace, sets: Mapping[str, str], *, has_chaos: bool
     if left_out := [line for line in base.get("expect") or () if line != ALWAYS_OK]:
         base["expect"] = [line for line in base["expect"] if line == ALWAYS_OK]
         notes.append(f"left out, since each run draws its own load and latency: {'; '.join(left_out)}")
-    if plan_of_drawn(base | {"seed": 0}).final is not None and SERVERS_ANSWER not in space.checkers:
+    plan = plan_of_drawn(base | {"seed": 0})
+    notes += address_notes(plan)
+    if plan.final is not None and SERVERS_ANSWER not in space.checkers:
         base["check"] = [*base.get("check", ()), SERVERS_ANSWER]
     return space._replace(base=base, fixed=(*sets, *space.vary), sometimes=(*space.sometimes, SOME_OK)), notes
 

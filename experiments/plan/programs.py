@@ -30,6 +30,15 @@ def is_real_time(plan: Plan) -> bool:
     return FABRIC_TABLE[plan.fabric].is_real_time or clock_of(plan) == "real"
 
 
+def address_notes(plan: Plan) -> tuple[str, ...]:
+    """A note if a plan's programs run in virtual time, but this machine gives them other addresses in each run."""
+    if not has_programs(plan) or is_real_time(plan):
+        return ()
+    from splitbrain.cluster.processes.program import why_addresses_vary  # imported late: few plans have programs
+
+    return tuple(filter(None, [why_addresses_vary()]))
+
+
 def with_clock(plan: Plan, clock: Clock) -> Plan:
     """The plan with this clock in place of `auto`."""
     if clock_of(plan) != "auto":

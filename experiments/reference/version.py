@@ -1,8 +1,8 @@
 """What `splitbrain --version` prints."""
 
-import os
 from importlib import metadata
 
+from splitbrain.cluster.features import FEATURES
 from splitbrain.experiments.store.origin import commit
 
 
@@ -11,13 +11,5 @@ def version_text() -> str:
     return (
         f"splitbrain, version {metadata.version('splitbrain')}\n"
         f"commit {commit() or 'not known'}\n"
-        f"compiled parts: {_compiled_parts()}"
+        f"compiled parts: {'; '.join(FEATURES['compiled'].problems()) or 'in use'}"
     )
-
-
-def _compiled_parts() -> str:
-    if os.environ.get("SPLITBRAIN_PURE"):
-        return "switched off by SPLITBRAIN_PURE"
-    from splitbrain.cluster.sim.fast_loop import QuickSteps
-
-    return "in use" if QuickSteps else "none, so that simulations take twice as long; install with a C compiler"

@@ -16,18 +16,15 @@ from splitbrain.cluster.fabric_table import SIMULATOR
 from splitbrain.cluster.failures import CannotStep, ClientMistake
 from splitbrain.cluster.journal import Follow, Written
 from splitbrain.cluster.user_class import load_module
-from splitbrain.experiments.exporters.about import about
 from splitbrain.experiments.judge import Judged, judge_run
 from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.programs import clock_of, has_programs, on_best_clock
+from splitbrain.experiments.plan.programs import address_notes, clock_of, has_programs, on_best_clock
 from splitbrain.experiments.plan.real_servers import load_clients
 from splitbrain.experiments.plan.stored import to_run
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.collecting import seldom_collected
-from splitbrain.experiments.run.crash_points import why_no_crash_points, with_crash_points
 from splitbrain.experiments.run.effects import effects_of
-from splitbrain.experiments.run.program_hashes import keep_hashes
 from splitbrain.experiments.run.recorder import RunRecorder
 from splitbrain.experiments.spec.problem import InvalidFile, Problem
 from splitbrain.experiments.spec.systems import user_code_error
@@ -136,10 +133,16 @@ class _Execution(msgspec.Struct, frozen=True):
 
     def _on_fabric(self, plan: Plan, folder: OpenRun, follow: Follow) -> FabricResult:
         if has_programs(plan):
+            from splitbrain.experiments.run.program_hashes import keep_hashes  # lazy: few runs have programs
+
             keep_hashes(folder.path, plan)
         if self.simulated is not None:
             return self.simulated(folder.path, follow)
-        labels = about(plan, folder.origin) if self.metered else None
+        labels = None
+        if self.metered:
+            from splitbrain.experiments.exporters.about import about  # lazy: few runs export metrics
+
+            labels = about(plan, folder.origin)
 
         def on_entries(entries: list[Written]) -> None:
             if entries:
@@ -225,8 +228,12 @@ def _close(
             recording, known = recorder.finish()
             if not failed:
                 judged = judge_run(plan, recording, too_small=result.too_small, known=known)
-        if plan.crash_points and why_no_crash_points(plan) is None and not failed and not interrupted:
-            judged = with_crash_points(plan, judged, watch)
+        if plan.crash_points and not failed and not interrupted:
+            # Lazy: few plans have crash points.
+            from splitbrain.experiments.run.crash_points import why_no_crash_points, with_crash_points
+
+            if why_no_crash_points(plan) is None:
+                judged = with_crash_points(plan, judged, watch)
     except KeyboardInterrupt:
         interrupted = True
     except StoreError:
@@ -248,7 +255,11 @@ def _close(
 
 def _left_out(plan: Plan) -> Iterator[str]:
     """The parts of a plan that its fabric can't carry out, as notes for the summary."""
-    if plan.crash_points and (reason := why_no_crash_points(plan)) is not None:
+    if not plan.crash_points:
+        return
+    from splitbrain.experiments.run.crash_points import why_no_crash_points  # lazy: few plans have crash points
+
+    if (reason := why_no_crash_points(plan)) is not None:
         yield f"crash_points: {reason}"
 
 
@@ -272,7 +283,7 @@ def summarise(folder: OpenRun, plan: Plan, result: FabricResult, *, judged: Judg
         wall_s=result.wall_s,
         virtual_s=result.virtual_s,
         ok=judged.ok,
-        notes=(*result.notes, *_left_out(plan), *judged.notes),
+        notes=(*result.notes, *address_notes(plan), *_left_out(plan), *judged.notes),
         too_small=result.too_small,
         start_s=result.start_s,
         memory_mb=result.memory_mb,

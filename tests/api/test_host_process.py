@@ -7,6 +7,7 @@ import sys
 from pathlib import Path
 
 import pytest
+from support.requirements import skip_without
 
 import splitbrain
 
@@ -19,14 +20,14 @@ def changes(fabric, folder):
     return json.loads(done.stdout)
 
 
-@pytest.mark.skipif(sys.platform != "linux", reason="reads /proc")
+@skip_without("linux")
 def test_no_call_changes_the_process(tmp_path):
     assert changes("sim", tmp_path) == {}
 
 
 @pytest.mark.long
 @pytest.mark.ray
-@pytest.mark.skipif(sys.platform != "linux", reason="reads /proc")
+@skip_without("linux")
 def test_a_run_on_ray_leaves_only_what_ray_needs(tmp_path):
     assert {call: set(parts) - {"atexit", "open files"} for call, parts in changes("ray", tmp_path).items()} == {
         "run": set()

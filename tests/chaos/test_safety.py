@@ -6,6 +6,7 @@ from pathlib import Path
 from textwrap import dedent
 
 import pytest
+from support.requirements import skip_without
 from support.waiting import until
 
 from splitbrain.experiments.plan.unfold import unfold
@@ -57,6 +58,7 @@ def machine(folder: Path) -> dict[str, object]:
 
 
 @pytest.mark.ray
+@skip_without("linux")
 def test_everything_on_ray_leaves_the_machine_as_it_was(ray_session, tmp_path):
     path = tmp_path / "everything.yaml"
     path.write_text(dedent(FILE))

@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 from support.command import LONG, SMALL, ended, splitbrain, start, write
 from support.fabrics.processes import processes_marked
+from support.requirements import require
 from support.waiting import PATIENCE_S, until
 
 from splitbrain.cluster.available_cores import cores
@@ -20,6 +21,7 @@ from splitbrain.experiments.store import StoredRun, runs
 @pytest.fixture
 def mark() -> Iterator[str]:
     """What the environment of all processes of a test holds; those that are left at its end are killed."""
+    require("linux")
     mark = uuid.uuid4().hex
     yield mark
     for pid in processes_marked(mark):

@@ -21,9 +21,10 @@ LINES = (
     *("validate small.yaml --plan", "size cross-region-replication", "place --clients us-east-1,eu-west-1 --no-run"),
     *("sql", "sql 'SELECT * FROM verdicts'", "tag @last a-tag", "gc --keep 0", "rm @last --dry-run", "report @last"),
     "hunt small.yaml --runs 2 --jobs 1",
+    "doctor compiled valkey",
 )
 LONG = ("run", "hunt", "mystery", "replay", "why", "sweep", "tip", "place", "claims", "trace", "bench", "calibrate")
-LONG += ("maelstrom",)
+LONG += ("maelstrom", "doctor")
 """The commands whose examples take more than seconds."""
 
 
@@ -34,7 +35,6 @@ def _empty_folder(tmp_path, monkeypatch):
     monkeypatch.setattr("webbrowser.open", lambda _: True)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("width", [60, 80, 120])
 @pytest.mark.sampled(every=3)
 def test_no_line_ends_in_padding_or_runs_past_the_terminal(width, tmp_path, monkeypatch, capfd):
@@ -62,7 +62,7 @@ def earlier_runs(tmp_path_factory):
 
 @pytest.mark.parametrize(
     "command",
-    [pytest.param(name, marks=pytest.mark.long if name in LONG else pytest.mark.slow) for name in COMMANDS],
+    [pytest.param(name, marks=pytest.mark.long if name in LONG else ()) for name in COMMANDS],
 )
 def test_the_examples_of_help_work_in_an_empty_folder(command, tmp_path, earlier_runs, monkeypatch):
     if command == "ui":  # it would serve until Ctrl-C
@@ -91,7 +91,6 @@ def test_explain_keeps_the_table_of_a_docstring():
     assert re.search(r"^`read-committed` +the latest commit +nothing$", text, re.MULTILINE)
 
 
-@pytest.mark.slow
 def test_an_expectation_shows_both_of_its_sides(tmp_path):
     lines = "[availability >= 1%, latency_p50_ms <= 2 * latency_p50_ms, a.latency_p50_ms < b.latency_p50_ms]"
     group = splitbrain("run", write(tmp_path, TWO.replace("[availability >= 1%]", lines))).out
@@ -101,7 +100,6 @@ def test_an_expectation_shows_both_of_its_sides(tmp_path):
     assert re.search(r"measured [\d.]+%(?! against)", one)
 
 
-@pytest.mark.slow
 def test_compare_says_which_variant_an_expectation_is_about(tmp_path):
     lines = '["a: linearizable is valid", "b: linearizable is invalid", "b: availability >= 1%"]'
     splitbrain("run", write(tmp_path, TWO.replace("[availability >= 1%]", lines)))

@@ -8,8 +8,8 @@ import sys
 from pathlib import Path
 
 import pytest
-from support.fabrics.machines import missing
 from support.installations import REQUIRED, ROOT, Installation, lowest, output_of, pip
+from support.requirements import require
 
 pytestmark = pytest.mark.ray
 
@@ -35,7 +35,7 @@ splitbrain.main()
 @pytest.fixture(scope="module")
 def ray_path(request, tmp_path_factory):
     """The PYTHONPATH that selects a version of Ray."""
-    missing()
+    require("hosts")
     if request.param == "pinned":
         return ""
     if request.param == "oldest" and sys.version_info >= (3, 12):
@@ -47,7 +47,7 @@ def ray_path(request, tmp_path_factory):
 
 @pytest.fixture
 def machine(tmp_path):
-    missing()
+    require("hosts")
     (tmp_path / "tiny.yaml").write_text(TINY)
     with Installation(PROGRAMS, tmp_path).isolated() as inside:
         yield inside

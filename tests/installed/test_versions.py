@@ -3,25 +3,14 @@
 import json
 import re
 import time
-from functools import cache
 from urllib.request import ProxyHandler, Request, build_opener
 
 import pytest
 from packaging.version import Version
 from support.command import splitbrain
-from support.fabrics.machines import RAY, missing
-from support.installations import (
-    PYTHONS,
-    REQUIRED,
-    REQUIRED_TO_BUILD,
-    ROOT,
-    Installation,
-    interpreter,
-    lowest,
-    output_of,
-    venv,
-    wheel,
-)
+from support.fabrics.machines import RAY
+from support.installations import PYTHONS, ROOT, Installation, output_of
+from support.requirements import require
 
 from splitbrain.experiments.recording.long_history import HELD
 
@@ -60,26 +49,10 @@ with ray_cluster(None):
 """Starts a private Ray twice, and joins the second with its token and with another."""
 
 
-@pytest.fixture(scope="module")
-def wheel_for(tmp_path_factory):
-    """One wheel for each Python. That of the oldest is built with the lowest build requirements."""
-
-    @cache
-    def built(python):
-        tools = lowest(REQUIRED_TO_BUILD) if python == PYTHONS[0] else REQUIRED_TO_BUILD
-        return wheel(interpreter(python), tmp_path_factory.mktemp("wheel"), tools)
-
-    return built
-
-
 @pytest.fixture(scope="module", params=[f"lowest-{PYTHONS[0]}", *(f"newest-{python}" for python in PYTHONS)])
-def programs(request, wheel_for, tmp_path_factory):
+def programs(request, venv_for):
     """The `bin` of a venv. The lowest versions have no wheels for later Pythons."""
-    versions, python = request.param.split("-")
-    if interpreter(python) is None:
-        pytest.skip(f"no python{python} on the path")
-    pins = lowest(REQUIRED) if versions == "lowest" else []
-    return venv(interpreter(python), tmp_path_factory.mktemp(versions), wheel_for(python), *pins)
+    return venv_for(*request.param.split("-"))
 
 
 @pytest.fixture
@@ -90,7 +63,7 @@ def user(programs, tmp_path):
 
 @pytest.fixture
 def isolated(user):
-    missing()
+    require("hosts")
     with user.isolated() as inside:
         yield inside
 

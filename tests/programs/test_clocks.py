@@ -2,12 +2,14 @@
 
 import platform
 import re
+import shlex
 from itertools import pairwise
 
 import pytest
 from support import moody
 from support.command import splitbrain
-from support.toolchains import needs_stepper, refusing
+from support.seccomp import PTRACE, refusing
+from support.toolchains import needs_stepper
 
 from splitbrain.cluster.processes import program
 
@@ -89,21 +91,22 @@ def no_stepper(monkeypatch, tmp_path):
 @needs_stepper
 @pytest.mark.usefixtures("no_stepper")
 def test_without_a_stepper_the_run_is_in_real_time(tmp_path):
-    assert_fell_back(tmp_path, "splitbrain was installed without a C compiler")
+    assert_fell_back(tmp_path, program.NO_COMPILER)
 
 
 def test_on_another_platform_the_run_is_in_real_time(monkeypatch, tmp_path):
     monkeypatch.setattr(platform, "machine", lambda: "arm64")
-    assert_fell_back(tmp_path, "that needs Linux on x86-64")
+    assert_fell_back(tmp_path, "that needs Linux on x86-64; use such a machine or VM")
 
 
 @needs_stepper
 def test_without_ptrace_the_run_is_in_real_time(monkeypatch, tmp_path):
     wrapper = tmp_path / "lockstep"
-    wrapper.write_text(f'#!/bin/sh\nexec "{refusing(tmp_path)}" 101 "{program.LOCKSTEP}" "$@"\n')
+    wrapper.write_text(f'#!/bin/sh\nexec {shlex.join(refusing(PTRACE))} "{program.LOCKSTEP}" "$@"\n')
     wrapper.chmod(0o755)
     monkeypatch.setattr(program, "LOCKSTEP", wrapper)
-    assert_fell_back(tmp_path / "runs", "ptrace is not allowed here (Operation not permitted)")
+    remedy = "in Docker, add `--security-opt seccomp=unconfined`"
+    assert_fell_back(tmp_path / "runs", f"ptrace is not allowed here (Operation not permitted); {remedy}")
 
 
 @needs_stepper

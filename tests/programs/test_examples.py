@@ -5,7 +5,8 @@ from pathlib import Path
 
 import pytest
 from support.command import ROOT, refused, splitbrain
-from support.toolchains import needs_stepper, require
+from support.requirements import require
+from support.toolchains import needs_stepper
 
 from splitbrain.experiments.examples import SUFFIXES, source_of
 from splitbrain.experiments.reference.samples import blocks_of
@@ -39,14 +40,12 @@ def maelstrom(command, program, options):
 
 
 @needs_stepper
-@pytest.mark.slow
 def test_the_echo_node_passes(folder):
     result = maelstrom("test", folder / "echo", "--node-count 1 --time-limit 10 --availability total")
     assert result.code == 0, result
 
 
 @needs_stepper
-@pytest.mark.slow
 def test_the_experiment_passes_in_virtual_time(folder):
     result = splitbrain("run", folder / "mine.yaml", "--json")
     assert result.code == 0, result

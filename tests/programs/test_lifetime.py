@@ -2,13 +2,13 @@
 
 import os
 import signal
-import sys
 
 import pytest
 from support import command, moody
+from support.requirements import skip_without
 from support.waiting import until
 
-pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="it finds processes in /proc")
+pytestmark = skip_without("linux")
 
 
 @pytest.mark.parametrize("clock", moody.CLOCKS)

@@ -2,11 +2,11 @@
 
 import os
 import shlex
-import shutil
 import subprocess
 
 import pytest
-from support.toolchains import needs_stepper, require
+from support.requirements import require
+from support.toolchains import needs_stepper
 
 from splitbrain.actors.programs.process import Launch
 from splitbrain.cluster.processes.program import start_process
@@ -58,8 +58,6 @@ def first_output(command, seed):
 @pytest.mark.parametrize("tool", RUNTIMES)
 def test_a_timer_fires_in_virtual_time_and_the_seed_decides_on_random_numbers(tool, tmp_path):
     name, source, build, command = RUNTIMES[tool]
-    if tool == "javac" and not shutil.which(tool):  # CI has no Java
-        pytest.skip("javac is not installed")
     require(tool)
     (tmp_path / name).write_text(source)
     subprocess.run(build.split(), cwd=tmp_path, env={**os.environ, "CGO_ENABLED": "0"}, check=True)

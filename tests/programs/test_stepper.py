@@ -7,7 +7,9 @@ import sys
 from pathlib import Path
 
 import pytest
-from support.toolchains import needs_stepper, refusing, require
+from support.requirements import require
+from support.seccomp import PIDFD_GETFD, PRCTL, PROCESS_VM_READV, PTRACE, refusing
+from support.toolchains import needs_stepper
 from support.waiting import until
 
 from splitbrain.cluster.processes.program import LOCKSTEP
@@ -18,6 +20,7 @@ HEADER = struct.Struct("qqq")
 WAITS, ENDED, CANNOT_STEP = range(3)
 NEVER, SECOND = 2**63 - 1, 10**9
 START_NS, WALL_OFFSET_NS = 1000 * SECOND, 1_700_000_000 * SECOND
+REMEDY = "in Docker, add `--security-opt seccomp=unconfined`"
 SANITIZERS = ["-g", "-O1", "-fsanitize=address,undefined", "-fno-sanitize-recover=all"]
 
 
@@ -53,15 +56,15 @@ def binary(request, tmp_path_factory):
     return path
 
 
-@pytest.fixture
-def start(binary):
+@pytest.fixture(params=[(), refusing(PIDFD_GETFD)], ids=["plain", "without-pidfd_getfd"])
+def start(binary, request):
     """Starts a command or Python code. In the end each stepper must exit cleanly, so a sanitizer's report fails."""
     started = []
 
     def start(program, *, seed=1, wrapper=()):
         prelude = "import os, select, sys, time\n"
         command = [sys.executable, "-ISuc", prelude + program] if isinstance(program, str) else program
-        started.append(Stepper([*wrapper, binary, str(seed), *command]))
+        started.append(Stepper([*request.param, *wrapper, binary, str(seed), *command]))
         return started[-1]
 
     yield start
@@ -189,12 +192,30 @@ def test_what_cannot_be_stepped_is_named(start, code, reason):
     assert reason in text
 
 
-def test_a_refused_facility_is_named_and_is_no_exit_of_the_program(start, tmp_path):
-    refuse = refusing(tmp_path)
+def test_a_refused_facility_is_named_and_is_no_exit_of_the_program(start):
     no_leak_check = ["env", "ASAN_OPTIONS=detect_leaks=0"]  # it needs ptrace
-    for call, name in {101: "ptrace", 157: "seccomp", 438: "pidfd_getfd", 310: "access to a child's memory"}.items():
-        response = start(["cat"], wrapper=[*no_leak_check, refuse, str(call)]).step()
-        assert response[1:] == (CANNOT_STEP, f"{name} is not allowed here (Operation not permitted)")
+    for call, name in {PTRACE: "ptrace", PRCTL: "seccomp", PROCESS_VM_READV: "access to a child's memory"}.items():
+        response = start(["cat"], wrapper=[*no_leak_check, *refusing(call)]).step()
+        assert response[1:] == (CANNOT_STEP, f"{name} is not allowed here (Operation not permitted); {REMEDY}")
+
+
+def test_a_program_that_closes_inherited_files_needs_pidfd_getfd(start):
+    _, outcome, text = start("os.closerange(3, 999); input()", wrapper=refusing(PIDFD_GETFD)).step()
+    assert outcome == CANNOT_STEP
+    assert text.startswith("pidfd_getfd is not allowed here")
+    assert text.endswith(REMEDY)
+
+
+def test_a_read_of_a_closed_file_fails_as_usual(start):
+    assert start("try: os.read(77, 1)\nexcept OSError as error: print(error.errno)").to_end()[0] == [(0, "9")]
+
+
+def test_a_wait_keeps_the_signal_mask_and_a_pending_signal(start):
+    code = """import _signal as s
+s.signal(10, lambda *_: print('caught')); s.pthread_sigmask(s.SIG_BLOCK, [10]); os.kill(os.getpid(), 10)
+select.select([0], [], [], 1)
+print(s.pthread_sigmask(s.SIG_SETMASK, []))"""
+    assert start(code).to_end()[0] == [(1, "caught"), (1, "{10}")]
 
 
 def test_the_program_and_its_children_die_with_a_killed_stepper(start):

@@ -7,6 +7,7 @@ import time
 import pytest
 from support import moody, store_runs, workload_runs
 from support.command import splitbrain
+from support.requirements import skip_without
 from support.toolchains import needs_stepper
 from support.waiting import until
 
@@ -107,6 +108,7 @@ def test_5_the_callers_environment_does_not_reach_a_program(tmp_path, monkeypatc
 
 @pytest.mark.parametrize("clock", moody.CLOCKS)
 @pytest.mark.filterwarnings("ignore:.*multi-threaded.*:DeprecationWarning")
+@skip_without("linux")
 def test_6_a_program_ends_though_a_forked_process_holds_its_pipes(clock, tmp_path):
     process = start_process(Launch(f"sh -c 'read line; true' {tmp_path}", clock, seed=1), None)
     process.step(0, 0, b"")

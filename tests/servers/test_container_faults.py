@@ -179,12 +179,12 @@ def test_a_process_that_keeps_the_true_time_is_found(node, command, reason):
     [
         pytest.param(
             *(Redis, RedisSettings(), "redis-server", "redis-cli time | head -1 | grep ."),
-            marks=needs("redis-server", "redis-cli"),
+            marks=needs("redis", "redis-cli"),
         ),
         pytest.param(
             *(Postgres, PostgresSettings(), "initdb -N db; postgres -D db -k ''"),
             "psql -h localhost postgres -Atc 'select extract(epoch from now())'",
-            marks=needs("postgres", "psql"),
+            marks=needs("postgres"),
         ),
     ],
     ids=["redis", "postgres"],

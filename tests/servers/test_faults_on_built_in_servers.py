@@ -35,7 +35,7 @@ def test_etcd_waits_for_slow_syncs_exits_after_a_failed_one_and_survives_resets(
     assert run.ok
 
 
-@needs("redis-server")
+@needs("redis")
 @needs_libfaketime
 def test_a_sentinel_notices_that_its_clock_jumps(ray_session, tmp_path):
     run = run_of(tmp_path, "redis", [{"at": "1s", "clock_jump": {"nodes": "n2", "by": "1h"}}], duration="3s")

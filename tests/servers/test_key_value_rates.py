@@ -42,7 +42,7 @@ def runs_of(experiment, tmp_path, repeat):
 
 @pytest.mark.parametrize(
     "experiment",
-    [pytest.param("real-etcd", marks=needs("etcd")), pytest.param("real-redis-failover", marks=needs("redis-server"))],
+    [pytest.param("real-etcd", marks=needs("etcd")), pytest.param("real-redis-failover", marks=needs("redis"))],
 )
 def test_a_file_of_the_catalogue_is_ok_in_19_of_20_runs(tmp_path, experiment):
     runs = runs_of(experiment, tmp_path, 20)

@@ -7,7 +7,7 @@ from support.real_servers import needs, run_unprivileged
 
 import splitbrain
 
-pytestmark = [pytest.mark.ray, needs("initdb")]
+pytestmark = [pytest.mark.ray, needs("postgres")]
 
 CRASHED = """\
 name: crashed

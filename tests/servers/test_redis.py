@@ -3,7 +3,7 @@
 import pytest
 from support.real_servers import needs, run_unprivileged
 
-pytestmark = [pytest.mark.ray, needs("redis-server")]
+pytestmark = [pytest.mark.ray, needs("redis")]
 
 PARTITIONED = """\
 name: partitioned

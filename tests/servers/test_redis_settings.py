@@ -8,7 +8,7 @@ from support.real_servers import needs
 
 import splitbrain
 
-pytestmark = [pytest.mark.ray, pytest.mark.long, needs("redis-server")]
+pytestmark = [pytest.mark.ray, pytest.mark.long, needs("redis")]
 
 REGISTER = "register: {clients: 6, rate: 40/s, keys: 2, timeout: 1s, mix: {read: 40%, write: 30%, cas: 30%}}"
 SET = "set: {clients: 6, rate: 40/s, timeout: 1s}"
@@ -59,7 +59,7 @@ def test_more_lines_reach_both_programs(tmp_path):
     assert {one.error for one in history if one.function == "add"} == {"busy: OOM"}
 
 
-@needs("valkey-server")
+@needs("valkey")
 def test_valkey_fails_over_after_a_crash(tmp_path):
     rest = (
         "duration: 60s\nchaos: {steps: [{at: 1s, crash: {nodes: primary}, for: 59s}], stop_when: [elections >= 2]}\n"

@@ -1,10 +1,8 @@
 """Headless Chromium, for the tests of reports and of the manual."""
 
-import os
-import shutil
 from contextlib import contextmanager
 
-import pytest
+from support.requirements import find_chromium, require
 from support.waiting import PATIENCE_S
 
 ARGUMENTS = [
@@ -16,22 +14,15 @@ ARGUMENTS = [
     "--disable-component-update",
     "--disable-sync",
 ]
-REQUIRED = "SPLITBRAIN_REQUIRE"
-"""Names in this variable may not be missing: CI sets it, so that nothing is skipped there."""
 
 
 @contextmanager
 def started_chromium():
     """Debian's Chromium. Skips the test if there is none."""
-    place = shutil.which("chromium") or shutil.which("chromium-browser") or shutil.which("google-chrome")
-    if place is None:
-        text = "no chromium here, so no page was looked at in a browser; apt install chromium"
-        if "chromium" in os.environ.get(REQUIRED, "").split():
-            pytest.fail(text)
-        pytest.skip(text)
+    require("chromium")
     from playwright.sync_api import sync_playwright
 
     with sync_playwright() as playwright:
-        started = playwright.chromium.launch(executable_path=place, args=ARGUMENTS, timeout=PATIENCE_S * 1000)
+        started = playwright.chromium.launch(executable_path=find_chromium(), args=ARGUMENTS, timeout=PATIENCE_S * 1000)
         yield started
         started.close()

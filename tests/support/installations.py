@@ -5,13 +5,13 @@ import os
 import re
 import shutil
 import subprocess
-import sys
 import tomllib
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
 from packaging.requirements import Requirement
+from support.requirements import require
 from support.waiting import PATIENCE_S
 
 ROOT = Path(__file__).parents[2]
@@ -44,12 +44,12 @@ def lowest(requirements: Iterable[str]) -> list[str]:
     return pins
 
 
-def interpreter(version: str) -> str | None:
-    """The Python of this version, such as 3.12; None if there is none on the path."""
-    if sys.version.startswith(f"{version}."):
-        return sys.executable
-    found = shutil.which(f"python{version}")
-    return found if found and not subprocess.run([found, "-V"], capture_output=True).returncode else None
+def conda_python(version: str, folder: Path) -> str:
+    """Make an environment with conda-forge's Python of this version, such as 3.12. Returns that Python."""
+    require("micromamba")
+    create = ["micromamba", "create", "--quiet", "--yes", "--no-pyc", "--override-channels", "--channel", "conda-forge"]
+    subprocess.run([*create, "--prefix", folder / "conda", f"python={version}", "pip"], check=True)
+    return str(folder / "conda/bin/python")
 
 
 def venv(python: str, folder: Path, *packages: str | Path) -> Path:
@@ -59,17 +59,25 @@ def venv(python: str, folder: Path, *packages: str | Path) -> Path:
     return folder / "bin"
 
 
-def pip(programs: Path, command: str, *words: str | Path) -> None:
+def pip(programs: Path, command: str, *words: str | Path, **variables: str) -> None:
     """Call pip for the venv with this `bin`."""
-    subprocess.run([programs / "python", "-m", "pip", command, "-q", *words], check=True)
+    subprocess.run([programs / "python", "-m", "pip", command, "-q", *words], env=os.environ | variables, check=True)
+
+
+def copy_of_checkout(folder: Path) -> Path:
+    """Copy the checkout into a folder, without its tests and without anything that was built."""
+    built = ("build", "__pycache__", "*.egg-info", "*.so", "lockstep")
+    left_out = shutil.ignore_patterns(".*", "tests", "runs", *built)
+    source = shutil.copytree(ROOT, folder / "source", symlinks=True, ignore=left_out)
+    for path in source.rglob("*.pyx"):
+        path.with_suffix(".c").unlink(missing_ok=True)
+    return source
 
 
 def wheel(python: str, folder: Path, tools: Iterable[str]) -> Path:
-    """Build a wheel with these build requirements, from a copy of the checkout that has nothing compiled."""
-    left_out = shutil.ignore_patterns(".*", "tests", "runs", "build", "__pycache__", "*.egg-info", "*.c", "*.so")
-    source = shutil.copytree(ROOT, folder / "source", symlinks=True, ignore=left_out)
-    programs = venv(python, folder / "tools", *tools)
-    pip(programs, "wheel", "--no-deps", "--no-build-isolation", "--wheel-dir", folder, source)
+    """Build a wheel with these build requirements. It is not optimised, which would take minutes."""
+    programs, source = venv(python, folder / "tools", *tools), copy_of_checkout(folder)
+    pip(programs, "wheel", "--no-deps", "--no-build-isolation", "--wheel-dir", folder, source, CFLAGS="-O0 -DNDEBUG")
     (built,) = folder.glob("*.whl")
     return built
 

@@ -1,33 +1,17 @@
-"""What the tests of real servers need from the machine.
+"""What the tests of real servers need from the machine."""
 
-Where it is missing they are skipped, and say so; with SPLITBRAIN_REQUIRE=servers, as in CI, they fail.
-"""
-
-import glob
 import os
-import shutil
 import subprocess
 import sys
-from functools import cache
 
-import pytest
 from support import as_nobody
 from support.command import ROOT, ended
+from support.requirements import skip_without
 
 
-@cache
-def has_namespaces():
-    command = ["unshare", "--user", "--map-root-user", "--net", "true"]
-    return sys.platform == "linux" and subprocess.run(command, capture_output=True).returncode == 0
-
-
-def needs(*programs):
-    """A mark for a test that starts containers, and in them these programs."""
-    path = os.pathsep.join([os.environ["PATH"], *glob.glob("/usr/lib/postgresql/*/bin")])
-    missing = [program for program in programs if not shutil.which(program, path=path)]
-    missing += [] if has_namespaces() else ["user namespaces"]
-    is_required = "servers" in os.environ.get("SPLITBRAIN_REQUIRE", "")
-    return pytest.mark.skipif(bool(missing) and not is_required, reason=f"no {' and no '.join(missing)}")
+def needs(*names):
+    """A mark for a test that starts containers, and needs these features or programs too."""
+    return skip_without("real-servers", *names)
 
 
 def run_unprivileged(*args, folder):
@@ -49,13 +33,7 @@ def start_unprivileged(*args, folder, **variables):
     return subprocess.Popen(command, cwd=folder, env=env, text=True, start_new_session=True, **pipes)
 
 
-def _lacks_libfaketime():
-    from splitbrain.cluster.processes.wall_clock import find_library
-
-    return find_library() is None and "servers" not in os.environ.get("SPLITBRAIN_REQUIRE", "")
-
-
-needs_libfaketime = pytest.mark.skipif(sys.platform != "linux" or _lacks_libfaketime(), reason="no libfaketime")
+needs_libfaketime = skip_without("clock-faults")
 
 
 def starts_real_servers(path):

@@ -28,7 +28,7 @@ static _Noreturn void execute(char **command, pid_t tracer) {
     prctl(PR_SET_PDEATHSIG, SIGKILL); /* PTRACE_O_EXITKILL is not set yet */
     if (getppid() != tracer) _exit(127);
     signal(SIGPIPE, SIG_DFL);
-    personality(ADDR_NO_RANDOMIZE);
+    personality(ADDR_NO_RANDOMIZE); /* if it is refused, the run gets a note: see `why_addresses_vary` */
     prctl(PR_SET_TSC, PR_TSC_SIGSEGV); /* see `emulate_rdtsc` */
     if (ptrace(PTRACE_TRACEME, 0, 0, 0) || raise(SIGSTOP)) shared->refused = "ptrace";
     else if (install_filter()) shared->refused = "seccomp";

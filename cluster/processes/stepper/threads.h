@@ -21,7 +21,6 @@ static struct thread *threads[MOST_THREADS];
 static int thread_count;
 static int64_t turns;
 static uint64_t random_state;
-static pid_t pidfd_owner; /* the process whose pidfd `watch` has cached */
 
 /* Memory that can't be read gives zeros. */
 static void peek(struct thread *t, uint64_t address, void *to, size_t length) {
@@ -56,22 +55,6 @@ static void set_result(struct thread *t, long result) {
     struct user_regs_struct regs = t->regs;
     regs.orig_rax = -1, regs.rax = result;
     ptrace(PTRACE_SETREGS, t->tid, 0, &regs);
-}
-
-/* Adds one of its descriptors to those that it waits for. Returns our copy, or -1 if it is not open. */
-static int watch(struct thread *t, int fd, short events) {
-    static int pidfd = -1;
-    if (pidfd_owner != t->pid) {
-        if (pidfd >= 0) close(pidfd);
-        pidfd = syscall(SYS_pidfd_open, t->pid, 0);
-        if (pidfd < 0) finish(CANNOT_STEP, REFUSED, "pidfd_open", strerror(errno));
-        pidfd_owner = t->pid;
-    }
-    if (t->file_count == MOST_FILES) finish(CANNOT_STEP, "it waits for more than %d files", MOST_FILES);
-    int copy = syscall(SYS_pidfd_getfd, pidfd, fd, 0);
-    if (copy < 0 && errno != EBADF) finish(CANNOT_STEP, REFUSED, "pidfd_getfd", strerror(errno));
-    if (copy >= 0) t->files[t->file_count++] = (struct pollfd){copy, events, 0};
-    return copy;
 }
 
 static void unwatch(struct thread *t) {

@@ -10,13 +10,14 @@ from pathlib import Path
 import pytest
 import ray
 from ray._private import services
+from support.requirements import skip_without
 from support.waiting import PATIENCE_S, until
 
 from splitbrain.cluster.live.startup import lean_start
 from splitbrain.cluster.live.startup.fork_server import CLIENT, fork_server
 from splitbrain.cluster.user_class import Source
 
-pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="only Linux gets a fork server")
+pytestmark = skip_without("linux")
 
 SCRIPT = """
 import json, os, sys

@@ -18,13 +18,14 @@ import pytest
 from support.fabrics.processes import listening_addresses, processes_marked, unix_names
 from support.fabrics.runs import entries_of
 from support.raft.driver import setup
+from support.requirements import skip_without
 from support.waiting import PATIENCE_S, until
 
 from splitbrain.actors.history import Invoke
 from splitbrain.cluster.journal import FaultHealed, FaultInjected
 from splitbrain.cluster.live.socket import LOOPBACK
 
-pytestmark = pytest.mark.ray
+pytestmark = [pytest.mark.ray, skip_without("linux")]
 ROOT = Path(__file__).parents[3]
 DRIVER = ROOT / "tests/support/raft/driver.py"
 KILLED_TWICE = 50  # drivers while they start, and as many amid their run

@@ -1,7 +1,6 @@
 """The reaper ends what a driver left, and neither the driver nor anybody else."""
 
 import os
-import shutil
 import subprocess
 import sys
 import time
@@ -9,6 +8,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
+from support.requirements import skip_without
 from support.waiting import PATIENCE_S
 
 from splitbrain.cluster.live.startup import reaper as reaper_module
@@ -52,7 +52,7 @@ def test_it_kills_what_carries_the_mark_or_logs_into_the_folder_and_nothing_else
     innocent.wait()
 
 
-@pytest.mark.skipif(shutil.which("ps") is None, reason="there is no ps")
+@skip_without("ps")
 def test_without_proc_it_asks_ps(
     tmp_path: Path, sleeper: Callable[..., "subprocess.Popen[bytes]"], monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -6,6 +6,7 @@ import sys
 from pathlib import Path
 
 import pytest
+from support.requirements import skip_without
 
 ROOT = Path(__file__).resolve().parents[3]
 MOST_GROWTH_MB = 12.0
@@ -54,14 +55,14 @@ def peak_mb(seconds: int, folder: Path, *, many: int = 2_000) -> float:
     return float(done.stdout)
 
 
-@pytest.mark.skipif(not Path("/proc/self/status").exists(), reason="the peak is read from /proc")
+@skip_without("linux")
 @pytest.mark.long
 def test_three_times_the_virtual_time_takes_no_more_memory(tmp_path):
     assert peak_mb(30, tmp_path / "long") < peak_mb(10, tmp_path / "short") + MOST_GROWTH_MB
 
 
 @pytest.mark.long
-@pytest.mark.skipif(not Path("/proc/self/status").exists(), reason="the peak is read from /proc")
+@skip_without("linux")
 def test_what_is_held_would_be_seen_to_grow(tmp_path):
     """The bound is one that runs which hold everything exceed."""
     short, long = (peak_mb(seconds, tmp_path / str(seconds), many=1_000_000) for seconds in (10, 30))

@@ -10,6 +10,7 @@ from random import Random
 import duckdb
 import pytest
 from support.command import SMALL, Said, splitbrain, write
+from support.requirements import skip_without
 from support.stores.damage import flip, without_checksums
 
 from splitbrain import load_run
@@ -76,7 +77,7 @@ def assert_damaged(said: Said, path: Path) -> None:
     assert "copy the run again" in said.err
 
 
-@pytest.mark.skipif(shutil.which("sha256sum") is None, reason="it is not installed")
+@skip_without("sha256sum")
 def test_sha256sum_verifies_all_files_but_those_that_change(last: Path) -> None:
     splitbrain("tag", last, "main", store=last.parent)
     done = subprocess.run(["sha256sum", "--strict", "-c", CHECKSUMS], cwd=last, capture_output=True, check=True)

@@ -4,9 +4,9 @@ import tempfile
 from pathlib import Path
 
 import duckdb
-import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from support.requirements import skip_without
 
 from splitbrain.actors.events.logs import Committed, MembersChanged
 from splitbrain.actors.history import CallEnded, Invoke, Return
@@ -40,7 +40,7 @@ events = st.one_of(
 )
 
 
-@pytest.mark.skipif(QuickRows is None, reason="it was not compiled")
+@skip_without("compiled")
 @settings(deadline=None)
 @given(st.lists(st.tuples(st.integers(-(2**63), 2**63 - 1), st.sampled_from([NOBODY, 0, 1, 300]), events), max_size=30))
 def test_both_ways_give_the_same_columns(entries):

@@ -6,6 +6,7 @@ from pathlib import Path
 import duckdb
 import pytest
 from support.command import splitbrain, write
+from support.requirements import skip_without
 
 from splitbrain.actors.protocols.raft.raft import Raft
 from splitbrain.experiments.run import runner
@@ -73,6 +74,7 @@ def test_a_store_that_takes_no_writes_can_be_read(tmp_path: Path, monkeypatch: p
     assert len(splitbrain("list", "--json", store=tmp_path).document["runs"]) == 1
 
 
+@skip_without("linux")
 def test_a_table_that_finds_no_room_is_a_write_that_failed_like_any_other() -> None:
     rows = duckdb.sql("SELECT * FROM range(100000)")
     with pytest.raises(OSError, match="the disk is full"):

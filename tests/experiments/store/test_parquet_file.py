@@ -5,9 +5,9 @@ import zlib
 from pathlib import Path
 
 import duckdb
-import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
+from support.requirements import skip_without
 
 from splitbrain.experiments.store import parquet_columns, parquet_file
 from splitbrain.experiments.store.parquet_check import damage_of
@@ -51,7 +51,7 @@ def test_duckdb_reads_what_was_written(parts):
         assert [column[:2] for column in kinds] == [(kind, kind) for kind in VALUES]
 
 
-@pytest.mark.skipif(parquet_file.quick_encoded is None, reason="it was not compiled")
+@skip_without("compiled")
 @given(st.sampled_from([*VALUES]), st.data())
 def test_the_compiled_columns_are_the_readable_ones(kind, data):
     values = data.draw(st.lists(VALUES[kind] | st.none()))

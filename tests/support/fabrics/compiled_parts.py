@@ -1,14 +1,5 @@
-"""Marks tests of what is compiled.
+"""Marks tests of what is compiled."""
 
-Where nothing is they are skipped, and say so; with SPLITBRAIN_REQUIRE=compiled, as in CI, they fail.
-"""
+from support.requirements import skip_without
 
-import os
-
-import pytest
-
-from splitbrain.cluster.sim.fast_loop import QuickSteps
-
-needs_compiled = pytest.mark.skipif(
-    QuickSteps is None and "compiled" not in os.environ.get("SPLITBRAIN_REQUIRE", ""), reason="nothing is compiled"
-)
+needs_compiled = skip_without("compiled")

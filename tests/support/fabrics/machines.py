@@ -1,17 +1,12 @@
-"""A Ray cluster of test hosts, and runs on it as a user starts them.
-
-Where Linux's namespaces can't be had tests are skipped, and say so; with SPLITBRAIN_REQUIRE=hosts, as in CI, they fail.
-"""
+"""A Ray cluster of test hosts, and runs on it as a user starts them."""
 
 import json
-import os
 import shutil
 import subprocess
 import time
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
-import pytest
 from support.fabrics.network import CHECKOUT, Host, Network
 from support.waiting import PATIENCE_S
 
@@ -20,7 +15,6 @@ from splitbrain.cluster.journal import Entry
 from splitbrain.cluster.journal_reader import read_journal
 
 REGIONS = ("us-east-1", "eu-west-1", "ap-southeast-1")
-NEEDED = ("unshare", "nsenter", "ip", "nft", "tar")
 STORE = "/home/runs"
 RAY = """python -c '
 from ray.scripts.scripts import main
@@ -39,18 +33,6 @@ workload: {register: {clients: 3, rate: 20/s, keys: 4, timeout: 2s}}
 check: [linearizable, raft-safety]
 """
 """An experiment without its duration: a server and some clients on each machine."""
-
-
-def missing() -> None:
-    """Skip a test that needs hosts where there can be none, or fail it where they are required."""
-    lacking = [tool for tool in NEEDED if shutil.which(tool) is None]
-    reason = f"no {', '.join(lacking)}" if lacking else ""
-    if not reason and subprocess.run(["unshare", "--net", "--time", "true"], capture_output=True).returncode:
-        reason = "no namespaces for this user"
-    if reason and "hosts" in os.environ.get("SPLITBRAIN_REQUIRE", ""):
-        pytest.fail(f"test hosts are required, but there is {reason}")
-    if reason:
-        pytest.skip(f"no test hosts: {reason}")
 
 
 class Running:

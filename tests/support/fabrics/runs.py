@@ -1,5 +1,7 @@
 """Runs on any fabric, as tests look at them: what came back, what was journalled, which processes live."""
 
+import subprocess
+import sys
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -39,6 +41,9 @@ def entries_of(setup: Setup, folder: Path) -> list[Entry]:
 
 def is_alive(pid: int) -> bool:
     """Whether a process of this number runs; one that only waits to be reaped does not."""
+    if sys.platform != "linux":
+        state = subprocess.run(["ps", "-o", "state=", "-p", str(pid)], capture_output=True, text=True).stdout
+        return state.strip()[:1] not in ("", "Z")
     try:
         state = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0]
     except (FileNotFoundError, ProcessLookupError):

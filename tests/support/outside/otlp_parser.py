@@ -1,8 +1,7 @@
 """OpenTelemetry's own protobuf types read a file of OTLP requests, in a process of their own.
 
 They lie in a folder beside the virtual environment's packages (`make setup` puts them there), since Ray's agent takes
-any package named `opentelemetry` for the whole of it. Where they are missing a test is skipped, and says so; with
-SPLITBRAIN_REQUIRE=opentelemetry, as in CI, it fails.
+any package named `opentelemetry` for the whole of it.
 """
 
 import json
@@ -13,7 +12,6 @@ from base64 import b64encode
 from pathlib import Path
 from typing import Any, NamedTuple
 
-TYPES = Path(sys.prefix) / "opentelemetry"
 IDS = ("traceId", "spanId", "parentSpanId")
 
 
@@ -31,14 +29,10 @@ class Parsed(NamedTuple):
 
 def parsed(path: Path) -> list[Parsed]:
     """All spans of a file of requests, a request a line. Fails if one is none."""
-    import pytest
+    from support.requirements import OPENTELEMETRY, require  # not in the process that parses
 
-    if not TYPES.exists():
-        said = f"opentelemetry-proto is not in {TYPES} (make setup installs it there)"
-        if "opentelemetry" in os.environ.get("SPLITBRAIN_REQUIRE", ""):
-            pytest.fail(said)
-        pytest.skip(said)
-    environment = {**os.environ, "PYTHONPATH": str(TYPES)}
+    require("opentelemetry")
+    environment = {**os.environ, "PYTHONPATH": str(OPENTELEMETRY)}
     done = subprocess.run([sys.executable, __file__, str(path)], capture_output=True, text=True, env=environment)
     assert done.returncode == 0, done.stderr
     return [Parsed(*fields) for fields in json.loads(done.stdout)]

@@ -1,10 +1,6 @@
-"""Debian's Prometheus for tests: found, fed from an OpenMetrics file, started on a port of its own and asked.
-
-Where it is missing a test is skipped, and says so; with SPLITBRAIN_REQUIRE=prometheus, as in CI, it fails.
-"""
+"""Debian's Prometheus for tests: found, fed from an OpenMetrics file, started on a port of its own and asked."""
 
 import json
-import os
 import shutil
 import socket
 import subprocess
@@ -17,19 +13,14 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-import pytest
+from support.requirements import require
 from support.waiting import PATIENCE_S
 
 
 def tool(name: str) -> str:
     """The path of `prometheus` or `promtool`; without it the test is skipped, or fails where it is required."""
-    found = shutil.which(name)
-    if found is None:
-        said = f"{name} is not installed (Debian: apt-get install prometheus)"
-        if "prometheus" in os.environ.get("SPLITBRAIN_REQUIRE", ""):
-            pytest.fail(said)
-        pytest.skip(said)
-    return found
+    require(name)
+    return shutil.which(name)
 
 
 def check_metrics(text: str) -> str:

@@ -5,6 +5,7 @@ import signal
 import time
 
 import pytest
+from support.requirements import skip_without
 
 from splitbrain.experiments.checkers.linearizable import judging
 from splitbrain.experiments.checkers.linearizable.models.key_value import Register
@@ -36,7 +37,7 @@ def gone(process: int) -> bool:
         return True
 
 
-@pytest.mark.skipif(not os.path.exists("/proc/self/stat"), reason="asks Linux for processes")
+@skip_without("linux")
 @pytest.mark.parametrize("busy", [False, True])
 def test_workers_end_with_a_parent_that_is_killed(busy):
     reading, writing = os.pipe()
