@@ -4,11 +4,11 @@ PYTHONS := $(shell sed -n 's/.*Python :: \(3\.[0-9]*\)$$/\1/p' setup.cfg)
 # Prints the interpreter behind a command or a venv, if its version is supported.
 PRINT_BASE = import os, sys; "%d.%d" % sys.version_info[:2] in "$(PYTHONS)".split() or sys.exit(1); print(os.path.realpath(sys._base_executable))
 IS_COMPLETE = import ensurepip, sysconfig; open(sysconfig.get_path("include") + "/Python.h")
-# Without PYTHON, an installed .venv keeps its own. A new one gets the first that can make a venv and compile, if any.
+# Without PYTHON, an existing .venv keeps its own. A new one gets the first that can make a venv and compile, if any.
 # The distribution's Python comes first: pyenv's usual build takes a fifth longer.
 CANDIDATES = /usr/bin/python3 python3 $(PYTHONS:%=python%) python
 first_python = $(shell for python in $(1); do "$$python" -c '$(2); $(PRINT_BASE)' 2>/dev/null && break; done)
-VENV_PYTHON := $(if $(wildcard $(BIN)/pip),$(call first_python,$(BIN)/python,pass))
+VENV_PYTHON := $(call first_python,$(BIN)/python,pass)
 FOUND_PYTHON = $(or $(call first_python,$(CANDIDATES),$(IS_COMPLETE)),$(call first_python,$(CANDIDATES),import ensurepip),$(call first_python,$(CANDIDATES),pass))
 BASE_PYTHON := $(if $(PYTHON),$(call first_python,"$(PYTHON)",pass),$(or $(VENV_PYTHON),$(FOUND_PYTHON)))
 UNSUPPORTED = splitbrain needs Python $(firstword $(PYTHONS)) to $(lastword $(PYTHONS)), and $(if $(PYTHON),$(PYTHON) is none of them,there is none on the PATH); name one with: make PYTHON=/path/to/python
@@ -46,6 +46,7 @@ $(VENV):
 # Bytecode is written here, by all cores: where Python may write none, each command would compile all that it imports.
 $(INSTALLED): $(VENV) setup.cfg setup.py constraints.txt $(COMPILED) $(STEPPER)
 	@echo "installing into .venv and compiling the simulator: a minute or two"
+	@test -x $(BIN)/pip || "$(BASE_PYTHON)" -m venv .venv
 	@rm -f cluster/processes/lockstep
 	@SPLITBRAIN_WERROR=1 $(PIP) --editable .
 	@$(BIN)/python -m compileall -qq -j0 $(PACKAGES) splitbrain/*.py .venv/lib || true

@@ -4,7 +4,9 @@ What is compiled is optional: where there is no C compiler, splitbrain is instal
 """
 
 import os
+import re
 import subprocess
+import sys
 import sysconfig
 from pathlib import Path
 
@@ -97,6 +99,14 @@ def stepper() -> list[Extension]:
     return [Extension(STEPPER, [STEPPER.replace(".", "/") + ".c"], extra_compile_args=flags, optional=True)]
 
 
+def refuse_other_pythons() -> None:
+    """Exit unless this Python is among the classifiers. uv ignores the upper bound of `python_requires`."""
+    supported = re.findall(r"Python :: (3\.\d+)", Path("setup.cfg").read_text())
+    if (version := sysconfig.get_python_version()) not in supported:
+        sys.exit(f"splitbrain needs Python {supported[0]} to {supported[-1]}, and this is {version}")
+
+
+refuse_other_pythons()
 PURE = os.environ.get("SPLITBRAIN_PURE")
 
 setup(

@@ -37,6 +37,7 @@ markdown_extensions:
 nav:
   - Overview: index.md
   - Start:
+      - start/install.md
       - start/tutorial.md
       - start/results.md
       - start/protocol.md

@@ -1,0 +1,91 @@
+"""Which Python make chooses, and what an unsupported Python, pytest or platform gets."""
+
+import os
+import re
+import shutil
+import subprocess
+import sys
+
+import pytest
+from packaging.specifiers import SpecifierSet
+from support.installations import PYTHONS, ROOT, SETUP, copy_of_checkout, venv
+from support.requirements import require
+
+SUPPORTED = f"Python {PYTHONS[0]} to {PYTHONS[-1]}"
+TOO_OLD, TOO_NEW = f"3.{int(PYTHONS[0][2:]) - 1}", f"3.{int(PYTHONS[-1][2:]) + 1}"
+ONLY_FOR_REAL_SERVERS = {f"cluster/processes/{name}.py" for name in ("channel", "device", "postgres_supervisor")}
+
+
+def output(*command, **options):
+    return subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, **options).stdout
+
+
+@pytest.fixture
+def make(tmp_path):
+    """Calls make in a folder with the files that it reads."""
+    require("make")
+    for name in ("Makefile", "setup.cfg", "setup.py", "constraints.txt"):
+        shutil.copy(ROOT / name, tmp_path)
+    for name in ("actors", "cluster", "experiments"):
+        (tmp_path / name).symlink_to(ROOT / name)
+    return lambda *words: output("make", *words, cwd=tmp_path, env={"PATH": os.environ["PATH"]})
+
+
+def imitation(version, path):
+    """A program that runs the code after `-c` as a Python of this version would."""
+    change = f"import sys; sys.version_info = {version.replace('.', ',')}; sys._base_executable = '{path}'"
+    path.write_text(f'#!/bin/sh\nexec "{sys.executable}" -ISc "{change}; $2"\n')
+    path.chmod(0o755)
+    return path
+
+
+def test_the_metadata_and_the_manual_name_the_same_versions():
+    allowed = SpecifierSet(SETUP["options"]["python_requires"])
+    assert list(allowed.filter([TOO_OLD, *PYTHONS, TOO_NEW])) == PYTHONS
+    assert all(SUPPORTED in (ROOT / page).read_text() for page in ("README.md", "docs/start/install.md"))
+
+
+@pytest.mark.parametrize("version", [TOO_OLD, TOO_NEW])
+@pytest.mark.parametrize("variable", ["PYTHON", "CANDIDATES"])
+def test_make_refuses_in_one_line(version, variable, make, tmp_path):
+    (line,) = make("install", f"{variable}={imitation(version, tmp_path / 'python')}").splitlines()
+    assert SUPPORTED in line
+    assert not (tmp_path / ".venv").exists()
+
+
+def test_make_passes_over_an_unsupported_python(make, tmp_path):
+    wrong, right = imitation(TOO_NEW, tmp_path / "wrong"), imitation(PYTHONS[-1], tmp_path / "right")
+    assert f'"{right}" -m venv --clear' in make("--dry-run", "install", f"CANDIDATES=missing {wrong} {right}")
+
+
+def test_the_venv_is_made_again_only_for_another_python(make, tmp_path):
+    subprocess.run([sys.executable, "-m", "venv", "--without-pip", tmp_path / ".venv"], check=True)
+    make("--touch", "setup")
+    other = imitation(PYTHONS[-1], tmp_path / "other python")
+    for same in ("CANDIDATES=missing", f"PYTHON={sys.executable}", "PYTHON=.venv/bin/python"):
+        assert "Nothing to be done" in make("--dry-run", "setup", same)
+    assert re.search("venv --clear.*--editable.*--requirement", make("--dry-run", "setup", f"PYTHON={other}"), re.S)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("version", [TOO_OLD, TOO_NEW])
+def test_pip_and_uv_name_the_supported_versions(version, python_for, uv, tmp_path):
+    python, source = venv(python_for(version), tmp_path / "venv", "pip") / "python", copy_of_checkout(tmp_path)
+    assert SUPPORTED in output(python, "-m", "pip", "install", source)
+    assert SUPPORTED in output(uv, "pip", "install", "--python", python, source)
+
+
+@pytest.mark.long
+def test_under_pytest_6_only_tests_with_the_fixture_fail(python_for, tmp_path):
+    python = venv(python_for(PYTHONS[0]), tmp_path / "venv", "pytest==6.2.5") / "python"
+    shutil.copy(ROOT / "pytest_splitbrain.py", tmp_path)
+    (tmp_path / "test_two.py").write_text("def test_unrelated(): pass\ndef test_related(splitbrain): pass\n")
+    said = output(python, "-m", "pytest", "-p", "pytest_splitbrain", "test_two.py", cwd=tmp_path, env={})
+    assert "1 passed, 1 error" in said
+    assert "needs pytest 7 or later, and this is 6.2.5" in said
+
+
+@pytest.mark.long
+def test_only_real_servers_use_what_macos_lacks(tmp_path):
+    said = output(sys.executable, "-m", "mypy", "--platform", "darwin", "--cache-dir", tmp_path, cwd=ROOT)
+    assert set(re.findall(r"^(?:splitbrain/)?(\S+):\d+: error", said, re.M)) == ONLY_FOR_REAL_SERVERS, said

@@ -1,0 +1,111 @@
+"""After each way of installing, both fabrics, a program and a real server run, or are refused with the remedy."""
+
+import json
+import os
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from support import as_nobody
+from support.installations import PYTHONS, Installation, conda_python, copy_of_checkout, pip, venv
+from support.requirements import skip_without
+from support.seccomp import refusing
+
+pytestmark = [
+    pytest.mark.long,
+    pytest.mark.timeout(3600),
+    skip_without("hosts", "real-servers", "fixed-addresses", "cc"),
+]
+
+OLDEST, NEWEST = PYTHONS[0], PYTHONS[-1]
+FEATURES = ("compiled", "ray", "virtual-time", "fixed-addresses", "real-servers")
+RAFT = """
+name: raft
+cluster: {nodes: 3}
+system: {raft: {election_timeout: 1s..2s}}
+workload: {register: {clients: 2, rate: 20/s, timeout: 3s}}
+duration: 6s
+check: [linearizable]
+"""
+
+
+def problems_of(user, *before):
+    """Run everything, with these words before the command. Returns the problems on which runs and `doctor` agree."""
+    (user.folder / "raft.yaml").write_text(RAFT)
+    with user.isolated() as machine:
+
+        def answer(line, code=0):
+            return json.loads(machine.run(*before, "splitbrain", *line.split(), "--json", code=code))
+
+        features = answer("doctor")["features"]
+        problems = {name: problem for name in FEATURES for problem in features[name]["problems"]}
+        assert answer("run raft.yaml")["ok"]
+        assert answer("run raft.yaml --fabric ray")["ok"]
+
+        answer("new node --program python")
+        (run,) = answer("run node.yaml --set duration=2s")["runs"]
+        assert (run["digest"] is None) == ("virtual-time" in problems)
+        assert problems.get("fixed-addresses", "") in " ".join(run["notes"])
+
+        answer("new server --server")
+        if "real-servers" in problems:
+            assert problems["real-servers"] in answer("run server.yaml", code=3)["error"]
+        else:
+            assert answer("run server.yaml")["ok"]
+    return problems
+
+
+@pytest.mark.parametrize("version", PYTHONS)
+def test_pip(version, venv_for, tmp_path):
+    assert problems_of(Installation(venv_for("newest", version), tmp_path)) == {}
+
+
+def test_conda_forge(wheel_for, tmp_path):
+    programs = Path(conda_python(NEWEST, tmp_path)).parent
+    pip(programs, "install", "--no-compile", wheel_for(NEWEST))
+    assert problems_of(Installation(programs, tmp_path)) == {}
+
+
+@pytest.mark.parametrize("folder", [".", "subfolder"])
+def test_uv_run(folder, uv, python_for, wheel_for, tmp_path):
+    """The project names splitbrain by a relative path, so a copy of the project could not be installed."""
+    project, wheel = tmp_path / "project", Path(shutil.copy(wheel_for(OLDEST), tmp_path))
+    python = ["--python", python_for(OLDEST)]
+    subprocess.run([uv, "init", "--quiet", "--bare", *python, project], check=True)
+    subprocess.run([uv, "add", "--quiet", *python, f"../{wheel.name}"], cwd=project, check=True)
+    (project / folder).mkdir(exist_ok=True)
+    user = Installation(uv.parent, project / folder)
+    assert problems_of(user, "env", f"UV_CACHE_DIR={tmp_path}/cache", "uv", "run") == {}
+
+
+def test_uv_tool_install(uv, python_for, wheel_for, tmp_path):
+    folders = {"UV_TOOL_DIR": str(tmp_path / "tools"), "UV_TOOL_BIN_DIR": str(tmp_path / "bin")}
+    install = [uv, "tool", "install", "--quiet", "--python", python_for(OLDEST), wheel_for(OLDEST)]
+    subprocess.run(install, env=os.environ | folders, check=True)
+    assert problems_of(Installation(tmp_path / "bin", tmp_path)) == {}
+
+
+def test_without_a_compiler(tmp_path, monkeypatch):
+    with monkeypatch.context() as installing:
+        installing.setenv("CC", str(tmp_path / "missing"))
+        programs = venv(sys.executable, tmp_path / "venv", copy_of_checkout(tmp_path))
+    problems = problems_of(Installation(programs, tmp_path))
+    assert list(problems) == ["compiled", "virtual-time", "fixed-addresses"]
+    assert all("apt install gcc" in problem for problem in problems.values())
+
+
+def test_without_root(venv_for, tmp_path):
+    programs = venv_for("newest", OLDEST)
+    os.chown(tmp_path, as_nobody.NOBODY, as_nobody.NOBODY)
+    needed = f"{tmp_path}:{programs.parent}:{(programs / 'python').resolve().parents[1]}"
+    as_user = ["unshare", "--mount", sys.executable, "-I", as_nobody.__file__, needed, shutil.which("env")]
+    assert problems_of(Installation(programs, tmp_path), *as_user) == {}
+    assert (tmp_path / "runs").stat().st_uid == as_nobody.NOBODY
+
+
+def test_under_the_seccomp_profile_of_docker(venv_for, tmp_path):
+    problems = problems_of(Installation(venv_for("newest", OLDEST), tmp_path), *refusing("docker"))
+    assert list(problems) == ["fixed-addresses", "real-servers"]
+    assert all("--security-opt seccomp=unconfined" in problem for problem in problems.values())
