@@ -384,7 +384,11 @@ class Journal:
         self._header_crc = zlib.crc32(self._header)
         if path is not None:
             self._file = path.open("ab", buffering=0)
-            write_whole(self._file, self._encoder.encode(Header(host=host, origin_ns=origin_ns, next=b"")))
+            try:
+                write_whole(self._file, self._encoder.encode(Header(host=host, origin_ns=origin_ns, next=b"")))
+            except OSError:
+                self._file.close()
+                raise
 
     def write(self, time_ns: int, node: NodeId, item: Event) -> None:
         """Record one event; `time_ns` is the host's raw clock."""

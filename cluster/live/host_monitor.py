@@ -56,15 +56,22 @@ class HostMonitor:
         self._watched: dict[str, MonitoredHost] = {}  # by host; copied on write, since another thread reads it
         self._bounds_ns: dict[str, int] = {}  # over all processes of a host
         self._lock = threading.Lock()
-        self._started = False
+        self._thread = threading.Thread(target=self._watch, name="host monitor", daemon=True)
+        self._is_closed = False
 
     def attend(self, host: str, address: str, first: Offset) -> None:
         """Watch a host's new process from now on."""
         with self._lock:
             self._watched = {**self._watched, host: MonitoredHost(address, first, self._bounds_ns.get(host, 0))}
-            if not self._started:
-                threading.Thread(target=self._watch, name="host monitor", daemon=True).start()
-                self._started = True
+            if self._thread.ident is None:
+                self._thread.start()
+
+    def close(self) -> None:
+        """End the thread and close the sockets. Needed only if the process outlives the run."""
+        self._is_closed = True
+        if self._thread.is_alive():
+            self._thread.join()
+        self._context.destroy(linger=0)
 
     def leave(self, host: str) -> None:
         """Stop watching a host: its process has ended."""
@@ -101,7 +108,7 @@ class HostMonitor:
 
     def _watch(self) -> None:
         probes: dict[MonitoredHost, ClockProbe] = {}
-        while True:
+        while not self._is_closed:
             watched = self._watched.values()
             for gone in [state for state in probes if state not in watched]:
                 probes.pop(gone).close()
@@ -109,6 +116,8 @@ class HostMonitor:
                 self._send_ping(state, probes)
                 state.quiet_ns += PING_EVERY_NS
             self._take_answers(probes, until_ns=time.monotonic_ns() + PING_EVERY_NS)
+        for probe in probes.values():
+            probe.close()
 
     def _send_ping(self, state: MonitoredHost, probes: dict[MonitoredHost, ClockProbe]) -> None:
         probe = probes.get(state)

@@ -21,7 +21,8 @@ workload: {register: {clients: 4, rate: 20/s, timeout: 1s}}
 duration: 12s
 chaos: everything
 """
-CACHES = {".hypothesis", ".pytest_cache", "__pycache__"}  # which other tests write meanwhile
+CACHES = {".hypothesis", ".pytest_cache", "__pycache__", ".mypy_cache", ".ruff_cache", ".import_linter_cache"}
+"""What other tests and the linters write meanwhile."""
 
 
 def hosts_of_runs() -> set[str]:

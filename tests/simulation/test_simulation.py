@@ -3,6 +3,7 @@
 import gc
 import os
 import signal
+import subprocess
 import sys
 import threading
 from collections import Counter
@@ -11,6 +12,7 @@ from typing import Any
 
 import pytest
 import yaml
+from support.command import ROOT
 from support.plans.random_plays import results_of
 
 import splitbrain
@@ -380,6 +382,12 @@ def process_state() -> tuple[Any, ...]:
 
 
 def test_an_abandoned_simulation_leaves_nothing_behind() -> None:
+    """In a process of its own, where nothing else opens or closes descriptors."""
+    code = f"import runpy; runpy.run_path({__file__!r})['abandon_a_simulation']()"
+    subprocess.run([sys.executable, "-c", code], env={**os.environ, "PYTHONPATH": str(ROOT / "tests")}, check=True)
+
+
+def abandon_a_simulation() -> None:
     before = process_state()
     sim = splitbrain.simulate(OWN | {"record": "messages"})
     sim.run_until("500ms")

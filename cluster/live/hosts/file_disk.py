@@ -21,6 +21,7 @@ import time
 import zlib
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping
+from contextlib import ExitStack
 from pathlib import Path
 from random import Random
 from struct import Struct
@@ -153,14 +154,17 @@ class FileDisk:
         os.pwrite(self._mark, _MARK.pack(end), node * _MARK.size)
 
     def close(self) -> None:
-        """Write and sync the rest, then close the files."""
-        self.hand_over()
-        self._written.put(None)
-        self._thread.join()
-        if self._room > self._length:
-            os.ftruncate(self._log, self._length)
-        os.close(self._log)
-        os.close(self._mark)
+        """Write and sync the rest, then close the files. They are closed even if it raises OSError."""
+        with ExitStack() as files:
+            files.callback(os.close, self._log)
+            files.callback(os.close, self._mark)
+            try:
+                self.hand_over()
+            finally:
+                self._written.put(None)
+                self._thread.join()
+            if self._room > self._length:
+                os.ftruncate(self._log, self._length)
 
     def _append(self, data: bytes) -> None:
         while self._sync and self._length + len(data) > self._room:

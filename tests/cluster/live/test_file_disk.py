@@ -3,6 +3,7 @@
 import errno
 import os
 import threading
+from contextlib import suppress
 from pathlib import Path
 from queue import SimpleQueue
 from random import Random
@@ -12,6 +13,7 @@ from typing import ClassVar
 import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
+from support.requirements import skip_without
 from support.waiting import PATIENCE_S
 
 from splitbrain.actors.node import Actor
@@ -157,12 +159,14 @@ def test_a_flipped_bit_ends_the_log_there(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(("device", "error"), [("/dev/full", errno.ENOSPC), ("/dev/null", errno.EINVAL)])
+@skip_without("linux")
 def test_a_disk_that_fails_says_so(tmp_path: Path, device: str, error: int) -> None:
     """Whoever waits for a sync that never comes must hear why: nothing fits, or what was written can't be synced."""
     synced = threading.Event()
     disk = FileDisk(tmp_path, "h", sync=True, wake=synced.set)
     disk.recover(Random(1))
-    os.dup2(os.open(device, os.O_WRONLY), disk._log)
+    with open(device, "wb") as failing:
+        os.dup2(failing.fileno(), disk._log)
     disk.write(0, [save(0, 1)[1]], lambda _: None)
 
     def go_on() -> None:
@@ -172,6 +176,8 @@ def test_a_disk_that_fails_says_so(tmp_path: Path, device: str, error: int) -> N
 
     with pytest.raises(OSError, check=lambda failed: failed.errno == error):
         go_on()
+    with suppress(OSError):
+        disk.close()
 
 
 def test_nodes_of_a_host_share_the_log_and_each_finds_its_own(tmp_path: Path) -> None:

@@ -12,6 +12,7 @@ import msgspec
 import pytest
 import zmq
 from click.testing import CliRunner, Result
+from support.fabrics.host_loops import close_loops
 from support.fabrics.runs import entries_of
 from support.fabrics.scenario import Script, raft_setup
 from support.waiting import PATIENCE_S, until
@@ -113,7 +114,7 @@ class Hosts:
             assert loop.over.wait(PATIENCE_S)
             assert loop.failure is None
         self.observer.close()
-        self.context.destroy(linger=0)
+        close_loops(self.loops, self.context)
 
 
 def replayed(folder: Path, made: Setup, until_ns: int | None = None) -> FlightLoop:

@@ -12,9 +12,11 @@ from random import Random
 import msgspec
 import pytest
 import zmq
+from support.fabrics.host_loops import close_loops
 from support.fabrics.runs import entries_of
 from support.fabrics.scenario import small_setup
 from support.fabrics.witnesses import Beacon, Beat, Heard
+from support.requirements import skip_without
 from support.waiting import PATIENCE_S, until
 
 from splitbrain.actors.settings import MS, SECOND, Settings
@@ -78,6 +80,9 @@ class Pair:
             loop.command(loop.stop)
             assert loop.over.wait(PATIENCE_S)
 
+    def close(self) -> None:
+        close_loops(self.loops, self.context)
+
 
 @pytest.fixture
 def pair(tmp_path: Path) -> Iterator[Pair]:
@@ -85,8 +90,7 @@ def pair(tmp_path: Path) -> Iterator[Pair]:
     yield made
     if not all(loop.over.is_set() for loop in made.loops):
         made.stop()
-    made.observer.close()
-    made.context.destroy(linger=0)
+    made.close()
 
 
 LAST = 9_999
@@ -131,7 +135,7 @@ def test_late_turns_cost_a_modelled_cpu_no_capacity(tmp_path: Path, monkeypatch:
     assert insider.send(msgspec.msgpack.encode([(0, 1, 0, ["Beat", LAST, number, 0]) for number in range(20)]))
     until(lambda: len(ends_ns) == 20, "all beats")
     pair.stop()
-    pair.context.destroy(linger=0)
+    pair.close()
     assert {later - earlier for earlier, later in pairwise(ends_ns)} == {MS}
 
 
@@ -141,7 +145,7 @@ def test_a_steered_host_keeps_the_turns_of_a_busy_modelled_cpu(tmp_path: Path) -
     script = script_of(setup, Controller((slow,), seed=1, duration_ns=SECOND))
     pair = Pair(msgspec.structs.replace(setup, script=script), tmp_path)
     pair.stop()
-    pair.context.destroy(linger=0)
+    pair.close()
     reports = [entry.item for entry in entries_of(setup, tmp_path) if isinstance(entry.item, Steered)]
     assert [report.missed for report in reports] == [(), ()]
 
@@ -180,6 +184,7 @@ def test_each_host_sends_its_journal_to_the_observer(pair: Pair) -> None:
         copied += len(msgspec.msgpack.decode(copy[COPY_HEADER.size :]))
 
 
+@skip_without("linux")
 def test_a_full_disk_ends_the_loop_and_says_so(tmp_path: Path) -> None:
     """What was journalled before stays readable; here that is the other host's journal."""
     (tmp_path / "journal").mkdir()
@@ -193,7 +198,7 @@ def test_a_full_disk_ends_the_loop_and_says_so(tmp_path: Path) -> None:
     assert pair.loops[1].over.wait(PATIENCE_S)
     (tmp_path / "journal" / "n1-0.msgpack").unlink()
     assert entries_of(SETUP, tmp_path)
-    pair.observer.close()
+    pair.close()
 
 
 def test_the_half_of_a_torn_write_is_there_for_whatever_process_comes_next(pair: Pair) -> None:
@@ -236,8 +241,7 @@ def test_what_is_late_in_the_warm_up_makes_no_host_late(tmp_path: Path) -> None:
     pair.loops[0].command(partial(time.sleep, 0.2))
     until(lambda: len(heard_by(pair, 0)) > 100, "many more turns")
     pair.stop()
-    pair.observer.close()
-    pair.context.destroy(linger=0)
+    pair.close()
     assert pair.loops[0].last_traffic.lag_p99_ns == 0
 
 
@@ -249,8 +253,7 @@ def test_what_was_due_before_its_nodes_started_makes_no_host_late(tmp_path: Path
     assert insider.send(msgspec.msgpack.encode([(0, 1, 0, ["Beat", 0, LAST, 0])] * 200))
     until(lambda: [beat.number for beat in heard_by(pair, 0)].count(LAST) == 200, "what was due a minute ago")
     pair.stop()
-    pair.observer.close()
-    pair.context.destroy(linger=0)
+    pair.close()
     assert pair.loops[0].last_traffic.lag_p99_ns < ago_ns // 2
 
 

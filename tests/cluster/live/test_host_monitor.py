@@ -2,6 +2,7 @@
 
 import time
 from collections.abc import Iterator
+from contextlib import closing
 
 import pytest
 import zmq
@@ -40,8 +41,13 @@ def peers(keys: Keys) -> Iterator[list[Peer]]:
         peer.end()
 
 
-def test_who_answers_no_more_is_silent_since_its_last_answer(keys: Keys, peers: list[Peer]) -> None:
-    look = HostMonitor(keys)
+@pytest.fixture
+def look(keys: Keys) -> Iterator[HostMonitor]:
+    with closing(HostMonitor(keys)) as monitor:
+        yield monitor
+
+
+def test_who_answers_no_more_is_silent_since_its_last_answer(look: HostMonitor, peers: list[Peer]) -> None:
     began_ns = time.monotonic_ns()
     for name, peer in zip("ab", peers, strict=True):
         look.attend(name, peer.address, HERE)
@@ -55,11 +61,10 @@ def test_who_answers_no_more_is_silent_since_its_last_answer(keys: Keys, peers: 
 
 
 def test_two_that_answer_may_be_cut_off_from_each_other(
-    keys: Keys, peers: list[Peer], monkeypatch: pytest.MonkeyPatch
+    look: HostMonitor, peers: list[Peer], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Not those that have just come back, for they may not have found each other yet."""
     monkeypatch.setattr(host_monitor, "AWAY_AFTER_NS", 3600 * SECOND)
-    look = HostMonitor(keys)
     for name, peer in zip("ab", peers, strict=True):
         look.attend(name, peer.address, HERE)
     until(lambda: bool(look._watched["a"].missed))

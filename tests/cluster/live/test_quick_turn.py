@@ -4,8 +4,9 @@ import time
 from pathlib import Path
 from typing import Any
 
-import pytest
 import zmq
+from support.fabrics.host_loops import close_loops
+from support.requirements import skip_without
 
 from splitbrain.actors.protocols.raft.messages import Committed, LogChanged
 from splitbrain.actors.protocols.raft.settings import RaftSettings
@@ -50,7 +51,7 @@ def told(folder: Path, quick: Any) -> list[tuple[int, object]]:
             loop._turn()
     for loop in loops.values():
         loop._end()
-    context.destroy(linger=0)
+    close_loops(loops.values(), context)
     return [
         (node, event)
         for server in range(3)
@@ -59,7 +60,7 @@ def told(folder: Path, quick: Any) -> list[tuple[int, object]]:
     ]
 
 
-@pytest.mark.skipif(HostTurn is None, reason="nothing is compiled here")
+@skip_without("compiled")
 def test_a_host_does_the_same_with_compiled_handlers(tmp_path: Path) -> None:
     found = [told(tmp_path / name, quick) for name, quick in (("quick", HostTurn), ("readable", None))]
     of_leader = [[event for node, event in one if node == LEADER][: 2 * COMMITS] for one in found]
