@@ -3,8 +3,6 @@
 import gc
 import os
 import re
-import sys
-from collections import Counter
 from collections.abc import Iterator
 from contextlib import ExitStack
 from pathlib import Path
@@ -15,13 +13,14 @@ import pytest
 from support.chromium import started_chromium
 from support.fabrics.runs import Ended, RunOn, entries_of
 
-from splitbrain.cluster import user_class, user_modules
 from splitbrain.cluster.director import Director
 from splitbrain.cluster.fabric import Setup, load_fabric
 from splitbrain.experiments.run.collecting import COLLECT_AFTER
 
-# A busy machine is no failure, hence no deadlines. `make test` tries the same examples each time, so that a red run is
-# the change's doing; `make quick` tries the first of them; `make test-long` searches further, with examples of its own.
+pytest_plugins = ["support.suite.costs", "support.suite.isolation", "support.suite.tiers"]
+
+# A busy machine is no failure, hence no deadlines. CI tries the same examples each time, so that a red run is
+# the change's doing; `make test` tries the first of them; `make test-long` searches further, with examples of its own.
 hypothesis.settings.register_profile("same", deadline=None, derandomize=True)
 hypothesis.settings.register_profile("few", deadline=None, derandomize=True, max_examples=15)
 hypothesis.settings.register_profile("search", deadline=None)
@@ -40,7 +39,7 @@ def pytest_collection() -> None:
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
     """Spare `make test-ray` the import of hundreds of files without a test on Ray."""
-    if config.option.markexpr == "ray and not long" and collection_path.match("test_*.py"):
+    if config.option.markexpr.startswith("ray and ") and collection_path.match("test_*.py"):
         return None if RAY_USE.search(collection_path.read_text()) else True
     return None
 
@@ -50,37 +49,10 @@ def pytest_itemcollected(item: pytest.Item) -> None:
         raise pytest.UsageError(f"`make test-ray` would miss {item.nodeid}: see RAY_USE in tests/conftest.py")
 
 
-@pytest.hookimpl(tryfirst=True)
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Mark as long the cases of a `sampled` test that `make test` leaves out."""
-    seen: Counter[str] = Counter()
-    for item in items:
-        if (sampled := item.get_closest_marker("sampled")) is None or any(
-            map(item.get_closest_marker, ("long", "ray"))
-        ):
-            continue
-        test = item.nodeid.partition("[")[0]
-        if seen[test] % sampled.kwargs["every"]:
-            item.add_marker(pytest.mark.long)
-        seen[test] += 1
-
-
 def pytest_collection_finish() -> None:
     gc.freeze()
     gc.enable()
     gc.set_threshold(COLLECT_AFTER, 10, 10)
-
-
-@pytest.fixture(autouse=True)
-def no_copies_left() -> Iterator[None]:
-    """Forget the copies of users' files that a test's runs have kept: a user's next command does not have them."""
-    yield
-    user_class._copies.clear()
-    copies = user_modules._COPIES
-    for name in copies.sources:
-        if getattr(sys.modules.get(name), "__loader__", None) is copies:
-            del sys.modules[name]
-    copies.sources.clear()
 
 
 @pytest.fixture(scope="session")

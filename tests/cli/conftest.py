@@ -1,20 +1,9 @@
 """What tests of commands share."""
 
-import signal
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 from support.command import splitbrain, write
-
-
-@pytest.fixture(autouse=True)
-def _signals() -> Iterator[None]:
-    """`run` takes interrupts in a way of its own."""
-    kept = {number: signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM)}
-    yield
-    for number, handler in kept.items():
-        signal.signal(number, handler)
 
 
 @pytest.fixture(scope="module")

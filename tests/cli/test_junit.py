@@ -2,7 +2,6 @@
 
 from xml.etree import ElementTree
 
-import pytest
 from support.command import SMALL, refused, splitbrain, write
 
 from splitbrain.experiments.cli.junit import xml_of
@@ -29,7 +28,6 @@ def test_each_run_and_each_expectation_of_the_group_is_a_case(tmp_path):
     assert "replay: splitbrain run " in b.text
 
 
-@pytest.mark.slow
 def test_a_hunt_is_one_case_whatever_it_finds(tmp_path):
     options = ("--runs=1", "--orders=0", "--shrink=0", "--jobs=1")
     assert junit(tmp_path, "hunt", write(tmp_path, SMALL.replace("expect", "#")), *options) == (0, {"hunt": None})

@@ -205,7 +205,6 @@ def found_by_hunt(folder, *options, **keys):
     return found.read_text()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("check", ["charged_once", pytest.param("asked_once", marks=pytest.mark.long)])
 def test_a_hunt_shrinks_a_failure_and_tells_the_calls_of_its_key(tmp_path, check):
     text = found_by_hunt(tmp_path, "--orders", 0, check=[f"checks.py:{check}"])

@@ -50,7 +50,7 @@ def test_the_help_names_every_command_on_one_screen():
     assert text.index("splitbrain run raft-vs-dynamo") < text.index("Main commands") < text.index("--version")
 
 
-@pytest.mark.parametrize("seeds", [pytest.param(1, marks=pytest.mark.slow), pytest.param(30, marks=pytest.mark.long)])
+@pytest.mark.parametrize("seeds", [1, pytest.param(30, marks=pytest.mark.long)])
 def test_the_expectations_of_raft_vs_dynamo_hold(seeds):
     result = splitbrain("run", "raft-vs-dynamo", "--repeat", seeds, "--json")
     assert (result.code, len(result.document["runs"])) == (0, 2 * seeds)

@@ -79,7 +79,6 @@ def assert_counts_add_up(run):
     assert run.loop.sent == run.loop.delivered + run.loop.dropped + under_way
 
 
-@pytest.mark.slow
 @settings(max_examples=10)
 @given(
     st.lists(st.tuples(RULES, st.integers(0, 900), st.integers(901, 1500)), min_size=1, max_size=3),

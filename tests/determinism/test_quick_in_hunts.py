@@ -21,7 +21,7 @@ from splitbrain.experiments.run.runner import controller_of, setup_of
 from splitbrain.experiments.run.trial import plan_of_drawn
 from splitbrain.experiments.spec.catalogue import CATALOG
 
-pytestmark = [needs_compiled, pytest.mark.slow]
+pytestmark = needs_compiled
 
 
 class PythonLoop(FastLoop):

@@ -153,7 +153,6 @@ def hunted_plan(path, number, most_steps):
             return plan
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("path", HUNTS, ids=lambda path: path.stem)
 @pytest.mark.sampled(every=8)
 def test_a_run_of_a_hunt(path):

@@ -42,7 +42,7 @@ def cases():
     for page in PAGES:
         marks = {block.mark for block in blocks_of(page.read_text()) if block.language in TESTED}
         if "" in marks:
-            yield pytest.param(page, {""}, id=name_of(page), marks=pytest.mark.slow)
+            yield pytest.param(page, {""}, id=name_of(page))
         if "long" in marks:
             yield pytest.param(page, {"", "long"}, id=f"{name_of(page)}-long", marks=pytest.mark.long)
 

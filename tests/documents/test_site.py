@@ -8,7 +8,6 @@ import pytest
 from support.command import ROOT
 from support.waiting import PATIENCE_S
 
-pytestmark = pytest.mark.slow
 CONFIG = ROOT / "docs/site/mkdocs.yml"
 
 

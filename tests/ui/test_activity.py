@@ -14,7 +14,6 @@ from splitbrain.experiments.store.activity import PREFIX, Activity, activities, 
 HUNT = Activity(kind="hunt", name="h", total=9)
 
 
-@pytest.mark.slow
 def test_a_sweep_shows_its_progress_until_it_is_killed(client_of, tmp_path):
     store = tmp_path / "runs"
     client = client_of(store)

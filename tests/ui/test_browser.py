@@ -8,7 +8,6 @@ from splitbrain.experiments.store.activity import Activity, published
 from splitbrain.experiments.store.index import entries
 from splitbrain.experiments.store.marks import note
 
-pytestmark = pytest.mark.slow
 HOSTILE = '"><img src=x onerror=alert(1)></script>' + "w" * 90
 
 

@@ -12,7 +12,6 @@ from support.command import ROOT, ended, refused, splitbrain, start
 from support.debugging import FORGETFUL, RAFT, written
 from support.waiting import PATIENCE_S, until
 
-pytestmark = pytest.mark.slow
 expect.set_options(timeout=PATIENCE_S * 1000)
 
 MARKUP = "</script><img src=x>"

@@ -16,7 +16,6 @@ another one, by hunt-broker or hunt-worker.
 """
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("mutant", RUNS)
 @pytest.mark.sampled(every=4)
 def test_a_run_shows_it_and_the_right_code_passes(mutant) -> None:

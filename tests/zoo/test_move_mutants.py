@@ -17,8 +17,6 @@ from splitbrain.chaos.zoo.dynamo_moves import MOVES
 from splitbrain.experiments.run.trial import plan_of, try_plan
 from splitbrain.experiments.workloads.siblings import Siblings
 
-pytestmark = pytest.mark.slow
-
 COLLECTED = {"tombstone_grace_ns": 1000 * MS, "hint_lifetime_ns": 700 * MS}
 SLOPPY = {"quorum": "sloppy", "n": 1}
 

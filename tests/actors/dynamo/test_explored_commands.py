@@ -34,7 +34,6 @@ def test_the_ring_settles_after_every_order(tmp_path, script, cluster, bounds):
     assert outcome.holds, outcome
 
 
-@pytest.mark.slow
 def test_a_ring_to_which_nobody_returns_is_found_empty(tmp_path):
     found = explored(tmp_path, REMOVE_EACH_OTHER, {"servers": 2, "n": 2, "kind": "NeverReturns"}, {}).found
     assert "the ring has a member" in found.reason

@@ -67,7 +67,6 @@ STORIES: dict[str, tuple[str, tuple[Line, ...], dict[str, Any]]] = {
 }
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("story", STORIES)
 @pytest.mark.sampled(every=4)
 def test_writes_are_kept_and_deletes_are_final(story: str) -> None:
@@ -124,7 +123,6 @@ def test_only_the_joining_node_can_tell_that_its_seat_was_left(me: int, sender: 
     assert (actor.record_of(1).place == LEFT) == believed
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("mutant", [None, "one-source-will-do"])
 def test_a_replica_that_moves_to_another_region_waits_for_a_quorum_of_sources(mutant: str | None) -> None:
     """Only the owner that has missed writes is up when the new one begins to fetch."""

@@ -17,8 +17,6 @@ from splitbrain.actors.settings import SECOND
 from splitbrain.experiments.checkers.internal.commands import commands
 from splitbrain.experiments.recording import of_kinds
 
-pytestmark = pytest.mark.slow
-
 
 @pytest.mark.long
 @pytest.mark.parametrize("seeds", [range(25), pytest.param(range(25, 5000), marks=pytest.mark.long)], ids=str)

@@ -17,8 +17,6 @@ from splitbrain.experiments.checkers.internal.commands import commands
 from splitbrain.experiments.run.trial import try_document
 from splitbrain.experiments.workloads.siblings import Siblings
 
-pytestmark = pytest.mark.slow
-
 ZOO = MUTANTS["dynamo"]
 FEW = Siblings(clients=2, rate=8.0, keys=24, timeout_ns=SECOND, settle_ns=4 * SECOND)
 WRONGLY_REFUSED = {

@@ -8,8 +8,6 @@ from support.dynamo.storms import PROMISES, STRICT_PROMISES, Weather, complaints
 from splitbrain.actors.events.replicas import Owned
 from splitbrain.actors.settings import MS, SECOND
 
-pytestmark = pytest.mark.slow
-
 STRICT = {"quorum": "strict"}
 CONFIGURATIONS: dict[str, tuple[dict[str, Any], tuple[str, ...]]] = {
     "strict quorums": (STRICT, STRICT_PROMISES),

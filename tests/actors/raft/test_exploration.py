@@ -6,8 +6,6 @@ from support.raft.invariants import Violation
 
 from splitbrain.chaos.zoo.raft import RAFT
 
-pytestmark = pytest.mark.slow
-
 DEPTH = 7
 
 

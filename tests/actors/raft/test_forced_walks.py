@@ -13,8 +13,6 @@ from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.checkers.internal.raft_safety import raft_safety
 from splitbrain.experiments.recording import Observed
 
-pytestmark = pytest.mark.slow
-
 SERVERS = 6  # the last one begins outside
 STEPS = 150
 

@@ -1,6 +1,5 @@
 """What a leader knows of a follower: its states and its window."""
 
-import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, rule
@@ -56,7 +55,7 @@ class AnyAnswers(RuleBasedStateMachine):
         assert all(self.match < last < self.follower.next for last, _ in flights)
 
 
-TestAnyAnswers = pytest.mark.slow(AnyAnswers.TestCase)
+TestAnyAnswers = AnyAnswers.TestCase
 
 
 @given(st.integers(1, 5), st.integers(1, 9))

@@ -16,8 +16,6 @@ from splitbrain.actors.protocols.raft.raft import Raft
 from splitbrain.actors.settings import MS
 from splitbrain.chaos.zoo.raft import RAFT
 
-pytestmark = pytest.mark.slow
-
 SERVERS = 4
 STEPS = 400
 BUSY = msgspec.structs.replace(

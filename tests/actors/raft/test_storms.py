@@ -10,8 +10,6 @@ import pytest
 from support.fabrics.scenario import RAFT
 from support.raft.storms import answered, climate, complaints, weather
 
-pytestmark = pytest.mark.slow
-
 PARTS: dict[str, dict[str, Any]] = {
     "pre-vote": {"pre_vote": True},
     "guarded": {"pre_vote": True, "check_quorum": True, "preferred": ("n2",)},

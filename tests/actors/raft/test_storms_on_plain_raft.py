@@ -9,8 +9,6 @@ from support.raft.storms import Climate, answered, climate, complaints, missing_
 
 from splitbrain.actors.settings import MS
 
-pytestmark = pytest.mark.slow
-
 SEEDS = range(60)
 
 

@@ -46,7 +46,6 @@ harms = st.lists(
 )
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("load", LOADS, ids=lambda load: load.model)
 @pytest.mark.parametrize("level", ["serializable", "two-phase-locking"])
 @settings(max_examples=5)

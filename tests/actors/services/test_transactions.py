@@ -37,7 +37,6 @@ ANOMALIES = {
 """Anomaly -> the levels that allow it, by Berenson et al., table 4."""
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("load", LOADS, ids=lambda load: load.model)
 @pytest.mark.parametrize("level", ["serializable", "two-phase-locking"])
 @settings(max_examples=6)
@@ -84,7 +83,6 @@ def at_crash_points(tmp_path, **settings):
     return splitbrain.run(CRASHES | {"services": services}, store=tmp_path).runs[0].verdicts["crash-points"]
 
 
-@pytest.mark.slow
 def test_it_recovers_at_each_of_its_crash_points_also_behind_a_checkpoint(tmp_path):
     verdict = at_crash_points(tmp_path)
     assert verdict.valid is True, verdict.reason

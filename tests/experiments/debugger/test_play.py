@@ -46,7 +46,6 @@ def machine(tmp_path):
     written(tmp_path, {"fsync_ns": 10**6, "costs": {"cores": 1, "turn_ns": 10**6, "frame_ns": 10**6}}, "machine.yaml")
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seeds", [range(2), pytest.param(range(2, 32), marks=pytest.mark.long)], ids=["few", "many"])
 @pytest.mark.parametrize("name", CASES)
 def test_random_plays_replay_to_their_digests(name, seeds, tmp_path):
@@ -171,7 +170,6 @@ def test_requests_replace_those_of_a_client_that_pauses(keys, tmp_path):
     assert not player.offers["hasEnded"]
 
 
-@pytest.mark.slow
 def test_a_play_of_code_that_is_gone_is_saved_with_copies(tmp_path):
     (tmp_path / "gone.py").write_text((ROOT / "tests/support/paxos.py").read_text())
     splitbrain("run", written(tmp_path, FORGETFUL | {"system": {"use": "gone.py:Paxos"}}), store=tmp_path)
@@ -202,7 +200,6 @@ def test_a_check_fails_at_the_move_that_breaks_it_and_in_the_saved_file(tmp_path
     assert (said.code, said.document["fails"], said.document["same"]) == (1, True, True)
 
 
-@pytest.mark.slow
 def test_a_stored_run_is_saved_with_its_variant_settings_and_files(tmp_path):
     file, options = ROOT / "tests/support/programs/gossip_set.yaml", ("--set", "cluster.nodes=2", "--seed", 5)
     splitbrain("run", file, "--variant", "forgetful", *options, store=tmp_path)
@@ -212,7 +209,6 @@ def test_a_stored_run_is_saved_with_its_variant_settings_and_files(tmp_path):
     assert splitbrain("replay", saved.path, "--json").document["same"]
 
 
-@pytest.mark.slow
 def test_a_run_without_a_file_is_saved_as_a_plan(tmp_path):
     library.run(RAFT, store=tmp_path)
     with session_of(next(tmp_path.glob("*/plan.json"))) as session:

@@ -205,7 +205,6 @@ def test_an_experiment_file_that_also_reads_as_a_plan_needs_trust(tmp_path):
     assert needs_trust(path) == ["../other.yaml"]
 
 
-@pytest.mark.slow
 def test_a_report_repeats_only_built_in_code_unless_asked(tmp_path):
     def has_steps(*options):
         assert splitbrain("report", "@last", "-o", tmp_path / "page.html", *options, store=tmp_path).code == 0

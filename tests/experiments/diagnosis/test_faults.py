@@ -13,8 +13,6 @@ from splitbrain.experiments.exporters.entries import operations, outline
 from splitbrain.experiments.plan.unfold import unfold
 from splitbrain.experiments.spec import load_spec
 
-pytestmark = pytest.mark.slow
-
 RAFT = """
 cluster: {nodes: 3}
 system: raft

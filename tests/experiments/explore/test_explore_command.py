@@ -117,7 +117,6 @@ def test_a_failure_that_the_simulator_does_not_confirm_is_neither_reported_nor_h
     assert explore(explored.UniqueStamps, "--exact-time").code == 0
 
 
-@pytest.mark.slow
 def test_services_are_explored_through_their_coroutines(explore, failing, tmp_path):
     assert explore(write(tmp_path, SERVICES)).code == 0
     assert failing(write(tmp_path, HASTY)).count("request") == 2
@@ -182,7 +181,6 @@ def test_it_refuses_what_it_cannot_explore(explore, subject, options, words):
     assert words in " ".join(refused(explore(subject, *options)).split())
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "system",
     [

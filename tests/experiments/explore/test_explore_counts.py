@@ -15,8 +15,6 @@ from splitbrain.experiments.explore.target import Bounds, read_target
 from splitbrain.experiments.orders import run as order_run
 from splitbrain.experiments.orders.run import OrderRun
 
-pytestmark = pytest.mark.slow
-
 
 class Reached(NamedTuple):
     nodes: tuple

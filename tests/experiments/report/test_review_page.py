@@ -20,8 +20,6 @@ from splitbrain.experiments.report.series import Bins
 from splitbrain.experiments.report.source import opened
 from splitbrain.experiments.store import find_group, open_run
 
-pytestmark = pytest.mark.slow
-
 SHOP = """\
 from splitbrain.nodes import Service, ServiceSettings
 

@@ -76,7 +76,6 @@ def test_only_what_is_written_and_has_an_effect_in_no_run_is_warned_of(lines: st
     assert [problem.path.rpartition(".")[2] for problem in spec(document).idle] == idle
 
 
-@pytest.mark.slow
 def test_the_catalogue_has_no_setting_without_effect() -> None:
     files = sorted((ROOT / "experiments" / "catalog").glob("*.yaml"))
     assert files

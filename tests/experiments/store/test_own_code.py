@@ -116,7 +116,6 @@ def gone(tmp_path_factory):
     return run
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("words", ["replay plan.json", "why plan.json", "run experiment.yaml", "check . --trust"])
 def test_a_command_names_and_uses_the_copies_in_a_runs_folder(gone, words, tmp_path):
     name, file, *options = words.split()
@@ -129,7 +128,6 @@ def test_a_command_names_and_uses_the_copies_in_a_runs_folder(gone, words, tmp_p
     ]
 
 
-@pytest.mark.slow
 def test_a_repetition_from_copies_is_the_same_run_and_keeps_copies_too(gone, tmp_path):
     digest = splitbrain.load_run(gone).stored.summary.digest
     command("run", gone / "plan.json", "--twice", store=tmp_path)

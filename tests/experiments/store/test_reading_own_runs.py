@@ -113,7 +113,6 @@ def with_code(made):
     return seen(splitbrain.load_run(made, trust=True))
 
 
-@pytest.mark.slow
 def test_each_command_gives_what_it_gives_with_the_classes_loaded(made, tmp_path, monkeypatch, no_loading):
     folder = copy_of(made, tmp_path)
     with monkeypatch.context() as loading:

@@ -147,7 +147,6 @@ def test_a_counterexample_moves_with_its_project_and_is_tried_first(project, kin
     assert ": the same run" in replayed.out
 
 
-@pytest.mark.slow
 def test_a_counterexample_follows_the_experiment(project):
     hunt, experiment = fixture_in(project).hunt, project / "count.yaml"
     failure(hunt, "../count.yaml", **FAULTS)

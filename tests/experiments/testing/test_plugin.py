@@ -8,8 +8,6 @@ import sys
 import pytest
 from support.command import ROOT, SMALL, splitbrain
 
-pytestmark = pytest.mark.slow
-
 UNUSED = """
 import sys
 

@@ -54,7 +54,6 @@ RIGHT = {
 }
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("document", RIGHT.values(), ids=RIGHT)
 @pytest.mark.sampled(every=4)
 def test_all_is_whole_after_a_crash_at_any_write(document: dict[str, Any], tmp_path: Path) -> None:

@@ -21,7 +21,6 @@ from splitbrain.experiments.recording import of_kinds
 BOTH = pytest.mark.parametrize("coordinator", [TwoPhaseCommit, Saga], ids=lambda kind: kind.__name__)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("servers", "places"), [(1, 2), (1, 3), (3, 2)])
 @BOTH
 @settings(max_examples=8)

@@ -25,7 +25,6 @@ def test_several_servers_of_a_region_have_the_same() -> None:
     assert not try_document(document, with_digest=False).violated
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(10, 18))
 @pytest.mark.parametrize("settings", [{}, {"push_every": "100ms"}, {"waits_for": 1}])
 @pytest.mark.sampled(every=4)

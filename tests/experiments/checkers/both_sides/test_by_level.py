@@ -16,7 +16,6 @@ def test_a_correct_history_is_valid(level: str, model: str) -> None:
     assert CHECKERS[level].function(history_of(txns)).valid is True
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "level", [one if one == "serializable" else pytest.param(one, marks=pytest.mark.long) for one in NAMED]
 )

@@ -79,7 +79,6 @@ def _orderable(edges: list[Edge]) -> bool:
     return False
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("checker", "met", "writers"),
     [
@@ -94,7 +93,6 @@ def test_a_guarantee_holds_iff_every_process_has_a_view_in_which_it_does(
     compare(checker, lambda history: views(history, met, writers))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("checker", "writers"),
     [(monotonic_writes, []), (writes_follow_reads, [reads_before_writes])],
@@ -196,7 +194,6 @@ def _is_legal(history: list[Operation], order: Sequence[int]) -> bool:
     return True
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("checker", "oracle"), [(causal, is_causal), (pram, is_pram)], ids=["causal", "pram"])
 def test_a_history_is_consistent_iff_some_order_explains_it(
     checker: Callable[..., Verdict], oracle: Callable[[list[Operation]], bool]

@@ -55,7 +55,6 @@ told = st.one_of(
 )
 
 
-@pytest.mark.slow
 @settings(max_examples=200)
 @given(st.lists(st.builds(Observed, st.just(0), nodes, told), max_size=30))
 def test_whatever_nodes_tell_both_say_the_same(events):

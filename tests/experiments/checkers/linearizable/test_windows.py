@@ -92,7 +92,6 @@ def test_windows_judge_twenty_thousand_histories_as_the_whole_does(monkeypatch):
     assert compare(20_000, monkeypatch)[False] > 100
 
 
-@pytest.mark.slow
 @settings(max_examples=20, deadline=None)
 @given(SEEDS)
 def test_a_history_on_disk_gets_the_same_verdict_and_names_the_same_operations(seed):

@@ -59,7 +59,6 @@ def compare(examples: int) -> Counter[Any]:
     return seen
 
 
-@pytest.mark.slow
 def test_zones_judge_as_brute_force_and_the_search_do() -> None:
     """Where process order and touching intervals leave zones undecided, the search decides."""
     seen = compare(600)
@@ -71,7 +70,6 @@ def test_zones_judge_fifty_thousand_histories_as_brute_force_does() -> None:
     compare(50_000)
 
 
-@pytest.mark.slow
 @settings(max_examples=400, deadline=None, database=None)
 @given(SEEDS, st.integers(0, 3))
 def test_zones_and_the_search_agree_under_any_clock_bound(seed: int, bound_ns: int) -> None:
@@ -131,7 +129,6 @@ def test_a_real_register_is_valid_and_one_stale_read_is_found(seed: int) -> None
     assert f"read {stale}" in anomaly["picture"] or f"> process {lie.process}" in anomaly["picture"]
 
 
-@pytest.mark.slow
 def test_the_operations_of_an_anomaly_can_not_be_ordered_by_themselves() -> None:
     """The few that are shown are enough: brute force finds no order of them either."""
     shown = 0

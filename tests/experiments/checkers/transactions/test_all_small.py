@@ -20,7 +20,6 @@ ALL: tuple[Outcome, ...] = ("ok", "info", "fail")
 long = pytest.mark.long
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("model", "steps", "outcomes", "count"),
     [

@@ -11,7 +11,6 @@ from splitbrain.experiments.checkers.transactions.list_append import list_append
 from splitbrain.experiments.checkers.transactions.rw_register import rw_register
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("seeds", [range(12), pytest.param(range(12, 1_000), marks=pytest.mark.long)])
 @pytest.mark.parametrize(
     ("model", "deletes"),

@@ -81,7 +81,6 @@ def test_where_an_order_is_possible_nothing_is_claimed(txns: list[Txn]) -> None:
     assert judged(txns).valid is True
 
 
-@pytest.mark.slow
 @given(st.integers(0, 2**32))
 def test_a_read_whose_answer_is_missing_accuses_nobody(seed: int) -> None:
     """It is no read of an empty list."""
@@ -89,7 +88,6 @@ def test_a_read_whose_answer_is_missing_accuses_nobody(seed: int) -> None:
     assert list_append(history).valid is not False
 
 
-@pytest.mark.slow
 @given(st.integers(0, 2**32), st.integers(1, 3), st.integers(2, 5), st.sampled_from((0.0, 0.2)))
 def test_nothing_is_made_up_where_an_element_is_appended_twice(
     seed: int, one: int, other: int, mistakes: float
@@ -118,7 +116,6 @@ def test_a_level_is_judged_by_what_it_forbids_and_the_next_one_is_told() -> None
     assert verdict.evidence["broken_by"]["operations"] == [0, 1]
 
 
-@pytest.mark.slow
 @given(st.integers(0, 2**32), st.sampled_from(list(LEVELS)))
 def test_what_is_shown_breaks_the_level_that_was_asked_for(seed: int, level: str) -> None:
     verdict = judged(drawn(seed, mistakes=0.3), level)
@@ -144,7 +141,6 @@ def test_places_may_see_writes_in_different_orders_without_losing_their_snapshot
     assert judged(fork, "causal-cerone").valid is True
 
 
-@pytest.mark.slow
 @given(st.integers(0, 2**32), st.sampled_from((0.0, 0.1, 0.3)))
 @settings(max_examples=250)
 def test_histories_are_judged_as_by_brute_force(seed: int, mistakes: float) -> None:

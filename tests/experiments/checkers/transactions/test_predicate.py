@@ -120,7 +120,6 @@ def test_other_micro_operations_are_refused() -> None:
         predicate(history_of([of(("append", "b", 1))]))
 
 
-@pytest.mark.slow
 @given(st.integers(0, 2**32), st.sampled_from((0.0, 0.25, 0.5)))
 @settings(max_examples=500)
 def test_histories_are_judged_as_by_brute_force(seed: int, mistakes: float) -> None:
