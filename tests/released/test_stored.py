@@ -1,6 +1,7 @@
 """What users stored with a release opens, whole, and its programs run: the folders here were made by these releases."""
 
 import json
+import re
 import shutil
 import subprocess
 import sys
@@ -8,6 +9,9 @@ from pathlib import Path
 
 import pytest
 from support.command import splitbrain as called
+from support.real_servers import needs, run_unprivileged
+from support.releases import DIGESTS, FINDINGS, digest_of, relocated, runs_program
+from support.toolchains import needs_stepper
 
 import splitbrain
 from splitbrain.actors.systems import SYSTEMS
@@ -32,6 +36,17 @@ CORRECTED = {
 """Run id -> the verdicts that its release gave wrongly, as they are today."""
 UNCHANGED = ("released-bully", "released-raft", "released-groups", "released-rush", "released-shop")
 """Runs of systems whose behaviour has not been corrected since."""
+OTHER_FLIGHTS = ("715f5f33", "e041e1fe")
+"""Ids of runs on Ray whose clients or servers were corrected since, so that a replay differs."""
+SIMULATED = [plan for plan in sorted(HERE.glob("*/store/2*/plan.json")) if '"fabric": "sim"' in plan.read_text()]
+ADVICE = "record a changed default in experiments/defaults.py; a correction belongs in digests.json and the changelog"
+
+
+def cases(files):
+    return [
+        pytest.param(file, id=f"{file.parent.name}/{file.name}", marks=[needs_stepper] if runs_program(file) else [])
+        for file in files
+    ]
 
 
 @pytest.fixture(params=STORES, ids=lambda path: path.parent.name)
@@ -47,7 +62,7 @@ def command(*words, store, codes=(0,)):
     return said
 
 
-def test_the_last_release_has_a_stored_run_of_each_of_its_systems():
+def test_d2d33dd_has_a_stored_run_of_each_of_its_systems():
     plans = [splitbrain.load_run(folder).stored.plan for folder in (HERE / "d2d33dd" / "store").glob("2*")]
     assert len({part.system.name for plan in plans for part in plan.parts} & set(SYSTEMS)) == 46
 
@@ -78,12 +93,20 @@ def test_a_run_is_judged_again(folder, expected):
     ]
 
 
-@pytest.mark.parametrize(
-    "folder", [param.values[0] for param in EXPECTED if "ray" not in param.id], ids=lambda path: path.name
-)
-def test_a_plan_runs_again(folder, tmp_path):
-    (run,) = splitbrain.run(folder / "plan.json", store=tmp_path).runs
+@pytest.mark.parametrize("plan", cases(SIMULATED))
+def test_a_plan_gives_the_same_run(plan, tmp_path):
+    (run,) = splitbrain.run(relocated(plan, tmp_path) if runs_program(plan) else plan, store=tmp_path / "runs").runs
     assert run.stored.state == "complete"
+    assert run.stored.summary.digest == digest_of(plan.parent), ADVICE
+
+
+@pytest.mark.long
+@pytest.mark.ray
+@needs("redis-server")
+def test_a_plan_of_a_real_server_runs_again(tmp_path):
+    shutil.copy(next(HERE.glob("3bfab59/store/*-redis-*/plan.json")), tmp_path)
+    said = run_unprivileged("run", "plan.json", folder=tmp_path)
+    assert said.code == 0, said
 
 
 def test_every_command_that_reads_a_store_reads_this_one(store, tmp_path):
@@ -99,14 +122,38 @@ def test_every_command_that_reads_a_store_reads_this_one(store, tmp_path):
     command("trace", traced, "--out", tmp_path / "trace.json", store=store)
 
 
-def test_a_found_file_and_a_flight_are_replayed(store):
-    """Where the code has been corrected since, both may say that this is not what happened then."""
-    for found in (store / "found").glob("*.yaml"):
-        command("replay", found, store=store, codes=(0, 1))
+@pytest.mark.parametrize("file", cases(FINDINGS))
+def test_a_counterexample_still_fails_in_the_same_way(file, tmp_path):
+    replayed = command("replay", relocated(file, tmp_path), "--json", store=tmp_path, codes=(1,)).document
+    assert replayed["fails"]
+    assert replayed["digest"] == DIGESTS.get(file, replayed["recorded"]), ADVICE
+    reason, header = replayed["violated"][replayed["violation"]], file.read_text()
+    assert re.sub(r"\W", "", reason.split(";")[0]) in re.sub(r"\W", "", header)
+
+
+def test_a_play_that_was_saved_as_a_plan_still_fails(tmp_path):
+    (play,) = HERE.glob("3bfab59/store/played/*.json")
+    (run,) = splitbrain.run(play, store=tmp_path).runs
+    assert run.verdicts["invariants"].valid is False
+    assert play.stem.endswith(run.stored.summary.digest[:8]), ADVICE
+
+
+def test_a_counterexample_beside_a_test_still_fails_it(tmp_path):
+    folder = shutil.copytree(HERE / "3bfab59/programs/payments", tmp_path / "payments")
+    (saved,) = folder.glob("counterexamples/**/*.yaml")
+    before = saved.read_text()
+    words = [sys.executable, "-m", "pytest", "--color=no", "payments_tests.py"]
+    printed = subprocess.run(words, cwd=folder, env={}, capture_output=True, text=True, check=False).stdout
+    assert "1 failed, 2 passed" in printed
+    assert "A saved counterexample still fails" in printed
+    assert saved.read_text() == before
+
+
+def test_a_flight_is_replayed(store):
     flights = list(store.glob("*-ray-*"))
     assert flights
     for flight in flights:
-        command("replay", flight, store=store, codes=(0, 1))
+        command("replay", flight, store=store, codes=(1,) if flight.name.endswith(OTHER_FLIGHTS) else (0,))
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,35 @@
+"""The runs and findings in `tests/released`."""
+
+import json
+from pathlib import Path
+
+from support.command import ROOT
+
+RELEASED = ROOT / "tests" / "released"
+MADE_IN = "/tmp/release"  # the path that a release's folder had when its runs were made
+FINDINGS = sorted(
+    path
+    for pattern in ("*/store/found/*.yaml", "*/store/played/*.yaml", "*/programs/*/counterexamples/**/*.yaml")
+    for path in RELEASED.glob(pattern)
+)
+DIGESTS = {RELEASED / path: digest for path, digest in json.loads((RELEASED / "digests.json").read_text()).items()}
+"""A run or finding -> today's digest, if it recorded none or its system was corrected since."""
+
+
+def relocated(file: Path, folder: Path) -> Path:
+    """A file of a release; or its copy in `folder`, if the paths in it must lead into this checkout."""
+    if MADE_IN not in (text := file.read_text()):
+        return file
+    release = RELEASED / file.relative_to(RELEASED).parts[0]
+    (folder / file.name).write_text(text.replace(MADE_IN, str(release)))
+    return folder / file.name
+
+
+def runs_program(file: Path) -> bool:
+    """Whether an experiment file or a plan needs the stepper."""
+    return any(words in file.read_text() for words in ("system: {program:", '"name": "program"'))
+
+
+def digest_of(run: Path) -> str:
+    """The digest that a stored run's plan gives today."""
+    return DIGESTS.get(run) or json.loads((run / "summary.json").read_text())["digest"]
