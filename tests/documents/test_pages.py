@@ -23,6 +23,7 @@ import pytest
 import yaml
 from markdown_it import MarkdownIt
 from support.command import ROOT, Said, splitbrain
+from support.requirements import require
 
 from splitbrain.experiments.cli import cli
 from splitbrain.experiments.reference.samples import blocks_of
@@ -32,6 +33,8 @@ TESTED = {"yaml", "python", "sh", "console"}
 DATA = {"text", "json", "jsonl", "sql", "csv", "edn", "clojure", "diff", "promql", "toml", "ini"}
 PROGRAMS = re.compile(r"(splitbrain|python3? \S+\.py|pytest|sed|cat|cp|mv|mkdir|echo|printf|sha256sum)\b")
 SHELL_SYNTAX = re.compile(r"\s(\||\|\||&&?|2?>>?|<)(\s|$)|[;$*]")
+NEEDS = {"--program": "virtual-time", "--server": "real-servers"}
+"""A word of an example's command -> the feature that its page needs."""
 
 
 def name_of(page):
@@ -103,6 +106,7 @@ def run_examples(text, marks, namespace):
     ]
     while blocks and blocks[-1].language == "console":  # test_samples.py runs them, and nothing here needs their runs
         blocks.pop()
+    require(*(NEEDS[word] for block in blocks for word in " ".join(block.commands).split() if word in NEEDS))
     for block in blocks:
         if block.file_name:
             Path(block.file_name).write_text(block.text)

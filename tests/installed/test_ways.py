@@ -45,9 +45,9 @@ def problems_of(user, *before):
         assert answer("run raft.yaml --fabric ray")["ok"]
 
         answer("new node --program python")
-        (run,) = answer("run node.yaml --set duration=2s")["runs"]
+        (run,) = answer("run node.yaml --set duration=2s --set chaos=[]")["runs"]
         assert (run["digest"] is None) == ("virtual-time" in problems)
-        assert problems.get("fixed-addresses", "") in " ".join(run["notes"])
+        assert problems.get("fixed-addresses", "") in " ".join(run.get("notes", ()))
 
         answer("new server --server")
         if "real-servers" in problems:

@@ -49,7 +49,7 @@ def act():
 if "slow-start" in MOODS:
     time.sleep(0.6)
 if "child" in MOODS:
-    subprocess.Popen([sys.executable, "-S", "-c", "import time; time.sleep(600)", *sys.argv[2:]])
+    subprocess.Popen([sys.executable, "-S", "-c", "import time; time.sleep(600)", *sys.argv[2:]], close_fds=False)
 if "ticks" in MOODS:
     import threading
 

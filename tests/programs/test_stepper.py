@@ -206,6 +206,12 @@ def test_a_program_that_closes_inherited_files_needs_pidfd_getfd(start):
     assert text.endswith(REMEDY)
 
 
+@pytest.mark.parametrize("start", [()], indirect=True)
+def test_a_child_without_inherited_files_has_virtual_time(start):
+    require("pidfd_getfd")
+    assert start("import subprocess; subprocess.run(['sleep', '60']); print('done')").to_end()[0] == [(60, "done")]
+
+
 def test_a_read_of_a_closed_file_fails_as_usual(start):
     assert start("try: os.read(77, 1)\nexcept OSError as error: print(error.errno)").to_end()[0] == [(0, "9")]
 

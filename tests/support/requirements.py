@@ -4,6 +4,8 @@ A test that lacks something is skipped, with the remedy. If SPLITBRAIN_REQUIRE i
 unless all that it lacks is OPTIONAL.
 """
 
+import ctypes
+import errno
 import os
 import shutil
 import subprocess
@@ -12,6 +14,7 @@ from functools import cache
 from pathlib import Path
 
 import pytest
+from support.seccomp import PIDFD_GETFD
 
 from splitbrain.cluster.features import FEATURES
 
@@ -41,7 +44,13 @@ def _has_hosts():
     return subprocess.run(["unshare", "--net", "--time", "true"], capture_output=True).returncode == 0
 
 
+def _has_pidfd_getfd():
+    call = ctypes.CDLL(None, use_errno=True).syscall
+    return sys.platform == "linux" and call(PIDFD_GETFD, -1, 0, 0) < 0 and ctypes.get_errno() == errno.EBADF
+
+
 CHECKS = {
+    "pidfd_getfd": (_has_pidfd_getfd, "in Docker, add `--security-opt seccomp=unconfined`"),
     "linux": (lambda: sys.platform == "linux", "it uses /proc or devices of Linux"),
     "hosts": (_has_hosts, "test hosts need root, namespaces, and `apt install iproute2 nftables`"),
     "chromium": (find_chromium, "install it, as with `apt install chromium`"),
