@@ -1,7 +1,8 @@
 """The benchmarks of `splitbrain bench NAME`. To add one, write its file here and add its line to BENCHES.
 
-Each has a function `figures(progress) -> dict` that returns its results by name; a name includes its unit. Both sides
-of a ratio are measured in the same run. Read `commands.py` first, a short example; `load.py` has the shared loads.
+Each has a function `figures(progress, *, small=False) -> dict` that returns its results by name; a name includes its
+unit. Both sides of a ratio are measured in the same run. With `small` it takes seconds, and must succeed on a busy
+machine too: the tests run it so. Read `commands.py` first, a short example; `load.py` has the shared loads.
 """
 
 BENCHES = {

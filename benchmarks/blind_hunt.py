@@ -62,7 +62,12 @@ def mistakes() -> Iterator[Mistake]:
 
 
 def figures(
-    progress: Callable[[str], None], *, budget_s: float = math.inf, first: int = 0, runs: int | None = None
+    progress: Callable[[str], None],
+    *,
+    budget_s: float = math.inf,
+    first: int = 0,
+    runs: int | None = None,
+    small: bool = False,
 ) -> dict[str, float]:
     """Hunt each mistake of the held-out half. One that is not found counts as infinitely slow.
 
@@ -72,6 +77,8 @@ def figures(
         runs: a limit on the runs of each hunt, instead of one on its time.
     """
     held_out = [mistake for mistake in mistakes() if mistake.is_held_out]
+    if small:
+        held_out, runs = held_out[:2], runs or 1
     limit_cpu_s = math.inf if runs else min(LIMIT_CPU_S, budget_s * cores() / len(held_out))
     results = []
     tasks = (Task(mistake, first, runs or MOST_RUNS, limit_cpu_s) for mistake in held_out)

@@ -11,6 +11,7 @@ import time
 import zlib
 from collections import Counter
 from collections.abc import Callable, Sequence
+from functools import partial
 from pathlib import Path
 from statistics import linear_regression, mean, median
 from typing import Any, NamedTuple
@@ -21,6 +22,7 @@ from splitbrain.actors.message import Message, NodeId
 from splitbrain.actors.node import Actor
 from splitbrain.actors.settings import SECOND
 from splitbrain.benchmarks import load, raft
+from splitbrain.benchmarks.failures import until_measured
 from splitbrain.benchmarks.heap_loop import BareNode, HeapLoop
 from splitbrain.benchmarks.volleys import SERVED_AT_NS, Ball, Player, PlayerSettings, cargo_of
 from splitbrain.cluster.fabric import ActorSpec, DiskModel
@@ -40,12 +42,12 @@ CORE_MESSAGES = 10_000
 SYNCS = 200
 
 
-def measure(progress: Callable[[str], None], disk: Path) -> Capacity:
+def measure(progress: Callable[[str], None], disk: Path, *, small: bool = False) -> Capacity:
     """Measure this machine's costs. Syncs are timed in the folder `disk`. Raises FabricError."""
     progress("handlers, syncs")
-    handle, fsync_ns = handler_cost(), sync_ns(disk)
+    handle, fsync_ns = handler_cost(CORE_MESSAGES // 10 if small else CORE_MESSAGES), sync_ns(disk)
     with ray_cluster(None):
-        model = host_costs(progress)
+        model = host_costs(progress, small=small)
     return Capacity(
         machine=f"{platform.node()}, {platform.machine()}, {time.strftime('%Y-%m-%d %H:%M')}, "
         f"load {os.getloadavg()[0]:.1f}",
@@ -57,25 +59,27 @@ def measure(progress: Callable[[str], None], disk: Path) -> Capacity:
 # the costs of a host's loop
 
 
-def host_costs(progress: Callable[[str], None]) -> MachineModel:
+def host_costs(progress: Callable[[str], None], *, small: bool = False) -> MachineModel:
     """A host's costs apart from its handlers, from ping-pong runs that differ in one setting each.
 
     One volley (see `volleys.py`) costs one turn of the loop, one received frame and one sent frame. These three can't
     be
     measured separately from outside, so they are assumed to be equal.
     """
+    played_ns, plays = (PLAYED_NS // 10, 1) if small else (PLAYED_NS, PLAYS)
+    play = partial(volleys, played_ns=played_ns, plays=plays)
     plain, saving = PlayerSettings(), PlayerSettings(keeps=True)
     serving, writing = PlayerSettings(serves=True), PlayerSettings(serves=True, keeps=True)
     progress("one round trip")
-    alone, partner = volleys(serving, plain)
+    alone, partner = play(serving, plain)
     progress("turns, frames, messages")
-    lone, _, many, receiving = volleys(serving, plain, PlayerSettings(serves=True, balls=MANY), plain)
+    lone, _, many, receiving = play(serving, plain, PlayerSettings(serves=True, balls=MANY), plain)
     progress("bytes, journals")
-    empty, _, large_sender, large_receiver, written, _ = volleys(
+    empty, _, large_sender, large_receiver, written, _ = play(
         serving, plain, PlayerSettings(serves=True, cargo=MANY), plain, writing, saving
     )
     progress("syncs on busy hosts")
-    synced, _ = volleys(writing, saving, real=True)
+    synced, _ = play(writing, saving, real=True)
     send_ns, receive_ns = (max(0.0, (side.cpu_ns - lone.cpu_ns) / (MANY - 1)) for side in (many, receiving))
     third_ns = max(0.0, lone.cpu_ns - send_ns - receive_ns) / 3
     cargo = size_bytes(Ball(True, cargo_of(MANY))) - size_bytes(Ball(True, ()))
@@ -84,7 +88,7 @@ def host_costs(progress: Callable[[str], None]) -> MachineModel:
         turn_ns=round(third_ns + max(0.0, written.cpu_ns - empty.cpu_ns)),
         frame_ns=round(third_ns),
         sync_ns=round(max(0.0, synced.cpu_ns - written.cpu_ns)),
-        wake_ns=round(max(0.0, PLAYED_NS / (alone.turns + partner.turns) - alone.cpu_ns)),
+        wake_ns=round(max(0.0, played_ns / (alone.turns + partner.turns) - alone.cpu_ns)),
         send=Cost(round(send_ns), max(0.0, (large_sender.cpu_ns - empty.cpu_ns) / cargo)),
         receive=Cost(round(receive_ns), max(0.0, (large_receiver.cpu_ns - empty.cpu_ns) / cargo)),
     )
@@ -97,24 +101,26 @@ class TurnCost(NamedTuple):
     cpu_ns: float  # processor time per turn, minus the cost of an idle host
 
 
-def volleys(*players: PlayerSettings, real: bool = False) -> list[TurnCost]:
+def volleys(
+    *players: PlayerSettings, real: bool = False, played_ns: int = PLAYED_NS, plays: int = PLAYS
+) -> list[TurnCost]:
     """Run pairs of players several times and keep the lowest cost, since other work on the machine only adds to it.
 
     Args:
         real: whether their disks really sync.
     """
-    rounds = [_played(players, real=real) for _ in range(PLAYS)]
+    rounds = [until_measured("volleys", partial(_played, players, played_ns, real=real)) for _ in range(plays)]
     return [min(side, key=lambda played: played.cpu_ns) for side in zip(*rounds, strict=True)]
 
 
-def _played(players: Sequence[PlayerSettings], *, real: bool) -> list[TurnCost]:
+def _played(players: Sequence[PlayerSettings], played_ns: int, stretch: int, *, real: bool) -> list[TurnCost] | None:
     actors = tuple(ActorSpec(Player, player) for player in (*players, PlayerSettings()))
     setup = load.setup(
         "calibrate",
         actors,
         servers=len(actors),
         inside_region_rtt_ns=0,
-        duration_ns=SERVED_AT_NS + PLAYED_NS,
+        duration_ns=SERVED_AT_NS + played_ns * stretch,
         disk=DiskModel(fsync_ns=0, real=real),
     )
     cpu_ns, sent = Counter[str](), Counter[str]()
@@ -127,23 +133,28 @@ def _played(players: Sequence[PlayerSettings], *, real: bool) -> list[TurnCost]:
                     sent[path.stem] += entry.item.sent
     costs = [cpu_ns[f"n{number}-0"] for number in range(1, len(actors) + 1)]
     turns = [sent[f"n{number}-0"] / player.balls for number, player in enumerate(players, 1)]
-    return [TurnCost(count, max(0, cost - costs[-1]) / count) for count, cost in zip(turns, costs[:-1], strict=True)]
+    if not all(turns):
+        return None
+    return [
+        TurnCost(count / stretch, max(0, cost - costs[-1]) / count)
+        for count, cost in zip(turns, costs[:-1], strict=True)
+    ]
 
 
 # the costs of handlers
 
 
-def handler_cost() -> Cost:
+def handler_cost(messages: int = CORE_MESSAGES) -> Cost:
     """The cost of Raft's handlers under load, including the encoding of what they save.
 
     The cost per byte is the slope of handler time over message size. The rest, with timers, is the cost per message.
     """
     loop, samples = KeepingLoop(raft.setup(raft.WINDOW)), list[tuple[Message, int]]()
-    loop.run(CORE_MESSAGES)
-    each_ns = median(_spent_ns(lambda: loop.run(CORE_MESSAGES)) / CORE_MESSAGES for _ in range(ROUNDS))
+    loop.run(messages)
+    each_ns = median(_spent_ns(lambda: loop.run(messages)) / messages for _ in range(ROUNDS))
     for actor in loop.actors:
         actor.handlers = {kind: _timed(handler, samples) for kind, handler in actor.handlers.items()}  # type: ignore[misc]
-    loop.run(CORE_MESSAGES)
+    loop.run(messages)
     sizes, took_ns = [size_bytes(message) for message, _ in samples], [took for _, took in samples]
     byte_ns = max(0.0, linear_regression(sizes, took_ns).slope)
     return Cost(round(max(0.0, each_ns - byte_ns * mean(sizes))), byte_ns)

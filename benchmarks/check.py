@@ -21,6 +21,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from splitbrain.benchmarks import appends
+from splitbrain.benchmarks.failures import BenchmarkFailed
 
 Progress = Callable[[object], None]
 CLIENTS = 50
@@ -54,16 +55,19 @@ LIST_APPEND = [Case("list-append", size, appends.KEYS, appends.CLIENTS, 0.0) for
 VALUES = 5  # values of the compare-and-set registers; few, so that they repeat
 
 
-def figures(progress: Progress) -> dict[str, float]:
+def figures(progress: Progress, *, small: bool = False) -> dict[str, float]:
     """Read and check times, peak memory, and the exponents of growth (1 is linear)."""
     took: dict[Case, CheckResult] = {}
     with tempfile.TemporaryDirectory() as folder:
         for case in (*REGISTER, *CAS, CAS_CROWDED, *LIST_APPEND):
+            sized = case._replace(operations=case.operations // 500) if small else case
             path = Path(folder) / "history.jsonl"
             with path.open("w") as file:
-                file.writelines(appends.lines(case.operations) if case in LIST_APPEND else lines(case))
+                file.writelines(appends.lines(sized.operations) if case in LIST_APPEND else lines(sized))
             took[case] = in_a_process(path, case.model)
-            progress(described(case, took[case]))
+            progress(described(sized, took[case]))
+            if took[case].valid is not True:
+                raise BenchmarkFailed(f"the verdict on a correct {case.model} history is {took[case].valid}")
     wide, narrow = took[REGISTER[2]], took[REGISTER[5]]
     quarter, tenth = took[REGISTER[1]], took[CAS[0]]
     some, many = (took[case] for case in LIST_APPEND)
@@ -106,6 +110,8 @@ def in_a_process(path: Path, model: str) -> CheckResult:
     theirs.close()
     try:
         result: CheckResult = ours.recv()
+    except EOFError:
+        raise BenchmarkFailed(f"the process that checked a {model} history died; is memory short?") from None
     finally:
         process.join()
     return result

@@ -18,26 +18,27 @@ name: steps
 cluster: {nodes: 5}
 system: raft
 workload: {register: {clients: 10, rate: 100/s}}
-duration: 55s
 chaos: [{at: 5s, partition: {isolate: leader}, for: 3s}]
 check: [linearizable, raft-safety]
 """
+DURATION_S = 55
 TRIES, MOVES = 200, 10
 ROWS = 40  # of the diagram, which a jump loads
 
 
-def figures(progress: Progress) -> dict[str, float]:
+def figures(progress: Progress, *, small: bool = False) -> dict[str, float]:
     """Open the run, step back from its end, jump to random steps with all states, and play from its last second."""
+    duration_s, tries, moves = (9, 3, 1) if small else (DURATION_S, TRIES, MOVES)
     with tempfile.TemporaryDirectory() as folder, served(Path(folder)) as address:
-        write_atomically(Path(folder) / "steps.yaml", EXPERIMENT)
+        write_atomically(Path(folder) / "steps.yaml", EXPERIMENT + f"duration: {duration_s}s\n".encode())
         url = f"{address.replace('/?', '/api/debug?')}&file=steps.yaml"
         open_ms, outline = _timed(url, what="outline")
         last, rng = len(outline["nodes"]), Random(0)
         progress(f"recorded {last:,} steps")
-        steps = range(last, last - TRIES, -1)
+        steps = range(last, last - tries, -1)
         back_ms = [_timed(url, what="steps", rows=[step], details=[step], states=[step])[0] for step in steps]
-        jump_ms = [_jump_ms(url, outline["nodes"], rng.randint(ROWS, last)) for _ in range(TRIES)]
-        play_ms, *move_ms = _play_ms(url, last - 1_000)
+        jump_ms = [_jump_ms(url, outline["nodes"], rng.randint(ROWS, last)) for _ in range(tries)]
+        play_ms, *move_ms = _play_ms(url, last - 1_000, moves)
     return {
         "steps": last,
         "open_s": open_ms / 1e3,
@@ -56,9 +57,9 @@ def _jump_ms(url: str, nodes: list[int], step: int) -> float:
     return _timed(url, what="steps", rows=rows, details=[step], states=list(latest.values()))[0]
 
 
-def _play_ms(url: str, origin: int) -> list[float]:
+def _play_ms(url: str, origin: int, count: int) -> list[float]:
     times_ms, moves = [], list[Any]()
-    for _ in range(1 + MOVES):
+    for _ in range(1 + count):
         time_ms, outline = _timed(url, what="outline", play={"origin": origin, "moves": moves}, actions=[["next"]])
         moves = outline["play"]["moves"]
         times_ms.append(time_ms)

@@ -1,13 +1,11 @@
 """`splitbrain bench dynamo`: a Dynamo-style store of 3 replicas under a closed loop of gets and puts, on both fabrics.
 
-Whole operations are counted, from client to quorum and back, with every copy saved (and synced by fdatasync on Ray)
-before it is acknowledged. Bytes are those of the Ray fabric's frames, background work included.
+Successful operations are counted, from client to quorum and back, with every copy saved (and synced by fdatasync on
+Ray) before it is acknowledged. Bytes are those of the Ray fabric's frames, background work included.
 """
 
-import tempfile
 import time
 from collections.abc import Callable
-from pathlib import Path
 from statistics import median
 
 from splitbrain.actors.client import ClientSettings
@@ -17,9 +15,9 @@ from splitbrain.actors.protocols.dynamo.dynamo import Dynamo
 from splitbrain.actors.protocols.dynamo.settings import DynamoSettings
 from splitbrain.actors.settings import SECOND
 from splitbrain.benchmarks import load
+from splitbrain.benchmarks.on_ray import run_and_read
 from splitbrain.cluster.fabric import ActorSpec, DiskModel, Setup
 from splitbrain.cluster.journal import Journal, Traffic
-from splitbrain.cluster.journal_reader import read_journal
 from splitbrain.cluster.sim.fast_loop import FastLoop
 from splitbrain.experiments.workloads.siblings import Siblings
 
@@ -30,20 +28,21 @@ ROUNDS = 3
 SIMULATED_NS = SECOND // 10
 
 
-def figures(progress: Callable[[str], None]) -> dict[str, float]:
+def figures(progress: Callable[[str], None], *, small: bool = False) -> dict[str, float]:
     """Operations per second of real time on each fabric, and the bytes sent per operation."""
     from splitbrain.cluster.live.startup.cluster_start import ray_cluster
 
+    rounds, run_s = (1, 1) if small else (ROUNDS, RUN_S)
     simulated = []
-    for number in range(ROUNDS):
-        progress(f"simulator {number + 1}/{ROUNDS}")
+    for number in range(rounds):
+        progress(f"simulator {number + 1}/{rounds}")
         simulated.append(sim_ops_s())
     live = []
     progress("starting Ray")
     with ray_cluster(None):
-        for number in range(ROUNDS):
-            progress(f"Ray {number + 1}/{ROUNDS}")
-            live.append(ray_ops_s_and_bytes())
+        for number in range(rounds):
+            progress(f"Ray {number + 1}/{rounds}")
+            live.append(ray_ops_s_and_bytes(run_s))
     return {
         "ops_s_sim": median(simulated),
         "ops_s_ray": median(ops for ops, _ in live),
@@ -77,19 +76,13 @@ def sim_ops_s() -> float:
     loop.run_until(SIMULATED_NS, lambda _: None)
     took_s = time.perf_counter() - began_s
     journal.flush()
-    return sum(isinstance(entry.item, Return) for entry in journal.entries) / took_s
+    return sum(isinstance(entry.item, Return) and entry.item.outcome == "ok" for entry in journal.entries) / took_s
 
 
-def ray_ops_s_and_bytes() -> tuple[float, float]:
+def ray_ops_s_and_bytes(run_s: int = RUN_S) -> tuple[float, float]:
     """Operations a second on the Ray fabric without injected latency, and the bytes of each."""
-    from splitbrain.cluster.live.fabric import run
-
-    setup = store(RUN_S * SECOND, inside_region_rtt_ns=0, disk=DiskModel(fsync_ns=0))
-    events = tuple(dict.fromkeys(event for spec in setup.actors for event in spec.kind.events))
-    with tempfile.TemporaryDirectory() as folder:
-        run(setup, load.NoFaults(), Path(folder), lambda _: None)
-        journals = sorted((Path(folder) / "journal").glob("*.msgpack"))
-        entries = [entry for journal in journals for entry in read_journal(journal, events)]
-    done = sum(isinstance(entry.item, Return) for entry in entries)
+    setup = store(run_s * SECOND, inside_region_rtt_ns=0, disk=DiskModel(fsync_ns=0))
+    _, entries = run_and_read(setup, load.NoFaults())
+    done = sum(isinstance(entry.item, Return) and entry.item.outcome == "ok" for entry in entries)
     sent = sum(entry.item.bytes for entry in entries if isinstance(entry.item, Traffic))
-    return done / RUN_S, sent / max(1, done)
+    return done / run_s, sent / max(1, done)

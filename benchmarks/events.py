@@ -77,9 +77,9 @@ def add(row: Row, event: Event) -> Mapping[str, Value]:
     return {event.stream: (row(event.stream) or 0) + event.data}
 
 
-def figures(progress: Callable[[str], None], events: int = EVENTS) -> dict[str, float]:
+def figures(progress: Callable[[str], None], events: int = EVENTS, *, small: bool = False) -> dict[str, float]:
     """CPU seconds of each part, and the memory per event."""
-    Reader.events_to_append = events
+    Reader.events_to_append = events = 10 * BATCH if small else events
     actors = ActorSpec(EventStore, EventStoreSettings(page=BATCH)), ActorSpec(Reader, ServiceSettings())
     topology = Topology(("lan",) * 2, 2, services={"events": (0,), "reader": (1,)})
     journal, before = Journal(None, host="bench", origin_ns=0), resident_bytes()

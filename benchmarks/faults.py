@@ -13,7 +13,7 @@ import msgspec
 
 from splitbrain.actors.client import Client, ClientSettings
 from splitbrain.actors.settings import MS, SECOND
-from splitbrain.benchmarks.fault_effects import ALONE, CASES, LOAD, PROCESS, Case, Span
+from splitbrain.benchmarks.fault_effects import ALONE, LOAD, PROCESS, Case, Span
 from splitbrain.benchmarks.prober import WITNESS, Prober, ProberSettings
 from splitbrain.chaos.controller import Controller, Step
 from splitbrain.chaos.faults import FAULTS
@@ -61,21 +61,22 @@ class Outcome(NamedTuple):
 HEAD = f"{'fault':18} {'on':4} {'asked':>14} {'before':>10} {'measured':>10} {'after':>10}"
 
 
-def figures(progress: Callable[[str], None]) -> dict[str, float]:
+def figures(progress: Callable[[str], None], *, small: bool = False) -> dict[str, float]:
     """How many faults there are, and how many bite and heal on each fabric; the table goes to `progress`."""
     from splitbrain.cluster.live.startup.cluster_start import ray_cluster
 
+    groups = [ALONE[:1]] if small else [ALONE, PROCESS, LOAD]
     progress(HEAD)
-    results: dict[str, float] = {"faults": len(FAULTS), "measured": len(CASES)}
-    results["biting_sim"] = _count_working("sim", progress)
+    results: dict[str, float] = {"faults": len(FAULTS), "measured": sum(map(len, groups))}
+    results["biting_sim"] = _count_working(groups, "sim", progress)
     with ray_cluster(None):
-        results["biting_ray"] = _count_working("ray", progress)
+        results["biting_ray"] = _count_working(groups, "ray", progress)
     return results
 
 
-def _count_working(fabric: str, progress: Callable[[str], None]) -> int:
+def _count_working(groups: Sequence[Sequence[Case]], fabric: str, progress: Callable[[str], None]) -> int:
     outcomes = []
-    for group in (ALONE, PROCESS, LOAD):
+    for group in groups:
         for outcome in outcomes_of(group, fabric):
             progress(outcome.line(fabric))
             late = outcome.lag_ms > LATE_MS and not (outcome.bites and outcome.heals)

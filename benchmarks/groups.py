@@ -15,6 +15,7 @@ from splitbrain.actors.protocols.multi_raft.multi_raft import MultiRaft
 from splitbrain.actors.protocols.multi_raft.settings import MultiRaftSettings
 from splitbrain.actors.settings import SECOND
 from splitbrain.benchmarks import load
+from splitbrain.benchmarks.failures import BenchmarkFailed
 from splitbrain.cluster.fabric import ActorSpec, DiskModel
 
 TURNS = 3
@@ -45,17 +46,17 @@ class Spread(load.Window):
     handlers: ClassVar = {Reply: load.Window.on_reply, Redirect: on_redirect}
 
 
-def figures(progress: Callable[[str], None]) -> dict[str, float]:
+def figures(progress: Callable[[str], None], *, small: bool = False) -> dict[str, float]:
     """The CPU time of 1,000 idle groups relative to a busy one, and the commit rate on Ray of 10 groups to one."""
     from splitbrain.cluster.live.startup.cluster_start import ray_cluster
 
-    results = idle_groups(progress)
+    results, turns = idle_groups(progress, small=small), 1 if small else TURNS
     progress("starting Ray")
     pairs = []
     with ray_cluster(None):
-        for turn in range(TURNS):
-            progress(f"1 group and 10 on Ray {turn + 1}/{TURNS}")
-            pairs.append((commits(1), commits(10)))
+        for turn in range(turns):
+            progress(f"1 group and 10 on Ray {turn + 1}/{turns}")
+            pairs.append((commits(1, small=small), commits(10, small=small)))
     for groups, side in zip((1, 10), zip(*pairs, strict=True), strict=True):
         rate_s, cores = (median(values) for values in zip(*side, strict=True))
         results |= {f"commits_s_{groups}": rate_s, f"cores_{groups}": cores}
@@ -63,12 +64,13 @@ def figures(progress: Callable[[str], None]) -> dict[str, float]:
     return results | {"ten_groups_ratio": median(ten[0] / one[0] for one, ten in pairs)}
 
 
-def idle_groups(progress: Callable[[str], None]) -> dict[str, float]:
+def idle_groups(progress: Callable[[str], None], *, small: bool = False) -> dict[str, float]:
     """The CPU time of 10 simulated seconds: 1,000 groups at 1 operation/s in all, and one group at 1,000/s."""
+    turns, groups, rate = (1, 10, "10/s") if small else (TURNS, 1000, "1000/s")
     pairs = []
-    for turn in range(TURNS):
-        progress(f"1,000 idle groups and a busy one {turn + 1}/{TURNS}")
-        pairs.append((simulated_cpu_s(1000, "1/s"), simulated_cpu_s(1, "1000/s")))
+    for turn in range(turns):
+        progress(f"{groups:,} idle groups and a busy one {turn + 1}/{turns}")
+        pairs.append((simulated_cpu_s(groups, "1/s"), simulated_cpu_s(1, rate)))
     idle_s, busy_s = (median(side) for side in zip(*pairs, strict=True))
     ratio = median(idle / busy for idle, busy in pairs)
     return {"idle_1000_cpu_s": idle_s, "busy_1_cpu_s": busy_s, "idle_groups_ratio": ratio}
@@ -86,14 +88,16 @@ def simulated_cpu_s(groups: int, rate: str) -> float:
         "check": [],
     }
     began_s = time.process_time()
-    try_document(document)
+    if reasons := try_document(document).reasons:
+        raise BenchmarkFailed(f"the run of {groups:,} groups failed: {'; '.join(reasons.values())}")
     return time.process_time() - began_s
 
 
-def commits(groups: int) -> tuple[float, float]:
+def commits(groups: int, *, small: bool = False) -> tuple[float, float]:
     """Replies per second on Ray with this many groups, and how many cores the hosts used."""
-    from splitbrain.benchmarks.on_ray import answers_s_and_cores
+    from splitbrain.benchmarks.on_ray import SMALL_S, answers_s_and_cores
 
+    warm_up_s, run_s = SMALL_S if small else (WARM_UP_S, RUN_S)
     settings = MultiRaftSettings(groups=groups, replicas=SERVERS, batch=1024)
     setup = load.setup(
         "bench-groups",
@@ -101,6 +105,6 @@ def commits(groups: int) -> tuple[float, float]:
         servers=SERVERS,
         inside_region_rtt_ns=0,
         disk=DiskModel(fsync_ns=0, real=True),
-        duration_ns=(WARM_UP_S + RUN_S) * SECOND,
+        duration_ns=round((warm_up_s + run_s) * SECOND),
     )
-    return answers_s_and_cores(setup, WARM_UP_S)
+    return answers_s_and_cores(setup, warm_up_s)

@@ -63,7 +63,12 @@ class MutantTask(NamedTuple):
 
 
 def figures(
-    progress: Callable[[str], None], *, budget_s: float | None = None, first: int = FIRST_SEED, runs: int | None = None
+    progress: Callable[[str], None],
+    *,
+    budget_s: float | None = None,
+    first: int = FIRST_SEED,
+    runs: int | None = None,
+    small: bool = False,
 ) -> dict[str, float]:
     """Hunt the zoo, and then the blind set.
 
@@ -72,17 +77,22 @@ def figures(
         first: the first seed that each mutant's hunt tries.
         runs: a limit on the runs per mutant, instead of a share of the time.
     """
-    zoo = _zoo_figures(progress, BUDGET_S if budget_s is None else budget_s * ZOO_SHARE, first, runs)
-    left_s = math.inf if budget_s is None else budget_s * (1 - ZOO_SHARE)
-    return zoo | blind_hunt.figures(progress, budget_s=left_s, first=first, runs=runs)
-
-
-def _zoo_figures(progress: Callable[[str], None], budget_s: float, first: int, runs: int | None) -> dict[str, float]:
-    """Hunt every mutant for an equal share of the time, then shrink the failing runs in the time that is left."""
     mutants = [(system, name) for system in HUNTED for name in huntable(system)]
-    jobs = cores()
+    if small:
+        mutants, budget_s = mutants[:1], budget_s or 3.0
+    zoo_s = BUDGET_S if budget_s is None else budget_s * ZOO_SHARE
+    zoo = _zoo_figures(progress, mutants, budget_s=zoo_s, first=first, runs=runs)
+    left_s = math.inf if budget_s is None else budget_s * (1 - ZOO_SHARE)
+    return zoo | blind_hunt.figures(progress, budget_s=left_s, first=first, runs=runs, small=small)
+
+
+def _zoo_figures(
+    progress: Callable[[str], None], mutants: list[tuple[str, str]], *, budget_s: float, first: int, runs: int | None
+) -> dict[str, float]:
+    """Hunt every mutant for an equal share of the time, then shrink the failing runs in the time that is left."""
+    jobs = min(cores(), len(mutants))
     deadline_s = time.monotonic() + budget_s
-    for system in HUNTED:
+    for system, _ in mutants:
         _swarm(system)  # read once here; the worker processes inherit it
     share_s = math.inf if runs else (deadline_s - time.monotonic()) * jobs / len(mutants)
 

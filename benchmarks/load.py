@@ -2,7 +2,7 @@
 
 from typing import ClassVar
 
-from splitbrain.actors.client import Command, Reply, Request
+from splitbrain.actors.client import Command, Redirect, Reply, Request
 from splitbrain.actors.message import Event, Message, NodeId
 from splitbrain.actors.node import Actor, Node
 from splitbrain.actors.protocols.gossip import Gossip, GossipSettings
@@ -89,6 +89,12 @@ class Window(Actor):
             self.asked_ns[self.serial] = self.node.monotonic_ns()
         self.node.send(self.leader, Request(Command(self.serial % 1024, self.serial, "write", "k", self.serial)))
 
+    def on_redirect(self, _: NodeId, redirect: Redirect) -> None:
+        """Resend the write. On a busy machine the first election may end late, or with another leader."""
+        if redirect.leader is not None:
+            self.leader = redirect.leader
+        self.node.send(self.leader, Request(Command(redirect.process, redirect.serial, "write", "k", redirect.serial)))
+
     def on_reply(self, _: NodeId, reply: Reply) -> None:
         self.answers += 1
         sent_ns = self.asked_ns.pop(reply.serial, None)
@@ -96,7 +102,7 @@ class Window(Actor):
             self.node.emit(Answered(self.answers, self.node.monotonic_ns() - sent_ns))
         self.write()
 
-    handlers: ClassVar = {Reply: on_reply}
+    handlers: ClassVar = {Reply: on_reply, Redirect: on_redirect}
     timers: ClassVar = {"begin": on_begin}
     events: ClassVar = (Answered,)
 

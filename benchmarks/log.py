@@ -7,10 +7,11 @@ import time
 from collections.abc import Callable
 from typing import Any
 
-from splitbrain.actors.service import Service
+from splitbrain.actors.service import Service, ServiceSettings
 from splitbrain.actors.services.log.consumer import Consumer
 from splitbrain.actors.services.log.partition import NOBODY
 from splitbrain.actors.services.log.route import Route
+from splitbrain.benchmarks.failures import BenchmarkFailed, until_measured
 
 MESSAGES = 1_000_000
 BATCH = 500
@@ -18,8 +19,17 @@ PARTITIONS = 6
 RAY_S = 8
 
 
+class SourceSettings(ServiceSettings, frozen=True):
+    """How many messages to write."""
+
+    messages: int = MESSAGES
+
+
 class Source(Service):
     """Writes to all partitions at once, one batch after another."""
+
+    settings_type = SourceSettings
+    settings: SourceSettings
 
     def start(self) -> None:
         self.route = Route(self, "log")
@@ -28,9 +38,9 @@ class Source(Service):
             self.spawn(self.write(number))
 
     async def write(self, number: int) -> None:
-        """Write to one partition until MESSAGES are written in all."""
+        """Write to one partition until all messages are written."""
         keys = ("",) * BATCH
-        while self.written < MESSAGES:
+        while self.written < self.settings.messages:
             first = self.written
             self.written += BATCH
             values = tuple(range(first, first + BATCH))
@@ -59,12 +69,12 @@ class Reader(Service):
         return self.seen
 
 
-def document(duration: str, check: list[str]) -> dict[str, Any]:
+def document(duration: str, check: list[str], messages: int = MESSAGES) -> dict[str, Any]:
     """The experiment; its one client polls the reader's count."""
     return {
         "name": "bench-log",
         "services": {
-            "source": {"use": f"{__file__}:Source"},
+            "source": {"use": f"{__file__}:Source", "with": {"messages": messages}},
             "log": {"nodes": 3, "broker": {"partitions": PARTITIONS}},
             "keeper": {"keeper": {}},
             "reader": {"use": f"{__file__}:Reader"},
@@ -75,50 +85,59 @@ def document(duration: str, check: list[str]) -> dict[str, Any]:
     }
 
 
-def figures(progress: Callable[[str], None]) -> dict[str, float]:
+def figures(progress: Callable[[str], None], *, small: bool = False) -> dict[str, float]:
     """Seconds to write, read and check a million messages, and messages per second on Ray."""
     from splitbrain.cluster.live.startup.cluster_start import ray_cluster
 
-    progress(f"{MESSAGES:,} messages on the simulator")
-    results = simulated()
+    messages, ray_s = (10 * BATCH, 3) if small else (MESSAGES, RAY_S)
+    progress(f"{messages:,} messages on the simulator")
+    results = simulated(messages)
     progress("starting Ray")
     with ray_cluster(None):
-        progress(f"{RAY_S} s on Ray")
-        results["ray_events_s"] = ray_events_s()
+        progress(f"{ray_s} s on Ray")
+        results["ray_events_s"] = ray_events_s(ray_s)
     return results
 
 
-def simulated() -> dict[str, float]:
-    """The time to simulate and check the run. Raises RuntimeError if a message was not read or the run failed."""
+def simulated(messages: int = MESSAGES) -> dict[str, float]:
+    """The time to simulate and check the run. Raises BenchmarkFailed if a message was not read or the run failed."""
+    from splitbrain.experiments.judge.verdicts import verdicts_of
     from splitbrain.experiments.run.runner import controller_of
-    from splitbrain.experiments.run.trial import plan_of, run_in_memory, violations
+    from splitbrain.experiments.run.trial import plan_of, run_in_memory
 
     began_s, began_cpu_s = time.perf_counter(), time.process_time()
-    plan = plan_of(document("30s", ["messages of log"]))
+    plan = plan_of(document("30s", ["messages of log"], messages))
     ran = run_in_memory(plan, controller_of(plan), with_digest=False)
-    violated = violations(plan, ran.recording)
+    verdicts = verdicts_of(plan.check, ran.recording).values()
+    violated = [verdict.reason for verdict in verdicts if verdict.valid is not True]
     read = max(
         (operation.result for operation in ran.recording.history if isinstance(operation.result, int)), default=0
     )
-    if violated or ran.failed or read < MESSAGES:
-        raise RuntimeError(f"{read:,} of {MESSAGES:,} messages were read; {violated or ran.failed}")
+    if violated or ran.failed or read < messages:
+        raise BenchmarkFailed(f"{read:,} of {messages:,} messages were read; {violated or ran.failed}")
     return {"log_1m_s": time.perf_counter() - began_s, "log_1m_cpu_s": time.process_time() - began_cpu_s}
 
 
-def ray_events_s() -> float:
+def ray_events_s(ray_s: int = RAY_S) -> float:
     """Messages per second that the reader consumes on Ray, between its first and last non-zero count below MESSAGES."""
+    return until_measured("messages read on Ray", lambda stretch: _ray_events_s(ray_s * stretch))
+
+
+def _ray_events_s(ray_s: int) -> float | None:
     import tempfile
     from pathlib import Path
 
     from splitbrain.experiments.run.execute import execute
     from splitbrain.experiments.run.request import Changes, plans_of_mapping
 
-    plan = plans_of_mapping(document(f"{RAY_S}s", []), Changes(fabric="ray")).plans[0]
+    plan = plans_of_mapping(document(f"{ray_s}s", []), Changes(fabric="ray")).plans[0]
     with tempfile.TemporaryDirectory() as folder:
         ended = execute(plan, Path(folder), group="bench", watch=lambda _: None)
     if ended.recording is None:
-        raise RuntimeError(f"the run on Ray failed: {ended.summary.failed}")
+        raise BenchmarkFailed(f"the run on Ray failed: {ended.summary.failed}")
     answers = [(op.return_ns or 0, op.result) for op in ended.recording.history if op.outcome == "ok" and op.result]
     counts = [(at_ns, count) for at_ns, count in answers if isinstance(count, int) and count < MESSAGES]
+    if len({count for _, count in counts}) < 2:
+        return None
     (first_ns, first), (last_ns, last) = counts[0], counts[-1]
     return (last - first) * 1e9 / (last_ns - first_ns)

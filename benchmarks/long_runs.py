@@ -16,8 +16,10 @@ from pathlib import Path
 from typing import NamedTuple
 
 from splitbrain.benchmarks.bars import bar
+from splitbrain.benchmarks.failures import BenchmarkFailed, command_failed
 
 LENGTHS_S = (60, 180)
+SHORTEST_S = 11  # `liveness` needs 10 s
 BLOCK_MB = 10  # per block of a bar
 SAMPLE_S = 0.05
 
@@ -49,21 +51,24 @@ class Cost(NamedTuple):
 
 
 def cost_of(*arguments: str) -> Cost:
-    """Run a command of splitbrain in a process of its own. Raises RuntimeError if it fails.
+    """Run a command of splitbrain in a process of its own. Raises BenchmarkFailed if it fails.
 
     The kernel records the peak of one process. The total of several is sampled, so a short peak may be missed.
     """
+    if not Path("/proc/self/status").exists():
+        raise BenchmarkFailed("the memory of long runs can be measured only on Linux")
     began_s, together_kb = time.perf_counter(), 0
     args = [sys.executable, "-c", COMMAND, *arguments]
-    with subprocess.Popen(args, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as command:
+    with subprocess.Popen(args, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as command:
         errors = None
         while errors is None:
             together_kb = max(together_kb, _with_children_kb(command.pid))
             with suppress(subprocess.TimeoutExpired):
-                errors = command.communicate(timeout=SAMPLE_S)[1]
+                output, errors = command.communicate(timeout=SAMPLE_S)
     peak = re.search(r"^VmHWM:\s+(\d+) kB$", errors, re.MULTILINE)
     if command.returncode or peak is None:
-        raise RuntimeError(f"splitbrain {' '.join(arguments)}: exit code {command.returncode}\n{errors[-2000:]}")
+        before_status = errors.partition("Name:\t")[0]
+        raise command_failed(f"splitbrain {' '.join(arguments)}", command.returncode, output + before_status)
     return Cost(max(int(peak[1]), together_kb) / 1000, time.perf_counter() - began_s)
 
 

@@ -3,12 +3,18 @@
 import tempfile
 from pathlib import Path
 
+from msgspec.structs import replace
+
 from splitbrain.actors.settings import SECOND
 from splitbrain.benchmarks import load
+from splitbrain.benchmarks.failures import until_measured
 from splitbrain.cluster.director import Director
 from splitbrain.cluster.fabric import FabricResult, Setup
 from splitbrain.cluster.journal import Entry, Traffic
 from splitbrain.cluster.journal_reader import read_journal
+
+SMALL_S = (1, 0.3)
+"""The warm-up and the measured time of a small run. A `Window` client starts after 1 s."""
 
 
 def cores_used(journal: list[Entry]) -> float:
@@ -19,10 +25,15 @@ def cores_used(journal: list[Entry]) -> float:
 
 def answers_and_cores(setup: Setup, warm_up_s: int) -> tuple[list[tuple[int, load.Answered]], float]:
     """The timed reports of a run's `Window` client after the warm-up, and how many cores the hosts kept busy."""
-    _, journals = run_and_keep(setup, load.NoFaults())
-    later = [[entry for entry in journal if entry.time_ns >= warm_up_s * SECOND] for journal in journals]
-    reports = [(e.time_ns, e.item) for journal in later for e in journal if isinstance(e.item, load.Answered)]
-    return reports, sum(map(cores_used, later))
+
+    def measure(stretch: int) -> tuple[list[tuple[int, load.Answered]], float] | None:
+        _, journals = run_and_keep(replace(setup, duration_ns=setup.duration_ns * stretch), load.NoFaults())
+        later = [[entry for entry in journal if entry.time_ns >= warm_up_s * SECOND] for journal in journals]
+        reports = [(e.time_ns, e.item) for journal in later for e in journal if isinstance(e.item, load.Answered)]
+        cores = sum(map(cores_used, later))
+        return (reports, cores) if cores and reports and reports[0][0] < reports[-1][0] else None
+
+    return until_measured("replies on Ray", measure)
 
 
 def answers_s_and_cores(setup: Setup, warm_up_s: int) -> tuple[float, float]:

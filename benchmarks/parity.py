@@ -5,9 +5,11 @@ uses this machine's costs from a calibration in the same run. The fabrics must a
 schedule as it was injected, and on the servers' final states.
 """
 
+import math
 import os
 import tempfile
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from statistics import median
 from typing import Any, ClassVar, NamedTuple
@@ -20,6 +22,7 @@ from splitbrain.actors.node import Actor
 from splitbrain.actors.protocols.raft.settings import RaftSettings
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.benchmarks import calibration, load
+from splitbrain.benchmarks.failures import BenchmarkFailed, until_measured
 from splitbrain.benchmarks.raft import LedAtOnce
 from splitbrain.cluster.engine.flight import flights_of, merged
 from splitbrain.cluster.fabric import ActorSpec, DiskModel, Setup
@@ -38,6 +41,7 @@ CPU_RUNS = 3
 CPU_RUN_S, CPU_WARM_UP_S = 4, 3
 CPU_SIMULATED_NS = (SECOND + SECOND // 5, SECOND // 5)  # (warm-up, measured); the client starts after 1 s
 COMMANDS = 200
+QUIET_S = 8  # for all of them
 
 NOT_MODELLED = (
     "the driver and Ray's own processes, the kernel's fair shares (hosts are served in turn), and a host's second "
@@ -81,29 +85,31 @@ class RunResult(NamedTuple):
     too_small: bool  # the run reported that the machine could not keep up
 
 
-def figures(progress: Callable[[str], None]) -> dict[str, float]:
+def figures(progress: Callable[[str], None], *, small: bool = False) -> dict[str, float]:
     """Both fabrics' results for every experiment, and the simulator's worst relative error."""
     results: dict[str, float] = {}
     with tempfile.TemporaryDirectory() as folder, ray_cluster(None):
-        errors = [_latency_bound(name, Path(folder), progress, results) for name in FILES]
+        names = list(FILES)[:1] if small else FILES
+        errors = [_latency_bound(name, Path(folder), progress, results, small=small) for name in names]
         progress("calibrating")
-        capacity = calibration.measure(lambda _: None, Path(folder))
-        results.update(cpu_bound(capacity, progress))
+        capacity = calibration.measure(lambda _: None, Path(folder), small=small)
+        results.update(cpu_bound(capacity, progress, small=small))
         progress("what servers end with")
-        results["final_states_agree"] = float(final_states(Path(folder) / "quiet"))
+        results["final_states_agree"] = float(final_states(Path(folder) / "quiet", 3 if small else QUIET_S))
     results["p50_error"] = max(p50 for p50, _ in errors)
     results["p99_error"] = max(p99 for _, p99 in errors)
     return results
 
 
 def _latency_bound(
-    name: str, folder: Path, progress: Callable[[str], None], results: dict[str, float]
+    name: str, folder: Path, progress: Callable[[str], None], results: dict[str, float], *, small: bool
 ) -> tuple[float, float]:
     """Run one experiment in pairs, and add both fabrics' values to `results`. Returns the errors of p50 and p99."""
+    count, run_s = (1, 5) if small else (PAIRS, 10)
     pairs = []
-    for number in range(PAIRS):
-        pairs.append(tuple(_run_once(name, fabric, folder, seed=number + 1) for fabric in ("sim", "ray")))
-        progress(f"{name} {number + 1}/{PAIRS}: {_pair_text(*pairs[-1])}")
+    for number in range(count):
+        pairs.append(until_measured("operations", partial(_run_pair, name, folder, seed=number + 1, run_s=run_s)))
+        progress(f"{name} {number + 1}/{count}: {_pair_text(*pairs[-1])}")
     errors = []
     for quantile in ("p50_ms", "p99_ms"):
         sim, ray = (median(getattr(result, quantile) for result in side) for side in zip(*pairs, strict=True))
@@ -124,13 +130,20 @@ def _pair_text(sim: RunResult, ray: RunResult) -> str:
     )
 
 
-def _run_once(name: str, fabric: str, store: Path, *, seed: int) -> RunResult:
-    experiment = {"name": name, "duration": "10s", "warm_up": "2s", **FILES[name]}
+def _run_pair(name: str, store: Path, stretch: int, *, seed: int, run_s: int) -> tuple[RunResult, RunResult] | None:
+    sim, ray = (_run_once(name, fabric, store, seed=seed, run_s=run_s * stretch) for fabric in ("sim", "ray"))
+    return (sim, ray) if sim and ray else None
+
+
+def _run_once(name: str, fabric: str, store: Path, *, seed: int, run_s: int) -> RunResult | None:
+    experiment = {"name": name, "duration": f"{run_s}s", "warm_up": "2s", **FILES[name]}
     plan = plans_of_mapping(experiment, Changes(fabric=fabric, seed=seed)).plans[0]
     ended: Finished = execute(plan, store, group="parity", watch=lambda _: None)
     if ended.recording is None or ended.summary.failed:
-        raise RuntimeError(f"{name} on {fabric}: {ended.summary.failed}")
+        raise BenchmarkFailed(f"{name} on {fabric}: {ended.summary.failed}")
     metrics = ended.summary.metrics
+    if metrics.get("latency_p99_ms") is None:
+        return None
     return RunResult(
         p50_ms=metrics["latency_p50_ms"],
         p99_ms=metrics["latency_p99_ms"],
@@ -153,22 +166,23 @@ class Commits(NamedTuple):
     @property
     def cpu_us(self) -> float:
         """Processor time of all hosts for one commit."""
-        return self.cores * 1e6 / self.commits_s
+        return self.cores * 1e6 / self.commits_s if self.commits_s else math.inf
 
 
-def cpu_bound(capacity: Capacity, progress: Callable[[str], None]) -> dict[str, float]:
+def cpu_bound(capacity: Capacity, progress: Callable[[str], None], *, small: bool = False) -> dict[str, float]:
     """The commit rate of a Raft without network or disk latency, and the simulator's worst relative error.
 
     Also reports the processor time per commit and the number of busy cores. Other work on the machine slows Ray's hosts
     but not the simulated ones, and affects the cost less than the rate.
     """
     results, errors = dict[str, float](), list[tuple[float, float]]()
-    for window in CPU_WINDOWS:
+    windows, count = (CPU_WINDOWS[:1], 1) if small else (CPU_WINDOWS, CPU_RUNS)
+    for window in windows:
         sim, runs = sim_commits(capacity, window), list[Commits]()
-        for number in range(CPU_RUNS):
-            runs.append(ray_commits(window))
+        for number in range(count):
+            runs.append(ray_commits(window, small=small))
             progress(
-                f"{window} in flight {number + 1}/{CPU_RUNS}: {sim.commits_s:,.0f} | {runs[-1].commits_s:,.0f} "
+                f"{window} in flight {number + 1}/{count}: {sim.commits_s:,.0f} | {runs[-1].commits_s:,.0f} "
                 f"commits/s, {sim.cores:.2f} | {runs[-1].cores:.2f} cores (sim | ray), load {os.getloadavg()[0]:.0f}"
             )
         ray = Commits(*(median(side) for side in zip(*runs, strict=True)))
@@ -207,12 +221,13 @@ def sim_commits(capacity: Capacity, window: int) -> Commits:
     return Commits((done[1] - done[0]) / took_s, (busy_ns[1] - busy_ns[0]) / CPU_SIMULATED_NS[1])
 
 
-def ray_commits(window: int) -> Commits:
+def ray_commits(window: int, *, small: bool = False) -> Commits:
     """Measure commits on Ray, from the client's reply count and the hosts' processor time."""
-    from splitbrain.benchmarks.on_ray import answers_s_and_cores
+    from splitbrain.benchmarks.on_ray import SMALL_S, answers_s_and_cores
 
-    setup = _busy(window, duration_ns=(CPU_WARM_UP_S + CPU_RUN_S) * SECOND)
-    return Commits(*answers_s_and_cores(setup, CPU_WARM_UP_S))
+    warm_up_s, run_s = SMALL_S if small else (CPU_WARM_UP_S, CPU_RUN_S)
+    setup = _busy(window, duration_ns=round((warm_up_s + run_s) * SECOND))
+    return Commits(*answers_s_and_cores(setup, warm_up_s))
 
 
 # final states
@@ -229,11 +244,15 @@ class Sequence(load.Window):
         """Send the next write only after a reply."""
         super().on_reply(sender, reply)
 
-    handlers: ClassVar = {Reply: on_reply}
+    handlers: ClassVar = {**load.Window.handlers, Reply: on_reply}
 
 
-def final_states(folder: Path) -> bool:
+def final_states(folder: Path, run_s: int = QUIET_S) -> bool:
     """Whether all servers' state machines end up equal on both fabrics. Ray's are rebuilt from the flight recorder."""
+    return until_measured("replies on Ray", lambda stretch: _final_states(folder / str(stretch), run_s * stretch))
+
+
+def _final_states(folder: Path, run_s: int) -> bool | None:
     servers = (ActorSpec(LedAtOnce, RaftSettings(election_timeout_ns=(SECOND, 2 * SECOND))),) * 3
     client = ActorSpec(Sequence, load.WindowSettings(window=1))
     setup = load.setup(
@@ -241,20 +260,22 @@ def final_states(folder: Path) -> bool:
         (*servers, client),
         servers=3,
         inside_region_rtt_ns=MS,
-        duration_ns=8 * SECOND,
+        duration_ns=run_s * SECOND,
         record="inputs",
     )
     loop = FastLoop(setup, Journal(None, host="parity", origin_ns=0), load.NoFaults())
     for node in range(4):
         loop.start(node)
     loop.run_until(setup.duration_ns, lambda _: None)
-    folder.mkdir()
+    folder.mkdir(parents=True)
     run(setup, load.NoFaults(), folder, lambda _: None)
     real = FlightLoop(setup)
     real.run(merged(flights_of(folder)), None)
     both = [[_machine(side.nodes[node].actor) for node in range(3)] for side in (loop, real)]
     ended = all(getattr(side.nodes[3].actor, "answers", 0) == COMMANDS for side in (loop, real))
-    return ended and both[0] == both[1] and len({msgspec.json.encode(state) for state in both[0]}) == 1
+    if not ended:
+        return None
+    return both[0] == both[1] and len({msgspec.json.encode(state) for state in both[0]}) == 1
 
 
 def _machine(actor: Actor) -> Any:

@@ -14,6 +14,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+from splitbrain.benchmarks.failures import BenchmarkFailed
 from splitbrain.benchmarks.run import time_command
 from splitbrain.cluster.failures import FabricError
 from splitbrain.cluster.processes.program import why_no_stepper
@@ -33,7 +34,7 @@ BUSY = {"clients": 10, "rate": "1000/s"}
 BUSY_S = 5
 
 
-def figures(progress: Callable[[str], None]) -> dict[str, float]:
+def figures(progress: Callable[[str], None], *, small: bool = False) -> dict[str, float]:
     """For each language, the speed of a broadcast against real time, and a message's cost at 1,000 operations/s."""
     if (reason := why_no_stepper()) is not None:
         raise FabricError(f"there is no virtual time to measure: {reason}")
@@ -42,17 +43,18 @@ def figures(progress: Callable[[str], None]) -> dict[str, float]:
         for language, tool in TOOLS.items():
             progress(language if shutil.which(tool) else f"{language} is left out, because {tool} is not installed")
             if shutil.which(tool):
-                results |= {f"{language}_{name}": value for name, value in _measure(language, Path(folder)).items()}
+                measured = _measure(language, Path(folder), small=small)
+                results |= {f"{language}_{name}": value for name, value in measured.items()}
     return results
 
 
-def _measure(language: str, folder: Path) -> dict[str, float]:
+def _measure(language: str, folder: Path, *, small: bool) -> dict[str, float]:
     commands = {node: _build(node, language, folder) for node in ("echo", "broadcast")}
-    tries = [_run(folder, commands["broadcast"], PARTITIONED) for _ in range(TRIES)]
+    tries = [_run(folder, commands["broadcast"], PARTITIONED) for _ in range(1 if small else TRIES)]
     results = {name: min(times[name] for times in tries) for name in ("run_s", "command_s", "command_cpu_s")}
     results["times_real_time"] = (LOAD_S + SETTLE_S) / results["run_s"]
     for node, command in commands.items():
-        busy = _run(folder, command, {"workload": {node: BUSY}, "duration": f"{BUSY_S}s"})
+        busy = _run(folder, command, {"workload": {node: BUSY}, "duration": "100ms" if small else f"{BUSY_S}s"})
         results[f"{node}_message_ms"] = 1000 * busy["run_s"] / busy["messages"]
     return results
 
@@ -64,7 +66,7 @@ def _build(node: str, language: str, folder: Path) -> str:
         return shlex.join([TOOLS[language], str(source)])
     built = subprocess.run(["go", "build", "-o", node, source], cwd=folder, capture_output=True, text=True, check=False)
     if built.returncode:
-        raise FabricError(f"{source} can't be compiled: {built.stderr.strip()}")
+        raise BenchmarkFailed(f"{source} can't be compiled: {built.stderr.strip()}")
     return f"./{node}"
 
 
@@ -73,9 +75,6 @@ def _run(folder: Path, command: str, keys: dict[str, Any]) -> dict[str, float]:
     system = {"program": {"command": command, "clock": "virtual"}}
     file = folder / "bench.yaml"
     file.write_text(json.dumps({"name": "bench", "cluster": {"nodes": 5}, "system": system, **keys}))
-    try:
-        took, printed = time_command(folder, "run", str(file), "--quiet")
-    except subprocess.CalledProcessError as error:
-        raise FabricError(f"a run of `{command}` has failed: {error.stdout.decode(errors='replace')}") from error
+    took, printed = time_command(folder, "run", str(file), "--quiet")
     (run,) = printed["runs"]
     return {"run_s": run["wall_s"], "command_s": took.clock_s, "command_cpu_s": took.cpu_s, "messages": run["messages"]}

@@ -48,7 +48,7 @@ class LedAtOnce(load.FirstLeads):
         self.heard_ns = -(1 << 60)
 
 
-def figures(progress: Callable[[str], None], *, peers: bool = False) -> dict[str, float]:
+def figures(progress: Callable[[str], None], *, peers: bool = False, small: bool = False) -> dict[str, float]:
     """Commits per second at each level, and the share of the core's rate that is left with each feature on.
 
     Args:
@@ -57,23 +57,24 @@ def figures(progress: Callable[[str], None], *, peers: bool = False) -> dict[str
     from splitbrain.cluster.live.startup.cluster_start import ray_cluster
 
     results: dict[str, float] = {}
+    tries, run_s = (1, 0.01) if small else (PAIRS, RUN_S)
     progress("the core alone")
-    results["core_commits_s"] = median(core_commits_s() for _ in range(PAIRS))
+    results["core_commits_s"] = median(core_commits_s(run_s) for _ in range(tries))
     progress("in the simulator")
-    results["sim_commits_s"] = median(sim_commits_s() for _ in range(PAIRS))
+    results["sim_commits_s"] = median(sim_commits_s(run_s) for _ in range(tries))
     for name, settings in PARTS.items():
         progress(f"the core with {name}")
-        pairs = [(core_commits_s(**settings), core_commits_s()) for _ in range(PAIRS)]
+        pairs = [(core_commits_s(run_s, **settings), core_commits_s(run_s)) for _ in range(tries)]
         results[f"core_share_with_{name}"] = median(with_it / plain for with_it, plain in pairs)
     progress("on Ray")
     with ray_cluster(None):
-        results["ray_commits_s"] = ray_commits_s()
+        results["ray_commits_s"] = ray_commits_s(small=small)
     if peers:
         from splitbrain.benchmarks import pysyncobj_raft
 
         progress("PySyncObj")
         results["pysyncobj_commits_s_no_fsync"] = pysyncobj_raft.commits_s(
-            pysyncobj_raft.BEST_PIPELINED, seconds=RAY_RUN_S, window=RAY_WINDOW
+            pysyncobj_raft.BEST_PIPELINED, seconds=1 if small else RAY_RUN_S, window=RAY_WINDOW
         )
     return results
 
@@ -86,18 +87,18 @@ def setup(window: int, **settings: Any) -> Setup:
     return load.setup("bench-raft", (*servers, client), servers=3)
 
 
-def core_commits_s(**settings: Any) -> float:
+def core_commits_s(run_s: float = RUN_S, **settings: Any) -> float:
     """Commits per CPU second on a bare `HeapLoop`."""
     loop = HeapLoop(setup(WINDOW, **settings))
     client: Any = loop.actors[-1]
     loop.run(2_000)
     before, began_s = client.serial, time.process_time()
-    while time.process_time() - began_s < RUN_S:
+    while time.process_time() - began_s < run_s:
         loop.run(2_000)
     return float(client.serial - before) / (time.process_time() - began_s)
 
 
-def sim_commits_s() -> float:
+def sim_commits_s(run_s: float = RUN_S) -> float:
     """Commits per CPU second in the simulator, with latency model, digest and journal."""
     loop = FastLoop(setup(WINDOW), Journal(None, host="bench", origin_ns=0), load.NoFaults())
     for node in range(4):
@@ -105,16 +106,17 @@ def sim_commits_s() -> float:
     loop.run_until(SECOND + SECOND // 10, lambda _: None)
     client: Any = loop.nodes[3].actor
     before, began_s = client.serial, time.process_time()
-    while time.process_time() - began_s < RUN_S:
+    while time.process_time() - began_s < run_s:
         loop.run_until(loop.now_ns + SECOND // 50, lambda _: None)
     return float(client.serial - before) / (time.process_time() - began_s)
 
 
-def ray_commits_s() -> float:
+def ray_commits_s(*, small: bool = False) -> float:
     """Commits per second of wall time on Ray, counted by the client after a warm-up."""
-    from splitbrain.benchmarks.on_ray import answers_s_and_cores
+    from splitbrain.benchmarks.on_ray import SMALL_S, answers_s_and_cores
 
-    duration_ns = (WARM_UP_S + RAY_RUN_S) * SECOND
+    warm_up_s, run_s = SMALL_S if small else (WARM_UP_S, RAY_RUN_S)
+    duration_ns = round((warm_up_s + run_s) * SECOND)
     ray_setup = setup(RAY_WINDOW, parallel_write=True)
     ray_setup = msgspec.structs.replace(ray_setup, duration_ns=duration_ns, inside_region_rtt_ns=0)
-    return answers_s_and_cores(ray_setup, WARM_UP_S)[0]
+    return answers_s_and_cores(ray_setup, warm_up_s)[0]

@@ -10,7 +10,8 @@ from statistics import median
 from splitbrain.actors.protocols.raft.settings import RaftSettings
 from splitbrain.actors.settings import SECOND
 from splitbrain.benchmarks import bare_zmq, delays, load
-from splitbrain.benchmarks.on_ray import answers_and_cores, answers_s_and_cores, run_and_read
+from splitbrain.benchmarks.failures import until_measured
+from splitbrain.benchmarks.on_ray import SMALL_S, answers_and_cores, answers_s_and_cores, run_and_read
 from splitbrain.cluster.fabric import ActorSpec, DiskModel, Setup
 from splitbrain.cluster.journal import NodeStarted
 from splitbrain.cluster.models.latency import load_profile
@@ -23,7 +24,7 @@ PAIRS = 3
 MANY_NODES = 1000
 
 
-def figures(progress: Callable[[str], None], *, peers: bool = False) -> dict[str, float]:
+def figures(progress: Callable[[str], None], *, peers: bool = False, small: bool = False) -> dict[str, float]:
     """Commit latency and throughput, delay precision, start-up, and message rate relative to bare sockets.
 
     Args:
@@ -32,62 +33,65 @@ def figures(progress: Callable[[str], None], *, peers: bool = False) -> dict[str
     from splitbrain.cluster.live.startup.cluster_start import ray_cluster
 
     results: dict[str, float] = {}
+    tries, run_s, nodes = (1, SMALL_S[1], 2) if small else (PAIRS, RUN_S, MANY_NODES)
     progress("starting Ray")
     with ray_cluster(None):
         progress("a lone commit")
-        results["commit_p50_ms"] = commit_p50_ms(real_fsync=True)
-        results["commit_p50_ms_no_fsync"] = commit_p50_ms(real_fsync=False)
+        results["commit_p50_ms"] = commit_p50_ms(real_fsync=True, small=small)
+        results["commit_p50_ms_no_fsync"] = commit_p50_ms(real_fsync=False, small=small)
         for window in (64, 512):
             progress(f"{window} commits in flight")
-            results.update(commits(window, real_fsync=True))
-        results.update(commits(512, real_fsync=False))
+            results.update(commits(window, real_fsync=True, small=small))
+        results.update(commits(512, real_fsync=False, small=small))
         if peers:
-            results.update(_beside_pysyncobj(progress, results))
+            results.update(_beside_pysyncobj(progress, results, run_s))
         progress("messages that are held until their time")
-        results.update(delay_errors_ms())
+        results.update(delay_errors_ms(sum(SMALL_S) if small else RUN_S))
         pairs = []
-        for number in range(PAIRS):
-            progress(f"messages beside a bare pair {number + 1}/{PAIRS}")
-            pairs.append((ring_messages_s(), bare_zmq.messages_s(RING_TOKENS, RUN_S)))
-        progress(f"{MANY_NODES:,} nodes")
-        results.update(many_nodes())
+        for number in range(tries):
+            progress(f"messages beside a bare pair {number + 1}/{tries}")
+            pairs.append((ring_messages_s(run_s), bare_zmq.messages_s(RING_TOKENS, run_s)))
+        progress(f"{nodes:,} nodes")
+        results.update(many_nodes(nodes))
     results["messages_s"] = median(ours for ours, _ in pairs)
     results["bare_zmq_messages_s"] = median(bare for _, bare in pairs)
     results["messages_ratio_to_bare_zmq"] = median(ours / bare for ours, bare in pairs)
     return results
 
 
-def commit_p50_ms(*, real_fsync: bool) -> float:
+def commit_p50_ms(*, real_fsync: bool, small: bool = False) -> float:
     """The median latency of a single write at a time, from the client's send to its handling of the reply."""
-    reports, _ = answers_and_cores(_writes(1, real_fsync=real_fsync), WARM_UP_S)
+    reports, _ = answers_and_cores(*_writes(1, real_fsync=real_fsync, small=small))
     return median(answered.took_ns for _, answered in reports) / 1e6
 
 
-def commits(window: int, *, real_fsync: bool) -> dict[str, float]:
+def commits(window: int, *, real_fsync: bool, small: bool = False) -> dict[str, float]:
     """Replies per second with `window` writes in flight, the cores in use, and the CPU time per commit.
 
     All four hosts share this machine, so the share of its cores in use bounds how much more it could do.
     """
-    rate_s, cores = answers_s_and_cores(_writes(window, real_fsync=real_fsync), WARM_UP_S)
+    rate_s, cores = answers_s_and_cores(*_writes(window, real_fsync=real_fsync, small=small))
     name = f"{window}" if real_fsync else f"{window}_no_fsync"
     return {f"commits_s_{name}": rate_s, f"cores_{name}": cores, f"cpu_us_commit_{name}": cores * 1e6 / rate_s}
 
 
-def _writes(window: int, *, real_fsync: bool) -> Setup:
-    """Three servers, and a client that keeps `window` writes in flight."""
+def _writes(window: int, *, real_fsync: bool, small: bool) -> tuple[Setup, int]:
+    """Three servers, and a client that keeps `window` writes in flight; and the warm-up in seconds."""
+    warm_up_s, run_s = SMALL_S if small else (WARM_UP_S, RUN_S)
     settings = RaftSettings(election_timeout_ns=(SECOND, 2 * SECOND), batch=1024, parallel_write=True)
     client = ActorSpec(load.Window, load.WindowSettings(window=window))
-    return load.setup(
+    setup = load.setup(
         "bench-commit",
         ((ActorSpec(load.FirstLeads, settings),) * 3) + (client,),
         servers=3,
         inside_region_rtt_ns=0,
         disk=DiskModel(fsync_ns=0, real=real_fsync),
-        duration_ns=(WARM_UP_S + RUN_S) * SECOND,
+        duration_ns=round((warm_up_s + run_s) * SECOND),
     )
+    return setup, warm_up_s
 
 
-def _beside_pysyncobj(progress: Callable[[str], None], ours: dict[str, float]) -> dict[str, float]:
+def _beside_pysyncobj(progress: Callable[[str], None], ours: dict[str, float], run_s: float) -> dict[str, float]:
     """PySyncObj's results with default and tuned settings, and our ratios to the better; above 1 favours us.
 
     Both sides have the same durability: a log in a file, without fdatasync, which PySyncObj does not offer.
@@ -97,8 +101,8 @@ def _beside_pysyncobj(progress: Callable[[str], None], ours: dict[str, float]) -
     results = {}
     for name, lone, pipelined in (("", peer.BEST, peer.BEST_PIPELINED), ("_defaults", {}, {})):
         progress(f"PySyncObj{name.replace('_', ' at its ')}")
-        results[f"pysyncobj_commit_p50_ms_no_fsync{name}"] = peer.commit_p50_ms(lone, seconds=RUN_S)
-        results[f"pysyncobj_commits_s_512_no_fsync{name}"] = peer.commits_s(pipelined, seconds=RUN_S, window=512)
+        results[f"pysyncobj_commit_p50_ms_no_fsync{name}"] = peer.commit_p50_ms(lone, seconds=run_s)
+        results[f"pysyncobj_commits_s_512_no_fsync{name}"] = peer.commits_s(pipelined, seconds=run_s, window=512)
     lone_ms = min(value for name, value in results.items() if "_p50_ms" in name)
     best_rate = max(value for name, value in results.items() if "_512" in name)
     results["commit_ratio_to_pysyncobj"] = lone_ms / ours["commit_p50_ms_no_fsync"]
@@ -106,15 +110,21 @@ def _beside_pysyncobj(progress: Callable[[str], None], ours: dict[str, float]) -
     return results
 
 
-def delay_errors_ms() -> dict[str, float]:
+def delay_errors_ms(run_s: float = RUN_S) -> dict[str, float]:
     """How late messages and timers are handled, in ms, at p50 and p99."""
-    setup = delays.speakers(0, 1000, 5000, duration_ns=RUN_S * SECOND)
+    return until_measured("delayed messages", lambda stretch: _delay_errors_ms(run_s * stretch))
+
+
+def _delay_errors_ms(run_s: float) -> dict[str, float] | None:
+    setup = delays.speakers(0, 1000, 5000, duration_ns=round(run_s * SECOND))
     trip_ns = median(load_profile("loopback").trip("loopback", "loopback").table()) + delays.HELD_NS
     _, entries = run_and_read(setup, delays.Holding())
     late = [(e.node, e.item.after_ns) for e in entries if isinstance(e.item, delays.Late) and e.time_ns > SECOND]
     results = {}
     for name, node, due_ns in (("timer", 0, delays.TICK_NS), ("delay", 2, trip_ns), ("delay_5000", 4, trip_ns)):
         errors_ns = sorted_ns(max(0, int(after_ns - due_ns)) for at, after_ns in late if at == node)
+        if not len(errors_ns):
+            return None
         label = name.removesuffix("_5000") + "_error"
         suffix = "_5000" if name.endswith("_5000") else ""
         for share in (50, 99):
@@ -122,23 +132,23 @@ def delay_errors_ms() -> dict[str, float]:
     return results
 
 
-def many_nodes() -> dict[str, float]:
-    """The start-up time, processes included, and the memory of MANY_NODES nodes on 8 hosts."""
-    actors = (ActorSpec(load.Ring, load.RingSettings(tokens=0)),) * MANY_NODES
-    setup = load.setup("bench-nodes", actors, servers=MANY_NODES, duration_ns=SECOND, density=MANY_NODES // 8)
+def many_nodes(nodes: int = MANY_NODES) -> dict[str, float]:
+    """The start-up time, processes included, and the memory of this many nodes on up to 8 hosts."""
+    actors = (ActorSpec(load.Ring, load.RingSettings(tokens=0)),) * nodes
+    setup = load.setup("bench-nodes", actors, servers=nodes, duration_ns=SECOND, density=-(-nodes // 8))
     result, entries = run_and_read(setup, load.NoFaults())
     started = sum(isinstance(e.item, NodeStarted) for e in entries)
     return {"nodes": started, "nodes_start_s": result.start_s or 0.0, "nodes_memory_mb": result.memory_mb or 0.0}
 
 
-def ring_messages_s() -> float:
+def ring_messages_s(run_s: float = RUN_S) -> float:
     """Messages per second between two nodes on two hosts."""
     setup = load.setup(
         "bench-ring",
         (ActorSpec(load.Ring, load.RingSettings(tokens=RING_TOKENS // 2)),) * 2,
         servers=2,
         inside_region_rtt_ns=0,
-        duration_ns=RUN_S * SECOND,
+        duration_ns=round(run_s * SECOND),
     )
     result, _ = run_and_read(setup, load.NoFaults())
-    return result.messages / RUN_S
+    return result.messages / run_s

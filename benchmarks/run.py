@@ -6,9 +6,6 @@ is what a user waits for; CPU time is more reliable on a busy machine.
 """
 
 import math
-import os
-import subprocess
-import sys
 import tempfile
 import time
 from collections.abc import Callable
@@ -19,7 +16,7 @@ import msgspec
 
 from splitbrain.benchmarks import load
 from splitbrain.benchmarks.sim import SLICES, sim_slice
-from splitbrain.benchmarks.store import ROOT, Times, children_s
+from splitbrain.benchmarks.store import Times, run_command
 from splitbrain.cluster.journal import Journal
 from splitbrain.cluster.sim.fast_loop import FastLoop
 from splitbrain.experiments.spec.catalogue import CATALOG
@@ -39,12 +36,12 @@ SMALL = """
 name: small
 cluster: {nodes: 3}
 system: {raft: {}}
-workload: {register: {clients: 1, rate: 1/s}}
+workload: {register: {clients: 1, rate: 1/s, mix: {read: 100%}}}
 seed: 4
 duration: 1s
 check: [linearizable]
 """
-"""One operation."""
+"""One operation. It is a read, since a write alone gives the checker nothing to check."""
 
 BIG_TRIES = 3
 SMALL_TRIES = 7
@@ -59,16 +56,15 @@ class TimedRun(NamedTuple):
     operations: float
 
 
-def figures(progress: Callable[[object], None]) -> dict[str, float]:
+def figures(progress: Callable[[object], None], *, small: bool = False) -> dict[str, float]:
     """A whole run's throughput and its ratio to the loop's, the start-up time, and a hunt's runs per second."""
     with tempfile.TemporaryDirectory(prefix="splitbrain-bench-") as name:
         folder = Path(name)
-        big, loop_messages_s = _beside_the_loop(folder, progress)
-        small = [_run(folder, SMALL).took for _ in range(SMALL_TRIES)]
-        start = Times(*map(min, zip(*small, strict=True)))
+        big, loop_messages_s = _beside_the_loop(folder, progress, small=small)
+        starts = [_run(folder, SMALL).took for _ in range(1 if small else SMALL_TRIES)]
+        start = Times(*map(min, zip(*starts, strict=True)))
         progress(f"a run of one operation: {start.clock_s * 1000:.0f} ms, {start.cpu_s * 1000:.0f} ms of CPU")
-        hunt = time_command(folder, "hunt", str(CATALOG / "hunt-raft.yaml"), f"--runs={HUNT_RUNS}", "--jobs=1")[0]
-        progress(f"a hunt of {HUNT_RUNS} runs: {hunt.clock_s:.1f} s, {hunt.cpu_s:.1f} s of CPU")
+        hunts = _hunts(folder, progress, 2 if small else HUNT_RUNS)
     clock_s, cpu_s = (min(times) for times in zip(*(result.took for result in big), strict=True))
     messages = big[0].messages
     return {
@@ -79,18 +75,31 @@ def figures(progress: Callable[[object], None]) -> dict[str, float]:
         "cpu_s": cpu_s,
         "start_ms": start.clock_s * 1000,
         "start_cpu_ms": start.cpu_s * 1000,
-        "hunt_runs_s": HUNT_RUNS / hunt.cpu_s,
+        **hunts,
     }
 
 
-def _beside_the_loop(folder: Path, progress: Callable[[object], None]) -> tuple[list[TimedRun], float]:
+def _hunts(folder: Path, progress: Callable[[object], None], runs: int) -> dict[str, float]:
+    """Runs per CPU second of a hunt as it is by default, with orders after its runs, and without orders."""
+    results = {}
+    for name, options in (("hunt_runs_s", ()), ("hunt_runs_s_no_orders", ("--orders=0",))):
+        took, hunt = time_command(
+            folder, "hunt", str(CATALOG / "hunt-raft.yaml"), f"--runs={runs}", "--jobs=1", *options
+        )
+        tried = f"{hunt['runs']} runs and {hunt['orders']['orders']} orders"
+        progress(f"a hunt of {tried}: {took.clock_s:.1f} s, {took.cpu_s:.1f} s of CPU")
+        results[name] = hunt["runs"] / took.cpu_s
+    return results
+
+
+def _beside_the_loop(folder: Path, progress: Callable[[object], None], *, small: bool) -> tuple[list[TimedRun], float]:
     """Time whole runs between slices of the bare loop. Returns the runs and the loop's best messages per second."""
     runs: list[TimedRun] = []
     with Journal(folder / "loop.msgpack", host="bench", origin_ns=0) as journal:
         loop = sim_slice(load.raft(5, window=8), FastLoop, journal)
         best = _rate(loop)
-        for _ in range(BIG_TRIES):
-            runs.append(_run(folder, BIG))
+        for _ in range(1 if small else BIG_TRIES):
+            runs.append(_run(folder, BIG, *(["--set=workload.register.rate=20/s"] if small else [])))
             best = max(best, _rate(loop))
             took = runs[-1].took
             spent = f"{took.clock_s:.1f} s, {took.cpu_s:.1f} s of CPU"
@@ -108,19 +117,15 @@ def _rate(loop: Callable[[], int]) -> float:
     return best
 
 
-def _run(folder: Path, text: str) -> TimedRun:
+def _run(folder: Path, text: str, *options: str) -> TimedRun:
     file = folder / "experiment.yaml"
     file.write_text(text)
-    took, printed = time_command(folder, "run", str(file), "--quiet")
+    took, printed = time_command(folder, "run", str(file), "--quiet", *options)
     (summary,) = printed["runs"]
     return TimedRun(took, summary["messages"], summary["metrics"]["operations"])
 
 
 def time_command(folder: Path, *arguments: str) -> tuple[Times, Any]:
-    """Run a command. Returns its times and the JSON that it prints. Raises CalledProcessError if it fails."""
-    env = {**os.environ, "PYTHONPATH": str(ROOT), "SPLITBRAIN_STORE": str(folder / "runs")}
-    began_s, used_s = time.perf_counter(), children_s()
-    args = [sys.executable, "-m", "splitbrain", *arguments, "--json"]
-    done = subprocess.run(args, env=env, cwd=folder, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, check=True)
-    took = Times(time.perf_counter() - began_s, children_s() - used_s)
-    return took, msgspec.json.decode(done.stdout)
+    """Run a command. Returns its times and the JSON that it prints. Raises BenchmarkFailed if it fails."""
+    took, printed = run_command((*arguments, "--json"), folder / "runs")
+    return took, msgspec.json.decode(printed)

@@ -72,12 +72,12 @@ def relayed(relay: ActorSpec) -> Setup:
     return load.setup("relay", actors, servers=2, topology=topology)
 
 
-def figures(progress: Callable[[str], None]) -> dict[str, float]:
+def figures(progress: Callable[[str], None], *, small: bool = False) -> dict[str, float]:
     """Messages per CPU second with services and clients, with bare callbacks, and their ratios."""
     relays = {"flows": ActorSpec(Relay, ServiceSettings()), "callbacks": ActorSpec(BareRelay, Settings())}
-    relay_rates = _measured("relay", {name: relayed(relay) for name, relay in relays.items()}, progress)
+    relay_rates = _measured("relay", {name: relayed(relay) for name, relay in relays.items()}, progress, small=small)
     overload_rates = _measured(
-        "overload", {"clients": overload.client_setup(), "callbacks": overload.bare_setup()}, progress
+        "overload", {"clients": overload.client_setup(), "callbacks": overload.bare_setup()}, progress, small=small
     )
     return {
         "flow_messages_s": relay_rates["flows"].best(),
@@ -89,11 +89,11 @@ def figures(progress: Callable[[str], None]) -> dict[str, float]:
     }
 
 
-def _measured(name: str, setups: dict[str, Setup], progress: Callable[[str], None]) -> dict[str, Rate]:
+def _measured(name: str, setups: dict[str, Setup], progress: Callable[[str], None], *, small: bool) -> dict[str, Rate]:
     """Measure the simulator's message rate for each setup, in alternating slices."""
     with ExitStack() as files, tempfile.TemporaryDirectory(prefix="splitbrain-bench-") as folder:
         slices = {}
         for kind, setup in setups.items():
             journal = files.enter_context(Journal(Path(folder) / f"{kind}.msgpack", host="bench", origin_ns=0))
             slices[kind] = sim_slice(setup, FastLoop, journal)
-        return side_by_side(name, slices, progress)
+        return side_by_side(name, slices, progress, small=small)

@@ -7,7 +7,7 @@ concatenated until there are enough. The first such run that the mutant fails an
 import statistics
 import time
 from collections.abc import Callable, Iterator
-from itertools import count
+from itertools import count, islice
 from typing import Any, NamedTuple
 
 from splitbrain.chaos.zoo import MUTANTS
@@ -38,12 +38,12 @@ class Case(NamedTuple):
     shrunk: Shrunk
 
 
-def figures(progress: Callable[[object], None]) -> dict[str, float]:
+def figures(progress: Callable[[object], None], *, small: bool = False) -> dict[str, float]:
     """Shrink one failing run per mutant, and summarise the results."""
     cases, missed = [], 0
     for system, file in FILES.items():
-        for mutant in MUTANTS[system]:
-            case = shrunk_case(swarm_of(file, mutant=mutant), system, mutant)
+        for mutant in islice(MUTANTS[system], 1 if small else None):
+            case = shrunk_case(swarm_of(file, mutant=mutant), system, mutant, runs=5 if small else GOAL_RUNS)
             if case is None:
                 missed += 1
                 progress(f"{mutant}: no failing run of {FAULTS} faults in {PATIENCE_S:g} s")
@@ -82,7 +82,7 @@ def in_a_line(case: Case) -> str:
     )
 
 
-def shrunk_case(swarm: Swarm, system: str, mutant: str, first: int = 1) -> Case | None:
+def shrunk_case(swarm: Swarm, system: str, mutant: str, first: int = 1, *, runs: int = GOAL_RUNS) -> Case | None:
     """Shrink the first failing run from seed `first` on; None if none is found within PATIENCE_S."""
     until_s = time.monotonic() + PATIENCE_S
     for seed in count(first):
@@ -91,7 +91,7 @@ def shrunk_case(swarm: Swarm, system: str, mutant: str, first: int = 1) -> Case 
         failing = failing_document(swarm, system, mutant, seed)
         if failing is not None:
             document, violation = failing
-            return Case(mutant, seed, shrink(document, violation=violation, budget_runs=GOAL_RUNS))
+            return Case(mutant, seed, shrink(document, violation=violation, budget_runs=runs))
     return None
 
 

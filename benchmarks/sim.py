@@ -63,7 +63,7 @@ class CheckedLoop(SimLoop):
         return handled
 
 
-def figures(progress: Callable[[str], None]) -> dict[str, float]:
+def figures(progress: Callable[[str], None], *, small: bool = False) -> dict[str, float]:
     """Messages delivered per second on one core, their ratios to the bare loops, and the cost per node."""
     results: dict[str, float] = {}
     with ExitStack() as files, tempfile.TemporaryDirectory(prefix="splitbrain-bench-") as name:
@@ -81,7 +81,7 @@ def figures(progress: Callable[[str], None]) -> dict[str, float]:
 
             ring["simpy"] = slice_of(SimpyLoop(load.ring(5)).run)
             ring["simpy callbacks"] = slice_of(CallbackLoop(load.ring(5)).run)
-        rates = side_by_side("ring", ring, progress)
+        rates = side_by_side("ring", ring, progress, small=small)
         results |= _ring_figures(rates)
         raft = load.raft(5, window=8)
         rates = side_by_side("raft", {
@@ -92,9 +92,9 @@ def figures(progress: Callable[[str], None]) -> dict[str, float]:
             "busy in Python": simulator(load.raft(5, window=8, **BUSY), PythonLoop),
             "plain": simulator(raft, SimLoop),
             "checked": simulator(raft, CheckedLoop),
-        }, progress)  # fmt: skip
+        }, progress, small=small)  # fmt: skip
         results |= _raft_figures(rates)
-    return results | sim_scale.node_figures(progress)
+    return results | sim_scale.node_figures(progress, small=small)
 
 
 def _ring_figures(rates: dict[str, Rate]) -> dict[str, float]:
@@ -123,12 +123,15 @@ def _raft_figures(rates: dict[str, Rate]) -> dict[str, float]:
     }
 
 
-def side_by_side(name: str, slices: dict[str, Slice], progress: Callable[[str], None]) -> dict[str, Rate]:
+def side_by_side(
+    name: str, slices: dict[str, Slice], progress: Callable[[str], None], *, small: bool = False
+) -> dict[str, Rate]:
     """Run all loops in turn, slice by slice."""
     rates: dict[str, Rate] = {loop: Rate([]) for loop in slices}
-    for number in range(SLICES):
+    count = 1 if small else SLICES
+    for number in range(count):
         if not number % 10:
-            progress(f"{name}: slice {number + 1} of {SLICES}, {', '.join(slices)} in turn")
+            progress(f"{name}: slice {number + 1} of {count}, {', '.join(slices)} in turn")
         for loop, run in slices.items():
             began_s = time.process_time()
             delivered = run()

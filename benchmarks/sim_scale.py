@@ -1,6 +1,7 @@
 """How the simulator's cost grows with the number of nodes, and of entries on its heap."""
 
 import gc
+import mmap
 import subprocess
 import sys
 import tempfile
@@ -15,12 +16,13 @@ from splitbrain.actors.protocols.gossip import Heard
 from splitbrain.benchmarks import load, long_runs
 from splitbrain.benchmarks.bars import bar
 from splitbrain.benchmarks.check import peak_mb
+from splitbrain.benchmarks.failures import command_failed
 from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.journal import Journal
 from splitbrain.cluster.sim.fast_loop import FastLoop
 
 NODES = 10_000
-PAGE_BYTES = 4096
+PAGE_BYTES = mmap.PAGESIZE
 SIZES = (10, 100, 1_000, 10_000)
 PENDING = (10, 100, 1_000, 10_000, 100_000)
 MESSAGES = 100_000  # messages over which a cost is measured
@@ -35,30 +37,31 @@ class Spread(msgspec.Struct, frozen=True):
     memory_bytes: int  # the growth of the process's memory during the simulation
 
 
-def node_figures(progress: Callable[[str], None]) -> dict[str, float]:
+def node_figures(progress: Callable[[str], None], *, small: bool = False) -> dict[str, float]:
     """The memory per node, links included, and the time to spread a rumour among NODES nodes."""
-    progress(f"gossip among {NODES:,} nodes")
-    spread = in_fresh_process(NODES)
+    nodes = 100 if small else NODES
+    progress(f"gossip among {nodes:,} nodes")
+    spread = in_fresh_process(nodes)
     return {
-        "node_kb": spread.memory_bytes / NODES / 1000,
+        "node_kb": spread.memory_bytes / nodes / 1000,
         "gossip_s": spread.cpu_s,
-        "nodes_in_a_minute": NODES * 60 / spread.cpu_s,
+        "nodes_in_a_minute": nodes * 60 / spread.cpu_s,
     }
 
 
-def scale(progress: Callable[[str], None]) -> dict[str, float]:
+def scale(progress: Callable[[str], None], *, small: bool = False) -> dict[str, float]:
     """The cost per message by the number of nodes and of heap entries, and the memory of long runs."""
     results: dict[str, float] = {}
-    for nodes in SIZES:
+    for nodes in SIZES[:1] if small else SIZES:
         spread = in_fresh_process(nodes)
         results[f"gossip_us_message_{nodes}_nodes"] = spread.us_message
         results[f"gossip_node_kb_{nodes}_nodes"] = spread.memory_bytes / nodes / 1000
         progress(f"{nodes:>8,} nodes    {spread.us_message:6.2f} us a message  {bar(spread.us_message / BLOCK_US)}")
-    for pending in PENDING:
+    for pending in PENDING[:1] if small else PENDING:
         cost_us = ring_us_message(pending)
         results[f"ring_us_message_{pending}_pending"] = cost_us
         progress(f"{pending:>8,} pending  {cost_us:6.2f} us a message  {bar(cost_us / BLOCK_US)}")
-    return results | long_runs.figures(progress)
+    return results | long_runs.figures(progress, (long_runs.SHORTEST_S,) if small else long_runs.LENGTHS_S)
 
 
 class Listener(load.NoFaults):
@@ -78,10 +81,12 @@ def in_fresh_process(nodes: int) -> Spread:
     """Run `spread_rumour` in a new process, so that earlier work does not distort its memory."""
     done = subprocess.run(
         [sys.executable, "-m", "splitbrain.benchmarks.sim_scale", str(nodes)],
-        check=True,
+        check=False,
         capture_output=True,
         text=True,
     )
+    if done.returncode:
+        raise command_failed(" ".join(done.args), done.returncode, done.stderr)
     return msgspec.json.decode(done.stdout, type=Spread)
 
 

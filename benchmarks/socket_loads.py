@@ -1,7 +1,7 @@
 """The loads of `bench servers`, which run inside containers: an echo server, its client, and writers to etcd.
 
 python -m splitbrain.benchmarks.socket_loads echo
-python -m splitbrain.benchmarks.socket_loads bare FILE     writes the results on the container's loopback, as JSON
+python -m splitbrain.benchmarks.socket_loads bare FILE SECONDS    writes the results on the container's loopback
 """
 
 import json
@@ -15,6 +15,7 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
+from itertools import repeat
 from pathlib import Path
 from typing import Any
 
@@ -25,6 +26,8 @@ from splitbrain.cluster.processes.clients.etcd import EtcdConnection
 ECHO_PORT = 7007
 SMALL_BYTES, CHUNK_BYTES = 64, 1 << 16
 ROUND_TRIPS = 2_000
+ROUND_TRIPS_S = 2.0  # a busy machine makes fewer, so that the read does not time out
+TIMEOUT_S = 20
 STREAM_S = 1.0
 ETCD_CLIENTS, ETCD_KEYS, ETCD_WARM_UP_S, ETCD_S = 12, 64, 1, 5
 ECHO, DISCARD = b"e", b"d"  # the first byte of a connection
@@ -55,11 +58,12 @@ def serve_echo() -> None:
 
 def measure_network(address: str) -> dict[str, float]:
     """The median round trip of 64 bytes, and the throughput of one stream until the server has read all of it."""
-    trips_s = []
+    trips_s: list[float] = []
     with socket.create_connection((address, ECHO_PORT)) as peer:
         peer.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         peer.sendall(ECHO)
-        for _ in range(ROUND_TRIPS):
+        until_s = time.perf_counter() + ROUND_TRIPS_S
+        while not trips_s or (len(trips_s) < ROUND_TRIPS and time.perf_counter() < until_s):
             began_s = time.perf_counter()
             peer.sendall(bytes(SMALL_BYTES))
             peer.recv(SMALL_BYTES, socket.MSG_WAITALL)
@@ -76,7 +80,7 @@ def measure_network(address: str) -> dict[str, float]:
     return {"round_trip_ms": statistics.median(trips_s) * 1e3, "mb_per_s": sent_bytes / streamed_s / 1e6}
 
 
-def measure_etcd() -> float:
+def measure_etcd(run_s: int) -> float:
     """Writes a second to three members on loopback, with the commands and the client of `system: etcd`."""
     settings, servers = EtcdSettings(), {f"n{number}": f"127.0.0.{number}" for number in (1, 2, 3)}
     setup, (command,) = Etcd.commands(settings, servers)
@@ -89,7 +93,7 @@ def measure_etcd() -> float:
         addresses = list(servers.values())
         connections = [_ready_connection(addresses[client % 3], settings) for client in range(ETCD_CLIENTS)]
         with ThreadPoolExecutor(ETCD_CLIENTS) as threads:
-            return sum(threads.map(_count_writes, connections)) / ETCD_S
+            return sum(threads.map(_count_writes, connections, repeat(run_s))) / run_s
     finally:
         for member in members:
             os.killpg(member.pid, signal.SIGKILL)
@@ -100,16 +104,16 @@ def _ready_connection(address: str, settings: EtcdSettings) -> EtcdConnection:
     """Wait for a member. The run's `ready_within` bounds the wait."""
     while True:
         with suppress(OSError):
-            connection = EtcdConnection(address, settings, 5)
+            connection = EtcdConnection(address, settings, TIMEOUT_S)
             if connection.is_ready():
                 return connection
         time.sleep(0.1)
 
 
-def _count_writes(connection: EtcdConnection) -> int:
+def _count_writes(connection: EtcdConnection, run_s: int) -> int:
     """Write in a closed loop, and count the writes after the warm-up."""
     counted_from_s, count = time.monotonic() + ETCD_WARM_UP_S, 0
-    while (now_s := time.monotonic()) < counted_from_s + ETCD_S:
+    while (now_s := time.monotonic()) < counted_from_s + run_s:
         connection.invoke("write", f"k{count % ETCD_KEYS}", count)
         count += now_s >= counted_from_s
     return count
@@ -119,7 +123,7 @@ def main() -> None:
     if sys.argv[1] == "echo":
         serve_echo()
     threading.Thread(target=serve_echo, daemon=True).start()
-    etcd_ops_per_s = measure_etcd()
+    etcd_ops_per_s = measure_etcd(int(sys.argv[3]))
     Path(sys.argv[2]).write_text(json.dumps({**measure_network("127.0.0.1"), "etcd_ops_per_s": etcd_ops_per_s}))
 
 

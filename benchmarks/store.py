@@ -5,6 +5,7 @@ The runs are synthetic: copies of one real run's plan and summary, metrics inclu
 
 import os
 import resource
+import shlex
 import subprocess
 import sys
 import tempfile
@@ -15,6 +16,7 @@ from typing import NamedTuple
 
 import msgspec
 
+from splitbrain.benchmarks.failures import command_failed
 from splitbrain.experiments.plan.unfold import unfold
 from splitbrain.experiments.run.execute import execute
 from splitbrain.experiments.spec.document import tree_of
@@ -48,22 +50,23 @@ COMMANDS = {
 }
 
 
-def figures(progress: Progress) -> dict[str, float]:
+def figures(progress: Progress, *, small: bool = False) -> dict[str, float]:
     """Time the commands on a store of 10,000 runs, and `list` without an index and on an empty store.
 
     On a busy machine CPU times are more reliable than wall times.
     """
+    runs, tries = (OF_A_GROUP, 1) if small else (RUNS, TRIES)
     with tempfile.TemporaryDirectory() as folder:
         store = Path(folder) / "runs"
-        fill(store, RUNS)
+        fill(store, runs)
         empty, unindexed = (
-            least_times(("list",), Path(folder) / "empty"),
-            least_times(("list",), store, before=store / INDEX),
+            least_times(("list",), Path(folder) / "empty", tries=tries),
+            least_times(("list",), store, before=store / INDEX, tries=tries),
         )
-        results = {"runs": float(RUNS), "list_empty_s": empty.clock_s, "list_empty_cpu_s": empty.cpu_s}
+        results = {"runs": float(runs), "list_empty_s": empty.clock_s, "list_empty_cpu_s": empty.cpu_s}
         results |= {"list_10k_without_index_s": unindexed.clock_s, "list_10k_without_index_cpu_s": unindexed.cpu_s}
         for name, command in COMMANDS.items():
-            took = least_times(command, store)
+            took = least_times(command, store, tries=tries)
             results |= {f"{name}_s": took.clock_s, f"{name}_cpu_s": took.cpu_s}
             progress(f"{name:<16} {took.clock_s:.2f} s, {took.cpu_s:.2f} s of CPU")
         results["index_mb"] = (store / INDEX).stat().st_size / 1e6
@@ -99,18 +102,36 @@ class Times(NamedTuple):
     cpu_s: float
 
 
-def least_times(command: Sequence[str], store: Path, *, before: Path | None = None) -> Times:
+def least_times(command: Sequence[str], store: Path, *, before: Path | None = None, tries: int = TRIES) -> Times:
     """The shortest times of a command; the file `before` is deleted before each try."""
     took = []
-    env = {**os.environ, "PYTHONPATH": str(ROOT), "SPLITBRAIN_STORE": str(store)}
-    args = [sys.executable, "-m", "splitbrain", *command]
-    for _ in range(TRIES):
+    for _ in range(tries):
         if before is not None:
             before.unlink(missing_ok=True)
-        began, used = time.perf_counter(), children_s()
-        subprocess.run(args, env=env, cwd=store.parent, stdout=subprocess.DEVNULL, check=True)
-        took.append(Times(time.perf_counter() - began, children_s() - used))
+        took.append(run_command(command, store)[0])
     return Times(*map(min, zip(*took, strict=True)))
+
+
+def run_command(command: Sequence[str], store: Path) -> tuple[Times, str]:
+    """Run a command in the store's parent folder. Returns its times and its output. Raises BenchmarkFailed."""
+    env = {**os.environ, "PYTHONPATH": str(ROOT), "SPLITBRAIN_STORE": str(store)}
+    args = [sys.executable, "-m", "splitbrain", *command]
+    began_s, used_s = time.perf_counter(), children_s()
+    done = subprocess.run(args, env=env, cwd=store.parent, capture_output=True, errors="replace", check=False)
+    took = Times(time.perf_counter() - began_s, children_s() - used_s)
+    if done.returncode:
+        output = _failed_checks(done.stdout) or done.stderr or done.stdout
+        raise command_failed(shlex.join(args[2:]), done.returncode, output)
+    return took, done.stdout
+
+
+def _failed_checks(output: str) -> str:
+    """A line for each check that did not pass, if this is the output of `run --json`; else ""."""
+    try:
+        verdicts = [item for run in msgspec.json.decode(output)["runs"] for item in run["verdicts"].items()]
+        return "\n".join(f"{name}: {verdict['reason']}" for name, verdict in verdicts if verdict["valid"] is not True)
+    except (msgspec.DecodeError, KeyError, TypeError):
+        return ""
 
 
 def children_s() -> float:

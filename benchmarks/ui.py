@@ -11,9 +11,11 @@ from contextlib import contextmanager
 from itertools import takewhile
 from pathlib import Path
 from statistics import median
+from urllib.error import HTTPError
 from urllib.request import ProxyHandler, build_opener
 
-from splitbrain.benchmarks.store import ROOT, RUNS, TRIES, Progress, fill
+from splitbrain.benchmarks.failures import BenchmarkFailed, command_failed
+from splitbrain.benchmarks.store import OF_A_GROUP, ROOT, RUNS, TRIES, Progress, fill
 
 TABLES = {
     "table_10k_s": "",
@@ -23,13 +25,13 @@ TABLES = {
 }
 
 
-def figures(progress: Progress) -> dict[str, float]:
+def figures(progress: Progress, *, small: bool = False) -> dict[str, float]:
     """Time the first table, which builds the store's index, and then the median of some tries of each view."""
     with tempfile.TemporaryDirectory() as folder:
-        store = Path(folder) / "runs"
-        fill(store, RUNS)
+        store, runs = Path(folder) / "runs", OF_A_GROUP if small else RUNS
+        fill(store, runs)
         with served(store) as url:
-            results = {"runs": float(RUNS), "table_10k_without_index_s": answer_s(url)}
+            results = {"runs": float(runs), "table_10k_without_index_s": answer_s(url)}
             for name, query in TABLES.items():
                 results[name] = median(answer_s(url + query) for _ in range(TRIES))
                 progress(f"{name:<22} {results[name]:.2f}")
@@ -38,12 +40,17 @@ def figures(progress: Progress) -> dict[str, float]:
 
 @contextmanager
 def served(store: Path) -> Iterator[str]:
-    """Run `splitbrain ui` in a process of its own, and yield its address."""
+    """Run `splitbrain ui` in a process of its own, and yield its address. Raises BenchmarkFailed."""
     command = [sys.executable, "-m", "splitbrain", "ui", "--no-open", "--json", "--port", "0", "--store", str(store)]
     with subprocess.Popen(command, env={**os.environ, "PYTHONPATH": str(ROOT)}, stdout=subprocess.PIPE) as server:
         try:
             assert server.stdout is not None
-            yield json.loads(b"".join(takewhile(lambda line: line != b"}\n", server.stdout)) + b"}")["url"]
+            printed = b"".join(takewhile(lambda line: line != b"}\n", server.stdout))
+            if not printed or "url" not in (started := json.loads(printed + b"}")):
+                raise command_failed("splitbrain ui", server.wait(), "")  # it has printed its error itself
+            yield started["url"]
+        except HTTPError as error:
+            raise BenchmarkFailed(f"`splitbrain ui` answered with {error}") from error
         finally:
             server.terminate()
 

@@ -28,22 +28,23 @@ FAULTS = 112  # runs of other files: two for each file and fault
 FIRST = 560_001  # the first seed
 
 
-def figures(progress: Callable[[object], None]) -> dict[str, float]:
+def figures(progress: Callable[[object], None], *, small: bool = False) -> dict[str, float]:
     """How many causes were found, how many `calm` runs got no cause, and the scores on the other experiments."""
+    spikes, calm, faults = (1, 1, 1) if small else (SPIKES, CALM, FAULTS)
     correct = {"spike": 0, "calm": 0}
-    for plan in plans(FIRST, spikes=SPIKES, calm=CALM):
+    for plan in plans(FIRST, spikes=spikes, calm=calm):
         hidden, diagnosis = hidden_cause(plan), diagnosed(plan)
         correct[plan.variant or ""] += diagnosis.cause == hidden
         progress(
             f"seed {plan.seed}: {hidden}, {'found' if diagnosis.cause == hidden else f'taken for {diagnosis.cause}'}"
         )
-    scores = scored(HELD_OUT, range(FIRST, FIRST + FAULTS), progress)
+    scores = scored(HELD_OUT, range(FIRST, FIRST + faults), progress)
     return {
-        "spikes": SPIKES,
+        "spikes": spikes,
         "causes_found": correct["spike"],
-        "calm_runs": CALM,
+        "calm_runs": calm,
         "calm_runs_without_a_cause": correct["calm"],
-        "faults": FAULTS,
+        "faults": faults,
         **{f"faults_{name}": scores[name] for name in SCORES},
     }
 

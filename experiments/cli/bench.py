@@ -9,22 +9,26 @@ import click
 from rich.console import Console
 
 from splitbrain.benchmarks import BENCHES, SCALES, WITH_BUDGET, WITH_PEERS
+from splitbrain.benchmarks.failures import BenchmarkFailed
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.hunt import seconds
-from splitbrain.experiments.cli.output import Answer, answering, console, plain_table
+from splitbrain.experiments.cli.output import FABRIC_FAILED, Answer, answering, console, plain_table, refusal
 from splitbrain.experiments.cli.whole_number import WholeNumber
 from splitbrain.experiments.store.origin import machine
 
 
 @click.command(epilog=f"NAME is one of {', '.join(BENCHES)}.")
 @click.argument("name")
+@click.option("--small", is_flag=True, help="Run at a small size, only to see that it works.")
 @click.option("--scale", is_flag=True, help="Measure how the cost grows with size instead.")
 @click.option("--peers", is_flag=True, help="Measure other implementations in the same run (raft, ray: PySyncObj).")
 @click.option("--budget", metavar="TIME", help="How long it may take, such as 9m (hunt: its mutants share it).")
 @click.option("--runs", type=WholeNumber(1), help="hunt: the most runs for each mutant, without a time limit.")
 @click.option("--seed", type=WholeNumber(0), help="hunt: the first seed; 0 if not given.")
 @answering
-def bench(name: str, *, scale: bool, peers: bool, budget: str | None, runs: int | None, seed: int | None) -> Answer:
+def bench(
+    name: str, *, scale: bool, peers: bool, budget: str | None, runs: int | None, seed: int | None, small: bool = False
+) -> Answer:
     """Measure splitbrain itself on this machine; a ratio compares it with a baseline measured in the same run.
 
     \b
@@ -50,12 +54,20 @@ def bench(name: str, *, scale: bool, peers: bool, budget: str | None, runs: int 
     options: dict[str, Any] = {"peers": True} if peers else {**hunt_options}
     if budget is not None:
         options["budget_s"] = seconds(budget)
-    results = getattr(import_module(module), function)(lambda line: stderr.print(str(line), soft_wrap=True), **options)
+    if small:
+        options["small"] = True
+    measure = getattr(import_module(module), function)
+    try:
+        results = measure(lambda line: stderr.print(str(line), soft_wrap=True), **options)
+    except BenchmarkFailed as error:
+        return refusal(f"bench {name} failed: {error}".splitlines(), code=FABRIC_FAILED)
 
     def view(out: Console) -> None:
         table = plain_table("metric", name, right=1)
         for metric, value in results.items():
             table.add_row(metric, f"{value:,.0f}" if abs(value) >= 1000 else f"{value:.4g}")
         out.print(table)
+        if small:
+            out.print("note: these figures are of the small size, whatever size their names give")
 
-    return Answer({"bench": name, "figures": results, "machine": machine()}, view)
+    return Answer({"bench": name, "small": small, "figures": results, "machine": machine()}, view)
