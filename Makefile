@@ -49,7 +49,7 @@ $(INSTALLED): $(VENV) setup.cfg setup.py constraints.txt $(COMPILED) $(STEPPER)
 	@test -x $(BIN)/pip || "$(BASE_PYTHON)" -m venv .venv
 	@rm -f cluster/processes/lockstep
 	@SPLITBRAIN_WERROR=1 $(PIP) --editable .
-	@$(BIN)/python -m compileall -qq -j0 $(PACKAGES) splitbrain/*.py .venv/lib || true
+	@$(BIN)/python -W ignore -m compileall -qq -j0 $(PACKAGES) splitbrain/*.py .venv/lib || true
 	@touch $@
 
 # OpenTelemetry's types get a folder of their own: Ray's agent takes any package of that name for the whole of it, and dies.

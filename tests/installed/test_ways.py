@@ -45,7 +45,7 @@ def problems_of(user, *before):
         assert answer("run raft.yaml --fabric ray")["ok"]
 
         answer("new node --program python")
-        (run,) = answer("run node.yaml --set duration=2s --set chaos=[]")["runs"]
+        (run,) = answer("run node.yaml --set duration=2s --set chaos=[] --set expect=[]")["runs"]
         assert (run["digest"] is None) == ("virtual-time" in problems)
         assert problems.get("fixed-addresses", "") in " ".join(run.get("notes", ()))
 
@@ -53,7 +53,7 @@ def problems_of(user, *before):
         if "real-servers" in problems:
             assert problems["real-servers"] in answer("run server.yaml", code=3)["error"]
         else:
-            assert answer("run server.yaml")["ok"]
+            assert answer("run server.yaml --set expect=[]")["ok"]
     return problems
 
 
