@@ -25,6 +25,8 @@ class Part(NamedTuple):
 
 def parts_of(kinds: Iterable[type[Actor]], probes: Probes, passed: Collection[int]) -> Iterator[tuple[Part, bool]]:
     """Each handler, and each block of a method that was entered, with whether one of these probes is in it."""
+    if not probes.blocks:  # built-in classes have none
+        return
     for number, block in probes.blocks.items():
         if block.entry in passed and "." in block.function:  # a plain function may be a check
             yield Part("lines", block.function, block.file, block.first_line, block.last_line), number in passed

@@ -1,6 +1,6 @@
 """Extracts the parts of a file: the chosen systems, workloads and faults, their settings, and where nodes are."""
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from functools import cache, lru_cache
 from typing import Any, NamedTuple, TypeAlias, TypeVar, cast, get_args
 
@@ -52,10 +52,14 @@ __all__ = [
 ]
 
 
-def chosen(choice: FileModel, table: Iterable[str]) -> list[str]:
+def chosen(choice: FileModel, table: Collection[str]) -> list[str]:
     """The names from a table (of systems, workloads or faults) that this part of a file sets."""
-    given = {field.removesuffix("_") for field in choice.model_fields_set}  # few, even if the table is long
-    return [name for name in table if name in given and isinstance(getattr(choice, f"{name}_"), FileModel)]
+    given = [
+        field[:-1]
+        for field in choice.model_fields_set  # few, even if the table is long
+        if field[-1] == "_" and isinstance(getattr(choice, field), FileModel) and field[:-1] in table
+    ]
+    return given if len(given) < 2 else [name for name in table if name in given]
 
 
 def model_of(choice: FileModel, name: str) -> FileModel:
