@@ -6,7 +6,6 @@ from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 from typing import Any, BinaryIO, NamedTuple
 
-import msgpack
 import msgspec
 
 from splitbrain.actors.message import Event, NodeId
@@ -98,6 +97,8 @@ class _GrowingFile(NamedTuple):
 
 def _value_sizes(file: _GrowingFile) -> Iterator[int]:
     """The size of each value, up to the end or to the first that a killed process left broken."""
+    import msgpack  # lazy: a short simulated run reads no journal
+
     values = msgpack.Unpacker(file, max_buffer_size=MAX_VALUE_BYTES)
     end = 0
     while True:

@@ -12,6 +12,7 @@
 Each name is imported on first use, so that `import splitbrain` is fast.
 """
 
+import gc
 from typing import TYPE_CHECKING
 
 from splitbrain.lazy_exports import lazy_exports
@@ -71,6 +72,7 @@ install()
 
 def main() -> None:
     """The command `splitbrain`. Unlike the other functions it takes over the process, and ends it."""
+    gc.set_threshold(0)  # imports leave nothing to collect; the command then sets its own threshold
     from splitbrain.experiments.cli import main as command
 
     command()

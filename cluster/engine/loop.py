@@ -24,7 +24,6 @@ from splitbrain.cluster.engine.machine import Envelope, Machine
 from splitbrain.cluster.engine.mailboxes import Mailboxes
 from splitbrain.cluster.engine.message_recorder import Arrival
 from splitbrain.cluster.engine.programs import Programs
-from splitbrain.cluster.engine.tcp_transport import TcpTransport
 from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.journal import (
     NOBODY,
@@ -65,7 +64,11 @@ class Loop(Mailboxes):
             inside_region_rtt_ns=setup.inside_region_rtt_ns,
         )
         self._nics = None if setup.nic is None else Nics(setup.nic)
-        self.tcp = TcpTransport(self, setup.tcp_timeout_ns) if setup.models_tcp else None
+        self.tcp = None
+        if setup.models_tcp:
+            from splitbrain.cluster.engine.tcp_transport import TcpTransport  # lazy: few runs model TCP
+
+            self.tcp = TcpTransport(self, setup.tcp_timeout_ns)
         if setup.machine is not None:
             self.machine = Machine(setup.machine, pack_hosts(setup.topology, setup.density).values(), self)
         self._incarnations: dict[NodeId, int] = {}

@@ -97,14 +97,14 @@ def _packed_delays(base_ns: int, scale_ns: int) -> "array[int]":
 
 @cache
 def _delays(base_ns: int, scale_ns: int) -> tuple[int, ...]:
-    return tuple(base_ns + quantile * scale_ns // 1_000_000 for quantile in _gamma2_quantiles())
+    return tuple([base_ns + quantile * scale_ns // 1_000_000 for quantile in _gamma2_quantiles()])
 
 
 @cache
 def _gamma2_quantiles() -> tuple[int, ...]:
     """The quantiles of gamma(shape 2) in millionths. Read from a file: a logarithm's last bit differs by machine."""
     lines = (PROFILES / "gamma2_quantiles.txt").read_text().split("\n")
-    quantiles = tuple(int(line) for line in lines if line and not line.startswith("#"))
+    quantiles = tuple(map(int, filter(str.isdecimal, lines)))
     assert len(quantiles) == TABLE_SIZE
     return quantiles
 

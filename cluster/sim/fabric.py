@@ -15,7 +15,6 @@ from splitbrain.cluster.sim.checked_loop import CheckedLoop, PlainLoop
 from splitbrain.cluster.sim.fast_loop import FastLoop
 from splitbrain.cluster.sim.loop import SimLoop
 from splitbrain.cluster.sim.simulation import Phase, Simulator
-from splitbrain.cluster.sim.trace import Trace, TracedLoop
 
 
 def run(
@@ -41,6 +40,8 @@ def run(
         journal, messages = files.enter_context(open_journals(folder, setup, follow))
         loop: SimLoop
         if trace is not None:
+            from splitbrain.cluster.sim.trace import Trace, TracedLoop  # lazy: few runs are traced
+
             loop = TracedLoop(setup, journal, director, trace=files.enter_context(Trace(trace)))
             loop.recorder = None if messages is None else MessageRecorder(messages)
         else:

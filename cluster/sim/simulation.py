@@ -13,7 +13,6 @@ from splitbrain.cluster.engine.drive import NEVER
 from splitbrain.cluster.engine.due import Due
 from splitbrain.cluster.fabric import unwatched
 from splitbrain.cluster.sim.control import SimControl
-from splitbrain.cluster.sim.handover import hand_over
 from splitbrain.cluster.sim.loop import SimLoop, Watch
 
 
@@ -125,6 +124,8 @@ class Simulator:
 
     def _hand_over_if_due(self) -> None:
         if self._handover is not None and self.steps == self._handover.after_steps and self.phase != Phase.ENDED:
+            from splitbrain.cluster.sim.handover import hand_over  # lazy: few runs are handed over
+
             self._handover, self._phase_end_ns = None, NEVER
             hand_over(self.loop, self._control)
 

@@ -40,7 +40,6 @@ from splitbrain.experiments.plan.repeatable import known_to_repeat, why_not_repe
 from splitbrain.experiments.run.batch import Batch, ends_batch, run_batch
 from splitbrain.experiments.run.execute import Finished, new_group
 from splitbrain.experiments.run.request import Changes, RunRequest, plans_of
-from splitbrain.experiments.run.twice import run_twice
 from splitbrain.experiments.spec import InvalidFile
 
 if TYPE_CHECKING:
@@ -227,6 +226,8 @@ def and_twice(answered: Answer, plans: list[Plan]) -> Answer:
         warn(f"--twice compares runs bit for bit, but {reason}")
         cases = [*answered.cases(), Case("twice", [reason], is_error=True)]
         return Answer({**answered.document, "ok": False}, answered.view, NOT_OK, lambda: cases)
+    from splitbrain.experiments.run.twice import run_twice  # lazy: only for --twice
+
     repeated = [run_twice(plan) for plan in plans]
     ok = answered.document["ok"] and all(twice.same for twice in repeated)
     document = {**answered.document, "twice": msgspec.to_builtins(repeated), "ok": ok}

@@ -8,9 +8,7 @@ from splitbrain.actors.errors import is_answered
 from splitbrain.actors.events.members import HealthChanged
 from splitbrain.actors.events.replicas import Held
 from splitbrain.actors.history import Operation
-from splitbrain.experiments.checkers.final_state.missed_replicas import of_judged_stores, replicas_apart_in
 from splitbrain.experiments.checkers.final_state.replacements import shown_by
-from splitbrain.experiments.checkers.final_state.siblings import conclusive
 from splitbrain.experiments.checkers.final_state.write_anomalies import Finding, Judged
 from splitbrain.experiments.checkers.internal.membership import detections
 from splitbrain.experiments.metrics import replication
@@ -60,6 +58,10 @@ def _certain(findings: Callable[[Judged], list[Finding]]) -> Callable[[Sample], 
     def of_system(sample: Sample, judged: Judged) -> int | None:
         if not (candidates := findings(judged)):
             return 0 if judged.last_reads else None
+        # Lazy: few runs have findings.
+        from splitbrain.experiments.checkers.final_state.missed_replicas import of_judged_stores, replicas_apart_in
+        from splitbrain.experiments.checkers.final_state.siblings import conclusive
+
         run = of_judged_stores(sample.recording)
         return len(conclusive(judged, candidates, replicas_apart_in(run), settle_times_in(run))) or None
 

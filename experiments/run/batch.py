@@ -21,7 +21,6 @@ from splitbrain.experiments.plan.programs import is_real_time
 from splitbrain.experiments.plan.real_servers import check_machine, has_real_servers
 from splitbrain.experiments.run.execute import Finished, execute
 from splitbrain.experiments.store.activity import Activity, published
-from splitbrain.experiments.store.archive import pack, unpack
 
 R = TypeVar("R")
 
@@ -184,6 +183,8 @@ class Delivery(NamedTuple):
 
 def _as_tasks(batch: Batch) -> Iterator[Ended]:
     """Run each plan as a Ray task on any machine, and unpack its folder into the local store."""
+    from splitbrain.experiments.store.archive import unpack  # lazy: only runs on a cluster are packed
+
     tasks = [RunTask(plan, batch.group, batch.source, batch.total) for plan in batch.plans]
     for index, outcome in map_function(run_task, tasks, address=batch.address):
         if isinstance(outcome, Exception):
@@ -196,6 +197,8 @@ def _as_tasks(batch: Batch) -> Iterator[Ended]:
 
 def run_task(task: RunTask) -> Delivery:
     """Run a plan in a folder of this machine, and pack the run's folder."""
+    from splitbrain.experiments.store.archive import pack  # lazy: only runs on a cluster are packed
+
     with tempfile.TemporaryDirectory() as store:
         finished = execute(
             task.plan, Path(store), group=task.group, watch=unwatched, source=task.source, group_size=task.group_size

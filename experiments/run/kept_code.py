@@ -8,10 +8,8 @@ from pathlib import Path
 import msgspec
 
 from splitbrain.cluster.user_class import Source, announcing, text_in
-from splitbrain.cluster.user_modules import in_place_of_files, is_imported_from
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.folding import print_to_stderr
-from splitbrain.experiments.run.program_hashes import changed_files
 from splitbrain.experiments.spec.catalogue import experiment_file
 from splitbrain.experiments.store import StoreError, find_run
 from splitbrain.experiments.store.description import PLAN
@@ -51,6 +49,9 @@ def running_code_of(
     if folder is None:
         yield
         return
+    from splitbrain.cluster.user_modules import in_place_of_files, is_imported_from  # lazy: only for stored runs
+    from splitbrain.experiments.run.program_hashes import changed_files  # lazy: only for stored plans
+
     code = _read(folder)
     for source in dict.fromkeys((*code.files, *code.modules.values())):
         say(f"executing {source.path}: {_which(source, current=current)}")

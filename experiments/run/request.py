@@ -18,7 +18,6 @@ from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.plan import plain_text
 from splitbrain.experiments.plan.unfold import unfold
-from splitbrain.experiments.run import plan_checks
 from splitbrain.experiments.spec import InvalidFile, Problem, Spec, load_spec
 from splitbrain.experiments.spec.catalogue import CATALOG, experiment_file
 from splitbrain.experiments.spec.document import read_tree, tree_of
@@ -194,6 +193,8 @@ def overrides(changes: Changes) -> dict[str, str]:
 
 def _from_plan(path: Path, changes: Changes) -> RunRequest:
     """Load a resolved plan; only its fabric, seed and number of repeats can be changed."""
+    from splitbrain.experiments.run import plan_checks  # lazy: only for stored plans
+
     for option, value in (("--set", changes.sets), ("--duration", changes.duration), ("--variant", changes.variant)):
         if value:
             raise BadRequest(
@@ -247,6 +248,8 @@ def _use_code_beside(path: Path) -> None:
 
 def _check_runnable(plan: Plan, path: Path) -> None:
     """Raise BadRequest for an invalid plan, such as one written by hand or by another version."""
+    from splitbrain.experiments.run import plan_checks  # lazy: only for stored plans
+
     problems = list(plan_checks.problems(plan))
     if problems:
         raise BadRequest(f"{path} is a plan that this splitbrain can't run: {'; '.join(problems)}")

@@ -5,7 +5,7 @@ are reported with the run's progress; see `splitbrain.cluster.director.Director`
 """
 
 from collections.abc import Callable, Collection, Mapping
-from typing import Literal
+from typing import TYPE_CHECKING, Literal
 
 import msgspec
 
@@ -15,8 +15,10 @@ from splitbrain.cluster.control import Control, LinkRule
 from splitbrain.cluster.director import Director
 from splitbrain.cluster.journal import FaultHealed, FaultInjected, NodePaused, NodeResumed, NodeStarted, NodeStopped
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.exporters.meters import Metric, PrometheusCollector
 from splitbrain.experiments.recording.fault_details import shown_detail
+
+if TYPE_CHECKING:
+    from splitbrain.experiments.exporters.meters import Metric
 
 State = Literal["up", "down", "paused"]
 LinkState = Literal["cut", "lossy", "slow", "troubled"]
@@ -58,7 +60,7 @@ class ClusterSnapshot(msgspec.Struct, frozen=True):
     states: dict[str, int]  # state -> how many of all servers
     links: dict[tuple[str, str], LinkState]  # of the first LINKS_SHOWN servers, those under a fault
     faults: tuple[FaultView, ...]
-    metrics: tuple[Metric, ...] = ()  # if `about` was given
+    metrics: "tuple[Metric, ...]" = ()  # if `about` was given
 
 
 class WatchedDirector(Director):
@@ -74,7 +76,11 @@ class WatchedDirector(Director):
         """`about`: the labels of the run's metrics, None: no metrics; `workloads`: their names."""
         self._director = director
         self._topology = topology
-        self._meters = None if about is None else PrometheusCollector(topology, dict(about), workloads)
+        self._meters = None
+        if about is not None:
+            from splitbrain.experiments.exporters.meters import PrometheusCollector  # lazy: few runs export metrics
+
+            self._meters = PrometheusCollector(topology, dict(about), workloads)
         self._wanted = None if director.watches is None else frozenset(director.watches)
         self._control: Control | None = None
         self._up: dict[NodeId, bool] = {}
@@ -86,7 +92,7 @@ class WatchedDirector(Director):
     def watches(self) -> tuple[type[Event], ...] | None:
         if self._wanted is None:
             return None
-        mine = WATCHED if self._meters is None else (*WATCHED, *PrometheusCollector.watches)
+        mine = WATCHED if self._meters is None else (*WATCHED, *self._meters.watches)
         return tuple(dict.fromkeys((*self._wanted, *mine)))
 
     @property

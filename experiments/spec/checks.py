@@ -15,7 +15,6 @@ from splitbrain.experiments import expect
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.checkers.checker import split_check_name
 from splitbrain.experiments.checkers.linearizable.models import MODELS, UnusableModel, model_named
-from splitbrain.experiments.checkers.transactions.levels import level_named
 from splitbrain.experiments.expect.grammar import Number, Own
 from splitbrain.experiments.metrics import METRICS, metric_definition
 from splitbrain.experiments.near_words import did_you_mean
@@ -189,6 +188,8 @@ def _checker(path: Path, line: CheckFile) -> Iterator[Finding]:
         if line.use is None or given.keys() - {"use", "any_order"}:
             yield path, "a check of your own is written {use: file.py:function, any_order: true}"
         return
+    from splitbrain.experiments.checkers.transactions.levels import level_named  # lazy: few files name a level
+
     if len(given) != 1:
         yield path, "name one checker with its options, such as {linearizable: {model: register}}"
     for name, options in given.items():

@@ -1,13 +1,15 @@
 """Reads `cluster.latency`: a profile's name, round trips in the file itself or in a CSV file, or a distribution."""
 
 from pathlib import Path
-from typing import Any, get_args
+from typing import TYPE_CHECKING, Any, get_args
 
 from splitbrain.cluster.models.distributions import SHORTEST_NS, Distribution, Shape
 from splitbrain.cluster.models.latency import Profile
 from splitbrain.experiments.spec.quantities import duration_ns
-from splitbrain.experiments.spec.round_trips import Matrix, read_round_trips
 from splitbrain.experiments.spec.setting_text import duration_text
+
+if TYPE_CHECKING:
+    from splitbrain.experiments.spec.round_trips import Matrix
 
 TABLES = (".csv", ".tsv", ".txt")
 FILE = "file"  # the key that names a CSV file; other keys beside it select rows by column
@@ -40,6 +42,8 @@ def names_a_file(text: str) -> bool:
 
 def _profile_of_file(name: str, where: dict[str, str]) -> Profile:
     """The profile of a CSV file. It is stored in the plan."""
+    from splitbrain.experiments.spec.round_trips import read_round_trips  # lazy: few files name one
+
     path = Path(name)
     return written_profile(read_round_trips(path, where), path.name)
 
@@ -68,7 +72,7 @@ def _profile_of_distribution(value: dict[str, Any]) -> Profile:
     )
 
 
-def written_profile(rtt_ns: Matrix, source: str = HERE) -> Profile:
+def written_profile(rtt_ns: "Matrix", source: str = HERE) -> Profile:
     """Build a profile from round-trip times that the user gives.
 
     If one direction is missing, the other is used for both. A region's trip to itself is the trip inside that region.

@@ -14,7 +14,6 @@ from splitbrain.experiments.spec.document import Tree, read_tree
 from splitbrain.experiments.spec.fault_support import check_support
 from splitbrain.experiments.spec.file_model import MAX_MISTAKES, Unreadable
 from splitbrain.experiments.spec.fitted import every_step, schedule_of
-from splitbrain.experiments.spec.further_errors import check_remainder
 from splitbrain.experiments.spec.idle_settings import idle_settings
 from splitbrain.experiments.spec.limits import check_limits
 from splitbrain.experiments.spec.models import ExperimentFile, file_model
@@ -137,6 +136,8 @@ def validate(
     try:
         file = file_model().model_validate(tree.plain())
     except Unreadable as error:
+        from splitbrain.experiments.spec.further_errors import check_remainder  # lazy: only for invalid files
+
         unreadable = {mistake.path: mistake.message for mistake in error.mistakes}
         findings = list(islice(unreadable.items(), MAX_PROBLEMS))
         rest = islice(check_remainder(tree.plain(), list(unreadable), variants), MAX_PROBLEMS - len(findings))

@@ -5,8 +5,7 @@ from collections.abc import Iterator
 from graphlib import CycleError, TopologicalSorter
 
 from splitbrain.actors.real.connection import Connection
-from splitbrain.actors.real.server import RealServer, RealSettings, Server
-from splitbrain.actors.services.transactions.client import TransactionWorkload
+from splitbrain.actors.real.container import ContainerActor
 from splitbrain.cluster.fabric_table import RAY
 from splitbrain.cluster.user_class import NoSuchClass, load_subclass, short_name
 from splitbrain.experiments.checkers import CHECKERS
@@ -34,7 +33,7 @@ SIGNATURES = {
 
 def is_real(system: ChosenSystem) -> bool:
     """Whether a system's nodes are real servers."""
-    return issubclass(system.kind, RealServer)
+    return issubclass(system.kind, ContainerActor)
 
 
 def fabric_for(file: ExperimentFile, wanted: str) -> str:
@@ -51,6 +50,7 @@ def connection_of(system: ChosenSystem) -> type[Connection] | None:
 
 
 def _load_connection(system: ChosenSystem) -> type[Connection]:
+    from splitbrain.actors.real.server import RealServer, Server  # lazy: few files have real servers
     from splitbrain.cluster.processes.container import load_connection  # lazy: few files have real servers
 
     assert issubclass(system.kind, RealServer)
@@ -64,6 +64,8 @@ def check_real(file: ExperimentFile) -> Iterator[Finding]:
     real = {name: system for name, system in systems.items() if is_real(system)}
     if not real:
         return
+    from splitbrain.actors.real.server import Server  # lazy: few files have real servers
+
     for name, system in systems.items():
         if name not in real:
             mixed = f"{short_name(system.name)} is emulated and {next(iter(real))} is real, so they can't communicate"
@@ -107,7 +109,11 @@ def _transaction_errors(system: ChosenSystem, workload: NamedWorkload) -> Iterat
     kind, settings = connection_of(system), workload.settings
     if kind is None or "txn" not in settings.functions or not _lists_transactions(kind):
         return
+    from splitbrain.actors.services.transactions.client import TransactionWorkload  # lazy: few files have real servers
+
     if not isinstance(settings, TransactionWorkload):
+        from splitbrain.actors.real.server import Server  # lazy: few files have real servers
+
         if system.kind is not Server:
             yield workload.path, f"{system.name} runs transactions on keys, such as those of list-append and bank"
         return
@@ -141,6 +147,8 @@ def _unrecorded_calls(file: ExperimentFile, uncalled: set[str]) -> Iterator[Find
 
 
 def _start_order(real: dict[str, ChosenSystem]) -> Iterator[Finding]:
+    from splitbrain.actors.real.server import RealSettings  # lazy: few files have real servers
+
     after = {name: one.settings.after for name, one in real.items() if isinstance(one.settings, RealSettings)}
     for name, others in after.items():
         for other in (other for other in others if other not in real):

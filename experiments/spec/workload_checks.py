@@ -7,8 +7,8 @@ from typing import Any
 from splitbrain.actors.client import client_of
 from splitbrain.actors.programs.process import ProcessActor
 from splitbrain.actors.programs.workload import ProgramWorkload
-from splitbrain.actors.protocols.dynamo.client import ContextClient, ContextWorkload
 from splitbrain.actors.service import Service
+from splitbrain.actors.settling import SettlingWorkload
 from splitbrain.actors.systems import SYSTEMS
 from splitbrain.cluster.topology import ALONE
 from splitbrain.experiments.near_words import did_you_mean
@@ -63,10 +63,14 @@ def _understood(service: str, system: ChosenSystem, workload: NamedWorkload) -> 
     if issubclass(system.kind, ProcessActor) or issubclass(workload.kind, ProgramWorkload):
         return  # see `check_programs`
     client = client_of(system.kind)
-    if issubclass(workload.kind, ContextWorkload) and not issubclass(client, ContextClient):
-        able = ", ".join(name for name, kind in SYSTEMS.items() if issubclass(client_of(kind), ContextClient))
-        yield workload.path, f"{workload.name} is for stores that give contexts: {able}"
-        return
+    if issubclass(workload.kind, SettlingWorkload):
+        # Lazy: it imports much of Dynamo.
+        from splitbrain.actors.protocols.dynamo.client import ContextClient, ContextWorkload
+
+        if issubclass(workload.kind, ContextWorkload) and not issubclass(client, ContextClient):
+            able = ", ".join(name for name, kind in SYSTEMS.items() if issubclass(client_of(kind), ContextClient))
+            yield workload.path, f"{workload.name} is for stores that give contexts: {able}"
+            return
     is_service = issubclass(system.kind, Service)
     offered = functions_of(system) or ()
     called = [function for function, share in mix_of(workload).items() if share] or workload.kind.functions

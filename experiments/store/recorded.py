@@ -22,7 +22,6 @@ from splitbrain.experiments.recording.long_history import LongHistory
 from splitbrain.experiments.store import tables
 from splitbrain.experiments.store.errors import DamagedRun, StoreError
 from splitbrain.experiments.store.folder import JOURNALS, StoredRun, open_run
-from splitbrain.experiments.store.verified import verify_record
 
 AT_ONCE = 4_096  # entries per batch
 CHECK_SIZE_EVERY = 64  # batches of entries between checks of the journals' size
@@ -42,6 +41,8 @@ def load_recording(folder: Path) -> Recording:
 
 def recording_of(stored: StoredRun) -> Recording:
     """Load the recording of an opened run. Raises as `load_recording`."""
+    from splitbrain.experiments.store.verified import verify_record  # lazy: a new run is not read back
+
     plan, folder = stored.plan, stored.path
     verify_record(stored)
     with _explained(folder):
@@ -72,6 +73,8 @@ def tabled(stored: StoredRun) -> Iterator[StoredRun]:
 
     Raises: StoreError if its journals can't be read.
     """
+    from splitbrain.experiments.store.verified import verify_record  # lazy: a new run is not read back
+
     verify_record(stored)
     if tables.written(stored.path):
         yield stored

@@ -5,7 +5,6 @@ from pathlib import Path
 import msgspec
 
 from splitbrain.cluster.user_class import Source, is_current, keep_copy, loaded_sources
-from splitbrain.cluster.user_modules import imported_beside, keep_modules
 from splitbrain.experiments.decoding import decode_json
 from splitbrain.experiments.store import checksums
 
@@ -41,6 +40,8 @@ def code_with_late_modules(folder: Path) -> bytes | None:
 
 
 def _modules_beside(files: tuple[Source, ...]) -> dict[str, Source]:
+    from splitbrain.cluster.user_modules import imported_beside  # lazy: few runs have users' files
+
     folders = {Path(source.path).parent for source in files}
     return {name: source for name, source in imported_beside().items() if _is_under(source, folders)}
 
@@ -65,6 +66,8 @@ def kept_code(folder: Path) -> OwnCode | None:
 def use_code(folder: Path) -> None:
     """Trust a run: make its user-defined classes loadable even if their files are gone. Raises as `kept_code`."""
     if (code := kept_code(folder)) is not None:
+        from splitbrain.cluster.user_modules import keep_modules  # lazy: few runs have users' files
+
         for source in code.files:
             keep_copy(source)
         keep_modules(code.modules)

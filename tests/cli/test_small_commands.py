@@ -7,6 +7,8 @@ from pathlib import Path
 import pytest
 from support.stores.made_store import make_run
 
+from splitbrain.benchmarks.run import SMALL
+
 READS_FILES = ("splitbrain.experiments.spec.models",)
 JUDGES = ("numpy", "splitbrain.experiments.checkers.table")
 RUNS = ("ray", "zmq", "splitbrain.cluster.sim.loop", "splitbrain.cluster.live")
@@ -44,3 +46,34 @@ def test_a_small_command_imports_no_more_than_it_needs(
         [sys.executable, "-c", SPEAKS, *command.split()], cwd=tmp_path, capture_output=True, text=True, check=True
     )
     assert set(said.stderr.split()).isdisjoint(needless)
+
+
+UNUSED_BY_A_PLAIN_RUN = (
+    *("csv", "duckdb", "importlib.abc", "msgpack", "multiprocessing", "ray", "rich", "tarfile", "zmq"),
+    "splitbrain.actors.protocols.dynamo",
+    "splitbrain.actors.real.server",
+    "splitbrain.actors.services.transactions.client",
+    "splitbrain.cluster.live",
+    "splitbrain.cluster.models.tcp",
+    "splitbrain.cluster.processes",
+    "splitbrain.cluster.sim.crash_points",
+    "splitbrain.cluster.sim.trace",
+    "splitbrain.experiments.checkers.final_state.siblings",
+    "splitbrain.experiments.checkers.history.sessions",
+    "splitbrain.experiments.checkers.linearizable.long",
+    "splitbrain.experiments.exporters",
+    "splitbrain.experiments.hunt",
+    "splitbrain.experiments.run.plan_checks",
+    "splitbrain.experiments.store.verified",
+)
+MOST_MODULES = 420  # each costs about a thousandth of the run
+
+
+def test_a_run_of_one_operation_imports_no_feature_that_it_does_not_use(tmp_path: Path) -> None:
+    """Imports take most of its time, which `splitbrain bench run` measures."""
+    (tmp_path / "small.yaml").write_text(SMALL)
+    command = [sys.executable, "-c", SPEAKS, "run", "small.yaml", "--quiet", "--json", "--store", "runs"]
+    modules = set(subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=True).stderr.split())
+    assert modules.intersection(UNUSED_BY_A_PLAIN_RUN) == set()
+    count = sum(name.startswith("splitbrain.") for name in modules)
+    assert count <= MOST_MODULES, "import what few runs need inside the function; see `python -X importtime`"

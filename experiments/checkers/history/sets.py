@@ -8,7 +8,6 @@ from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.anomalies import verdict_of
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.functions import READS, elements_of, refuse_unknown
-from splitbrain.experiments.checkers.history.staleness import quantiles
 from splitbrain.experiments.checkers.verdict import Verdict
 
 KINDS = ("lost", "stale", "never-read", "recovered", "unexpected", "duplicated")
@@ -86,6 +85,9 @@ def set_full(history: Sequence[Operation], *, initial: Any = None) -> Verdict:
     answered and a read has it. Lost, unexpected and duplicated ones make the history invalid; stale ones are reported
     with the time for which they were missed. Sound and complete in that sense. (Jepsen's set-full checker.)
     """
+    # Lazy: the metrics of every run import this module.
+    from splitbrain.experiments.checkers.history.staleness import quantiles
+
     sets, unknown = sets_in(history, initial, "set-full")
     anomalies: Found = {kind: [] for kind in KINDS}
     latencies: list[float] = []

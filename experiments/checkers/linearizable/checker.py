@@ -30,7 +30,6 @@ from splitbrain.experiments.checkers.linearizable.objects import (
 from splitbrain.experiments.checkers.linearizable.prefix import shortest_failing_prefix, shortest_prefix_that_clashes
 from splitbrain.experiments.checkers.linearizable.search import Limits, return_ns
 from splitbrain.experiments.checkers.linearizable.zones import Zones, zones
-from splitbrain.experiments.checkers.picture import text_picture
 from splitbrain.experiments.checkers.verdict import Verdict, first_in_reason
 from splitbrain.experiments.checkers.violation import OperationRef, Violation
 
@@ -196,6 +195,8 @@ def anomaly_of(
     failed: Iterable[IndexedOperation] = (),
 ) -> Anomaly:
     """Explain why `stuck` can't be ordered. `failed` holds the key's failed operations, which may be the cause."""
+    from splitbrain.experiments.checkers.picture import text_picture  # lazy: only for anomalies
+
     writer = failed_writer(prefix, stuck, failed, model) if isinstance(model, KeyValue) else None
     operations = window(prefix, stuck)
     if writer is not None and all(other.place != writer.place for other in operations):

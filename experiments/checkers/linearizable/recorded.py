@@ -7,7 +7,6 @@ from splitbrain.actors.history import Operation
 from splitbrain.actors.message import NodeId
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.linearizable.checker import linearizable
-from splitbrain.experiments.checkers.linearizable.long import linearizable_long
 from splitbrain.experiments.checkers.linearizable.models import MODELS, BadOperation, UnusableModel
 from splitbrain.experiments.checkers.linearizable.single import APART, numbered_steps
 from splitbrain.experiments.checkers.verdict import Verdict
@@ -84,6 +83,8 @@ def _of_long(
     history: LongHistory, *, clock_bound_ns: int, name: Callable[[NodeId], str] | None, models: Mapping[str, str]
 ) -> Verdict:
     """The verdict on a long history, in which operations are numbered over all workloads."""
+    from splitbrain.experiments.checkers.linearizable.long import linearizable_long  # lazy: few histories are long
+
     workloads: dict[str, list[str]] = {}
     for workload, _ in history.ask("SELECT workload, min(place) AS first FROM history GROUP BY 1 ORDER BY first"):
         workloads.setdefault(model_of(workload, models), []).append(workload)
