@@ -15,6 +15,7 @@ import msgspec
 import yaml
 
 from splitbrain.cluster.whole_files import write_atomically
+from splitbrain.experiments import defaults
 from splitbrain.experiments.counterexample.causal_story import causal_story
 from splitbrain.experiments.counterexample.document_services import DocumentService, services_in, system_name
 from splitbrain.experiments.counterexample.nearest import Nearest, nearest, needed
@@ -82,7 +83,7 @@ def _try_unless_interrupted(document: Document, *, with_digest: bool) -> Trial:
 
 def text_of(shrunk: Shrunk, path: Path, found: str = "") -> str:
     """The file's text: the header comments, then the experiment with one key per line."""
-    return comments_of(head_of(shrunk, path, found)) + yaml_of(shrunk.document)
+    return comments_of(head_of(shrunk, path, found)) + finding_yaml(shrunk.document)
 
 
 def comments_of(lines: Iterable[str]) -> str:
@@ -218,6 +219,11 @@ def marks_of(text: str) -> Marks | None:
 
 
 # YAML as a person would write it
+
+
+def finding_yaml(document: Mapping[str, Any]) -> str:
+    """`yaml_of` with the number of the document's defaults, so that later versions repeat the same run."""
+    return yaml_of({defaults.KEY: defaults.CURRENT, **document})
 
 
 def yaml_of(document: Document) -> str:

@@ -20,6 +20,7 @@ from splitbrain.chaos.schedule import Step
 from splitbrain.cluster.control import Control, LinkRule
 from splitbrain.cluster.topology import Topology
 from splitbrain.cluster.user_class import place_of
+from splitbrain.experiments import defaults
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.recording import FaultRecord
 from splitbrain.experiments.run.trial import plan_of, run_in_memory, try_document
@@ -161,14 +162,17 @@ def settings_of(seen: Injection, topology: Topology) -> dict[str, Any]:
 
 
 def _written(fault: Fault, targets: ResolvedTargets, topology: Topology) -> dict[str, Any]:
-    """A fault's settings as plain YAML values, without those that have their default."""
+    """A fault's settings as plain YAML values, without those at a default that has never changed."""
     settings: dict[str, Any] = {}
     key_units = units(type(fault))
     for field in msgspec.structs.fields(type(fault)):
         value, key = getattr(fault, field.name), file_key(field.name)
-        if not field.required and value == field.default:
+        is_constant = defaults.setting_name(type(fault), field.name) not in defaults.values_at(defaults.FIRST)
+        if not field.required and value == field.default and is_constant:
             continue
         match key_units[key]:
+            case _ if value is None:
+                settings[key] = None
             case Unit.TARGET:
                 settings[key] = _named(value, targets, topology)
             case Unit.TARGET_PAIR:

@@ -56,7 +56,7 @@ def save(play: Play, target: Target, folder: Path) -> Saved:
             notes.append(f"{changed[0]} has changed or is gone, so the file names copies of the code that was played.")
         head = file.comments_of(_head(plan, trial, path))
         write_atomically(
-            path, msgspec.json.encode(content) if base is None else (head + file.yaml_of(content)).encode()
+            path, msgspec.json.encode(content) if base is None else (head + file.finding_yaml(content)).encode()
         )
     return Saved(path, digest, notes)
 

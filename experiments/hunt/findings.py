@@ -233,7 +233,7 @@ def _write(finding: Finding, document: dict[str, Any], origin: str) -> Finding:
     path, faults = Path(finding.file), len(document.get("chaos", ()))
     path.parent.mkdir(parents=True, exist_ok=True)
     header = counterexample.comments_of((origin, f"{finding.violation} failed: {finding.reason}"))
-    write_atomically(path, (header + counterexample.yaml_of(document)).encode())
+    write_atomically(path, (header + counterexample.finding_yaml(document)).encode())
     return replace(finding, faults_before=faults, faults_after=faults)
 
 

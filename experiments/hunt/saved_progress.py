@@ -6,6 +6,7 @@ from pathlib import Path
 import msgspec
 
 from splitbrain.cluster.whole_files import write_atomically
+from splitbrain.experiments import defaults
 from splitbrain.experiments.decoding import decode_json
 from splitbrain.experiments.hunt.search import HuntTarget, Progress
 from splitbrain.experiments.store import StoreError
@@ -17,6 +18,8 @@ FOLDER = "hunts"
 def path_of(store: Path, target: HuntTarget, first: int) -> Path:
     """The progress file for this experiment, mutant and first seed. A changed experiment gets another file."""
     identity = msgspec.json.encode([target.swarm.spaces, target.mutant, sorted(target.properties or ()), first])
+    if defaults.CURRENT != defaults.FIRST:  # the same seeds give other runs than before
+        identity += str(defaults.CURRENT).encode()
     digest = blake2b(identity, digest_size=6).hexdigest()
     return store / FOLDER / f"{target.name}-{digest}.json"
 

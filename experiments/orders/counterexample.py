@@ -56,7 +56,7 @@ def save_order(document: Mapping[str, Any], path: Path, *, violation: str, origi
     if violation in trial.violated:
         head = file.comments_of(_head(document, trial, path, violation, origin))
         path.parent.mkdir(parents=True, exist_ok=True)
-        write_atomically(path, (head + file.yaml_of(dict(document))).encode())
+        write_atomically(path, (head + file.finding_yaml(document)).encode())
     return trial
 
 

@@ -21,6 +21,7 @@ from splitbrain.experiments.spec.systems import short_name, system_named
 
 NOT_PARAMETERS = (
     "format",
+    "defaults",
     "place",
     "description",
     "params",

@@ -5,7 +5,7 @@ variant, repeat and seed. A plan holds all that a fabric and the checkers need; 
 """
 
 from collections.abc import Mapping
-from typing import Any, Literal
+from typing import Annotated, Any, Literal
 
 import msgspec
 
@@ -18,6 +18,7 @@ from splitbrain.cluster.order_steps import OrderStep
 from splitbrain.cluster.settings import ClusterSettings
 from splitbrain.cluster.topology import ALONE
 from splitbrain.experiments.decoding import decode_json
+from splitbrain.experiments.defaults import CURRENT, FIRST, too_new
 
 FORMAT = 1
 ClusterPlan, StepPlan, SteadyPlan = ClusterSettings, Step, Steady  # their names in earlier releases
@@ -74,6 +75,7 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     """Everything that defines one run."""
 
     format: int = FORMAT
+    defaults: Annotated[int, msgspec.Meta(ge=FIRST)] = FIRST  # their number decides the settings that are added later
     experiment: str
     description: str = ""
     variant: str | None = None
@@ -130,19 +132,37 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
         return self.services or (ServicePlan(name=ALONE, system=self.system, servers=len(self.cluster.regions)),)
 
 
+class _Defaults(msgspec.Struct):
+    defaults: int = FIRST
+
+
 def encode(plan: Plan) -> bytes:
     """The plan as indented JSON, keys in a fixed order."""
     return msgspec.json.format(msgspec.json.encode(plan), indent=2) + b"\n"
 
 
 def decode(data: bytes) -> Plan:
-    """Read a plan back. Raises msgspec.ValidationError if it isn't one, or is of a newer format."""
+    """Read a plan back. Raises msgspec.ValidationError if it isn't one, or has a newer format or newer defaults."""
+    if message := too_new(decode_json(data, _Defaults).defaults):
+        raise msgspec.ValidationError(message)
     plan = decode_json(data, Plan)
     if plan.format > FORMAT:
         raise msgspec.ValidationError(f"format {plan.format} is newer than this splitbrain's ({FORMAT})")
     if plan.fabric not in FABRIC_TABLE:
         raise msgspec.ValidationError(f"there is no fabric {plan.fabric!r}; there are {', '.join(FABRIC_TABLE)}")
     return plan
+
+
+def with_own_defaults(plan: Plan, data: bytes) -> Plan:
+    """A plan that was decoded from `data`, with its own defaults for the settings that were added since.
+
+    This may load the user's classes, unless the plan has stand-ins for them.
+    """
+    if plan.defaults == CURRENT:
+        return plan
+    from splitbrain.experiments.plan.earlier_defaults import completed  # imported late: it needs systems and faults
+
+    return completed(plan, data)
 
 
 def title_of(experiment: str, variant: str | None, matrix: Mapping[str, Any]) -> str:

@@ -47,6 +47,7 @@ def _plans(point: Point, fabric: str) -> Iterator[Plan]:
     if issubclass(system_of(file).kind, ContainerActor | ProcessActor):
         checks = {"servers-up": {}} | checks
     plan = Plan(
+        defaults=file.defaults,
         experiment=file.name,
         description=file.description,
         variant=point.variant,

@@ -6,6 +6,7 @@ from splitbrain.actors.service import ServiceSettings
 from splitbrain.actors.services.overload.service import ProtectedSettings
 from splitbrain.actors.settings import Settings
 from splitbrain.actors.workload import Phase, Retry
+from splitbrain.experiments import defaults
 from splitbrain.experiments.reference import glossary
 from splitbrain.experiments.reference.key_tables import allowed_values, default_of
 from splitbrain.experiments.reference.markup import code_list, page, prose, settings_table, table
@@ -87,6 +88,7 @@ def file_format_md() -> str:
         *_words("targets", "target"),
         *_words("mixes", "mix"),
         prose(_TAIL.format(fixed=code_list(FIXED))),
+        *("## defaults", _DEFAULTS, _changed_defaults()),
         *("## final", _FINAL, _keys(FinalFile)),
         *("## hunt", _HUNT, _keys(HuntFile)),
         *("## claim", _CLAIM, _keys(ClaimFile)),
@@ -103,6 +105,11 @@ def _keys(model: type[FileModel]) -> str:
         for attribute, field in fields_of(model).items()
     )
     return table(_KEY_COLUMNS, rows)
+
+
+def _changed_defaults() -> str:
+    rows = [(str(change.number), change.summary) for change in defaults.CHANGES]
+    return table(("number", "defaults"), [(str(defaults.FIRST), "those of the releases up to 0.9.5"), *rows])
 
 
 def _step_keys() -> str:
@@ -161,6 +168,14 @@ _CLAIM = """A statement, and what measures it. A `figure` is compared with the m
 every run. The computed verdict must be the declared one. See [claims](../guides/claims.md)."""
 
 _SIZE = "The formulas that `splitbrain size` computes; see [sizing](../guides/sizing.md). A run ignores them."
+
+_DEFAULTS = """\
+A change of defaults gets a new number. Plans, counterexamples and saved plays record theirs, and keep those defaults in
+later versions. A number that is newer than this version is an error. A file without the key gets the current defaults,
+with two exceptions:
+
+- `experiment.yaml` in a run's folder has the number of the `plan.json` beside it.
+- A finding of a release up to 0.9.5 has number 1. Its comments identify it, so add `defaults: 1` if you delete them."""
 
 _FINAL = "Off without this key; `final: {}` takes the defaults. See [final reads](../guides/final-reads.md)."
 _HUNT = "Settings for `splitbrain hunt`; see [the hunt](../guides/hunt.md). A plain run ignores them."

@@ -16,7 +16,7 @@ from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.decoding import decode_json, decoded
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.plan import plain_text
+from splitbrain.experiments.plan.plan import plain_text, with_own_defaults
 from splitbrain.experiments.plan.unfold import unfold
 from splitbrain.experiments.spec import InvalidFile, Problem, Spec, load_spec
 from splitbrain.experiments.spec.catalogue import CATALOG, experiment_file
@@ -201,12 +201,13 @@ def _from_plan(path: Path, changes: Changes) -> RunRequest:
                 f"{option} changes an experiment file; {path} is a resolved plan, with all of that settled"
             )
     try:
-        plan = plans.decode(path.read_bytes())
+        plan = plans.decode(data := path.read_bytes())
     except OSError as error:
         raise BadRequest(f"{path} can't be read: {error.strerror or error}") from error
     except (msgspec.DecodeError, UnicodeDecodeError) as error:
         raise BadRequest(f"{path} is no plan: {error}") from error
     _use_code_beside(path)
+    plan = with_own_defaults(plan, data)
     seed, repeat = plan.seed if changes.seed is None else changes.seed, changes.repeat or 1
     if repeat > MAX_REPEATS:
         raise BadRequest(f"--repeat {repeat:,}: {MAX_REPEATS:,} are allowed")

@@ -84,7 +84,9 @@ def plan_sweep(path: Path, axes: Sequence[Axis], *, sets: Mapping[str, str], fab
         if total > MAX_RUNS:
             raise BadRequest(f"the grid makes {total:,} runs; {MAX_RUNS:,} are allowed")
     warnings = (*_overridden(specs, axes, sets), *_idle_in_all(specs))
-    digest = blake2b(b"".join(map(encode, plans)), digest_size=4).hexdigest()
+    # Release 0.9.5 named its sweeps without this key, and they can still be resumed.
+    identity = b"".join(map(encode, plans)).replace(b'\n  "defaults": 1,', b"")
+    digest = blake2b(identity, digest_size=4).hexdigest()
     return Sweep(name=f"s{digest}", plans=tuple(plans), source=path.read_bytes(), warnings=warnings)
 
 

@@ -260,7 +260,8 @@ def settings_model(kind: type[Settings]) -> type[FileModel]:
 def _key_of(kind: type[msgspec.Struct], field: msgspec.structs.FieldInfo) -> tuple[Any, Key]:
     """Like `file_field`, with the default integer limit unless a user-defined class declares the field."""
     owner = next(base for base in kind.__mro__ if field.name in inspect.get_annotations(base))
-    return file_field(field, purposes(kind), limited=owner.__module__.startswith("splitbrain."))
+    annotation, key = file_field(field, purposes(kind), limited=owner.__module__.startswith("splitbrain."))
+    return annotation, key._replace(source=(owner, field.name))
 
 
 def file_field(

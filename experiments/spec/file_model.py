@@ -15,6 +15,7 @@ from typing import Annotated, Any, ClassVar, Literal, NamedTuple, Self, Union, g
 
 import msgspec
 
+from splitbrain.experiments.defaults import CURRENT, setting_name, values_at
 from splitbrain.experiments.spec.kinds import (
     Anything,
     Kind,
@@ -52,6 +53,7 @@ class Key(NamedTuple):
     description: str | None = None
     written: Any = None  # the default as a file would write it, where that differs
     limits: Limits = Limits()
+    source: tuple[type, str] | None = None  # the struct and the field that it is made from, if any
 
     @property
     def is_required(self) -> bool:
@@ -109,6 +111,8 @@ class FileModel:
     """The attributes that the file sets explicitly."""
     added: ClassVar[Mapping[str, tuple[Any, Key]]] = {}
     """Attribute -> type and key, for the keys that `create_model` adds."""
+    defaults_number = CURRENT
+    """Which defaults its other attributes have: see `with_defaults`."""
 
     def __init__(self, **values: Any) -> None:
         """Set already parsed values; all other attributes get their defaults."""
@@ -168,7 +172,22 @@ class FileModel:
 
     def model_copy(self, update: Mapping[str, Any]) -> Self:
         """A copy with some values replaced."""
-        return type(self)(**{name: getattr(self, name) for name in self.model_fields_set} | dict(update))
+        copy = type(self)(**{name: getattr(self, name) for name in self.model_fields_set} | dict(update))
+        return copy.with_defaults(self.defaults_number)
+
+    def with_defaults(self, number: int) -> Self:
+        """The model with the defaults of this number for the keys that it does not set, at any depth."""
+        if number == self.defaults_number:
+            return self
+        earlier = values_at(number)
+        copy = type(self)(**{name: getattr(self, name) for name in self.model_fields_set})
+        for name, field in fields_of(type(self)).items():
+            value = getattr(copy, name)
+            if name not in self.model_fields_set:
+                value = earlier.get(setting_name(*field.key.source or (type(self), name)), value)
+            vars(copy)[name] = _with_defaults(value, number)
+        vars(copy)["defaults_number"] = number
+        return copy
 
     def model_dump(self, *, exclude_none: bool = False) -> dict[str, Any]:
         """Key -> value, including defaults, with nested models as mappings; optionally without None values."""
@@ -191,6 +210,14 @@ class FileModel:
                 name: _schema_of(model, parts) for model, name in list(parts.items()) if name not in definitions
             }
         return {"$defs": dict(sorted(definitions.items())), **root}
+
+
+def _with_defaults(value: Any, number: int) -> Any:
+    if isinstance(value, list):
+        return [_with_defaults(item, number) for item in value]
+    if isinstance(value, dict):
+        return {name: _with_defaults(inner, number) for name, inner in value.items()}
+    return value.with_defaults(number) if isinstance(value, FileModel) else value
 
 
 class Part(Kind):

@@ -107,7 +107,7 @@ def schedule_of(file: ExperimentFile, fabric: str = SIMULATOR) -> Schedule:
     topology = topology_of(file) if file.chaos.mixes else None
     for name in file.chaos.mixes:
         for index, step in enumerate(mixes.load(name)):
-            fitted = fit(step, systems, beyond=beyond)
+            fitted = fit(step.with_defaults(file.defaults), systems, beyond=beyond)
             if fitted.step is None or any(map(FABRIC_TABLE[fabric].why_unsupported, chosen(step, FAULTS))):
                 schedule.left_out.extend(chosen(step, FAULTS))
             elif (missing := missing_target(step, topology)) is not None:

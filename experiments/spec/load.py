@@ -8,13 +8,15 @@ from typing import Any
 import msgspec
 
 from splitbrain.cluster.fabric_table import SIMULATOR
+from splitbrain.experiments import defaults
 from splitbrain.experiments.spec import overrides
 from splitbrain.experiments.spec.checks import check_file
-from splitbrain.experiments.spec.document import Tree, read_tree
+from splitbrain.experiments.spec.document import Tree
 from splitbrain.experiments.spec.fault_support import check_support
 from splitbrain.experiments.spec.file_model import MAX_MISTAKES, Unreadable
 from splitbrain.experiments.spec.fitted import every_step, schedule_of
 from splitbrain.experiments.spec.idle_settings import idle_settings
+from splitbrain.experiments.spec.implied_defaults import read_experiment
 from splitbrain.experiments.spec.limits import check_limits
 from splitbrain.experiments.spec.models import ExperimentFile, file_model
 from splitbrain.experiments.spec.order import check_order_fabric
@@ -75,6 +77,9 @@ def spec_of(
 ) -> Spec:
     """Validate the tree of a file. Raises InvalidFile."""
     tree = with_overrides(tree, sets)
+    number = tree.value.get(defaults.KEY) if isinstance(tree.value, dict) else None
+    if number is not None and (message := defaults.too_new(number.value)):
+        raise InvalidFile([tree.problem((defaults.KEY,), message)])
     variants = variant_names(tree)
     points: list[Point] = []
     trees: list[Tree] = []
@@ -159,7 +164,7 @@ def read_extended(path: Path, above: tuple[Path, ...] = (), *, folder: Path | No
         folder: where the files that it names are, if it is a copy from there.
     """
     folder = folder or path.parent
-    tree = resolve_paths(read_tree(path), folder)
+    tree = resolve_paths(read_experiment(path), folder)
     assert isinstance(tree.value, dict)
     extends = tree.value.get("extends")
     if extends is None:

@@ -6,7 +6,7 @@ reported as an unknown key.
 
 from collections.abc import Mapping
 from functools import cache, partial
-from typing import Annotated, Any, Literal, TypeAlias
+from typing import Annotated, Any, Literal, Self, TypeAlias
 
 import msgspec
 
@@ -16,6 +16,7 @@ from splitbrain.cluster.journal import RecordLevel
 from splitbrain.cluster.models.cpu import CpuModel
 from splitbrain.cluster.settings import ClusterSettings
 from splitbrain.experiments.checkers import CHECKERS
+from splitbrain.experiments.defaults import CURRENT, FIRST
 from splitbrain.experiments.spec.fields import (
     Bandwidth,
     CapacityFile,
@@ -319,6 +320,18 @@ class ExperimentFile(FileModel):
     size: SizeFile | None = key(
         default=None, description="the resources needed, as formulas that `splitbrain size` prints"
     )
+    defaults: int = key(
+        default=CURRENT,
+        ge=FIRST,
+        le=CURRENT,
+        description="the number of the defaults for all keys that are left out; findings record it",
+    )
+
+    @classmethod
+    def model_validate(cls, value: Any) -> Self:
+        """Parse a whole file, with the defaults that it names. Raises Unreadable with all errors."""
+        file = super().model_validate(value)
+        return file.with_defaults(file.defaults)
 
 
 @cache

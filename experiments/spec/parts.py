@@ -16,6 +16,7 @@ from splitbrain.chaos.user_fault import load
 from splitbrain.cluster.models.latency import Profile, UnknownProfile, profile_of
 from splitbrain.cluster.topology import ALONE, Topology
 from splitbrain.cluster.user_class import NoSuchClass, place_of
+from splitbrain.experiments.defaults import CURRENT
 from splitbrain.experiments.spec.fields import settings_model
 from splitbrain.experiments.spec.file_model import FileModel, Unreadable
 from splitbrain.experiments.spec.latency import INSIDE_REGION_RTT_MS, written_profile
@@ -114,11 +115,11 @@ class WrongSettings(ValueError):
         super().__init__("; ".join(message for _, message in self.problems))
 
 
-def own_settings(kind: type[S], given: Mapping[str, Any] | None) -> S:
+def own_settings(kind: type[S], given: Mapping[str, Any] | None, defaults: int = CURRENT) -> S:
     """Parse the settings of a user-defined class, like those of built-in classes. Raises WrongSettings."""
     try:
         model = settings_model(kind)
-        return settings_of(kind, model.model_validate(given or {}))
+        return settings_of(kind, model.model_validate(given or {}).with_defaults(defaults))
     except Unreadable as error:
         raise WrongSettings(error.mistakes) from error
     except TypeError as error:  # no `Settings` class, or a field of a type that files can't express
@@ -164,7 +165,7 @@ def workloads_of(file: ExperimentFile) -> list[NamedWorkload]:
 def _own_workload(item: Any, path: Path) -> tuple[type[Workload], Workload]:
     try:
         kind = load_workload(item.use)
-        return kind, own_settings(kind, item.with_)
+        return kind, own_settings(kind, item.with_, item.defaults_number)
     except NoSuchClass as error:
         raise WrongSettings([((*path, "use"), str(error))]) from error
     except WrongSettings as error:
@@ -201,7 +202,7 @@ def system_in(choice: Any, path: Path) -> ChosenSystem:
         own_system(choice.use)  # even with a mutant, because a hunt runs both
         reference = choice.mutant or choice.use
         kind = own_system(reference)
-        settings = own_settings(kind.settings_type, choice.with_)
+        settings = own_settings(kind.settings_type, choice.with_, choice.defaults_number)
         return ChosenSystem(place_of(kind) or reference, kind, settings, (*path, "with"))
     (name,) = chosen(choice, SYSTEMS)
     settings = settings_of(SYSTEMS[name].settings_type, model_of(choice, name))
@@ -211,7 +212,7 @@ def system_in(choice: Any, path: Path) -> ChosenSystem:
 def fault_of_step(step: Any) -> Fault:
     """The fault of a step, which names exactly one. Raises NoSuchClass, WrongSettings for a user-defined one."""
     if step.fault is not None:
-        return own_settings(load(step.fault), step.with_)
+        return own_settings(load(step.fault), step.with_, step.defaults_number)
     (name,) = chosen(step, FAULTS)
     return settings_of(FAULTS[name], model_of(step, name))
 

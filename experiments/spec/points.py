@@ -11,7 +11,7 @@ from splitbrain.experiments.spec.document import Tree
 from splitbrain.experiments.spec.problem import InvalidFile, Problem
 
 FOLDED = ("variants", "matrix")  # the keys that expand one file into several
-FIXED = ("name", "variants", "matrix", "extends", "repeat", "seed", "expect", "claim", "size")
+FIXED = ("name", "variants", "matrix", "extends", "repeat", "seed", "expect", "claim", "size", "defaults")
 """Keys that apply to the whole file; no variant may change them."""
 MAX_POINTS = 10_000
 MAX_UNFOLDED = 50_000_000  # values in all combinations, or drawn steps in all runs; some 500 bytes each

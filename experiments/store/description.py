@@ -12,6 +12,7 @@ from typing import Any, NamedTuple, TypeVar
 import msgspec
 
 from splitbrain.experiments.decoding import decode_json
+from splitbrain.experiments.defaults import FIRST, too_new
 from splitbrain.experiments.store import checksums
 from splitbrain.experiments.store.checksums import CHECKSUMS, MISSING
 from splitbrain.experiments.store.errors import DamagedRun, StoreError
@@ -55,6 +56,7 @@ class _Summary(_Repeated, kw_only=True):
 
 class _Format(msgspec.Struct):
     format: int = FORMAT
+    defaults: int = FIRST
 
 
 def is_run_folder(folder: Path | str) -> bool:
@@ -89,7 +91,7 @@ def read_description(folder: Path | str) -> Description:
 
 def _check_format(folder: Path | str, name: str, data: bytes) -> None:
     try:
-        stored = decode_json(data, _Format).format
+        stored, defaults = msgspec.structs.astuple(decode_json(data, _Format))
     except msgspec.DecodeError as error:
         raise DamagedRun(Path(folder, name), f"this splitbrain can't read it ({error})") from error
     if stored > FORMAT:
@@ -97,6 +99,8 @@ def _check_format(folder: Path | str, name: str, data: bytes) -> None:
             f"{folder} is no run folder that this splitbrain can read: format {stored} is newer than this splitbrain's "
             f"({FORMAT}), or {name} is damaged; upgrade splitbrain, or copy the run again"
         )
+    if message := too_new(defaults):
+        raise StoreError(f"{folder} can't be read: {message}")
 
 
 def decoded(folder: Path | str, name: str, data: bytes, kind: type[T]) -> T:

@@ -15,12 +15,21 @@ import msgspec
 
 from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan.plan import with_own_defaults
 from splitbrain.experiments.plan.stored import to_run
 from splitbrain.experiments.store import checksums
 from splitbrain.experiments.store import origin as origins
 from splitbrain.experiments.store.activity import RunProgress, write_progress
 from splitbrain.experiments.store.checksums import CHECKSUMS, Checksums, Identity
-from splitbrain.experiments.store.description import PLAN, SUMMARY, VERDICTS, check_keys, decoded, read_description
+from splitbrain.experiments.store.description import (
+    PLAN,
+    SUMMARY,
+    VERDICTS,
+    Description,
+    check_keys,
+    decoded,
+    read_description,
+)
 from splitbrain.experiments.store.errors import StoreError, note_unverified
 from splitbrain.experiments.store.index import LOCK, locked
 from splitbrain.experiments.store.marks import MARKS
@@ -174,8 +183,9 @@ def open_run(path: Path) -> StoredRun:
     path = path.absolute()
     try:
         is_locked = locked(path / LOCK)  # checked first: an unlocked run has finished writing
-        plan, origin, summary = _decode_description(path)
-        plan = to_read(plan, path)
+        description = read_description(path)
+        plan, origin, summary = _decode_description(path, description)
+        plan = with_own_defaults(to_read(plan, path), description.plan)
     except OSError as error:
         raise StoreError(f"{path} is no run folder: {error.strerror or error}") from error
     except (msgspec.DecodeError, LookupError, TypeError, ValueError) as error:
@@ -222,8 +232,7 @@ def folders(store: Path) -> list[Path]:
         raise StoreError(f"the store {store} can't be read: {error.strerror or error}") from error
 
 
-def _decode_description(path: Path) -> tuple[Plan, Origin, Summary | None]:
-    description = read_description(path)
+def _decode_description(path: Path, description: Description) -> tuple[Plan, Origin, Summary | None]:
     plan, origin = decoded(path, PLAN, description.plan, Plan), decoded(path, PLAN, description.plan, _PlanFile).origin
     if not description.has_checksums:
         note_unverified(path)

@@ -29,7 +29,7 @@ INDEX = ".index"
 FORMAT = 3  # of the index; it changes with the fields of `Entry`
 LOCK = "lock"
 FOLDER_NAME = re.compile(r"(\d{8}-\d{6})-.+-([0-9a-f]{8})")  # when the run began, and its id
-OF_ONE_RUN = ("origin", "seed", "place", "params")  # keys of a plan that may differ where its settings don't
+OF_ONE_RUN = ("origin", "seed", "place", "params", "defaults")  # a plan's keys that may differ if its settings don't
 
 State: TypeAlias = Literal["running", "complete", "cut off", "failed", "interrupted", "unreadable"]
 Stamp: TypeAlias = tuple[int, ...]

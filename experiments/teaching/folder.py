@@ -133,7 +133,7 @@ def _files(document: Document, trial: Trial, mistake: Mistake | None) -> dict[st
     marks = {"violation": min(trial.violated), "digest": trial.digest, "written by": written_by()}
     head = "".join(f"# {key}: {value}\n" for key, value in marks.items())
     files |= {name: path.read_bytes() for name, path in user_files.items()}
-    return {**files, EXPERIMENT: (head + counterexample.yaml_of(document)).encode()}
+    return {**files, EXPERIMENT: (head + counterexample.finding_yaml(document)).encode()}
 
 
 def written_by() -> str:

@@ -15,12 +15,13 @@ from typing import Any, NamedTuple
 import msgspec
 
 from splitbrain.cluster.whole_files import write_atomically
-from splitbrain.experiments.counterexample.file import yaml_of
+from splitbrain.experiments.counterexample.file import finding_yaml
 from splitbrain.experiments.decoding import decode_json
 from splitbrain.experiments.exporters.files import writing
 from splitbrain.experiments.hunt.search import HuntTarget
 from splitbrain.experiments.spec import InvalidFile, Problem
-from splitbrain.experiments.spec.document import read_tree, text_of, tree_of
+from splitbrain.experiments.spec.document import text_of, tree_of
+from splitbrain.experiments.spec.implied_defaults import read_experiment
 from splitbrain.experiments.spec.relative_paths import resolve_paths
 
 Document = dict[str, Any]
@@ -60,7 +61,7 @@ class Saved(NamedTuple):
     @classmethod
     def read(cls, path: Path) -> "Saved":
         """Raises InvalidFile."""
-        lines, document, hunted = text_of(path).splitlines(keepends=True), read_tree(path).plain(), None
+        lines, document, hunted = text_of(path).splitlines(keepends=True), read_experiment(path).plain(), None
         head = lines[: next((index for index, line in enumerate(lines) if not line.startswith("#")), 0)]
         for number, line in enumerate(lines, start=1):
             if line.startswith(HUNTED):
@@ -81,7 +82,9 @@ class Saved(NamedTuple):
             if self.hunted is not None:
                 hunted = msgspec.structs.replace(self.hunted, design=_relative(self.hunted.design, folder, project))
                 tail = f"{HUNTED}{_ascii_json(hunted)}\n"
-            write_atomically(self.path, (head + yaml_of(_relative(self.document, folder, project)) + tail).encode())
+            write_atomically(
+                self.path, (head + finding_yaml(_relative(self.document, folder, project)) + tail).encode()
+            )
 
     def following(self, target: HuntTarget) -> "Saved | None":
         """It, with what has changed in the hunted file since; None if it belongs to another hunt."""

@@ -18,8 +18,21 @@ from splitbrain.experiments.counterexample.shrink.still_fails import has_mutant
 from splitbrain.experiments.spec.quantities import duration_ns
 
 MS = 1_000_000
-NEEDED = ("name", "seed", "duration", "cluster", "system", "services", "workload", "chaos", "check", "expect", "final")
-"""Keys that `drop_optional_keys` keeps: they are required, have a pass of their own, or make a verdict sound."""
+NEEDED = (
+    "name",
+    "seed",
+    "duration",
+    "cluster",
+    "system",
+    "services",
+    "workload",
+    "chaos",
+    "check",
+    "expect",
+    "final",
+    "defaults",
+)
+"""Keys that `drop_optional_keys` keeps: they are required or pinned, have their own pass, or make a verdict sound."""
 FEW: dict[str, tuple[int | str, ...]] = {
     "clients": (1, 2, 3, 4, 5),
     "keys": (1, 2, 3),

@@ -1,0 +1,46 @@
+"""The defaults that have changed. Plans and findings record a number, and keep the defaults that it stands for.
+
+A class always declares today's default, and a row of `CHANGES` says what it was before. `spec/file_model.py`
+applies the rows to experiment files, and `plan/earlier_defaults.py` to stored plans that lack a setting.
+"""
+
+from functools import lru_cache
+from typing import Any, NamedTuple
+
+KEY = "defaults"  # of files and plans
+FIRST = 1  # the defaults of all releases up to 0.9.5, which recorded no number
+
+
+class Change(NamedTuple):
+    """A changed default, or a new setting whose default is a new behaviour."""
+
+    number: int  # the first defaults that have the change
+    setting: str  # where it is declared, such as actors.workload:Workload.timeout_ns
+    before: Any  # the field's value for lower numbers
+    summary: str  # for the reference: the key, and its value before and after
+
+
+CHANGES: tuple[Change, ...] = ()
+CURRENT = max((change.number for change in CHANGES), default=FIRST)
+
+
+def values_at(number: int) -> dict[str, Any]:
+    """Setting -> its default at this number, for those that have changed since."""
+    latest_first = sorted(CHANGES, key=lambda change: -change.number)
+    return {change.setting: change.before for change in latest_first if change.number > number}
+
+
+@lru_cache(maxsize=2048)  # each step of a schedule has some 80 keys
+def setting_name(kind: type, field: str) -> str:
+    """A field's name in `CHANGES`. Subclasses share it, unless they declare the field again."""
+    from inspect import get_annotations  # imported late: commands that only list runs need just the numbers
+
+    owner = next((base for base in kind.__mro__ if field in get_annotations(base)), kind)
+    return f"{owner.__module__.removeprefix('splitbrain.')}:{owner.__name__}.{field}"
+
+
+def too_new(number: object) -> str | None:
+    """The error for defaults of a later version, whose other keys may be unknown too; else None."""
+    if isinstance(number, int) and number > CURRENT:
+        return f"it was made with defaults {number}, and this splitbrain knows up to {CURRENT}; upgrade splitbrain"
+    return None
