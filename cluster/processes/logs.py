@@ -2,6 +2,7 @@
 
 import fcntl
 import os
+import sys
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
@@ -58,8 +59,9 @@ class Output:
         self._end = b""
         self._reader, self.writer = os.pipe()
         os.set_blocking(self._reader, False)
-        with suppress(PermissionError, AttributeError):  # the user's pipes are at their limit, or this is not Linux
-            fcntl.fcntl(self._reader, fcntl.F_SETPIPE_SZ, PIPE_BYTES)
+        if sys.platform == "linux":
+            with suppress(PermissionError):  # the user's pipes are at their limit
+                fcntl.fcntl(self._reader, fcntl.F_SETPIPE_SZ, PIPE_BYTES)
 
     def fileno(self) -> int:
         return self._reader
