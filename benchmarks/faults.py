@@ -1,4 +1,4 @@
-"""`splitbrain bench faults`: every fault on both fabrics, with its expected and its measured effect.
+"""`splitbrain bench faults`: the faults of `fault_effects.py` on both fabrics, with expected and measured effects.
 
 Faults on disjoint nodes share a run. A fault "bites" if its measure has the expected value while it lasts, and "heals"
 if the measure then returns to its earlier value. A fault without a measurable effect does not count.

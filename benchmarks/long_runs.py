@@ -96,7 +96,10 @@ def costs(length_s: int, folder: Path) -> dict[str, Cost]:
 
 
 def figures(progress: Callable[[str], None], lengths_s: Sequence[int] = LENGTHS_S) -> dict[str, float]:
-    """Each command's peak memory by the length of the run, and how much that of `run` grows per hour."""
+    """Each command's peak memory by the length of the run, and how much that of `run` grows per hour.
+
+    That growth is extrapolated. It is too high if the first run is under 200 s, by which Raft's sessions are bounded.
+    """
     results: dict[str, float] = {}
     for length_s in lengths_s:
         with tempfile.TemporaryDirectory(prefix="splitbrain-bench-") as name:

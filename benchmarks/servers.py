@@ -14,7 +14,8 @@ from typing import Any
 
 from splitbrain.benchmarks import socket_loads
 from splitbrain.benchmarks.failures import BenchmarkFailed, until_measured
-from splitbrain.benchmarks.socket_loads import ETCD_CLIENTS, ETCD_KEYS, ETCD_S, ETCD_WARM_UP_S, TIMEOUT_S
+from splitbrain.benchmarks.socket_loads import ETCD_CLIENTS, ETCD_KEYS, ETCD_S, ETCD_WARM_UP_S
+from splitbrain.experiments.judge.judge import CLIENTS
 from splitbrain.library import run
 from splitbrain.results import Run
 
@@ -42,10 +43,10 @@ def figures(progress: Callable[[str], None], *, small: bool = False) -> dict[str
 
 
 def _measure_etcd(folder: Path, run_s: int) -> float | None:
-    workload = {"clients": ETCD_CLIENTS, "keys": ETCD_KEYS, "timeout": f"{TIMEOUT_S}s", "mix": {"write": "100%"}}
+    workload = {"clients": ETCD_CLIENTS, "keys": ETCD_KEYS, "timeout": f"{run_s}s", "mix": {"write": "100%"}}
     times = {"duration": f"{ETCD_WARM_UP_S + run_s}s", "warm_up": f"{ETCD_WARM_UP_S}s"}
     etcd = _run(folder, nodes=3, system="etcd", workload={"register": workload}, **times)
-    return etcd.metrics.get("throughput_ops_s") or None
+    return None if etcd is None else etcd.metrics.get("throughput_ops_s") or None
 
 
 def _measure_echo(folder: Path, run_s: int) -> tuple[dict[str, float], dict[str, float]] | None:
@@ -57,8 +58,10 @@ def _measure_echo(folder: Path, run_s: int) -> tuple[dict[str, float], dict[str,
         "ready_within": f"{run_s + 120}s",
         "client": f"{socket_loads.__file__}:EchoConnection",
     }
-    workload = {"register": {"clients": 1, "timeout": f"{TIMEOUT_S}s", "mix": {"read": "100%"}}}
+    workload = {"register": {"clients": 1, "timeout": f"{4 * run_s}s", "mix": {"read": "100%"}}}
     echo = _run(folder, nodes=1, system={"server": server}, workload=workload, duration=f"{run_s}s", warm_up="0s")
+    if echo is None:
+        return None
     reads = [json.loads(str(read.result)) for read in echo.recording().history if read.outcome == "ok"]
     on_loopback = json.loads(bare.read_text())
     if not reads or not on_loopback["etcd_ops_per_s"]:
@@ -66,9 +69,12 @@ def _measure_echo(folder: Path, run_s: int) -> tuple[dict[str, float], dict[str,
     return on_loopback, {name: statistics.median(read[name] for read in reads) for name in reads[0]}
 
 
-def _run(folder: Path, *, nodes: int, **keys: Any) -> Run:
+def _run(folder: Path, *, nodes: int, **keys: Any) -> Run | None:
+    """A run that has passed; None if its operations timed out. It lasts one timeout longer than its duration."""
     cluster = {"nodes": nodes, "inside_region": "0ms"}
     (result,) = run({"name": "bench", "cluster": cluster, **keys}, store=folder).runs
+    if [name for name, verdict in result.verdicts.items() if verdict.valid is not True] == [CLIENTS]:
+        return None
     if not result.ok:
         reasons = (verdict.reason for verdict in result.verdicts.values() if verdict.valid is not True)
         raise BenchmarkFailed(f"a run has failed: {'; '.join(reasons)}")

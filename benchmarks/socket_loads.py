@@ -44,9 +44,9 @@ class EchoConnection(Connection):
         return json.dumps(measure_network(self._address))
 
 
-def serve_echo() -> None:
-    """Serve one connection at a time, on the container's addresses. Never returns."""
-    with socket.create_server(("", ECHO_PORT)) as listener:
+def serve_echo(address: str = "") -> None:
+    """Serve one connection at a time, by default on all of the container's addresses. Never returns."""
+    with socket.create_server((address, ECHO_PORT)) as listener:
         while True:
             with listener.accept()[0] as peer, suppress(OSError):
                 peer.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
@@ -122,7 +122,8 @@ def _count_writes(connection: EtcdConnection, run_s: int) -> int:
 def main() -> None:
     if sys.argv[1] == "echo":
         serve_echo()
-    threading.Thread(target=serve_echo, daemon=True).start()
+    # Only on loopback: the run's client would take this server for the real one, and keep it busy.
+    threading.Thread(target=serve_echo, args=["127.0.0.1"], daemon=True).start()
     etcd_ops_per_s = measure_etcd(int(sys.argv[3]))
     Path(sys.argv[2]).write_text(json.dumps({**measure_network("127.0.0.1"), "etcd_ops_per_s": etcd_ops_per_s}))
 
