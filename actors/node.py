@@ -4,10 +4,10 @@ A protocol is a state machine. A fabric (the simulator, or Ray) gives it a `Node
 a handler makes are recorded, and executed once it has returned. Nothing here depends on the fabric.
 """
 
-import random
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from inspect import isasyncgenfunction, iscoroutinefunction, isgeneratorfunction
+from random import Random
 from types import FunctionType
 from typing import TYPE_CHECKING, Any, ClassVar, Protocol, TypeAlias
 
@@ -74,7 +74,7 @@ class Node(Protocol):
     def monotonic_ns(self) -> int:
         """This node's monotonic clock, in nanoseconds from an arbitrary origin. It never jumps."""
 
-    def random(self, name: str) -> random.Random:
+    def random(self, name: str) -> Random:
         """A separate random stream for each (seed, node, name, incarnation): the only source of randomness."""
 
     def send(self, to: NodeId, message: Message) -> None:

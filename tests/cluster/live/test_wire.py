@@ -149,7 +149,7 @@ def test_a_frame_over_the_limit_ends_its_connection_and_nothing_else(
 
 letters = st.lists(
     st.tuples(
-        st.integers(0, 2**62),
+        st.integers(0, 2**62 - 1),
         st.integers(0, NODES - 1),
         st.integers(0, NODES - 1),
         st.builds(Ping, st.integers(-(2**63), 2**63 - 1), st.lists(st.text(max_size=5), max_size=3).map(tuple)),
