@@ -35,7 +35,7 @@ ADDR_NO_RANDOMIZE = 0x4_0000
 NO_COMPILER = "splitbrain was installed without a C compiler; install one, as with `apt install gcc`, and reinstall"
 RANDOM_ADDRESSES = (
     "address randomization can't be turned off here, so a seed may not repeat a program that depends on addresses, "
-    "as a set of objects does; in Docker, add `--security-opt seccomp=unconfined`"
+    "as sets of objects and Node.js's random numbers do; in Docker, add `--security-opt seccomp=unconfined`"
 )
 GUARDIAN = '(read -r _ || { kill -s KILL -- "-$0"; rm -rf -- "$1"; }); exit'
 """Ends a process group and removes its folder if its input closes without a line, as after a SIGKILL of ours.

@@ -4,6 +4,8 @@ Start with `output.py` (results, errors and exit codes of all commands), then `r
 To add a command: write its file, and add it to COMMANDS, HELP and SECTIONS.
 """
 
+from __future__ import annotations  # else Python 3.14 takes `list` in them for the submodule
+
 import atexit
 import gc
 import io
@@ -178,7 +180,7 @@ def cli() -> None:
     """
 
 
-def repeat_lost_interrupt(unraisable: "sys.UnraisableHookArgs") -> None:
+def repeat_lost_interrupt(unraisable: sys.UnraisableHookArgs) -> None:
     """Send SIGINT again if Python discarded a KeyboardInterrupt raised in a finalizer or weakref callback."""
     if not isinstance(unraisable.exc_value, KeyboardInterrupt):
         sys.__unraisablehook__(unraisable)

@@ -58,7 +58,7 @@ def first_output(command, seed):
 @pytest.mark.parametrize("tool", RUNTIMES)
 def test_a_timer_fires_in_virtual_time_and_the_seed_decides_on_random_numbers(tool, tmp_path):
     name, source, build, command = RUNTIMES[tool]
-    require(tool)
+    require(tool, "fixed-addresses")
     (tmp_path / name).write_text(source)
     subprocess.run(build.split(), cwd=tmp_path, env={**os.environ, "CGO_ENABLED": "0"}, check=True)
     command = command.format(folder=shlex.quote(str(tmp_path)))
