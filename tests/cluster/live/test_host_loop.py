@@ -273,6 +273,7 @@ def test_a_failing_handler_ends_the_loop_and_says_why(pair: Pair) -> None:
     def fail() -> None:
         raise ZeroDivisionError
 
+    assert pair.loops[0].up.wait(PATIENCE_S)
     pair.loops[0].command(fail)
     assert pair.loops[0].over.wait(PATIENCE_S)
     assert isinstance(pair.loops[0].failure, ZeroDivisionError)
