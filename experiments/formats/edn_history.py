@@ -43,7 +43,7 @@ def _events(file: BinaryIO, skip: Skip, notes: Notes) -> Iterator[Event]:
             continue
         if event is not None:
             if not form.value.keys() <= KNOWN:
-                notes.unknown_fields(unknown(form.value))
+                notes.unknown_fields(unknown(map(str, form.value)))  # any form may be a key
             yield event
 
 

@@ -183,6 +183,11 @@ def test_a_broken_history_is_judged_or_refused(tmp_path: Path) -> None:
     assert {"refused", "not understood", "True", "False", "unknown"} == run(tmp_path, range(2_000))
 
 
+def test_an_edn_key_that_is_no_keyword_is_an_unknown_field(tmp_path: Path) -> None:
+    (tmp_path / "history.edn").write_text("{:process 0, :type :invoke, :f :read, 7 1, nil 2, [1] 3}\n")
+    assert "fields that are not known were left out: 7, " in read_history(tmp_path / "history.edn").notes[0]
+
+
 @pytest.mark.long
 def test_twenty_thousand_broken_histories_are_judged_or_refused(tmp_path: Path) -> None:
     run(tmp_path, range(20_000))
