@@ -114,6 +114,7 @@ def _submitted(pool: ProcessPoolExecutor, function: Callable[[T], Any], item: T)
             raise
         for process in set(multiprocessing.active_children()) - before:
             process.kill()
+            process.join()
         raise BadRequest(f"the process pool can't start its thread: {SHORT}") from error
 
 

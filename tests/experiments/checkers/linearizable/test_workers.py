@@ -50,6 +50,8 @@ def test_workers_end_with_a_parent_that_is_killed(busy):
         time.sleep(600)
         os._exit(0)
     numbers = [int(number) for number in os.read(reading, 100).split()]
+    os.close(reading)
+    os.close(writing)
     os.kill(parent, signal.SIGKILL)
     os.waitpid(parent, 0)
     end_s = time.monotonic() + PATIENCE_S
