@@ -146,6 +146,8 @@ TERMS: dict[str, str] = {
     "longest-runs": "The duration of the longest runs of a search for a tipping point. A later recovery is not seen.",
     "chapter": "A page of the course that `splitbrain claims --report` writes: a claim of the texts, and its runs.",
     # other tables
+    "feature": "Something that splitbrain can do only on some machines. `splitbrain doctor` checks each.",
+    "here": "Whether this machine has the feature.",
     "cost-of": "What a message or a sync costs on this machine.",
     "extra": "How much longer slow operations wait there than the others do.",
     "ns": "Nanoseconds: a thousand millionth of a second.",
