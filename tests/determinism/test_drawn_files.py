@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 from support.plans import random_files
-from support.systems import PROTOCOLS, SIMULATED_FAULTS, SIMULATED_WORKLOADS
+from support.systems import PROTOCOLS, SIMULATED_FAULTS
 
 ROOT = Path(__file__).parents[2]
 
@@ -66,4 +66,5 @@ def test_fifty_files_have_every_fault_system_and_workload_among_them():
         drawn.update(document["system"].keys())
         named = document["workload"]
         drawn.update(key for one in (named if isinstance(named, list) else [named]) for key in one)
-    assert {*SIMULATED_FAULTS, *PROTOCOLS, *SIMULATED_WORKLOADS} <= drawn.keys()
+    workloads = random_files.workloads_of(*PROTOCOLS.keys() - {"gossip"})  # gossip serves no clients
+    assert {*SIMULATED_FAULTS, *PROTOCOLS, *workloads} <= drawn.keys()

@@ -138,7 +138,7 @@ def test_a_store_that_keeps_things_by_client_and_process_fits_into_a_document(tm
 )
 def test_bad_options_are_named(options: tuple[str, ...], told: str, tmp_path: Path) -> None:
     plan = next(plan for plan in map(plan_of, range(50)) if plan.system.name == "raft")
-    done = invoke(plan, tmp_path, *options)
+    done = invoke(replace(plan, duration_ns=100 * MS), tmp_path, *options)
     assert done.exit_code == 2
     assert told in done.output
 

@@ -44,7 +44,6 @@ def test_200_random_experiments_give_the_same_digests_in_two_fresh_processes() -
 
 
 @pytest.mark.long
-@pytest.mark.timeout(7200)
 @pytest.mark.parametrize("first", range(1000, 11_000, 1000))
 def test_10000_random_experiments_give_the_same_digests(first: int) -> None:
     forward, backward = run_twice(first, 1000)

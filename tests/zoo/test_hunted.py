@@ -47,10 +47,9 @@ def test_the_right_code_is_never_accused(system: str) -> None:
 @pytest.mark.long
 @pytest.mark.timeout(0)
 @pytest.mark.parametrize(("system", "mutant"), [(system, name) for system in HUNTED for name in huntable(system)])
-def test_every_mutant_is_found_from_any_start(system: str, mutant: str) -> None:
-    for start in range(STARTS):
-        first = start * LONG_PATIENCE
-        assert found_after(system, mutant, first=first, runs=LONG_PATIENCE), f"start {start}"
+@pytest.mark.parametrize("start", range(STARTS))
+def test_every_mutant_is_found_from_any_start(system: str, mutant: str, start: int) -> None:
+    assert found_after(system, mutant, first=start * LONG_PATIENCE, runs=LONG_PATIENCE)
 
 
 def test_one_that_is_not_found_counts_as_endless() -> None:

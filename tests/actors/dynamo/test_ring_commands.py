@@ -19,7 +19,7 @@ from splitbrain.experiments.recording import of_kinds
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("seeds", [range(25), pytest.param(range(25, 5000), marks=pytest.mark.long)], ids=str)
+@pytest.mark.parametrize("seeds", [range(first, first + 100) for first in range(0, 5000, 100)], ids=str)
 def test_after_any_commands_and_outages_the_ring_is_as_the_last_commands_say(seeds: range) -> None:
     for seed in seeds:
         lines, settings, run = drawn_run(seed)

@@ -14,6 +14,7 @@ import sys
 import tempfile
 import types
 from collections.abc import Iterator
+from functools import cache
 from pathlib import Path
 from random import Random
 from typing import Annotated, Any, Literal, Union, get_args, get_origin
@@ -86,6 +87,17 @@ def _is_valid(document: Document) -> bool:
     return True
 
 
+@cache
+def workloads_of(*systems: str) -> list[str]:
+    """The workloads that the validator accepts for one of these systems. Most others need services."""
+    base = {"name": "pair", "cluster": {"nodes": 3}, "duration": "2s"}
+    return [
+        name
+        for name in sorted(SIMULATED_WORKLOADS)
+        if any(_is_valid(base | {"system": system, "workload": {name: {}}}) for system in systems)
+    ]
+
+
 def _base(draw: Random, number: int, due: list[str]) -> Document:
     """A system that these faults can hit, where it runs and who uses it."""
     able = [
@@ -99,7 +111,7 @@ def _base(draw: Random, number: int, due: list[str]) -> Document:
             "description": f"Drawn by number {number}.",
             "cluster": _cluster(draw),
             "system": {system: _settings(SYSTEMS[system].settings_type, draw, said=said, words=("n1",))},
-            "workload": _workload(draw, said=said),
+            "workload": _workload(draw, workloads_of(system), said=said),
             "duration": duration_text(draw.randrange(600, 2_000) * MS),
             "seed": draw.getrandbits(31),
             "chaos": [],
@@ -130,12 +142,12 @@ def _cluster(draw: Random) -> Document:
     return found | {key: value() for key, value in more.items() if draw.random() < OFTEN}
 
 
-def _workload(draw: Random, *, said: float) -> Any:
+def _workload(draw: Random, kinds: list[str], *, said: float) -> Any:
     """One workload, or two with names."""
     count = 2 if draw.random() < 0.2 else 1
     found = []
     for place in range(count):
-        kind = draw.choice(sorted(SIMULATED_WORKLOADS))
+        kind = draw.choice(kinds)
         settings = _settings(SIMULATED_WORKLOADS[kind], draw, said=said, words=("n1",))
         settings |= {"clients": draw.randrange(1, 6), "rate": f"{draw.choice((20, 100))}/s"}
         found.append({kind: settings} if count == 1 else {"name": f"w{place + 1}", kind: settings})
@@ -148,6 +160,10 @@ def _workload(draw: Random, *, said: float) -> Any:
 def _step(draw: Random, document: Document, fault: str) -> Document:
     """A step of any shape with this fault in it."""
     what: Document = {fault: _settings(FAULTS[fault], draw, said=OFTEN, words=_words(document))}
+    if fault == "configure":
+        (system,) = document["system"]
+        counts = [field.name for field in msgspec.structs.fields(SYSTEMS[system].settings_type) if field.type is int]
+        what[fault]["setting"] = draw.choice(counts or ["none"])
     if not FAULTS[fault].is_momentary and draw.random() < 0.8:
         what["for"] = _time(draw, 20, 500)
     if draw.random() < 0.5:

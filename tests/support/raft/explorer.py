@@ -75,7 +75,7 @@ class Explorer:
 
     def explore(self, depth: int, budget: Budget = BUDGET, seconds: float = 1e9) -> Explored:
         """Visit all states up to a depth, or until the time is over. Raises Violation."""
-        began_s = time.perf_counter()
+        began_s = time.process_time()
         first = World(tuple(self.number(node) for node in range(self.servers)), (), budget)
         seen, level = {first}, [first]
         for reached in range(depth):
@@ -86,10 +86,10 @@ class Explorer:
                         seen.add(after)
                         self.judge(after)
                         following.append(after)
-                if time.perf_counter() - began_s > seconds:
-                    return Explored(len(seen), reached, time.perf_counter() - began_s)
+                if time.process_time() - began_s > seconds:
+                    return Explored(len(seen), reached, time.process_time() - began_s)
             level = following
-        return Explored(len(seen), depth, time.perf_counter() - began_s)
+        return Explored(len(seen), depth, time.process_time() - began_s)
 
     # from state to state
 
