@@ -18,6 +18,12 @@ TOOLS = .venv/.tools
 PIP = $(BIN)/pip install --quiet --disable-pip-version-check --no-compile --constraint constraints.txt
 PRINT_DEV_PACKAGES = import configparser as c; f = c.ConfigParser(); f.read("setup.cfg"); print(*map(f["options.extras_require"].get, ("dev", "docs", "servers")))
 NICE = nice -n 19
+SIDE_BY_SIDE = $(MAKE) --no-print-directory --jobs=3 --keep-going
+# For pytest, as in `make test OPTIONS=--random-order`.
+OPTIONS =
+SELECT = not long
+RAY_JOBS = 2
+SLICE = $(shell git rev-parse --short=8 HEAD 2>/dev/null || echo 0)
 CATALOG = experiments/catalog
 PACKAGES = actors cluster chaos experiments benchmarks
 COMPILED = $(shell find actors cluster experiments -name '*.py[xd]' -o -name '*.pxi')
@@ -26,7 +32,7 @@ STEPPER = cluster/processes/lockstep.c $(wildcard cluster/processes/stepper/*.h)
 # Where this is set, as in many containers, each process that a test starts would compile all modules anew.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: help install setup demo quick test test-sim test-ray test-long test-versions lint docs site claims release layouts clean
+.PHONY: help install setup demo quick test test-rest test-sim test-ray test-slice test-long test-versions costs lint docs site claims release layouts clean
 help: ## this list
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:[^#]*## /\t/' | expand -t 15
 
@@ -72,23 +78,33 @@ lint: setup ## ruff, import contracts, types
 	$(NICE) $(BIN)/mypy
 
 # Runs on Ray mostly wait. They are in real time, so all else is nice to them.
-test: setup ## lint, and all tests but the long ones
-	@$(MAKE) --no-print-directory --jobs=3 --keep-going test-ray lint test-sim
+test: setup ## lint, the cheap tests and the smoke tests: five minutes
+	@SPLITBRAIN_EXAMPLES=few $(SIDE_BY_SIDE) test-ray lint test-sim SELECT="not long and not costly" RAY_JOBS=0
 
-test-sim: setup ## the tests that start no Ray
-	@$(NICE) $(BIN)/pytest -n 2 --dist worksteal -m "not long and not ray"
+test-rest: setup ## the costly tests, and all properties with more examples
+	@$(SIDE_BY_SIDE) test-ray test-sim SELECT="not long and (costly or hypothesis)"
 
-test-ray: setup ## the tests on Ray; what they say is printed once they are through
-	@said=$$(mktemp); \
-	$(BIN)/pytest -n 2 --dist loadfile -m "ray and not long" >$$said 2>&1; failed=$$?; \
-	cat $$said; rm $$said; exit $$failed
+test-sim: setup ## the tests that start no Ray, except the long ones
+	@$(NICE) $(BIN)/pytest -n 2 --dist worksteal -m "not ray and $(SELECT)" $(OPTIONS)
 
-quick: setup ## ruff, and the quick tests of what systems do and what judges say: within a minute
+test-ray: setup ## the tests on Ray, except the long ones; their output comes at the end
+	@output=$$(mktemp); \
+	$(BIN)/pytest -n $(RAY_JOBS) --dist loadfile -m "ray and $(SELECT)" $(OPTIONS) >$$output 2>&1; failed=$$?; \
+	cat $$output; rm $$output; exit $$failed
+
+quick: setup ## ruff, and the cheap tests of protocols, faults and checkers: a minute
 	$(BIN)/ruff check .
-	SPLITBRAIN_EXAMPLES=few $(BIN)/pytest -q -n 2 -m "not long and not ray and not slow" tests/actors tests/chaos tests/experiments/checkers
+	SPLITBRAIN_EXAMPLES=few $(BIN)/pytest -q -n 2 -m "not long and not ray and not costly" tests/actors tests/chaos tests/experiments/checkers
+
+test-slice: setup ## some minutes of the long tests, drawn with SLICE, by default the commit
+	@echo "to repeat this slice: make test-slice SLICE=$(SLICE)"
+	@$(SIDE_BY_SIDE) test-ray test-sim SELECT=long OPTIONS="--slice $(SLICE) $(OPTIONS)"
 
 test-long: setup ## the long searches, test-versions, and all properties with new examples
-	SPLITBRAIN_EXAMPLES=search $(BIN)/pytest -m "long or not ray"
+	@SPLITBRAIN_EXAMPLES=search $(SIDE_BY_SIDE) test-ray test-sim SELECT="(long or hypothesis)"
+
+costs: setup ## measure the tests of test-sim, for tests/costs.txt
+	SPLITBRAIN_EXAMPLES=few $(BIN)/pytest -n 2 --dist loadfile -m "not long and not ray" --record-costs $(OPTIONS)
 
 test-versions: setup ## the main commands with the lowest and the newest versions that setup.cfg allows
 	$(BIN)/pytest -m long tests/installed/test_versions.py

@@ -13,6 +13,7 @@ from splitbrain.cluster.journal import Journal
 
 MARKS = {
     **dict.fromkeys(("dynamo", "faults", "groups", "log", "parity", "raft", "ray"), pytest.mark.ray),
+    "sim": pytest.mark.smoke,
     "programs": skip_without("virtual-time"),
     "servers": [pytest.mark.ray, skip_without("real-servers", "etcd")],
     "sim --scale": skip_without("linux"),

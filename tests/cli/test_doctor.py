@@ -24,6 +24,7 @@ def feature(name):
 
 
 @pytest.mark.ray
+@pytest.mark.smoke
 def test_it_checks_everything_and_a_lack_is_no_error(tmp_path):
     said = ended(start("doctor", "--json", store=tmp_path, SPLITBRAIN_PURE="1"))
     features = said.document["features"]

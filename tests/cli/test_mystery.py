@@ -74,6 +74,7 @@ def teacher(tmp_path: Path) -> Path:
     return folder
 
 
+@pytest.mark.smoke
 def test_a_sheet_works_where_only_its_folder_is_and_does_not_tell_the_answer(teacher: Path, tmp_path: Path) -> None:
     made = splitbrain("mystery", teacher / "forgetful.yaml", "--out", teacher / "sheet", "--json")
     assert made.code == 0, made.err

@@ -35,7 +35,7 @@ def _empty_folder(tmp_path, monkeypatch):
     monkeypatch.setattr("webbrowser.open", lambda _: True)
 
 
-@pytest.mark.parametrize("width", [60, 80, 120])
+@pytest.mark.parametrize("width", [pytest.param(60, marks=pytest.mark.smoke), 80, 120])
 @pytest.mark.sampled(every=3)
 def test_no_line_ends_in_padding_or_runs_past_the_terminal(width, tmp_path, monkeypatch, capfd):
     monkeypatch.setenv("COLUMNS", str(width))
@@ -64,6 +64,7 @@ def earlier_runs(tmp_path_factory):
     "command",
     [pytest.param(name, marks=pytest.mark.long if name in LONG else ()) for name in COMMANDS],
 )
+@pytest.mark.smoke
 def test_the_examples_of_help_work_in_an_empty_folder(command, tmp_path, earlier_runs, monkeypatch):
     if command == "ui":  # it would serve until Ctrl-C
         monkeypatch.setattr("splitbrain.experiments.cli.ui._serve", lambda *_, **__: None)

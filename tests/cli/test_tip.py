@@ -30,6 +30,7 @@ def kept_runs(store: Path) -> int:
 
 
 @pytest.mark.long
+@pytest.mark.smoke
 def test_the_change_that_moves_the_tipping_point_most_is_named_and_no_run_is_made_twice(tmp_path):
     asked = ("tip", write(tmp_path, QUEUE, "queue.yaml"), "--seeds", 2)
     said = splitbrain(*asked, "--json", store=tmp_path / "s")

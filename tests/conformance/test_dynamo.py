@@ -18,7 +18,7 @@ from splitbrain.experiments.workloads.siblings import Siblings
 JUDGES = tuple(name for name in STRICT_PROMISES if name not in ("membership", "replicas-agree"))
 
 
-@pytest.mark.parametrize("conflicts", ["dvv", "vv-client"])
+@pytest.mark.parametrize("conflicts", [pytest.param("dvv", marks=pytest.mark.smoke), "vv-client"])
 def test_a_store_keeps_its_promises_through_a_crash_and_a_partition(run_on: RunOn, conflicts: str) -> None:
     duration_ns = 8 * SECOND
     workload = Siblings(

@@ -19,6 +19,8 @@ from splitbrain.experiments.checkers.linearizable import linearizable
 from splitbrain.experiments.recording import Recording, record
 from splitbrain.experiments.workloads.append import Append
 
+pytestmark = pytest.mark.smoke
+
 CLIENTS = 5  # their node
 PARTS: dict[str, Any] = {
     "pre_vote": True,

@@ -73,6 +73,7 @@ def test_an_attempt_is_noticed(machine, target):
 
 
 @pytest.mark.parametrize("ray_path", [OLDEST, "pinned", NEWEST], indirect=True)
+@pytest.mark.smoke
 def test_a_private_ray_sends_nothing(machine, ray_path):
     machine.run("python", "-c", WITH_AN_NPU, "run", "tiny.yaml", "--fabric", "ray", PYTHONPATH=ray_path)
     assert not has_sent(machine)

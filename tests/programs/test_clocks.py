@@ -14,6 +14,7 @@ from support.toolchains import needs_stepper
 from splitbrain.cluster.processes import program
 
 JUMP = {"at": "200ms", "clock_jump": {"nodes": "n0", "by": "1h"}, "for": "200ms"}
+RAY_START_MS = 5000  # on Ray the run's time passes while a program starts, which takes seconds on a busy machine
 on_both_fabrics = pytest.mark.parametrize(
     "fabric", ["sim", pytest.param("ray", marks=[pytest.mark.ray, pytest.mark.long])], indirect=True
 )
@@ -34,12 +35,14 @@ def clock_of(done):
 
 @on_both_fabrics
 @pytest.mark.parametrize("clock", moody.CLOCKS)
+@pytest.mark.smoke
 def test_a_crash_starts_a_new_process_and_a_pause_stops_one(fabric, clock, tmp_path):
+    start_ms = RAY_START_MS if fabric == "ray" else 0
     chaos = [
-        {"at": "950ms", "crash": {"nodes": "n0"}, "for": "50ms"},
-        {"at": "400ms", "pause": {"nodes": "n1"}, "for": "500ms"},
+        {"at": f"{start_ms + 950}ms", "crash": {"nodes": "n0"}, "for": "50ms"},
+        {"at": f"{start_ms + 400}ms", "pause": {"nodes": "n1"}, "for": "500ms"},
     ]
-    duration = "5s" if fabric == "ray" else "1200ms"  # on Ray a restart begins with a new host process
+    duration = f"{3 * start_ms + 1200}ms"  # on Ray a restart begins with a new host process
     done = moody.run(tmp_path, "ticks", fabric=fabric, clock=clock, chaos=chaos, duration=duration)
     summary = done.stored.summary
     assert (summary.digest is not None) == (fabric == "sim" and clock == "virtual")
@@ -53,7 +56,9 @@ def test_a_crash_starts_a_new_process_and_a_pause_stops_one(fabric, clock, tmp_p
 @needs_stepper
 @on_both_fabrics
 def test_a_clock_fault_gets_virtual_time_on_each_fabric(fabric, tmp_path):
-    done = moody.run(tmp_path, "ticks", fabric=fabric, chaos=[{"at": "200ms", "clock_jump": JUMP["clock_jump"]}])
+    chaos = [{"at": "200ms", "clock_jump": JUMP["clock_jump"]}]
+    duration_ms = RAY_START_MS if fabric == "ray" else 500
+    done = moody.run(tmp_path, "ticks", fabric=fabric, chaos=chaos, duration=f"{duration_ms}ms")
     offsets_s = {node: [wall - monotonic for monotonic, wall in ticks(done, node)] for node in ("n0", "n1")}
     assert clock_of(done) == "virtual"
     assert max(offsets_s["n0"]) - min(offsets_s["n1"]) == pytest.approx(3600, abs=1)

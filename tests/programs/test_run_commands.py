@@ -19,6 +19,7 @@ def _in_own_folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
 
+@pytest.mark.smoke
 def test_a_run_is_replayed_and_traced_and_keeps_logs_and_hashes(tmp_path):
     done = moody.run("runs", chaos=PAUSE, record="messages")
     assert splitbrain("replay", "@last", "--json").document["same"] is True

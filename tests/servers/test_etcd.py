@@ -17,6 +17,7 @@ expect: [elections >= 1, availability >= 10%]
 """
 
 
+@pytest.mark.smoke
 def test_etcd_elects_another_leader_and_stays_linearizable(tmp_path):
     (tmp_path / "partitioned.yaml").write_text(PARTITIONED)
     said = run_unprivileged("run", "partitioned.yaml", folder=tmp_path)

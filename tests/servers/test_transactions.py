@@ -5,6 +5,7 @@ from types import SimpleNamespace
 
 import pytest
 from support.command import splitbrain
+from support.waiting import PATIENCE_S
 
 from splitbrain.actors.errors import outcome_of
 from splitbrain.actors.real.container import Invocation
@@ -28,8 +29,8 @@ class Scripted(Connection):
         if isinstance(value, Exception):
             raise value
         if value is not None:
-            value.wait(10)
-            value.wait(10)
+            value.wait(PATIENCE_S)
+            value.wait(PATIENCE_S)
         return [1]
 
     def commit(self):
@@ -75,10 +76,10 @@ def test_a_late_step_does_not_lend_its_connection_to_the_next_transaction():
     old = session.request("begin").value
     late = threading.Thread(target=session.request, args=("step", old, (1, "r", "x", barrier)))
     late.start()
-    barrier.wait(10)
+    barrier.wait(PATIENCE_S)
     session.request("abort", old)
     new = session.request("begin").value
-    barrier.wait(10)
+    barrier.wait(PATIENCE_S)
     late.join()
     assert session.request("commit", new).error is None
     assert session.connections == [["begin None", "x", "close"], ["begin None", "commit"]]

@@ -20,6 +20,7 @@ def press(page, keys):
         page.keyboard.press(key)
 
 
+@pytest.mark.smoke
 def test_the_best_run_is_named_with_its_reasons(visit, swept):
     page = visit(swept)
     page.get_by_label("Best", exact=True).select_option("latency_p50_ms")

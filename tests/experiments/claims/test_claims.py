@@ -38,6 +38,7 @@ def test_what_a_row_says(tmp_path):
     assert row["statements"]["sim"][1]["measured"] == 1
 
 
+@pytest.mark.smoke
 def test_the_same_call_goes_on_where_it_stopped(tmp_path, monkeypatch):
     splitbrain("claims", "--only", "C03", store=tmp_path)
     runs = sorted(tmp_path.glob("2*"))

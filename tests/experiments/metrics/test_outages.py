@@ -49,7 +49,7 @@ def in_a_lull(history: list[Operation]) -> set[int]:
     spans = [(one.intended_ns // MS, NEVER if one.ended_ns is None else one.ended_ns // MS) for one in history]
     good = {ended for (_, ended), one in zip(spans, history, strict=True) if is_answered(one)}
     ends = sorted({ended for _, ended in spans})
-    busy = {now for start, ended in spans for now in TICKS if start <= now <= ended}
+    busy = {now for start, ended in spans for now in TICKS[start : ended + 1]}
     found = set()
     for before in busy:
         lull = list(takewhile(lambda now: now not in busy, range(before + 1, DURATION_MS)))

@@ -23,7 +23,7 @@ EXPERIMENT = {
     "description": "Written by a test.",
     "cluster": {"regions": {"us-east-1": 2, "eu-west-1": 1}, "latency": "aws-2025"},
     "system": "raft",
-    "workload": {"register": {"clients": 6, "rate": "100/s"}},
+    "workload": {"register": {"clients": 6, "rate": "1/s"}},  # the report of a failed run repeats its plan
     "duration": "60s",
 }
 

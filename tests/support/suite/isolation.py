@@ -18,9 +18,16 @@ from support.waiting import LOOK_EVERY_S
 from splitbrain.cluster import user_class, user_imports, user_modules
 
 CLOSED_WITHIN_S = 60
-LASTING_FIXTURES = {"chromium", "ray_session"}  # they keep threads and descriptors until the session ends
+LASTING_FIXTURES = {"chromium"}  # they keep threads and descriptors until the session ends
+RAY_LOG = "python-core-driver"  # stays open in a process that has ever connected to Ray
+CAPTURED = {"0", "1", "2"}  # pytest redirects these
 
 _started = set()
+_interrupted = threading.Event()
+
+
+def pytest_keyboard_interrupt():
+    _interrupted.set()
 
 
 def pytest_fixture_setup(fixturedef):
@@ -59,7 +66,7 @@ def _forget_copies():
 def open_resources():
     """A description of each thread and each open descriptor of this process."""
     found = {f"thread {thread.name} ({thread.ident})" for thread in threading.enumerate()}
-    for descriptor in os.listdir("/dev/fd"):
+    for descriptor in set(os.listdir("/dev/fd")) - CAPTURED:
         with suppress(OSError):  # the descriptor of the listing itself
             os.fstat(int(descriptor))
             found.add(f"descriptor {descriptor}: {os.path.realpath(f'/dev/fd/{descriptor}')}")
@@ -86,8 +93,9 @@ def _isolated_file(request):
     before, started, failures = open_resources(), set(_started), request.session.testsfailed
     with restored_process():
         yield
-    # Ray opens connections at any time, and the traceback of a failed test holds what that has opened.
-    if _started != started or "ray_session" in _started or request.session.testsfailed > failures:
-        return
-    if left := left_open(before):
+    if _started != started or request.session.testsfailed > failures or _interrupted.is_set():
+        return  # the traceback of a failed test holds what that has opened
+    if any(RAY_LOG in resource for resource in open_resources()):
+        return  # Ray opens connections at any time, and keeps some after its shutdown
+    if sys.platform == "linux" and (left := left_open(before)):  # elsewhere a descriptor does not name its file
         pytest.fail(f"the tests of {request.node.nodeid} have left open:\n" + "\n".join(left), pytrace=False)

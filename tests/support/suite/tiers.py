@@ -5,15 +5,17 @@ It marks as `costly` what `make test` leaves to `make test-rest`, and as `long` 
 """
 
 import math
+import time
 from collections import defaultdict
 from random import Random
 
 import pytest
 from support.suite.costs import read_costs, row_of
 
-CASE_S = 0.5  # the most that one case may cost in `make test`
-TEST_S = 0.75  # and all cases of one test together
+CASE_S = 0.35  # the most that one case may cost in `make test`
+TEST_S = 0.5  # and all cases of one test together
 UNMEASURED_S = 60  # assumed for a case of a slice that has no row
+DEADLINE = pytest.StashKey[float]()
 
 
 def pytest_addoption(parser):
@@ -36,6 +38,12 @@ def pytest_collection_modifyitems(config, items):
         drawn = _slice(items, costs_s, Random(config.option.slice), config.option.slice_seconds)
         config.hook.pytest_deselected(items=[item for item in items if item not in drawn])
         items[:] = [item for item in items if item in drawn]
+        config.stash[DEADLINE] = time.monotonic() + config.option.slice_seconds
+
+
+def pytest_runtest_setup(item):
+    if time.monotonic() > item.config.stash.get(DEADLINE, math.inf):
+        pytest.skip("the slice has used its time")
 
 
 def _usual_cases(items):
@@ -69,10 +77,14 @@ def _slice(items, costs_s, draw, budget_s):
     for file in draw.sample(sorted(by_file), len(by_file)):
         for item in draw.sample(by_file[file], len(by_file[file])):
             cost_s = costs_s.get(row_of(item), UNMEASURED_S)
-            if cost_s > budget_s:
+            if cost_s > budget_s or _has_no_timeout(item):
                 continue
             if cost_s > left_s:
                 return drawn
             drawn.add(item)
             left_s -= cost_s
     return drawn
+
+
+def _has_no_timeout(item):
+    return any(mark.args == (0,) for mark in item.iter_markers("timeout"))
