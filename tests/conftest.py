@@ -87,8 +87,8 @@ def run_on(fabric: str, tmp_path_factory: pytest.TempPathFactory) -> RunOn:
     return run
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def chromium() -> Iterator[object]:
-    """One browser for all tests: Playwright can't be started twice in a process."""
+    """One browser for a file's tests. While Playwright runs, no other event loop can start in this thread."""
     with started_chromium() as started:
         yield started

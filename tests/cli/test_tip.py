@@ -30,7 +30,6 @@ def kept_runs(store: Path) -> int:
 
 
 @pytest.mark.long
-@pytest.mark.smoke
 def test_the_change_that_moves_the_tipping_point_most_is_named_and_no_run_is_made_twice(tmp_path):
     asked = ("tip", write(tmp_path, QUEUE, "queue.yaml"), "--seeds", 2)
     said = splitbrain(*asked, "--json", store=tmp_path / "s")
@@ -98,6 +97,7 @@ def ray_simulated(monkeypatch):
     monkeypatch.setattr(confirm, "run_batch", run_batch)
 
 
+@pytest.mark.smoke
 def test_a_size_on_each_side_of_the_tipping_point_is_run_on_ray(tmp_path, ray_simulated):
     file = write(tmp_path, QUEUE.partition("matrix")[0], "queue.yaml")
     said = splitbrain("tip", file, "--seeds", 1, "--confirm", "--json", store=tmp_path / "s")

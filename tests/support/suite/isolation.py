@@ -18,20 +18,14 @@ from support.waiting import LOOK_EVERY_S
 from splitbrain.cluster import user_class, user_imports, user_modules
 
 CLOSED_WITHIN_S = 60
-LASTING_FIXTURES = {"chromium"}  # they keep threads and descriptors until the session ends
 RAY_LOG = "python-core-driver"  # stays open in a process that has ever connected to Ray
 CAPTURED = {"0", "1", "2"}  # pytest redirects these
 
-_started = set()
 _interrupted = threading.Event()
 
 
 def pytest_keyboard_interrupt():
     _interrupted.set()
-
-
-def pytest_fixture_setup(fixturedef):
-    _started.update({fixturedef.argname} & LASTING_FIXTURES)
 
 
 @contextmanager
@@ -90,10 +84,10 @@ def _isolated_test():
 
 @pytest.fixture(autouse=True, scope="module")
 def _isolated_file(request):
-    before, started, failures = open_resources(), set(_started), request.session.testsfailed
+    before, failures = open_resources(), request.session.testsfailed
     with restored_process():
         yield
-    if _started != started or request.session.testsfailed > failures or _interrupted.is_set():
+    if request.session.testsfailed > failures or _interrupted.is_set():
         return  # the traceback of a failed test holds what that has opened
     if any(RAY_LOG in resource for resource in open_resources()):
         return  # Ray opens connections at any time, and keeps some after its shutdown
