@@ -28,6 +28,7 @@ class Feature(NamedTuple):
     purpose: str
     problems: Callable[[], Iterable[str]]  # what this machine lacks for it, each with its remedy
     version: Callable[[], str | None] = lambda: None  # of the program behind it, if that is installed
+    needs_ray: bool = False  # `problems` omits those of Ray, which takes a second to start
 
 
 def _compiled() -> Iterator[str]:
@@ -99,14 +100,22 @@ def _built_in(system: str, **settings: Any) -> Feature:
     def problems() -> Iterator[str]:
         from splitbrain.cluster.processes import preflight
 
-        return preflight.problems(*server())
+        lacks = list(preflight.problems(*server()))
+        yield from lacks
+        if not lacks and (error := _server_version(*server()).error):
+            yield error
 
     purpose = f"system: {system}" + "".join(f", {key}: {value}" for key, value in settings.items())
-    return Feature(purpose, problems, lambda: _server_version(*server()))
+    return Feature(purpose, problems, lambda: _server_version(*server()).number, needs_ray=True)
 
 
-def _server_version(kind: type["RealServer"], settings: "RealSettings") -> str | None:
-    """The first version number that its version command prints; None if that fails."""
+class _Version(NamedTuple):
+    number: str | None = None
+    error: str | None = None
+
+
+def _server_version(kind: type["RealServer"], settings: "RealSettings") -> _Version:
+    """The first version number that its version command prints, or why that fails."""
     from splitbrain.cluster.processes.environment import inherited
     from splitbrain.cluster.processes.preflight import search_path
 
@@ -114,20 +123,25 @@ def _server_version(kind: type["RealServer"], settings: "RealSettings") -> str |
     command = ["/bin/sh", "-c", f"exec {kind.version_command(settings)}"]
     try:
         ended = subprocess.run(command, env=environment, capture_output=True, timeout=VERSION_TIMEOUT_S, check=True)
-    except subprocess.SubprocessError:
-        return None
+    except subprocess.TimeoutExpired:
+        return _Version()  # the machine may only be busy
+    except subprocess.CalledProcessError as error:
+        reason = error.stderr.decode(errors="replace").strip() or f"exit code {error.returncode}"
+        return _Version(error=f"`{kind.version_command(settings)}` fails ({reason}); reinstall the program")
     number = re.search(rb"\d+(\.\d+)+", ended.stdout)
-    return number[0].decode() if number else None
+    return _Version(number[0].decode() if number else None)
 
 
 FEATURES = {
     "compiled": Feature("the simulator's compiled parts", _compiled),
-    "ray": Feature("--fabric ray", _ray, _ray_version),
+    "ray": Feature("--fabric ray, and real servers", _ray, _ray_version),
     "virtual-time": Feature("programs on a virtual clock", _virtual_time),
     "fixed-addresses": Feature("a seed repeats a program's memory addresses", _fixed_addresses),
-    "real-servers": Feature("real servers in namespaces", _real_servers),
-    "fsync-faults": Feature("slow and failing syncs of real servers", partial(_real_servers, "slow_fsync")),
-    "clock-faults": Feature("wrong clocks of real servers", partial(_real_servers, "clock_jump")),
+    "real-servers": Feature("real servers in namespaces", _real_servers, needs_ray=True),
+    "fsync-faults": Feature(
+        "slow and failing syncs of real servers", partial(_real_servers, "slow_fsync"), needs_ray=True
+    ),
+    "clock-faults": Feature("wrong clocks of real servers", partial(_real_servers, "clock_jump"), needs_ray=True),
     "etcd": _built_in("etcd"),
     "redis": _built_in("redis"),
     "valkey": _built_in("redis", program="valkey"),

@@ -89,7 +89,7 @@ class Redis(RealServer):
     @classmethod
     def programs(cls, settings: RedisSettings) -> tuple[Program, ...]:
         name = f"{settings.program}-server"
-        return (Program((name,), f"install it, on Debian and Ubuntu with `apt install {name}`"),)
+        return (Program((name,), f"install it, as with `apt install {name}` or from conda-forge"),)
 
     @classmethod
     def clock_functions(cls, settings: RedisSettings) -> tuple[ClockFunction, ...]:

@@ -59,8 +59,8 @@ def _fault_problems(faults: set[str]) -> Iterator[str]:
 
     if faults.intersection(FSYNC_FAULTS) and (reason := fsyncs.why_unavailable()) is not None:
         yield reason
-    if faults.intersection(CLOCK_FAULTS) and wall_clock.find_library() is None:
-        yield wall_clock.MISSING
+    if faults.intersection(CLOCK_FAULTS) and (reason := wall_clock.why_unavailable()) is not None:
+        yield reason
 
 
 def search_path(kind: type[RealServer], settings: RealSettings) -> str:

@@ -54,6 +54,17 @@ def find_library() -> Path | None:
     return None
 
 
+def why_unavailable() -> str | None:
+    """Why this machine has no clock faults, with the remedy; None if it has."""
+    if (library := find_library()) is None:
+        return MISSING
+    try:
+        _exporting(library.read_bytes(), ())
+    except (OSError, struct.error, StopIteration, ValueError, IndexError):
+        return f"{library} is no readable 64-bit library; reinstall libfaketime"
+    return None
+
+
 class WallClock:
     """The wall clock of one node, across its restarts."""
 

@@ -1,6 +1,7 @@
 """`splitbrain doctor`: what this machine can do, and the remedy for each lack."""
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from functools import cache
 from typing import Any
 
 import click
@@ -27,7 +28,8 @@ def doctor(names: tuple[str, ...]) -> Answer:
     splitbrain doctor --json > doctor.json
     """
     interrupt_on_signals()
-    features = {name: _checked(name) for name in names or FEATURES}
+    problems_of = cache(lambda name: list(FEATURES[name].problems()))
+    features = {name: _checked(name, problems_of) for name in names or FEATURES}
 
     def view(out: Console) -> None:
         title = "splitbrain {splitbrain}, Python {python}, {system} on {architecture}"
@@ -44,8 +46,10 @@ def doctor(names: tuple[str, ...]) -> Answer:
     return Answer(document, view, OK if is_ok else NOT_OK)
 
 
-def _checked(name: str) -> dict[str, Any]:
-    problems = list(FEATURES[name].problems())
+def _checked(name: str, problems_of: Callable[[str], list[str]]) -> dict[str, Any]:
+    problems = problems_of(name)
+    if not problems and FEATURES[name].needs_ray:
+        problems = problems_of("ray")
     return {"available": not problems, "version": FEATURES[name].version(), "problems": problems}
 
 

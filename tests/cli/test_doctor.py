@@ -33,9 +33,32 @@ def test_it_checks_everything_and_a_lack_is_no_error(tmp_path):
     assert features["compiled"]["problems"] == ["switched off by SPLITBRAIN_PURE"]
 
 
-def test_a_ray_that_cannot_be_imported_is_reported(monkeypatch):
+@pytest.fixture(autouse=True)
+def _no_ray_in_this_process(monkeypatch):
     monkeypatch.setitem(sys.modules, "splitbrain.cluster.live.startup.cluster_start", None)
+
+
+def test_a_ray_that_cannot_be_imported_is_reported():
     assert "reinstall" in feature("ray")["problems"][0]
+
+
+@requirements.skip_without("real-servers")
+def test_real_servers_need_ray():
+    assert feature("real-servers")["problems"] == feature("ray")["problems"]
+
+
+@requirements.skip_without("real-servers")
+def test_a_server_that_cannot_execute_is_reported_with_its_error(tmp_path, monkeypatch):
+    write(tmp_path, "#!/bin/sh\necho no liblzf >&2; exit 127\n", "etcd").chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path))
+    assert feature("etcd")["problems"] == ["`etcd --version` fails (no liblzf); reinstall the program"]
+
+
+@requirements.skip_without("real-servers")
+def test_a_damaged_libfaketime_is_named(tmp_path, monkeypatch):
+    library = write(tmp_path, "junk", "libfaketimeMT.so.1")
+    monkeypatch.setenv("LD_LIBRARY_PATH", str(tmp_path))
+    assert str(library) in feature("clock-faults")["problems"][0]
 
 
 def test_a_missing_server_has_the_words_of_a_run(tmp_path, monkeypatch):
