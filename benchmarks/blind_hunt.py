@@ -78,7 +78,9 @@ def figures(
     """
     held_out = [mistake for mistake in mistakes() if mistake.is_held_out]
     if small:
-        held_out, runs = held_out[:2], runs or 1
+        held_out = held_out[:2]
+        if budget_s == math.inf:
+            runs = runs or 1
     limit_cpu_s = math.inf if runs else min(LIMIT_CPU_S, budget_s * cores() / len(held_out))
     results = []
     tasks = (Task(mistake, first, runs or MOST_RUNS, limit_cpu_s) for mistake in held_out)
