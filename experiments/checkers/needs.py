@@ -10,7 +10,7 @@ from splitbrain.actors.history import CallBegan
 from splitbrain.actors.programs.lines import ProgramFailed
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.checkers.available_memory import may_take_mb
-from splitbrain.experiments.checkers.linearizable.models import UnknownFunction
+from splitbrain.experiments.checkers.linearizable.models import BadOperation
 from splitbrain.experiments.checkers.one_client import LOCKS, OF_SEVERAL, is_of_one_client, without_contention
 from splitbrain.experiments.checkers.program_words import for_programs
 from splitbrain.experiments.checkers.verdict import Verdict
@@ -24,7 +24,7 @@ HELD_BYTES = 600
 
 
 def verdict_of(name: str, run: Recording) -> Verdict:
-    """A checker's verdict; unknown if the run lacks what the checker needs, or has a function that it does not know."""
+    """A checker's verdict; unknown if the run lacks what the checker needs, or has an operation that it can't read."""
     checker = CHECKERS[name]
     if checker.within_ns is not None and not checker.bounds_convergence:
         run = before_final_wait(run)  # progress is judged while clients and operators send their requests
@@ -33,7 +33,7 @@ def verdict_of(name: str, run: Recording) -> Verdict:
         if checker.models and _needs_calls(run):
             require([CallBegan], run.unrecorded)
         verdict = _verdict_of(name, guarded(run))
-    except (UnknownFunction, NotRecorded) as error:
+    except (BadOperation, NotRecorded) as error:
         return Verdict(valid="unknown", checked=0, reason=str(error))
     if verdict.valid is False and checker.models and ProgramFailed in (run.system_events or ()):
         return for_programs(verdict, run)

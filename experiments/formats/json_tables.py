@@ -88,11 +88,14 @@ class Lines:
             except msgspec.ValidationError:  # a new field
                 pass
         lines = msgspec.json.Decoder(dict[str, msgspec.Raw]).decode_lines(data)
-        self._names |= dict.fromkeys(name for line in lines for name in line)
-        names_by_slot = {f"f{slot}": name for slot, name in enumerate(self._names)}
+        names = self._names | dict.fromkeys(name for line in lines for name in line)
+        names_by_slot = {f"f{slot}": name for slot, name in enumerate(names)}
         fields = [(slot, _kind(name), default_of(name)) for slot, name in names_by_slot.items()]
-        layout = msgspec.defstruct("Line", fields, rename=names_by_slot, forbid_unknown_fields=True, gc=False)
-        self._decoder = msgspec.json.Decoder(layout)
+        try:
+            layout = msgspec.defstruct("Line", fields, rename=names_by_slot, forbid_unknown_fields=True, gc=False)
+        except ValueError:  # a struct can't have a name that JSON escapes
+            return None
+        self._names, self._decoder = names, msgspec.json.Decoder(layout)
         return self._decoder.decode_lines(data)  # type: ignore[no-any-return]
 
 

@@ -91,7 +91,7 @@ def _misspelt(profile: Profile, used: Collection[str]) -> dict[str, str]:
     between those, and none from a region to a misspelling of its name.
     """
     meant = {}
-    for region in profile.regions if len(profile.regions) * len(used) <= _MOST_COMPARED else ():
+    for region in profile.rtt_ms if len(profile.regions) * len(used) <= _MOST_COMPARED else ():
         unconnected = [other for other in used if other not in profile.rtt_ms[region]]
         if region not in used and (near := get_close_matches(region, unconnected, n=1)):
             meant[region] = near[0]

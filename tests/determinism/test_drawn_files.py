@@ -66,5 +66,5 @@ def test_fifty_files_have_every_fault_system_and_workload_among_them():
         drawn.update(document["system"].keys())
         named = document["workload"]
         drawn.update(key for one in (named if isinstance(named, list) else [named]) for key in one)
-    workloads = random_files.workloads_of(*PROTOCOLS.keys() - {"gossip"})  # gossip serves no clients
+    workloads = random_files.workloads_of(*PROTOCOLS.keys() - {"gossip"})  # gossip accepts any function
     assert {*SIMULATED_FAULTS, *PROTOCOLS, *workloads} <= drawn.keys()

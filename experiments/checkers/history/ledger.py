@@ -11,6 +11,7 @@ from splitbrain.actors.request_formats import CENTS
 from splitbrain.experiments.checkers.anomalies import named, verdict_of
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.functions import refuse_unknown
+from splitbrain.experiments.checkers.linearizable.models import BadOperation
 from splitbrain.experiments.checkers.verdict import Verdict
 
 MOVES, PAST = "move", "past"
@@ -49,8 +50,7 @@ def ledger(history: Sequence[Operation]) -> Verdict:
     open_moves: dict[str, list[Any]] = defaultdict(list)  # the amounts of movements of unknown outcome
     for index, operation in enumerate(history):
         if operation.outcome == "ok":
-            result: Any = operation.result
-            answers[operation.key].append(AccountState(index, operation, *result[:3]))
+            answers[operation.key].append(_reported_state(index, operation))
         elif operation.outcome == "info" and operation.function == MOVES:
             open_moves[operation.key].append(operation.value)
     anomalies: dict[str, list[Any]] = defaultdict(list)
@@ -66,6 +66,16 @@ def ledger(history: Sequence[Operation]) -> Verdict:
         method="the balance at each version",
         unknown="" if checked else "no answer",
     )
+
+
+def _reported_state(index: int, operation: Operation) -> AccountState:
+    """Raises BadOperation if the result has another shape."""
+    result: Any = operation.result
+    try:
+        return AccountState(index, operation, *result[:3])
+    except (TypeError, KeyError):
+        message = f"ledger expects the result [version, cents, time], not {result!r}"
+        raise BadOperation(message, place=index) from None
 
 
 def judged(told: Sequence[AccountState], open_moves: int) -> Iterator[tuple[str, dict[str, Any]]]:

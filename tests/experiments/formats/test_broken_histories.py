@@ -188,6 +188,12 @@ def test_an_edn_key_that_is_no_keyword_is_an_unknown_field(tmp_path: Path) -> No
     assert "fields that are not known were left out: 7, " in read_history(tmp_path / "history.edn").notes[0]
 
 
+@pytest.mark.parametrize("name", [r"a\tb", r"a\"b", r"a\\b"])
+def test_a_json_key_may_have_escapes(name: str, tmp_path: Path) -> None:
+    (tmp_path / "history.jsonl").write_text(f'{{"client": 1, "f": "read", "call": 1, "return": 2, "{name}": 3}}\n')
+    assert len(read_history(tmp_path / "history.jsonl").history) == 1
+
+
 @pytest.mark.long
 def test_twenty_thousand_broken_histories_are_judged_or_refused(tmp_path: Path) -> None:
     run(tmp_path, range(20_000))

@@ -13,6 +13,7 @@ from typing import Any
 
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.chaos.zoo import MUTANTS
+from splitbrain.cluster.failures import NodeFailed
 from splitbrain.cluster.models.latency import load_profile
 from splitbrain.experiments.plan import ClusterSettings, PartPlan, Plan, Step, WorkloadPlan
 from splitbrain.experiments.run.runner import run_plan
@@ -117,7 +118,14 @@ def main(first: str, count: str, order: str = "") -> None:
     if order == "--reverse":
         numbers.reverse()
     for number in numbers:
-        print(number, digest_of(plan_of(number)), flush=True)
+        plan = plan_of(number)
+        try:
+            outcome = digest_of(plan)
+        except NodeFailed as error:
+            if not plan.system.settings.get("mutant"):
+                raise
+            outcome = "_".join(str(error).split())  # a mutant may raise, at the same node and time in each process
+        print(number, outcome, flush=True)
 
 
 if __name__ == "__main__":
