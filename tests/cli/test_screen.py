@@ -26,6 +26,8 @@ LINES = (
 LONG = ("run", "hunt", "mystery", "replay", "why", "sweep", "tip", "place", "claims", "trace", "bench", "calibrate")
 LONG += ("maelstrom", "doctor")
 """The commands whose examples take more than seconds."""
+MARKS = dict.fromkeys(LONG, pytest.mark.long)
+MARKS |= dict.fromkeys(("tip", "claims"), (pytest.mark.long, pytest.mark.timeout(0)))  # up to ten minutes each
 
 
 @pytest.fixture(autouse=True)
@@ -60,10 +62,7 @@ def earlier_runs(tmp_path_factory):
     return folder
 
 
-@pytest.mark.parametrize(
-    "command",
-    [pytest.param(name, marks=pytest.mark.long if name in LONG else ()) for name in COMMANDS],
-)
+@pytest.mark.parametrize("command", [pytest.param(name, marks=MARKS.get(name, ())) for name in COMMANDS])
 @pytest.mark.smoke
 def test_the_examples_of_help_work_in_an_empty_folder(command, tmp_path, earlier_runs, monkeypatch):
     if command == "ui":  # it would serve until Ctrl-C
