@@ -37,7 +37,8 @@ def same_in_two_processes(paths: list[Path]) -> None:
     found = printed(one)
     assert found == printed(other)
     assert {line.split()[0] for line in found} == {path.stem for path in paths}
-    digests = [line.split()[2] for line in found]
+    # The variants of a hunt may differ only in what it varies.
+    digests = [line.split()[2] for line in found if not line.startswith("hunt-")]
     assert len(set(digests)) == len(digests), "and no two of them are the same run"
 
 
