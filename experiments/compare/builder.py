@@ -26,6 +26,7 @@ from splitbrain.experiments.store.origin import ENGINE, versions
 
 COMPARED = ("latency_p99_ms", "latency_p50_ms", "throughput_ops_s", "availability", "recovery_max_ms", "elections")
 """The metrics shown by default. They are few, since each further one makes a change in the others harder to detect."""
+BUSY_LAG_MS = 5  # of `host_lag_p99_ms`: more than a whole operation takes within one region
 
 
 def compare_sides(
@@ -127,14 +128,25 @@ def _waits(run: StoredRun) -> bool:
     return not all(workload.is_open for workload in workloads_of(run.plan))
 
 
+def _worst_lag_ms(runs: Sequence[StoredRun]) -> float:
+    """The highest `host_lag_p99_ms` of the runs whose performance is compared."""
+    summaries = (run.summary for run in runs if run.summary and not run.summary.too_small)
+    return max((summary.metrics.get("host_lag_p99_ms") or 0 for summary in summaries), default=0)
+
+
 def _notes(sides: Sequence[ComparableSide], matched: dict[str, Matched]) -> Iterator[str]:
     """Notes on the limits of the comparison."""
-    for side, _ in sides:
+    for side, runs in sides:
         yield from (f"left out of {side.title}: {reason}" for reason in side.left_out)
         if side.too_small:
             yield (
                 f"{side.title}: the machine was too small for {side.too_small} of {len(side.runs)} runs; "
                 "what they say of performance is left out"
+            )
+        if (lag_ms := _worst_lag_ms(runs)) > BUSY_LAG_MS:
+            yield (
+                f"{side.title}: the machine was busy, and 1% of handlers ran about {lag_ms:.0f} ms late or more; "
+                "the latencies include such waits"
             )
     yield from dict.fromkeys(
         note for other in sides[1:] for note in _notes_on_pair(sides[0], other, matched[other.side.letter])
