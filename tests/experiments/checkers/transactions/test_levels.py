@@ -18,14 +18,19 @@ from splitbrain.experiments.checkers.transactions.rw_register import rw_register
 )
 @pytest.mark.sampled(every=4)
 def test_small_histories_are_judged_as_by_the_definitions(model: str, deletes: bool, seeds: range) -> None:
+    undecided = set()  # with deletes, a read of nothing has many possible sources, and their search has a budget
     for seed in seeds:
         txns, initial = weakly_isolated(seed, model, deletes=deletes)
         truth = {level: keeps(txns, level, initial) for level in (*AXIOMS, *COMMITTED)}
         for level in ["strict-serializable"] if truth["strict-serializable"] else truth:
             verdict = CHECKERS[model].function(history_of(txns), consistency=level, initial=initial or None)
-            assert verdict.valid is truth[level] or not verdict.checked, (seed, level)
+            if deletes and verdict.valid == "unknown" and "not all were tried" in verdict.reason:
+                undecided.add(seed)
+            else:
+                assert verdict.valid is truth[level] or not verdict.checked, (seed, level)
             assert not any(truth.get(one) for one in verdict.evidence["breaks"]), (seed, level)
             assert all(truth.get(one, True) for one in certain(verdict.evidence["keeps"])), (seed, level)
+    assert len(undecided) <= len(seeds) // 100
 
 
 @pytest.mark.parametrize(
