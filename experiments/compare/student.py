@@ -22,6 +22,8 @@ def two_sided_p(t: float, df: float) -> float:
     """
     if t in (inf, -inf):
         return 0.0
+    if abs(t) < 1:  # df + t * t would round a tiny t away
+        return 1 - incomplete_beta(t * t / (df + t * t), 0.5, df / 2)
     return incomplete_beta(df / (df + t * t), df / 2, 0.5)
 
 

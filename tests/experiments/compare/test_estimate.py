@@ -6,7 +6,7 @@ from math import exp, log
 
 import pytest
 import scipy  # its parts are imported at their first use
-from hypothesis import given
+from hypothesis import example, given
 from hypothesis import strategies as st
 
 from splitbrain.experiments.compare.estimate import (
@@ -27,6 +27,7 @@ POSITIVE = st.floats(1e-3, 1e6)
 
 class TestStudent:
     @given(DEGREES, st.floats(-60, 60))
+    @example(32, 2**-24)
     def test_the_distribution_is_scipys(self, df: float, t: float) -> None:
         assert two_sided_p(t, df) == pytest.approx(2 * scipy.stats.t.sf(abs(t), df), rel=1e-8, abs=1e-300)
 
