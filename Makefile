@@ -69,7 +69,7 @@ $(TOOLS): $(VENV) setup.cfg constraints.txt | $(INSTALLED)
 demo: install ## leader election on the simulator and on Ray, compared
 	$(BIN)/splitbrain run $(CATALOG)/leader-election.yaml --fabric sim
 	$(BIN)/splitbrain run $(CATALOG)/leader-election.yaml --fabric ray || \
-		{ [ $$? = 1 ] && $(BIN)/splitbrain show @last --json | grep -c '"too_small": true' >/dev/null; }
+		{ [ $$? = 1 ] && $(BIN)/splitbrain show @last --json | grep -c '"machine too small:' >/dev/null; }
 	$(BIN)/splitbrain compare @last~1 @last
 
 lint: setup ## ruff, import contracts, types
