@@ -265,6 +265,8 @@ def answer(finished: list[Finished], group: str, *, total: int, is_full: bool = 
         from splitbrain.experiments.cli.screen import print_screen
         from splitbrain.experiments.cli.survival_screen import print_survival
 
+        if failed and not is_full:  # the error has been printed, and tables would read as a verdict on the system
+            return
         if print_survival(out, finished, group, judgement, total=total, is_full=is_full):
             return
         if total > 1 or not is_full:

@@ -61,7 +61,7 @@ def test_a_machine_that_is_cut_off_ends_a_run_that_allows_no_loss(machines: Mach
     third.cut(head, other)
     ended = running.end()
     third.heal()
-    assert ended.code == 3
+    assert (ended.code, ended.out) == (3, "")
     (reason,) = (line for line in ended.said.splitlines() if line.startswith("the fabric failed: "))
     assert f"on {third.ip} has not answered since" in reason
     machines.wait_until_nothing_is_left()
