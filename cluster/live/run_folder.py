@@ -18,6 +18,7 @@ from ray.util.scheduling_strategies import NodeAffinitySchedulingStrategy
 
 from splitbrain.cluster.fabric import FabricError, Setup
 from splitbrain.cluster.live.connection import is_client as is_client
+from splitbrain.cluster.live.connection import result_of
 from splitbrain.cluster.live.hosts.remote_folder import hold_folder, leave
 from splitbrain.cluster.live.load_factor import scaled_by_load
 from splitbrain.cluster.live.payload import Payload, Sent, pack, unpack
@@ -59,11 +60,11 @@ def recording_folder(setup: Setup, folder: Path, sent: Sent | None = None) -> It
 def _on_head(setup: Setup, folder: Path, sent: Sent | None) -> Iterator[Path]:
     head = HeadFolderActor.options(num_cpus=0, scheduling_strategy=on_drivers_node()).remote()
     try:
-        path = _answer(head.open.remote(pack(setup, sent)), "the run's folder can't be made on the head")
+        path = answer_of(head.open.remote(pack(setup, sent)), "the run's folder can't be made on the head")
         try:
             yield path
         finally:
-            while chunk := _answer(head.read.remote(), "the recording can't be copied from the head"):
+            while chunk := answer_of(head.read.remote(), "the recording can't be copied from the head"):
                 write_blocks(folder, chunk)
     finally:
         ray.kill(head)
@@ -73,9 +74,10 @@ def _with_data(setup: Setup, folder: Path) -> AbstractContextManager[None]:
     return copied_data_folder(setup, folder) if setup.has_containers else nullcontext()
 
 
-def _answer(reference: Any, failure: str) -> Any:
+def answer_of(reference: Any, failure: str) -> Any:
+    """The result of a call to an actor that may still be starting. Raises FabricError, which begins with `failure`."""
     try:
-        return ray.get(reference, timeout=scaled_by_load(TIMEOUT_S))
+        return result_of(reference, scaled_by_load(TIMEOUT_S))
     except ray.exceptions.RayError as error:
         raise FabricError(f"{failure}: {last_line(error)}") from error
 

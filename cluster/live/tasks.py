@@ -34,7 +34,7 @@ WAITING_FOR_CORES = "waiting for a free core on the Ray cluster; see `ray status
 
 
 def map_tasks(
-    function: Callable[[T], Any],
+    function: Callable[[T], Any] | Callable[[T, float], Any],
     items: Iterable[T],
     *,
     address: str | None,
@@ -48,13 +48,15 @@ def map_tasks(
         address: of a running Ray cluster; None starts one on this machine.
         files: the workers of a running cluster get copies of them; see `sent_folders.py`.
         deadline_s: by `time.monotonic`; soon after it, items that still wait for a core are given up, without a result.
+            The function gets it as a second argument, by the clock of its own machine.
 
     Yields: (index of the item, its result or the exception that its task raised), in order of completion.
     Raises: splitbrain.cluster.fabric.FabricError if Ray is unavailable, or a folder can't be sent.
     """
     with ray_cluster(address):
         sent = send(files, address)
-        waiting, tasks = enumerate(items), _Tasks(StartedTasks() if joins_cluster(address) else None)
+        started = StartedTasks(deadline_s) if joins_cluster(address) or deadline_s is not None else None
+        waiting, tasks = enumerate(items), _Tasks(started)
         try:
             while True:
                 for index, item in islice(waiting, tasks.room()):
@@ -72,7 +74,7 @@ class _Tasks:
     """The items that have been submitted, and have no result yet."""
 
     def __init__(self, started: StartedTasks | None = None) -> None:
-        self._started = started  # None on a private Ray, whose cores no other job takes
+        self._started = started  # may be None on a private Ray, whose cores no other job takes
         self._is_idle = False  # the last `wait` had no result
         self.pending: dict[int, tuple[Payload, list[Any]]] = {}  # by index, in order: the input, and its tasks
         self._task = ray.remote(carry_out).options(num_cpus=1, max_retries=RETRIES)
@@ -157,15 +159,14 @@ class _Tasks:
         self._overtaken_s = None
 
 
-def carry_out(parcel: Payload, report_start: Callable[[], None] | None = None) -> Any:
+def carry_out(parcel: Payload, report_start: Callable[[], float | None] | None = None) -> Any:
     """Call a function with an item; runs on a worker."""
-    if report_start is not None:
-        report_start()
+    deadline_s = report_start() if report_start else None
     if not os.access(LOCKSTEP, os.X_OK):  # older versions of Ray send our package without the modes of its files
         with suppress(OSError):
             LOCKSTEP.chmod(0o755)
     function, item = unpack(parcel)
-    return function(item)
+    return function(item) if deadline_s is None else function(item, deadline_s)
 
 
 def _result(reference: Any) -> Any | Exception:

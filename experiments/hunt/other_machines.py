@@ -12,11 +12,10 @@ from msgspec.structs import replace
 
 from splitbrain.cluster.fabric import FabricError, map_function
 from splitbrain.experiments.hunt.attempt import Attempt
-from splitbrain.experiments.hunt.search import SeedBatch, try_seeds
+from splitbrain.experiments.hunt.search import SeedBatch, try_seeds_on_ray
 from splitbrain.experiments.hunt.target import HuntTarget, try_seed
 from splitbrain.experiments.plan.user_files import user_files
 from splitbrain.experiments.printable import one_line
-from splitbrain.experiments.run.collecting import own_process
 
 REMEDY = "Every machine needs the same programs and libraries, and a worker has the PATH of its `ray start`"
 
@@ -41,10 +40,9 @@ def try_on_cluster(
         yield index, [there]
 
 
-def _try_there(batch: SeedBatch) -> tuple[str, Attempt]:
-    own_process()
+def _try_there(batch: SeedBatch, deadline_s: float | None = None) -> tuple[str, Attempt]:
     try:
-        (attempt,) = try_seeds(batch)
+        (attempt,) = try_seeds_on_ray(batch, deadline_s)
     except FabricError as error:
         attempt = Attempt(seed=batch.seeds[0], violated={}, lost=str(error))
     return socket.gethostname(), replace(attempt, schedule=batch.schedule)

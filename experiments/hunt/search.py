@@ -44,7 +44,6 @@ class SeedBatch(NamedTuple):
     until_found: bool
     orders: int | None = 0  # as in `Effort`
     deadline_s: float | None = None  # by `time.monotonic`; no further seed or order starts after it
-    left_s: float | None = None  # replaces `deadline_s` on other machines, which have other clocks
     schedule: Schedule | None = None  # of its only seed, if the hunt has planned that
 
 
@@ -55,7 +54,7 @@ def try_seeds(batch: SeedBatch) -> list[Attempt]:
     """
     attempts: list[Attempt] = []
     unseen = dict.fromkeys(batch.unseen)
-    deadline_s = batch.deadline_s if batch.left_s is None else time.monotonic() + batch.left_s
+    deadline_s = batch.deadline_s
     try_one = partial(try_seed, batch.target, orders=batch.orders, deadline_s=deadline_s, schedule=batch.schedule)
     with seldom_collected(), Watchdog(None if deadline_s is None else deadline_s + GRACE_S) as watchdog:
         for seed in batch.seeds:
@@ -155,8 +154,7 @@ def _batches(
         if deadline_s is not None and time.monotonic() >= deadline_s:
             return
         unseen = tuple(line for line in target.swarm.sometimes if line not in progress.seen)
-        left_s = None if deadline_s is None or effort.address is None else deadline_s - time.monotonic()
-        yield SeedBatch(target, seeds, unseen, effort.until_found, effort.orders, deadline_s, left_s)
+        yield SeedBatch(target, seeds, unseen, effort.until_found, effort.orders, deadline_s)
 
 
 class _PlannedBatches(Iterator[SeedBatch]):
@@ -212,16 +210,17 @@ def _outcomes(
     jobs = min(effort.jobs or cores(), max(2, batches), MAX_JOBS)  # a pool starts them all at once
     if effort.address is not None:
         return map_function(
-            _try_seeds_on_ray, tasks, address=effort.address, files=user_files(target), deadline_s=deadline_s
+            try_seeds_on_ray, tasks, address=effort.address, files=user_files(target), deadline_s=deadline_s
         )
     if jobs > 1:
         return in_pools(try_seeds, tasks, jobs)
     return _in_this_process(tasks)
 
 
-def _try_seeds_on_ray(batch: SeedBatch) -> list[Attempt]:
+def try_seeds_on_ray(batch: SeedBatch, deadline_s: float | None = None) -> list[Attempt]:
+    """As `try_seeds`, in a Ray task. The batch's deadline is replaced, since this machine has another clock."""
     own_process()
-    return try_seeds(batch)
+    return try_seeds(batch._replace(deadline_s=deadline_s))
 
 
 def _in_this_process(tasks: Iterator[SeedBatch]) -> Iterator[tuple[int, Any]]:

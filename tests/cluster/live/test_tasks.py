@@ -14,7 +14,7 @@ import pytest
 
 from splitbrain.cluster.available_cores import cores
 from splitbrain.cluster.fabric import FabricError
-from splitbrain.cluster.live import tasks
+from splitbrain.cluster.live import started_tasks, tasks
 from splitbrain.experiments.plan.unfold import unfold
 from splitbrain.experiments.run.batch import Batch, run_batch
 from splitbrain.experiments.run.execute import Finished
@@ -46,6 +46,20 @@ def test_a_task_gives_the_run_that_this_process_gives(ray_session: None, tmp_pat
     home = runs(tmp_path / "there")
     assert [run.state for run in home] == ["complete"] * 4
     assert all(load_recording(run.path).history for run in home)
+
+
+def deadline_after(sleep_s, deadline_s):
+    time.sleep(sleep_s)
+    return deadline_s
+
+
+@pytest.mark.ray
+def test_a_task_that_gets_its_core_late_has_the_same_deadline(ray_session, monkeypatch):
+    """The driver's clock is an hour ahead of the workers'."""
+    monkeypatch.setattr(started_tasks, "time", SimpleNamespace(monotonic=lambda: time.monotonic() + 3_600))
+    deadline_s, sleeps_s = time.monotonic() + 600, [2] * cores() + [0]
+    ended = dict(tasks.map_tasks(deadline_after, sleeps_s, address=None, deadline_s=deadline_s + 3_600))
+    assert ended[cores()] == pytest.approx(deadline_s, abs=1.5)
 
 
 @pytest.fixture
@@ -95,6 +109,7 @@ def test_a_wait_for_cores_is_told_once_and_ends_at_the_deadline(cluster, monkeyp
     tasks.ray.available_resources = lambda: {"CPU": free}
     tasks.ray.wait = lambda references, **_: (references if next(polls) > 5 else [], [])
     monkeypatch.setattr(tasks, "ray_cluster", nullcontext)
+    monkeypatch.setattr(tasks, "StartedTasks", lambda _: None)
     monkeypatch.setattr(tasks, "pack", lambda value, _: value)
     monkeypatch.setattr(tasks, "WARN_AFTER_S", 0)
     assert len(list(tasks.map_tasks(abs, [1], address=None, deadline_s=time.monotonic() - 60))) == free
