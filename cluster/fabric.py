@@ -199,7 +199,7 @@ class Fabric(Protocol):
 
 MAP_TASKS = "splitbrain.cluster.live.tasks:map_tasks"
 RESERVE = "splitbrain.cluster.live.reservation:reserve"
-WAITING_FOR_MACHINES = "waiting for machines that another run uses"
+WAITING_FOR_MACHINES = "waiting for machines that are in use or don't answer; see `ray status`"
 # Programs for earlier releases read these two tables, or replace their entries.
 FABRICS = {name: row.run for name, row in FABRIC_TABLE.items()}
 SESSIONS = {name: row.session for name, row in FABRIC_TABLE.items() if row.session}
@@ -220,7 +220,7 @@ def fabric_session(name: str, address: str | None) -> AbstractContextManager[Non
 
 
 def map_function(
-    function: Callable[[Any], Any],
+    function: Callable[..., Any],
     items: Iterable[Any],
     *,
     address: str | None,
