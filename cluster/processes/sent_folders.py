@@ -16,6 +16,7 @@ from splitbrain.cluster.failures import FabricError
 from splitbrain.cluster.whole_files import draft_of_folder
 
 MOST_BYTES = 256 << 20  # of a folder
+MOST_LINKS = 5  # that a note names
 LEFT_OUT = ("runs", "__pycache__")
 REMEDY = "move the experiment and the files that it needs into a folder of their own"
 
@@ -48,12 +49,13 @@ def archive_of(files: UserFiles) -> Archive:
                 sent.append(str(place))
             else:
                 warnings.append(f"warning: {place} is not sent to the cluster, since {reason}")
-        data = _packed(paths)
+        links, unsent = _links(paths)
+        data = _packed(paths, links)
     except OSError as error:
         raise FabricError(f"a file can't be sent to the cluster: {error}; {REMEDY}") from error
     count = sum(not path.is_dir() for path in paths)
     size = f"{count:,} file{'s' * (count != 1)}, {len(data) >> 10:,} KiB"
-    notes = [f"sending to the cluster: {', '.join(sent)} ({size})"] if sent else []
+    notes = [f"sending to the cluster: {', '.join(sent)} ({size}){_without(unsent)}"] if sent else []
     return Archive(data, {str(place): _identity(place) for place in files.folders | files.named}, (*warnings, *notes))
 
 
@@ -80,13 +82,36 @@ def _contents(place: Path) -> Iterator[Path]:
             yield from _contents(path)
 
 
-def _packed(paths: set[Path]) -> bytes:
+def _links(paths: set[Path]) -> tuple[dict[Path, str], list[Path]]:
+    """Where each link leads in a copy, and the links whose targets stay behind.
+
+    Such a target may be private, so it is not sent. The link leads to its absolute path, which a machine may have.
+    """
+    parents = {parent for path in paths for parent in path.parents}
+    links = {path: os.path.realpath(path) for path in paths - parents if path.is_symlink()}
+    in_copy = {os.path.realpath(path): path for path in (*sorted(parents), *sorted(paths - links.keys()))}
+    unsent = sorted(link for link, target in links.items() if in_copy.get(target) not in paths and os.path.exists(link))
+    for link, target in links.items():
+        is_absolute = link.readlink().is_absolute()
+        if target in in_copy and (in_copy[target] in paths or not is_absolute):
+            links[link] = os.path.relpath(in_copy[target], link.parent)
+        elif is_absolute:  # such as /bin/sh, which each machine resolves in its own way
+            links[link] = os.readlink(link)
+    return links, unsent
+
+
+def _without(links: list[Path]) -> str:
+    more = f" and {len(links) - MOST_LINKS:,} more" * (len(links) > MOST_LINKS)
+    return f"; the targets of these links stay behind: {', '.join(map(str, links[:MOST_LINKS]))}{more}" * bool(links)
+
+
+def _packed(paths: set[Path], links: dict[Path, str]) -> bytes:
     data, parents = io.BytesIO(), {parent for path in paths for parent in path.parents}
     with tarfile.open(fileobj=data, mode="w", format=tarfile.GNU_FORMAT) as archive:
         for path in sorted(paths - parents):  # a parent may be a link, through which nothing must be extracted
-            if path.is_symlink() and (target := Path(os.path.realpath(path))) in paths:
+            if path in links:
                 link = archive.gettarinfo(path)
-                link.linkname = os.path.relpath(target, path.parent)
+                link.linkname = links[path]
                 archive.addfile(link)
             else:
                 archive.add(path, recursive=False)

@@ -37,7 +37,8 @@ def user_files(experiment: object) -> UserFiles:
     folders |= {folder for path in code for folder in path.parents if folder in experiment_folders}
     modules = {Path(source.path) for source in imported_beside().values()}
     named = code | {path for path in modules if not beside.isdisjoint(path.parents)}
-    named |= {_absolute(text) for key, text in texts if key.endswith(PROFILES)}
+    profiles = {_absolute(text) for key, text in texts if key.endswith(PROFILES)}
+    named |= profiles | {path.resolve() for path in profiles if os.path.islink(path)}
     return UserFiles(frozenset(folders), frozenset(filter(os.path.isfile, named)))
 
 

@@ -43,6 +43,31 @@ def test_a_copy_has_programs_and_links_but_nothing_hidden_or_generated(tmp_path)
     assert os.readlink(copy / "shell") == "/bin/sh"
 
 
+@pytest.mark.parametrize("folder", ["mine", "alias"])
+@pytest.mark.parametrize("is_relative", [False, True])
+@pytest.mark.parametrize("target", ["mine/data", "mine/data/price", "mine/.env", "other", "other/key"])
+def test_a_link_works_in_a_copy_or_is_named(target, is_relative, folder, tmp_path):
+    write_files(laptop := tmp_path / "laptop", {"mine/data/price": "", "mine/.env": "s3cret", "other/key": "s3cret"})
+    (laptop / "alias").symlink_to("mine")
+    mine = laptop / folder
+    (mine / "link").symlink_to(f"../{target}" if is_relative else laptop / target)
+    archive = archive_of(UserFiles(frozenset([mine])))
+    assert b"s3cret" not in archive.data
+    link = Path(extract(archive, tmp_path / "worker")[str(mine)], "link")
+    assert link.exists(), "this machine has the target"
+    shutil.rmtree(laptop)
+    (note,) = archive.notes
+    assert link.exists() == ("data" in target) == (not note.endswith(f"stay behind: {mine}/link"))
+
+
+def test_a_profile_that_is_a_link_is_sent_with_its_target(tmp_path):
+    write_files(laptop := tmp_path / "laptop", {"other/pings.csv": "1"})
+    (link := laptop / "pings.csv").symlink_to("other/pings.csv")
+    archive = archive_of(user_files({"cluster": {"latency": str(link)}}))
+    shutil.rmtree(laptop)
+    assert Path(extract(archive, tmp_path / "worker")[str(link)]).read_text() == "1"
+
+
 @pytest.mark.parametrize("reason", ["over 256 MiB", "home directory"])
 def test_of_a_large_folder_or_a_home_only_named_files_are_sent(reason, tmp_path, monkeypatch):
     write_files(mine := tmp_path / "mine", {"node.py": "", "diary": ""})
