@@ -7,9 +7,10 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from splitbrain.cluster.fabric import Progress, fabric_session
+from splitbrain.cluster.fabric import FabricError, Progress, fabric_session
 from splitbrain.cluster.fabric_table import RAY
 from splitbrain.cluster.guard.watchdog import GRACE_S
+from splitbrain.cluster.ray_job import joins_cluster
 from splitbrain.experiments.hunt.attempt import Attempt, Effort
 from splitbrain.experiments.hunt.real_documents import RealDocuments
 from splitbrain.experiments.hunt.search import SeedBatch
@@ -57,8 +58,20 @@ def real_runs(target: HuntTarget, effort: Effort, store: Path) -> Iterator[RealR
     spaces = (space for space in target.swarm.spaces if space.system_kind.has_containers)
     plans = [plan_of_drawn(space.base | {"seed": 0}) for space in spaces]
     check_machine(plans, effort.address)
+    if joins_cluster(effort.address):
+        _check_repeats_here([plan for plan in plans if kind_of(plan).can("simulate")])
     if all(kind_of(plan).can("simulate") for plan in plans):
         yield None
         return
     with fabric_session(RAY, effort.address):
         yield RealRuns(store, effort.address, effort.jobs)
+
+
+def _check_repeats_here(plans: list[Plan]) -> None:
+    try:
+        check_machine(plans)
+    except FabricError as error:
+        raise FabricError(
+            "a hunt in virtual time repeats and shrinks runs on its own machine, so start it on the cluster's head or "
+            f"with `ray job submit`. This machine can't run them: {error}"
+        ) from error

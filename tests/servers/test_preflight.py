@@ -2,6 +2,7 @@
 
 import subprocess
 import sys
+from types import SimpleNamespace
 
 import pytest
 from support.command import splitbrain
@@ -31,6 +32,15 @@ def run(folder):
     assert not (folder / "runs").exists()
     (line,) = said.err.strip().splitlines()
     return line
+
+
+def test_a_hunt_in_virtual_time_from_a_mac_is_refused_before_it_joins_the_cluster(tmp_path, monkeypatch):
+    monkeypatch.setattr(preflight, "sys", SimpleNamespace(platform="darwin"))
+    monkeypatch.delattr("splitbrain.experiments.hunt.other_machines.map_function")
+    (tmp_path / "real.yaml").write_text(FILE.replace("etcd", "{etcd: {clock: virtual}}").replace("1s", "10s"))
+    said = splitbrain("hunt", tmp_path / "real.yaml", "--address", "auto", store=tmp_path / "runs")
+    (line,) = said.err.splitlines()
+    assert (said.code, "on the cluster's head" in line, "this is darwin" in line) == (3, True, True)
 
 
 def test_a_missing_program(tmp_path, monkeypatch):
