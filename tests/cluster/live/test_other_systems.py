@@ -67,8 +67,6 @@ def test_a_host_works_without_what_only_linux_has(tmp_path: Path) -> None:
 
 
 def test_free_memory_is_known_without_proc() -> None:
-    import ray  # noqa: F401 - it brings psutil to Linux too
-
     with patch.object(Path, "read_text", side_effect=FileNotFoundError):
         free = free_bytes()
     assert 10_000_000 < free < os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
