@@ -76,12 +76,13 @@ demo: install ## Raft and Dynamo over three regions, on the simulator and on Ray
 		{ [ $$? = 1 ] && $(BIN)/splitbrain show @last-group --json | grep -c '"machine too small:' >/dev/null; }
 	$(BIN)/splitbrain report @last-group~1
 
+# mypy would take types from the user's PYTHONPATH instead of .venv.
 lint: setup ## linters and formats of Python, JavaScript and C, import contracts, types
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
 	$(NICE) $(BIN)/python $(LINT)/check.py
 	$(BIN)/lint-imports
-	$(NICE) $(BIN)/mypy
+	PYTHONPATH= $(NICE) $(BIN)/mypy
 
 format: setup ## format Python, JavaScript and C as `make lint` expects
 	$(BIN)/ruff format .
