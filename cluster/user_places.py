@@ -429,7 +429,8 @@ def _is_users_module(module: object) -> bool:
 def is_users_file(path: str) -> bool:
     """Whether a file is no part of Python, of an installed package or of splitbrain."""
     is_installed = "-packages" + os.sep in path or os.path.realpath(path).startswith(_library_folders())
-    return not path.startswith("<") and not is_installed
+    is_start_hook = os.path.basename(path) == "sitecustomize.py"  # tracers add one, which may wrap built-in functions
+    return not (path.startswith("<") or is_installed or is_start_hook)
 
 
 @cache

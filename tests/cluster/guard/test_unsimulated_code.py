@@ -215,3 +215,9 @@ def test_an_endless_thread_does_not_block_the_exit(thread, option, code, tmp_pat
     assert ended.returncode == code, ended.stderr
     assert json.loads(ended.stdout)
     assert "still runs, and is ended" in ended.stderr
+
+
+def test_a_tracer_that_wraps_open_is_not_taken_for_the_users_code(tmp_path, monkeypatch):
+    tracer = compile("lambda *args, **more: real(*args, **more)", tmp_path / "sitecustomize.py", "eval")
+    monkeypatch.setattr("builtins.open", eval(tracer, {"real": open}))
+    assert notes_of(experiment(tmp_path, "dump('ab')")) == ["own.py:4 opened a real file for writing"]
