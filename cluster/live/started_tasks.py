@@ -15,6 +15,7 @@ from splitbrain.cluster.live.connection import from_head
 from splitbrain.cluster.live.run_folder import answer_of, on_drivers_node
 
 TIMEOUT_S = 1.0
+RESTARTS = 5
 
 
 class StartedTasks:
@@ -22,7 +23,10 @@ class StartedTasks:
 
     def __init__(self, deadline_s: float | None = None) -> None:
         """The deadline is by `time.monotonic`. Raises FabricError."""
-        actor: Any = ray.remote(_LastStarts).options(num_cpus=0, scheduling_strategy=on_drivers_node())
+        # Tasks need its answer, so Ray restarts it if it is killed. On the same machine it has the same clock.
+        actor: Any = ray.remote(_LastStarts).options(
+            num_cpus=0, scheduling_strategy=on_drivers_node(), max_restarts=RESTARTS, max_task_retries=RESTARTS
+        )
         self._actor = from_head(actor.remote)
         if deadline_s is not None:
             deadline_s += answer_of(self._actor.now_s.remote(), "the cluster starts no process") - time.monotonic()

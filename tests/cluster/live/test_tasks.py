@@ -62,6 +62,14 @@ def test_a_task_that_gets_its_core_late_has_the_same_deadline(ray_session, monke
     assert ended[cores()] == pytest.approx(deadline_s, abs=1.5)
 
 
+@pytest.mark.ray
+@pytest.mark.long
+def test_tasks_get_their_deadline_after_its_actor_was_killed(ray_session):
+    started = started_tasks.StartedTasks(deadline_s := time.monotonic() + 600)
+    os.kill(tasks.ray.get(started._actor.__ray_call__.remote(lambda _: os.getpid())), signal.SIGKILL)
+    assert started.reporter(0)() == pytest.approx(deadline_s, abs=1.5)
+
+
 @pytest.fixture
 def cluster(monkeypatch):
     """A Ray that only queues tasks. A test changes its `nodes`, and `finish`es tasks by their position in `queue`."""
