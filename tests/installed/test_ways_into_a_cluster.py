@@ -14,6 +14,7 @@ from support.requirements import skip_without
 from support.waiting import PATIENCE_S, until
 
 from splitbrain import load_run
+from splitbrain.cluster.live.connection import LOST
 
 pytestmark = [pytest.mark.long, pytest.mark.timeout(1800), skip_without("hosts", "real-servers")]
 
@@ -143,7 +144,7 @@ def test_a_client_gets_the_logs_and_folders_of_real_servers(cluster):
     until(lambda: not folders_of_runs(cluster))
 
 
-@pytest.mark.parametrize("command", ["run own.yaml --repeat 3", "hunt own.yaml --runs 4"])
+@pytest.mark.parametrize("command", ["run own.yaml --repeat 3", "hunt own.yaml --runs 4 --budget 9min"])
 def test_a_client_spreads_simulated_runs(cluster, command):
     call(cluster.laptop, f"splitbrain {command} {CLIENT}")
 
@@ -169,6 +170,19 @@ def test_a_job_keeps_its_runtime_environment(cluster):
     submit = f"ray job submit --working-dir job --runtime-env-json {shlex.quote(json.dumps(environment))}"
     call(cluster.head, f"{submit} -- python -m splitbrain run own.yaml --fabric ray --store /home/work/runs")
     assert last_run(cluster.head).stored.summary.ok
+
+
+def test_a_lost_connection_is_one_line_and_the_finished_runs_are_kept(cluster):
+    line = f"splitbrain run own.yaml --repeat 1000 --quiet --store lost {CLIENT}"
+    running = cluster.laptop.start(f"cd /home/work && {line}", **TOKEN)
+    until(lambda: list(cluster.laptop.path("/home/work").glob("lost/*/summary.json")))
+    cluster.laptop.cut(cluster.head)
+    try:
+        out, err = running.communicate(timeout=PATIENCE_S)
+    finally:
+        cluster.laptop.heal()
+    assert (running.returncode, out, err) == (3, "", f"the fabric failed: {LOST}\n")
+    assert load_run("@last", store=cluster.laptop.path("/home/work/lost")).stored.summary.ok
 
 
 def write_wheel(path):
