@@ -1,6 +1,7 @@
 """`splitbrain run`: run an experiment file or a resolved plan, record and judge it."""
 
 import contextlib
+import shlex
 import sys
 from collections.abc import Iterator, Sequence
 from contextlib import AbstractContextManager, nullcontext
@@ -254,7 +255,7 @@ def answer(finished: list[Finished], group: str, *, total: int, is_full: bool = 
     code = OK if judgement.ok else NOT_OK
     failed = [done.summary.failed for done in finished if done.summary.failed is not None]
     if failed:
-        print_to_stderr(f"the fabric failed: {failed[0]}")
+        print_to_stderr(f"the fabric failed: {failed[0]}{_where_finished(finished, group, total)}")
         document["error"], code = failed[0], FABRIC_FAILED
     elif not is_complete:
         document["error"], code = "interrupted", INTERRUPTED
@@ -280,6 +281,15 @@ def answer(finished: list[Finished], group: str, *, total: int, is_full: bool = 
     return Answer(
         document, view, code, lambda: [*map(_case, finished), *group_cases(judgement), *table_cases(finished)]
     )
+
+
+def _where_finished(runs: list[Finished], group: str, total: int) -> str:
+    """The end of an error message, with the command that shows the complete runs; "" if there are none."""
+    from splitbrain.experiments.cli.group_view import store_option_of  # lazy: it imports the tables
+
+    count = sum(done.summary.state == "complete" for done in runs)
+    command = f"splitbrain show {shlex.quote(group)}{store_option_of(runs[0].path.parent)}"
+    return f" ({count} of {total} runs finished: `{command}`)" if count else ""
 
 
 def _case(done: Finished) -> Case:

@@ -84,12 +84,20 @@ def test_a_group_that_lacks_runs_is_not_judged_as_a_whole(file, tmp_path, remove
     assert splitbrain("compare", first, first, "--json", store=store).document["lost"] == []
 
 
-@pytest.mark.parametrize(("options", "kept"), [(("--variant", "b", "--repeat", "1"), set()), ((), {"complete"})])
-def test_a_lost_run_is_one_line_and_the_finished_ones_are_kept(lose, file, tmp_path, options, kept):
-    lose(FabricError("no head"), "b")
-    said = splitbrain("run", file, "--quiet", *options, store=tmp_path / "runs")
+def test_a_lost_run_is_one_line(lose, file, tmp_path):
+    lose(FabricError("no head"))
+    said = splitbrain("run", file, "--quiet", store=tmp_path / "runs")
     assert (said.code, said.out, said.err) == (3, "", "the fabric failed: no head\n")
-    assert {run.state for run in runs(tmp_path / "runs")} == {"failed", *kept}
+    assert {run.state for run in runs(tmp_path / "runs")} == {"failed"}
+
+
+def test_the_line_of_a_lost_run_leads_to_the_finished_ones(lose, file, tmp_path):
+    lose(FabricError("no head"), "b")
+    said = splitbrain("run", file, "--quiet", store=(store := tmp_path / "runs"))
+    error, command, end = said.err.split("`")
+    assert (said.code, said.out, error, end) == (3, "", "the fabric failed: no head (2 of 4 runs finished: ", ")\n")
+    shown = splitbrain(*command.split()[1:], store=store).out
+    assert [run.path.name[-8:] in shown for run in runs(store) if run.state == "complete"] == [True, True]
 
 
 def test_a_sweep_names_its_lost_runs_until_it_has_repeated_them(lose, file, tmp_path, monkeypatch):
