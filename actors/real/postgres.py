@@ -31,6 +31,8 @@ class PostgresSettings(RealSettings, frozen=True, kw_only=True):
     reads: Literal["primary", "any"] = "primary"  # any: standbys answer too, if the workload has read_at: near
     config: tuple[str, ...] = ()  # more lines for postgresql.conf, such as deadlock_timeout = 50ms
 
+    _not_waits = ("failover_after_ns",)  # see `Postgres.longest_wait_ns`
+
     def problems(self) -> list[tuple[str, str]]:
         problems = super().problems()
         if self.failover_after_ns < MIN_FAILOVER_AFTER_NS:
@@ -48,6 +50,10 @@ class Postgres(RealServer):
     libraries = ("psycopg",)
     logs_roles = True
     ignored_variables = "PG.*|LC_.*|LANG.*"
+
+    @classmethod
+    def longest_wait_ns(cls, settings: PostgresSettings) -> int:
+        return max(super().longest_wait_ns(settings), settings.failover_after_ns if settings.failover else 0)
 
     @classmethod
     def commands(cls, settings: PostgresSettings, servers: Mapping[str, str]) -> Commands:

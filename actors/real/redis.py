@@ -36,6 +36,8 @@ class RedisSettings(RealSettings, frozen=True, kw_only=True):
     config: tuple[str, ...] = ()  # more lines for redis.conf
     sentinel_config: tuple[str, ...] = ()  # more lines for sentinel.conf, where the primary is called main
 
+    _not_waits = ("min_replicas_max_lag_ns",)  # see `Redis.longest_wait_ns`
+
     def problems(self) -> list[tuple[str, str]]:
         problems = super().problems()
         for field in ("down_after_ns", "failover_timeout_ns"):
@@ -69,6 +71,11 @@ class Redis(RealServer):
     libraries = ("redis",)
     logs_roles = True
     ignored_variables = "LC_.*|LANG.*"  # it exits if the locale is not installed
+
+    @classmethod
+    def longest_wait_ns(cls, settings: RedisSettings) -> int:
+        lag_ns = settings.min_replicas_max_lag_ns if settings.min_replicas_to_write else 0
+        return max(super().longest_wait_ns(settings), lag_ns)
 
     @classmethod
     def commands(cls, settings: RedisSettings, servers: Mapping[str, str]) -> Commands:

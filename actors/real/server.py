@@ -83,7 +83,7 @@ class RealSettings(Settings, frozen=True, kw_only=True):
     service_names: bool = True  # false: only the names of servers resolve, such as db1, and not those of services
     distant_exceptions: bool = True  # false: in virtual time, a failure quotes no exception that many lines follow
 
-    _not_waits = ("ready_within_ns", "restart_within_ns", "restart_ns")
+    _not_waits: ClassVar[tuple[str, ...]] = ("ready_within_ns", "restart_within_ns", "restart_ns")
 
     def problems(self) -> list[tuple[str, str]]:
         problems = [

@@ -56,6 +56,21 @@ def test_no_built_in_system_counts_a_long_retention_as_a_wait():
     """It would make `liveness` unknown for every stall. List such a setting in `_not_waits`."""
     for name, kind in SYSTEMS.items():
         required = {field.name: None for field in msgspec.structs.fields(kind.settings_type) if field.required}
-        settings = kind.settings_type(**required)
+        in_effect = {"min_replicas_to_write": 1} if name == "redis" else {}
+        settings = kind.settings_type(**required, **in_effect)
         timeout_ns = max(timeouts_ns(msgspec.to_builtins(settings)), default=0)
         assert timeout_ns <= kind.longest_wait_ns(settings) <= max(timeout_ns, 5 * SECOND), name
+
+
+@pytest.mark.parametrize(
+    ("name", "settings", "wait_s"),
+    [
+        ("redis", {}, 2),
+        ("redis", {"min_replicas_to_write": 1}, 10),
+        ("redis", {"down_after_ns": 30 * SECOND}, 30),
+        ("postgres", {}, 2),
+        ("postgres", {"failover": False, "probe_every_ns": SECOND}, 1),
+    ],
+)
+def test_a_timeout_counts_only_if_it_is_in_effect(name, settings, wait_s):
+    assert SYSTEMS[name].longest_wait_ns(SYSTEMS[name].settings_type(**settings)) == wait_s * SECOND
