@@ -35,3 +35,8 @@ class ScenarioPlan(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
     def selector(self) -> str:
         """The value of `--scenario` that selects it: NAME, or NAME@PLACE."""
         return "@".join(self.point.values())
+
+
+def is_under_chaos(path: str) -> bool:
+    """Whether a dotted path is the file's schedule or a part of it, such as chaos.0.for."""
+    return path.partition(".")[0] == "chaos"

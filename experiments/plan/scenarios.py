@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from splitbrain.experiments.plan.plan import Plan, matrix_label
-from splitbrain.experiments.scenario import ScenarioPlan
+from splitbrain.experiments.scenario import ScenarioPlan, is_under_chaos
 
 CHAOS = "chaos"
 
@@ -34,10 +34,10 @@ def design_of(plan: Plan) -> str:
 
 def has_fault_variants(plans: Sequence[Plan]) -> bool:
     """Whether these are several variants that differ only in their faults, beside a matrix of several designs."""
-    if any(plan.scenario or plan.variant is None or any(map(_is_of_faults, plan.matrix)) for plan in plans):
+    if any(plan.scenario or plan.variant is None or any(map(is_under_chaos, plan.matrix)) for plan in plans):
         return False
     settings = [
-        {path: value for path, value in plan.params.items() if not (path in plan.matrix or _is_of_faults(path))}
+        {path: value for path, value in plan.params.items() if not (path in plan.matrix or is_under_chaos(path))}
         for plan in plans
     ]
     return (
@@ -46,7 +46,3 @@ def has_fault_variants(plans: Sequence[Plan]) -> bool:
         and any(plan.chaos != plans[0].chaos for plan in plans)
         and all(own == settings[0] for own in settings)
     )
-
-
-def _is_of_faults(path: str) -> bool:
-    return path.partition(".")[0] == CHAOS

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from splitbrain.experiments import expect
 from splitbrain.experiments.near_words import did_you_mean
-from splitbrain.experiments.scenario import OWN, LeftOut, ScenarioPlan
+from splitbrain.experiments.scenario import OWN, LeftOut, ScenarioPlan, is_under_chaos
 from splitbrain.experiments.spec import overrides
 from splitbrain.experiments.spec.document import Tree
 from splitbrain.experiments.spec.points import MAX_POINTS, Combination, variant_names
@@ -124,7 +124,7 @@ def _by_design(combinations: Sequence[Combination]) -> list[list[Combination]]:
 
 
 def _schedule_axes(combination: Combination) -> dict[str, Any]:
-    return {path: value for path, value in combination.matrix.items() if path.partition(".")[0] == "chaos"}
+    return {path: value for path, value in combination.matrix.items() if is_under_chaos(path)}
 
 
 def _without_schedule_axes(combination: Combination) -> Combination:
