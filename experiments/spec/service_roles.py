@@ -41,19 +41,25 @@ def roles_of(file: ExperimentFile) -> str:
 
 
 def ambiguous_roles(file: ExperimentFile) -> Iterator[Finding]:
-    """A warning for each target or condition whose role may be that of several services."""
+    """A warning for each target, condition or mix whose role may be that of several services."""
     names = [service.name for service in service_roles(file) if service.has_roles]
     if len(names) < 2 or roles_of(file):
         return
+    mixes, warned = () if isinstance(file.chaos, list) else file.chaos.mixes, set()
+    why = f"is ambiguous, since {' and '.join(names)} each have a leader"
     for path, text in _bare_roles(file):
         choices = " or ".join(f"`{text} of {service.name}`" for service in meant_by_role(service_roles(file)))
-        yield path, f"{text!r} is ambiguous, since {' and '.join(names)} each have a leader; write {choices}"
+        if (mix := path[1]) not in mixes:
+            yield path, f"{text!r} {why}; write {choices}"
+        elif mix not in warned:
+            warned.add(mix)
+            remedy = f"replace the mix by steps with {choices}"
+            yield ("chaos", "mixes", mixes.index(mix)), f"{text!r} in the mix {mix} {why}; {remedy}"
 
 
 def _bare_roles(file: ExperimentFile) -> Iterator[tuple[Path, str]]:
-    """The roles without `of` in the file's own steps. Those of a mix can't be edited."""
-    schedule, mixes = schedule_of(file), () if isinstance(file.chaos, list) else file.chaos.mixes
-    schedule = schedule._replace(steps=[(path, step) for path, step in schedule.steps if path[1] not in mixes])
+    """The roles without `of` in the file's steps, and in those of its mixes."""
+    schedule = schedule_of(file)
     for path, step in every_step(schedule):
         for name in chosen(step, FAULTS):
             for field, word in dict.fromkeys(targets_in(fault_of_step(step))):

@@ -1,5 +1,6 @@
 """A role belongs to a service: in the targets, warnings, screens and hunts of generated stacks."""
 
+import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
@@ -16,6 +17,7 @@ from splitbrain.experiments.hunt.swarm import draw_document, swarm_of_mapping
 from splitbrain.experiments.run.runner import controller_of
 from splitbrain.experiments.run.timeline import timeline_of
 from splitbrain.experiments.run.trial import plan_of, run_in_memory
+from splitbrain.experiments.spec import mixes
 from splitbrain.experiments.spec.models import file_model
 from splitbrain.experiments.spec.service_roles import ambiguous_roles
 from splitbrain.experiments.spec.warning_checks import warnings_for
@@ -91,6 +93,17 @@ def test_only_an_ambiguous_role_gets_a_warning(stack, word):
     sizes = [servers for system, servers in stack.values() if system in ELECTING]
     is_clear = " of " in word or len(sizes) < 2 or sizes.count(1) == len(sizes) - 1
     assert sum(f"`{word} of " in message for _, message in warnings_for(file)) == (not is_clear)
+
+
+@pytest.mark.parametrize("mix", mixes.names())
+@pytest.mark.parametrize("locks", [1, 3])
+def test_a_mix_gets_one_warning_if_its_steps_would_get_any(mix, locks):
+    named, copied = (
+        list(ambiguous_roles(file_model().model_validate(document(AIM | {"lock": ("raft", locks)}, chaos))))
+        for chaos in ({"mixes": [mix], "beyond_fault_model": True}, list(mixes.plain_steps(mix)))
+    )
+    assert len(named) == bool(copied)
+    assert all(f"the mix {mix}" in message and " of lock`" in message for _, message in named)
 
 
 @settings(max_examples=8)
