@@ -13,13 +13,24 @@ class RestartedExits:
 
     exits: list[Observed] = field(default_factory=list)  # each has a `ProcessExited`
     is_ready: bool = False  # whether it has become ready since the last of them
-    failed_restart_ns: int | None = None  # the restart before the last of them, unless it has become ready
+    restart_ns: int | None = None  # the time of its latest restart
+    failed_restarts_ns: list[tuple[int, int]] = field(default_factory=list)  # the times of a restart and of its exit
+
+    def keeps_exiting(self, since_ns: int, end_ns: int) -> bool:
+        """Whether it has exited after a restart in this period, and has not recovered.
+
+        A server in a crash loop is ready for a part of each round. So it must also have outlasted those rounds.
+        """
+        uptimes_ns = [exit_ns - start_ns for start_ns, exit_ns in self.failed_restarts_ns if start_ns >= since_ns]
+        if self.restart_ns is None or not uptimes_ns:
+            return False
+        return not self.is_ready or end_ns - self.restart_ns < 2 * max(uptimes_ns)
 
 
 def restarted_exits(run: Recording) -> dict[NodeId, RestartedExits]:
     """By server, the exits after which a restart was scheduled."""
     servers: dict[NodeId, RestartedExits] = {}
-    last_exits, restarts_ns = dict[NodeId, Observed](), dict[NodeId, int]()
+    last_exits: dict[NodeId, Observed] = {}
     for seen in of_kinds(run.events, ProcessExited, RestartScheduled, ProcessRestarted, ServerReady):
         match seen.event:
             case ProcessExited():
@@ -27,9 +38,11 @@ def restarted_exits(run: Recording) -> dict[NodeId, RestartedExits]:
             case RestartScheduled():
                 server = servers.setdefault(seen.node, RestartedExits())
                 server.exits.append(last_exits[seen.node])
-                server.is_ready, server.failed_restart_ns = False, restarts_ns.get(seen.node)
-            case ProcessRestarted():
-                restarts_ns[seen.node] = seen.time_ns
+                server.is_ready = False
+                if server.restart_ns is not None:
+                    server.failed_restarts_ns.append((server.restart_ns, seen.time_ns))
+            case ProcessRestarted() if seen.node in servers:
+                servers[seen.node].restart_ns = seen.time_ns
             case ServerReady() if seen.node in servers:
-                servers[seen.node].is_ready, servers[seen.node].failed_restart_ns = True, None
+                servers[seen.node].is_ready = True
     return servers

@@ -3,6 +3,7 @@
 import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
+from msgspec.structs import replace
 from support.real_servers import needs, run_unprivileged
 from support.requirements import skip_without
 from support.shell_servers import write_experiment
@@ -11,6 +12,8 @@ from support.witnessed_run import SERVE, experiment, server, witness
 import splitbrain
 from splitbrain.actors.real.addresses import address_of
 from splitbrain.actors.real.events import ProcessRestarted
+from splitbrain.actors.settings import MS
+from splitbrain.experiments.checkers.internal.servers_up import servers_up
 from splitbrain.experiments.recording import of_kinds
 
 virtual = skip_without("virtual-servers")
@@ -49,6 +52,17 @@ def test_exits_are_shown_and_fail_only_a_server_that_keeps_exiting(tmp_path, com
     (run,) = splitbrain.run(experiment(nodes=1, system=server(run=commands, restart="200ms")), store=tmp_path).runs
     assert run.verdicts["servers-up"].valid is is_valid
     assert remark in (run.stored.path / "summary.json").read_text()
+
+
+@virtual
+@pytest.mark.parametrize(("exits", "is_valid"), [(3, True), (99, False)])
+def test_the_verdict_on_a_worker_does_not_depend_on_when_the_run_ends(exits, is_valid):
+    work = f"{COUNT}; test $starts -gt {exits} && exec sleep 99; sleep 0.3; exit 3"
+    services = {"app": server(), "worker": {"server": {"run": work, "restart": "200ms"}}}
+    run = witness(services=services, duration="4s").recording
+    for end_ns in range(2500 * MS, 4000 * MS, 50 * MS):
+        shorter = replace(run, end_ns=end_ns, events=[seen for seen in run.events if seen.time_ns <= end_ns])
+        assert servers_up(shorter).valid is is_valid
 
 
 @virtual
