@@ -269,6 +269,13 @@ CHANGES: tuple[Change, ...] = (
     ),
     Change(
         4,
+        "actors.real.server:RealSettings.pause_spares_kernel",
+        False,
+        "a real server's `pause_spares_kernel` is true instead of false: a paused node accepts connections, and "
+        "acknowledges data",
+    ),
+    Change(
+        4,
         "chaos.controller:Controller.roles_of",
         "",
         "`leader` and `follower` without `of` mean the only service that has roles and several servers, instead of "

@@ -48,7 +48,7 @@ DIFFERENCES = {
     "crash": "It falls silent, but keeps its unsynced writes. `power_loss` loses them, and `kill` resets connections.",
     "power_loss": "Each file in its folder, /tmp and /var/tmp returns to its last sync. For names see `dirsync`.",
     "kill": "Its kernel closes or resets its connections at once, and refuses new ones until it is back.",
-    "pause": "Its processes get SIGSTOP, and its packets are not acknowledged.",
+    "pause": "Its processes get SIGSTOP. Its kernel still accepts connections, and acknowledges and buffers data.",
     "half_open": "TCP handshakes fail too.",
     "partition": "A one-way cut stalls TCP in both directions.",
     "slow_fsync": "In real time, writes with `O_SYNC`, `O_DSYNC` or io_uring are unaffected.",

@@ -82,6 +82,7 @@ class RealSettings(Settings, frozen=True, kw_only=True):
     error_texts: bool = True  # false: the history has only the type of an exception that a client raised
     service_names: bool = True  # false: only the names of servers resolve, such as db1, and not those of services
     distant_exceptions: bool = True  # false: in virtual time, a failure quotes no exception that many lines follow
+    pause_spares_kernel: bool = True  # false: a paused node completes no TCP handshake, and acknowledges nothing
 
     _not_waits: ClassVar[tuple[str, ...]] = ("ready_within_ns", "restart_within_ns", "restart_ns")
 

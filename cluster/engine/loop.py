@@ -339,10 +339,14 @@ class Loop(Mailboxes):
             return False
         if self.recorder is not None and kind == DELIVER:
             self.recorder.arrived(node_id, Arrival(sender, what, self.due_ns(), self.now_ns))
-        if node.gated:
+        if node.gated and not (node.paused and self.runs_during_pause(node_id, kind, what)):
             self._queue(node, kind, sender, what)
             return False
         return self._dispatch(node, kind, sender, what)
+
+    def runs_during_pause(self, node_id: NodeId, kind: int, what: Any) -> bool:
+        """Whether a paused node handles this entry at once. Only the kernel of a real server or client does."""
+        return self.virtual_cluster is not None and self.virtual_cluster.runs_during_pause(node_id, kind, what)
 
     def _handle_without_node(self, kind: int, node_id: NodeId, sender: int, what: Any) -> None:
         if kind == DETOURS:

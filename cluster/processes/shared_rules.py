@@ -4,8 +4,10 @@ from collections.abc import Iterable, Iterator
 from typing import Protocol
 
 from splitbrain.actors.message import NodeId
+from splitbrain.actors.real.container import Packet
 from splitbrain.actors.real.events import FsyncFaultMissed
 from splitbrain.cluster.control import LinkRule
+from splitbrain.cluster.engine.due import TIMER
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
@@ -40,3 +42,8 @@ def disk_failure(syncs: SyncCounts, impairments: NodeImpairments, *, recent_fail
 def reset_peers(resets: Iterable[LinkRule], node: NodeId) -> dict[NodeId, int]:
     """The peers whose connections with a node are reset, each with the number of the fault."""
     return {peer: rule.injection for rule in resets if node in rule.sources for peer in rule.targets}
+
+
+def is_kernel_work(kind: int, what: object) -> bool:
+    """Whether an entry of a loop's heap receives or sends a node's packets, which SIGSTOP does not prevent."""
+    return what == "packets" if kind == TIMER else isinstance(what, Packet)

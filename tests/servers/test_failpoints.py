@@ -77,7 +77,8 @@ def test_a_pause_stops_all_processes_and_the_call_then_succeeds():
     run = witness(**keys({"at": "200ms", "during": {"call": "rename"}, "pause": N1, "for": "400ms"}))
     (reached,) = run.events(FailpointReached)
     assert reached.event.failpoint == "after unlink of state, before rename of s.17.tmp"
-    later_s = [line.time_s - reached.time_ns / 1e9 for line in run.lines if line.time_s > reached.time_ns / 1e9]
+    printed = [line for line in run.lines if line.words[:2] != ["connection", "opened"]]  # its kernel still accepts
+    later_s = [line.time_s - reached.time_ns / 1e9 for line in printed if line.time_s > reached.time_ns / 1e9]
     assert min(later_s) == pytest.approx(0.4, abs=0.002)
     assert not run.logged("n1", "ENOENT")
 

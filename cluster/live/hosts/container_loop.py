@@ -13,7 +13,7 @@ from splitbrain.actors.message import Message, NodeId
 from splitbrain.actors.node import Stored
 from splitbrain.actors.real.container import ContainerActor, Packet, RunShell
 from splitbrain.cluster.control import LinkRule
-from splitbrain.cluster.engine.due import DELIVER, FAIL
+from splitbrain.cluster.engine.due import DELIVER, FAIL, TIMER
 from splitbrain.cluster.failures import FabricError
 from splitbrain.cluster.live.hosts.boot import Boot
 from splitbrain.cluster.live.hosts.host_loop import BootState, HostLoop
@@ -25,7 +25,7 @@ from splitbrain.cluster.processes.disk.model import Disk
 from splitbrain.cluster.processes.disk.power import sync_at_start
 from splitbrain.cluster.processes.preflight import problems
 from splitbrain.cluster.processes.resets import Resetter
-from splitbrain.cluster.processes.shared_rules import end_sync_faults, reset_peers
+from splitbrain.cluster.processes.shared_rules import end_sync_faults, is_kernel_work, reset_peers
 
 Descriptors: TypeAlias = dict[int, tuple[NodeId, str]]
 """Each descriptor with its node, and the node's timer that reads it."""
@@ -166,6 +166,9 @@ class ContainerLoop(HostLoop):
         self._node(node_id).set_paused(is_paused=False)
         super().resume(node_id)
 
+    def runs_during_pause(self, node_id: NodeId, kind: int, what: Any) -> bool:
+        return self._hosted[node_id].settings.pause_spares_kernel and is_kernel_work(kind, what)
+
     def hand_if_here(self, node_id: NodeId, message: Message) -> None:
         if isinstance(message, RunShell):
             self._node(node_id).run_shell(message)
@@ -226,12 +229,15 @@ class ContainerLoop(HostLoop):
         return super().handle(kind, node_id, sender, what)
 
     def _descriptors(self) -> Descriptors:
-        """Those of the nodes that are up and not paused."""
+        """Those of the nodes that are up. Of a paused node, only its network device."""
         if self._polled is not None:
             return self._polled
         running = [node for node in self._hosted.values() if node.state is State.UP]
         descriptors = {
-            number: (node.id, timer) for node in running for number, timer in node.container.timers().items()
+            number: (node.id, timer)
+            for node in self._up_nodes()
+            for number, timer in node.container.timers().items()
+            if node.state is State.UP or self.runs_during_pause(node.id, TIMER, timer)
         }
         self._readable = None  # a closed descriptor's number may belong to another container now
         if all(node.container.device is not None for node in running):

@@ -1,6 +1,6 @@
 """Connects the containers of a run to the simulator's loop.
 
-While a node is up, its actor's timers run its container, so a pause stops that like any actor. A node that is down has
+While a node is up, its actor's timers run its container; during a pause, only its network. A node that is down has
 no actor, but may run a fault's commands, and after a kill its kernel still answers. CONTAINER entries run it then.
 """
 
@@ -25,7 +25,7 @@ from splitbrain.cluster.processes import node_files
 from splitbrain.cluster.processes.disk.power import evict_failed_blocks, sync_at_start
 from splitbrain.cluster.processes.preflight import problems
 from splitbrain.cluster.processes.private_folders import NODE_FOLDER
-from splitbrain.cluster.processes.shared_rules import disk_failure
+from splitbrain.cluster.processes.shared_rules import disk_failure, is_kernel_work
 from splitbrain.cluster.processes.start_order import FAILED_START, system_of
 from splitbrain.cluster.processes.virtual.boot import Boot
 from splitbrain.cluster.processes.virtual.container import VirtualContainer
@@ -222,6 +222,9 @@ class VirtualCluster:
             del self._wakes_ns[node]
             if node not in self._loop.nodes:
                 self._run_while_down(node)
+
+    def runs_during_pause(self, node: NodeId, kind: int, what: object) -> bool:
+        return self.containers[node].runs_only_network and is_kernel_work(kind, what)
 
     def deliver_while_down(self, node: NodeId, message: Message) -> None:
         if isinstance(message, Packet) and self._has_network(node):

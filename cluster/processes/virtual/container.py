@@ -57,6 +57,7 @@ class VirtualContainer:
         self.reports: list[Report] = []
         self.impairments = HEALTHY
         self.has_exited = False
+        self.runs_only_network = False  # during a pause; what it receives waits in the stepper's queue
         self._node, self._nodes, self._transcript, self._time_ns = node, len(setup.actors), transcript, time_ns
         self._clock, self._started_ns = Clock(), 0
         self._watched = WatchedLines(setup.log_patterns)
@@ -95,6 +96,7 @@ class VirtualContainer:
         Args:
             is_silent: whether its peers don't hear that its connections close.
         """
+        self.runs_only_network = False
         self.stepper.kill_all()
         self.disk.power_off()
         interrupted = self.commands.power_off()
@@ -105,6 +107,11 @@ class VirtualContainer:
             self.network.power_off()
             self.clear_run()
         return interrupted
+
+    def set_paused(self, *, is_paused: bool) -> None:
+        if self.settings.pause_spares_kernel:  # else the mailbox of its actor holds back all of its work
+            self.runs_only_network = is_paused
+            self.on_change()
 
     def clear_run(self) -> None:
         """Empty /run, as a boot does."""
@@ -169,16 +176,18 @@ class VirtualContainer:
 
     def idle_ns(self) -> int:
         """The time by its own clock until `take_packets` has work."""
-        if self.stepper.has_frames or self.network.has_changed:
+        if self.network.has_changed:
             return 0
         return max(0, min(self._due_ns() - self.monotonic_ns(), LONGEST_IDLE_NS))
 
     def _due_ns(self) -> int:
-        if self.stepper.has_frames:
+        if self.stepper.has_frames and not self.runs_only_network:
             return 0
         network_ns = self.network.due_ns()
         if network_ns is None:
             network_ns = NEVER
+        if self.runs_only_network:
+            return network_ns
         return min(self.stepper.wake_ns, network_ns, self.disk.due_ns(), self.commands.due_ns())
 
     def _emulate(self, work: Callable[[int], T]) -> T:
@@ -196,14 +205,18 @@ class VirtualContainer:
         packets = []
         while True:
             self.network.time_out(now_ns)
-            self.disk.time_out(now_ns)
-            while self.commands.due_ns() <= now_ns:
-                self.commands.time_out(now_ns)
-            while self.stepper.has_frames or self.stepper.wake_ns <= now_ns:
-                self._step(now_ns)
+            if not self.runs_only_network:
+                self._run_processes(now_ns)
             packets += self.network.take_packets()
             if self._due_ns() > now_ns:
                 return packets
+
+    def _run_processes(self, now_ns: int) -> None:
+        self.disk.time_out(now_ns)
+        while self.commands.due_ns() <= now_ns:
+            self.commands.time_out(now_ns)
+        while self.stepper.has_frames or self.stepper.wake_ns <= now_ns:
+            self._step(now_ns)
 
     def _step(self, now_ns: int) -> None:
         try:

@@ -1,0 +1,88 @@
+"""The peer of a paused server sees what it would see after SIGSTOP on Linux, with both clocks."""
+
+import signal
+import subprocess
+import sys
+from functools import cache
+from pathlib import Path
+
+import pytest
+from support import paused_peer
+from support.real_servers import needs, run_unprivileged
+from support.requirements import skip_without
+from support.shell_servers import SERVE as STAY_UP
+from support.shell_servers import write_experiment
+from support.witnessed_run import SERVE, server, witness
+
+virtual = skip_without("virtual-servers")
+
+PEER = (
+    'case $NAME in n1) job=serve;; *) job=call;; esac; "$PYTHON" -S "$CLIENT_DIR/paused_peer.py" $job $FIRST 9123; '
+    "exec sleep 99"
+)
+PAUSE = {"at": "1s", "pause": {"nodes": "n1"}, "for": "3s"}
+KILL = {"at": "3s", "kill": {"nodes": "n1"}, "for": "500ms"}
+
+
+def seen_in(lines):
+    return [line.split() for line in lines if line.startswith("saw")]
+
+
+@cache
+def seen_on_loopback(ending):
+    """`ending` is the signal that ends the pause."""
+
+    def start(job, port):
+        command = [sys.executable, "-PS", paused_peer.__file__, job, "127.0.0.1", port]
+        return subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
+
+    with start("serve", "0") as listener:
+        try:
+            with start("call", listener.stdout.readline()) as caller:
+                caller.stdout.readline()
+                listener.send_signal(signal.SIGSTOP)
+                during = [caller.stdout.readline() for _ in range(4)]
+                listener.send_signal(ending)
+                return seen_in([*during, *caller.stdout])
+        finally:
+            listener.kill()
+
+
+def seen_in_virtual_time(*chaos, **keys):
+    run = witness(system=server(run=[SERVE, PEER]), chaos=list(chaos), duration="5s", **keys)
+    assert not run.logged("n1", "clocks", 1.001, 4)
+    assert run.logged("n1", "clocks", 4)
+    return [line.words for line in run.logged("n2", "saw")]
+
+
+@virtual
+@pytest.mark.parametrize(
+    ("chaos", "ending", "answer"),
+    [([PAUSE], signal.SIGCONT, "b'20000'"), ([PAUSE, KILL], signal.SIGKILL, "ConnectionResetError:104")],
+    ids=["resumed", "killed"],
+)
+def test_in_virtual_time(chaos, ending, answer):
+    assert seen_on_loopback(ending)[-1] == ["saw", "answer", answer]
+    assert seen_in_virtual_time(*chaos) == seen_on_loopback(ending)
+
+
+@virtual
+def test_with_earlier_defaults_no_connection_opens():
+    assert seen_in_virtual_time(PAUSE, defaults=3)[0][2].startswith("TimeoutError")
+
+
+@needs()
+@pytest.mark.ray
+@pytest.mark.long
+@pytest.mark.timeout(300)
+@pytest.mark.parametrize("defaults", [3, 4])
+def test_in_real_time(tmp_path, defaults):
+    (tmp_path / "paused_peer.py").write_text(Path(paused_peer.__file__).read_text())
+    file = write_experiment(tmp_path, [STAY_UP, PEER], chaos=[PAUSE | {"at": "2s"}], duration="7s", defaults=defaults)
+    said = run_unprivileged("run", file, "--json", folder=tmp_path)
+    assert said.code == 0, said.out + said.err
+    seen = seen_in(Path(said.document["runs"][0]["dir"], "logs/n2.log").read_text().splitlines())
+    if defaults == 3:
+        assert seen[0][2].startswith("TimeoutError")
+    else:
+        assert seen == seen_on_loopback(signal.SIGCONT)
