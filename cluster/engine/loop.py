@@ -178,8 +178,12 @@ class Loop(Mailboxes):
     def pause(self, node_id: NodeId) -> None:
         super().pause(node_id)
         self.programs.pause(node_id)
+        if self.virtual_cluster is not None:
+            self.virtual_cluster.set_paused(node_id, is_paused=True)
 
     def resume(self, node_id: NodeId) -> None:
+        if self.virtual_cluster is not None:
+            self.virtual_cluster.set_paused(node_id, is_paused=False)
         self.programs.resume(node_id)
         super().resume(node_id)
 

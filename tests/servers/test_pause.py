@@ -67,6 +67,14 @@ def test_in_virtual_time(chaos, ending, answer):
 
 
 @virtual
+@pytest.mark.parametrize("fault", ["kill", "crash", "power_loss"])
+def test_a_server_that_restarts_during_its_pause_refuses_connections(fault):
+    outage = {"at": "1100ms", fault: {"nodes": "n1"}, "for": "100ms"}
+    run = witness(nodes=1, system=server(sync_at_start=True), chaos=[PAUSE, outage], duration="3s")
+    assert ["connection", "refused", "n1"] in [line.words for line in run.lines if 1.3 < line.time_s < 3]
+
+
+@virtual
 def test_with_earlier_defaults_no_connection_opens():
     assert seen_in_virtual_time(PAUSE, defaults=3)[0][2].startswith("TimeoutError")
 

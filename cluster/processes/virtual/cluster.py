@@ -184,6 +184,10 @@ class VirtualCluster:
             self._killed.add(node)
         self._schedule(node)
 
+    def set_paused(self, node: NodeId, *, is_paused: bool) -> None:
+        if node in self._loop.nodes:
+            self.containers[node].set_paused(is_paused=is_paused)
+
     def run_shell(self, node: NodeId, request: RunShell) -> None:
         if request.has_network:
             self._with_network.add(request.number)

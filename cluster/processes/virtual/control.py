@@ -48,15 +48,12 @@ class VirtualControl(SimControl):
     def pause_nodes(self, nodes: tuple[NodeId, ...]) -> None:
         super().pause_nodes(nodes)
         self._paused_ns |= dict.fromkeys(nodes, self.now_ns)
-        for node in nodes:
-            self._containers[node].set_paused(is_paused=node in self._loop.nodes)
 
     def resume_nodes(self, nodes: tuple[NodeId, ...]) -> None:
         for node in nodes:
             container, paused_ns = self._containers[node], self.now_ns - self._paused_ns.pop(node)
             container.commands.postpone(paused_ns)
             container.disk.postpone_exit(container.monotonic_ns(), paused_ns)
-            container.set_paused(is_paused=False)
         super().resume_nodes(nodes)
 
     def deliver(self, nodes: tuple[NodeId, ...], message: Message) -> None:
