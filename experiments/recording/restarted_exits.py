@@ -16,8 +16,18 @@ class RestartedExits:
     restart_ns: int | None = None  # the time of its latest restart
     failed_restarts_ns: list[tuple[int, int]] = field(default_factory=list)  # the times of a restart and of its exit
 
+    def add_exit(self, seen: Observed) -> None:
+        """Status 0 ends a crash loop, unless another of its commands has failed since the same restart."""
+        assert isinstance(seen.event, ProcessExited)
+        self.exits.append(seen)
+        self.is_ready = False
+        if seen.event.status == 0:
+            self.failed_restarts_ns = [times for times in self.failed_restarts_ns if times[0] == self.restart_ns]
+        elif self.restart_ns is not None:
+            self.failed_restarts_ns.append((self.restart_ns, seen.time_ns))
+
     def keeps_exiting(self, since_ns: int, end_ns: int) -> bool:
-        """Whether it has exited after a restart in this period, and has not recovered.
+        """Whether it has failed after a restart in this period, and has not recovered.
 
         A server in a crash loop is ready for a part of each round. So it must also have outlasted those rounds.
         """
@@ -36,11 +46,7 @@ def restarted_exits(run: Recording) -> dict[NodeId, RestartedExits]:
             case ProcessExited():
                 last_exits[seen.node] = seen
             case RestartScheduled():
-                server = servers.setdefault(seen.node, RestartedExits())
-                server.exits.append(last_exits[seen.node])
-                server.is_ready = False
-                if server.restart_ns is not None:
-                    server.failed_restarts_ns.append((server.restart_ns, seen.time_ns))
+                servers.setdefault(seen.node, RestartedExits()).add_exit(last_exits[seen.node])
             case ProcessRestarted() if seen.node in servers:
                 servers[seen.node].restart_ns = seen.time_ns
             case ServerReady() if seen.node in servers:

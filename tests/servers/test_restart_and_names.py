@@ -45,8 +45,9 @@ def test_a_server_starts_once_after_its_exit_and_never_while_a_fault_holds_it(fa
         (f"{COUNT}; test $starts = 2; {SERVE}", True, "with status 1, and was ready again"),
         pytest.param(f"{COUNT}; test $starts = 1; ({SERVE}) & sleep 0.5", False, "not ready", marks=pytest.mark.long),
         pytest.param("exit 4", False, "exited 6 times", marks=pytest.mark.long),
+        pytest.param("exit 0", False, "exited 6 times", marks=pytest.mark.long),
     ],
-    ids=["once", "before the run", "for ever", "never ready"],
+    ids=["once", "before the run", "for ever", "never ready", "a daemon"],
 )
 def test_exits_are_shown_and_fail_only_a_server_that_keeps_exiting(tmp_path, commands, is_valid, remark):
     (run,) = splitbrain.run(experiment(nodes=1, system=server(run=commands, restart="200ms")), store=tmp_path).runs
@@ -55,9 +56,9 @@ def test_exits_are_shown_and_fail_only_a_server_that_keeps_exiting(tmp_path, com
 
 
 @virtual
-@pytest.mark.parametrize(("exits", "is_valid"), [(3, True), (99, False)])
-def test_the_verdict_on_a_worker_does_not_depend_on_when_the_run_ends(exits, is_valid):
-    work = f"{COUNT}; test $starts -gt {exits} && exec sleep 99; sleep 0.3; exit 3"
+@pytest.mark.parametrize(("later", "is_valid"), [("exec sleep 99", True), ("exit 0", True), ("exit 3", False)])
+def test_the_verdict_on_a_worker_does_not_depend_on_when_the_run_ends(later, is_valid):
+    work = f"{COUNT}; sleep 0.3; test $starts -gt 3 && {later}; exit 3"
     services = {"app": server(), "worker": {"server": {"run": work, "restart": "200ms"}}}
     run = witness(services=services, duration="4s").recording
     for end_ns in range(2500 * MS, 4000 * MS, 50 * MS):

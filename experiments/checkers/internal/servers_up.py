@@ -33,7 +33,8 @@ def servers_up(run: Recording) -> Verdict:
     servers with files that `bit_rot` has damaged, and those that a `command` may have stopped.
 
     A server with `restart` may exit. It fails the check if it was restarted after the last fault had ended and exited
-    again, unless it then becomes ready, and stays up twice as long as after any such restart.
+    again with a status other than 0. It still passes if a later start ends with status 0, or becomes ready and lasts
+    twice as long as any that failed.
 
     It is always on for programs too, which must also follow the protocol and cause no message storm. Under the workload
     `echo`, they must answer each request that no fault has affected.
@@ -64,7 +65,9 @@ def _violations(run: Recording) -> Iterator[Violation]:
     has_begun = any(start.node in whole.topology.clients for start in of_kinds(whole.events, NodeStarted))
     excused, allowances = excused_failures(run), list(of_kinds(run.events, StopAllowed))
     for server in restarted_exits(run).values():
-        keeps_exiting = server.keeps_exiting(calm_ns, run.end_ns)
+        # Before the run, repeated exits fail a server with any status.
+        has_failed_start = not has_begun and not server.is_ready and server.restart_ns is not None
+        keeps_exiting = has_failed_start or server.keeps_exiting(calm_ns, run.end_ns)
         excused += (seen for seen in server.exits if not (keeps_exiting and seen == server.exits[-1]))
     for observed in of_kinds(run.events, ProcessExited, ServerNotReady):
         if observed in excused:
