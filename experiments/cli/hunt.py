@@ -61,6 +61,7 @@ from splitbrain.experiments.run.trial import title_of
 from splitbrain.experiments.short_path import near
 from splitbrain.experiments.spec import load_spec
 from splitbrain.experiments.spec.finding_header import header_of
+from splitbrain.experiments.spec.warning_table import about_system
 from splitbrain.experiments.store.summary import untested_line
 
 PROGRESS_EVERY_S = 5.0
@@ -138,7 +139,7 @@ def hunt_command(file: Path, store: Path, **options: Any) -> Answer:
     if (reason := idle_in(target)) is not None:
         print_to_stderr(f"--mutant {target.mutant}: {reason} (warning)")
     spec = load_spec(file, sets, chosen=options["variant"])
-    for problem in (*spec.idle, *spec.of_code):
+    for problem in (*spec.idle, *about_system(spec.warnings)):
         warn(text(problem))
     kind = target.swarm.kind
     is_short = kind.budget is not None and options["runs"] is None and options["budget"] is None

@@ -26,14 +26,14 @@ from splitbrain.experiments.orders.fault_model import clock_rule
 from splitbrain.experiments.orders.run import LONGEST_NS, Subject
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.run.trial import plan_of
-from splitbrain.experiments.spec.load import read_extended, set_again, spec_of, with_overrides
+from splitbrain.experiments.spec.load import Spec, read_extended, set_again, spec_of, with_overrides
 from splitbrain.experiments.spec.models import ExperimentFile, checks_of
 from splitbrain.experiments.spec.order import order_of
 from splitbrain.experiments.spec.overrides import without
 from splitbrain.experiments.spec.parts import kind_in
 from splitbrain.experiments.spec.points import combinations, variant_names
 from splitbrain.experiments.spec.systems import CheckedTolerance
-from splitbrain.experiments.spec.warning_checks import warnings_for_code
+from splitbrain.experiments.spec.warning_table import about_system
 
 SAMPLED_CALLS = 500
 TCP_KEYS = ("transport", "tcp_timeout", "tcp_segments")
@@ -98,7 +98,8 @@ def read_target(
 
     Raises: InvalidFile; BadRequest if it has several configurations, or can't be explored.
     """
-    document, file = _configuration(path, sets, variant, has_order=after is not None)
+    document, spec = _configuration(path, sets, variant, has_order=after is not None)
+    file = spec.points[0].file
     if (reason := kind_in(file).why_not("read_state", "explore", "this file")) is not None:
         raise BadRequest(f"{path}: {reason}; use `splitbrain hunt`")
     if file.cluster.model_dump()["transport"] == "tcp":  # the steps of an order stand in for the transport
@@ -114,7 +115,7 @@ def read_target(
         why = f" ({'; '.join(notes)})" if notes else ""
         raise BadRequest(f"{path} has no check to explore{why}; add one such as invariants or linearizable")
     document = ordered(document, [entry_of(name, given) for name, given in checks_of(file).items() if checks[name]])
-    notes += (message for _, message in warnings_for_code(file))
+    notes += (warning.message for warning in about_system(spec.warnings))
     if bounds.losses and not has_final and not is_in_order:
         notes.append("--losses matters only with --final or --in-order; else any number of messages may never arrive")
         bounds = replace(bounds, losses=0)
@@ -163,8 +164,8 @@ def _why_unchecked(check: str, options: dict[str, Any]) -> str:
 
 def _configuration(
     path: Path, sets: Mapping[str, str], variant: str | None, *, has_order: bool
-) -> tuple[dict[str, Any], ExperimentFile]:
-    """The document and the model of the chosen configuration. The keys that an order replaces need not be valid."""
+) -> tuple[dict[str, Any], Spec]:
+    """The document and the spec of the chosen configuration. The keys that an order replaces need not be valid."""
     whole = with_overrides(read_extended(path), sets)
     known = variant_names(whole)
     if variant is not None and variant not in known:
@@ -177,8 +178,8 @@ def _configuration(
     tree = without(set_again(cells[0], sets).tree, (*TIMED_KEYS, "size"))
     if not has_order:
         tree = without(tree, ("order", "order_after"))
-    file = spec_of(tree, path, {}).points[0].file
-    return tree.plain() | {"seed": file.seed[0]}, file
+    spec = spec_of(tree, path, {})
+    return tree.plain() | {"seed": spec.points[0].file.seed[0]}, spec
 
 
 def _first_pools(subject: Subject) -> dict[NodeId, ClientSettings]:

@@ -35,7 +35,7 @@ from splitbrain.experiments.spec.load import (
 )
 from splitbrain.experiments.spec.points import MAX_POINTS
 from splitbrain.experiments.spec.problem import InvalidFile, Problem, path_text
-from splitbrain.experiments.spec.warning_table import Warn
+from splitbrain.experiments.spec.warning_table import Warn, about_system
 from splitbrain.experiments.store import StoreError, Summary
 from splitbrain.experiments.store.index import entries
 from splitbrain.experiments.store.other_releases import measured_anew, release_of, this_release
@@ -125,8 +125,8 @@ def _planned(path: Path, axes: Sequence[Axis], sets: Mapping[str, str], fabric: 
         if total > MAX_RUNS:
             raise BadRequest(f"the grid makes {total:,} runs; {MAX_RUNS:,} are allowed")
     merges = dict.fromkeys(warning for spec in specs for warning in spec.merges)
-    models = dict.fromkeys(each for spec in specs for each in spec.warnings if each.name == Warn.ETCD_MODEL.label)
-    warnings = (*kept, *merges, *models, *_overridden(specs, axes, sets), *_idle_in_all(specs))
+    of_system = about_system(warning for spec in specs for warning in spec.warnings)
+    warnings = (*kept, *merges, *of_system, *_overridden(specs, axes, sets), *_idle_in_all(specs))
     # Release 0.9.5 named its sweeps without this key, and they can still be resumed.
     identity = b"".join(map(encode, plans)).replace(b'\n  "defaults": 1,', b"")
     digest = blake2b(identity, digest_size=4).hexdigest()

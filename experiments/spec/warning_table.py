@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator
 from enum import Enum, unique
 from typing import TypeAlias
 
-from splitbrain.experiments.spec.problem import Finding, Path
+from splitbrain.experiments.spec.problem import Finding, Path, Problem
 
 Named: TypeAlias = tuple[Path, str, str]
 """A path, a message, and the warning's name."""
@@ -52,3 +52,9 @@ class Warn(Enum):
     def of(self, *found: Iterable[Finding]) -> Iterator[Named]:
         """This warning for each finding of some checks."""
         return (self.at(*finding) for findings in found for finding in findings)
+
+
+def about_system(warnings: Iterable[Problem]) -> list[Problem]:
+    """The warnings that a system's class is not what the file seems to say. They apply to searches and sweeps too."""
+    names = {warning.label for warning in (Warn.ETCD_MODEL, Warn.OWN_CLASS)}
+    return [warning for warning in dict.fromkeys(warnings) if warning.name in names]

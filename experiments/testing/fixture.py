@@ -18,6 +18,7 @@ from splitbrain.experiments.run.effects import NOT_INJECTED
 from splitbrain.experiments.run.kept_code import folder_of
 from splitbrain.experiments.spec import InvalidFile, load_spec
 from splitbrain.experiments.spec.catalogue import CATALOG, experiment_file
+from splitbrain.experiments.spec.warning_table import about_system
 from splitbrain.experiments.testing.failures import failure_of
 from splitbrain.experiments.testing.hunts import Counterexamples
 from splitbrain.experiments.testing.settings import Settings
@@ -53,7 +54,7 @@ class PytestFixture:
             runs = library.run(experiment, **arguments)
             if not runs.ok:
                 raise AssertionError(failure_of(runs, _command(experiment, arguments)).text(self._settings.cwd))
-            self.notes += (*_code_warnings(experiment, arguments), *_notes_of(runs))
+            self.notes += (*_system_warnings(experiment, arguments), *_notes_of(runs))
         self.untested += untested_in((run.stored.plan, run.stored.summary) for run in runs.runs)
         return runs
 
@@ -77,7 +78,7 @@ class PytestFixture:
                 failure = saved.failure_of(result)
             if failure is not None:
                 raise AssertionError(failure.text(self._settings.cwd))
-            self.notes += (*_code_warnings(file, arguments), *result.notes)
+            self.notes += (*_system_warnings(file, arguments), *result.notes)
         self.untested += result.untested
         return result
 
@@ -135,13 +136,13 @@ def _sets_of(arguments: Mapping[str, Any]) -> dict[str, str]:
     return {path: str(value) for path, value in (arguments.get("sets") or {}).items()}
 
 
-def _code_warnings(experiment: object, arguments: Mapping[str, Any]) -> list[str]:
-    """The warnings about the user's classes that an experiment file names."""
+def _system_warnings(experiment: object, arguments: Mapping[str, Any]) -> list[str]:
+    """The warnings about the systems that an experiment file names."""
     if not isinstance(experiment, Path) or experiment.suffix != ".yaml":
         return []
     with UserImports(), suppress(InvalidFile):  # it may be valid only with the test's other arguments
         spec = load_spec(experiment, _sets_of(arguments), chosen=arguments.get("variant"))
-        return [problem.message for problem in spec.of_code]
+        return [problem.message for problem in about_system(spec.warnings)]
     return []
 
 

@@ -132,6 +132,15 @@ def test_a_search_has_these_notes_too(words, tmp_path):
     assert "own.py:9 called" in said.out + said.err
 
 
+@pytest.mark.parametrize("words", [SEARCHES[0], ["explore", "--depth", "1"]])
+def test_a_search_warns_of_a_raft_without_the_model_of_etcd(words, tmp_path):
+    file = experiment(tmp_path)
+    (tmp_path / "own.py").write_text("from splitbrain.nodes import Raft\nclass Own(Raft): pass\n")
+    settings = "system.with={check_quorum: shortest, forward: true, parallel_write: true}"
+    said = command(*words, file, "--set", settings, store=tmp_path / "runs")
+    assert "without the model of etcd" in said.out + said.err
+
+
 @pytest.mark.parametrize(("point", "notes"), [("dorp", 1), ("drop", 0), ("drop-0", 0)])
 def test_a_failure_point_that_is_never_reached_gets_a_note(point, notes, tmp_path):
     file = experiment(tmp_path, "self.node.fails('drop'); self.node.fails(f'drop-{self.node.id}')")
