@@ -76,7 +76,10 @@ def assert_holds(method: str, invariant: Callable[..., Any], *args: Any) -> None
         assert not any(problem is False for problem in problems), f"{method} does not return False"
         function = invariant.func if isinstance(invariant, partial) else getattr(invariant, "__func__", invariant)
         if not _returns_condition(function):
-            raise AssertionError(f"{method} returned a list of problems; if that is a condition, return its bool()")
+            raise AssertionError(
+                f"{method} returned a new {type(result).__name__} with items, which counts as a list of problems; "
+                "if it is a condition, write `return bool(...)`"
+            )
     if _is_violation(result):
         raise AssertionError(result.property or result.text or f"{method} returned a Violation")
     if hasattr(result, "valid") and hasattr(result, "reason"):
