@@ -41,13 +41,14 @@ class DrawnRun(NamedTuple):
     orders: int | None
     deadline_s: float | None
     is_as_written: bool = False  # if so, the file's wait before the final reads must suffice
+    is_watched: bool = False  # whether to note which code it reaches, even without orders
 
 
 def try_with_orders(drawn: DrawnRun) -> Attempt:
     """Make the timed run of classes or programs, and if that passes, try its orders."""
-    seed, space, document, file, properties, unseen, orders, deadline_s, _ = drawn
+    seed, space, document, file, properties, unseen, orders, deadline_s, _, is_watched = drawn
     plan = plan_of_drawn(document, file)
-    watch = None if orders == 0 else SeedWatch(plan)
+    watch = SeedWatch(plan) if orders != 0 or is_watched else None
     if properties is not None:  # only these are judged
         plan = replace(plan, check=tuple(name for name in plan.check if name in properties))
     with nullcontext() if watch is None else watch.probes:
@@ -60,6 +61,8 @@ def try_with_orders(drawn: DrawnRun) -> Attempt:
         attempt = replace(_with_repetition(drawn, attempt, plan, trial.shared), remarks=remarks)
         if watch is None:
             return attempt
+        if orders == 0:
+            return replace(attempt, orders=watch.result())
         watch.shared.update(dict.fromkeys(trial.shared))
         why_not = why_no_orders(space, file, is_requested=orders is not None)
         watch.tried.why_not = why_not or ("a program can't run in virtual time" if trial.note else "")

@@ -111,22 +111,27 @@ def try_seed(
 
     A run with the file's own schedule comes before that, and not in its place, so the search loses no draw to it.
     """
-    before = try_own(target, seed, own, unseen) if (own := target.own_run(seed)) else None
+    before = try_own(target, seed, own, unseen, is_watched=orders != 0) if (own := target.own_run(seed)) else None
     if before is not None and before.violated:
         return before
     attempt = _run(DrawnRun(seed, *draw_seed(target, seed, schedule), target.properties, unseen, orders, deadline_s))
     if before is None or attempt.lost:
         return attempt
     add_gaps(attempt.gaps, before.gaps)
+    if attempt.orders is not None and before.orders is not None:
+        attempt.orders.parts += before.orders.parts
     attempt = replace(attempt, remarks=merged(before.remarks, attempt.remarks))
     met = tuple(dict.fromkeys((*attempt.met, *before.met)))
     return replace(attempt, faults=attempt.faults + before.faults, wall_s=attempt.wall_s + before.wall_s, met=met)
 
 
-def try_own(target: HuntTarget, seed: int, own: OwnRun, unseen: tuple[str, ...]) -> Attempt:
+def try_own(
+    target: HuntTarget, seed: int, own: OwnRun, unseen: tuple[str, ...], *, is_watched: bool = False
+) -> Attempt:
     """Simulate a run with the file's own schedule, without orders."""
     drawn = Drawn(target.swarm.spaces[own.space], own.document, file_model().model_validate(own.document))
-    return replace(_run(DrawnRun(seed, *drawn, target.properties, unseen, 0, None, not own.is_varied)), own=own)
+    run = DrawnRun(seed, *drawn, target.properties, unseen, 0, None, not own.is_varied, is_watched)
+    return replace(_run(run), own=own)
 
 
 def _run(drawn: DrawnRun) -> Attempt:

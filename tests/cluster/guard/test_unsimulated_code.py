@@ -180,6 +180,19 @@ def test_a_write_in_an_invariant_is_an_error_of_its_line(method, words, code, tm
     assert (said.code, "own.py:13" in text, "only reads" in text) == (code, True, True), text
 
 
+def test_a_line_that_only_the_files_own_schedule_reaches_counts_as_reached(tmp_path):
+    lines = ["if len(self.node.peers) == 1:", "    pass", "if client < 0:", "    pass"]
+    file = experiment(tmp_path, "\n        ".join(lines))
+    sets = [
+        "chaos=[{at: 100ms, pause: {nodes: n1}, for: 10ms}]",
+        "hunt={vary: {cluster.nodes: [2]}}",
+        "check=[liveness]",
+    ]
+    words = (word for one in sets for word in ("--set", one))
+    said = command("hunt", file, "--jobs", "1", "--runs", "1", "--orders", "1", *words, store=tmp_path / "runs")
+    assert ("own.py:10" in said.out, "own.py:12" in said.out) == (False, True), said
+
+
 def service(folder, member):
     """An experiment whose service has this member in line 17."""
     lines = ["class Web(Service):", "def on_read(self, key): pass", "def on_write(self, key, value): pass", member]
