@@ -94,7 +94,10 @@ class ReplicatedSettings(ServiceSettings, frozen=True):
 
 
 class ReplicatedService(Service):
-    """A service that may have several servers. Then each is a `Replica`; a single server runs the service directly."""
+    """A service that may have several servers. Then each is a `Replica`; a single server runs the service directly.
+
+    The base of built-in services. A direct subclass lacks their `records_type`, so it can have only one server.
+    """
 
     settings_type = ReplicatedSettings
     records_type: ClassVar[type[Records]]
@@ -223,6 +226,11 @@ class Replica(Actor):
         super().__init__(node, settings)
         self.settings = settings
         self.kind = kind
+        if not hasattr(kind, "records_type"):
+            raise TypeError(
+                f"{kind.__name__} has no `records_type`, so it can't be replicated; give it one server, "
+                "or subclass `Service` and keep its data in a service such as `raft`"
+            )
         self.records = kind.records_type()
         self.raft = Raft(node, settings.raft, self.records)
         self.raft.is_service_busy = self.is_busy
