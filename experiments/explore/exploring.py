@@ -15,7 +15,15 @@ from splitbrain.cluster.guard.watchdog import GRACE_S, Watchdog
 from splitbrain.cluster.observed_code import observing
 from splitbrain.experiments.counterexample.livelock import keep_livelock, nears_limit
 from splitbrain.experiments.explore.fixed_space import FixedTimeSpace
-from splitbrain.experiments.explore.search import ChangesState, Failure, Limits, NeedsStalls, Search, Stop
+from splitbrain.experiments.explore.search import (
+    ChangesActors,
+    ChangesState,
+    Failure,
+    Limits,
+    NeedsStalls,
+    Search,
+    Stop,
+)
 from splitbrain.experiments.explore.space import Space
 from splitbrain.experiments.explore.symbolic_space import GlobalTimeSpace, LocalTimeSpace
 from splitbrain.experiments.explore.symbolic_time import NeedsNumbers
@@ -140,6 +148,8 @@ def searched(target: Target, limits: Limits, watch: Callable[[Search], None] = l
     while True:
         try:
             return _searched_in_spaces(target, limits, watch)
+        except ChangesActors:
+            target = target._replace(follows_invariants=True)
         except ChangesState as change:
             target = target._replace(shared=change.shared)
         if names := private_names(plan, target.shared):

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
-from typing import Any, TypeAlias
+from typing import Any, NamedTuple, TypeAlias
 
 from splitbrain.actors.invariant_results import assert_holds
 from splitbrain.actors.message import NodeId
@@ -17,15 +17,40 @@ from splitbrain.experiments.explore.zone import NEXT, Guard, Zone
 
 NO_VARIABLES = 0
 
-Outcome: TypeAlias = tuple[tuple[Guard, ...], int | None]
-"""(the times at which it happens, the number of the history variables afterwards or None if an invariant is broken)."""
+
+class Passed(NamedTuple):
+    """What invariants that hold leave behind."""
+
+    variables: int  # the number of the history variables
+    changed: tuple[tuple[NodeId, int], ...] = ()  # the nodes whose actors they have changed, with their new states
+
+    def applied_to(self, locals_: tuple[int, ...]) -> tuple[int, ...]:
+        """The states of all nodes afterwards."""
+        for node, local in self.changed:
+            locals_ = (*locals_[:node], local, *locals_[node + 1 :])
+        return locals_
+
+
+Outcome: TypeAlias = tuple[tuple[Guard, ...], Passed | None]
+"""(the times at which it happens, None if an invariant is broken)."""
+
+
+class Check(NamedTuple):
+    """The invariants that are called after one handler."""
+
+    copy: Actor | None  # of the actor after it; None for the last handler of a step
+    has_peers: bool
+    has_history: bool
 
 
 class Invariants:
     """Checks each transition once for each state of the peers and of the history variables."""
 
-    def __init__(self, topology: Topology, transitions: Transitions) -> None:
-        self._topology, self._transitions = topology, transitions
+    def __init__(self, topology: Topology, transitions: Transitions, *, follows: bool) -> None:
+        """Args:
+        follows: as `Target.follows_invariants`.
+        """
+        self._topology, self._transitions, self._follows = topology, transitions, follows
         self._variables: Numbered[dict[Any, Any]] = Numbered()
         self._variables.number({}, fingerprint({}))
         self._known: dict[tuple[int, int, tuple[int, ...]], list[Outcome]] = {}
@@ -34,15 +59,13 @@ class Invariants:
         """The outcomes of the checks after each handler of a transition. Raises NeedsNumbers.
 
         Args:
-            locals_: the nodes' states after it; empty for a first start, whose peers the simulator checks.
+            locals_: the states after it of the nodes that have started; empty to skip `check_with_peers`.
         """
         servers = self._topology.peers(node)
         states = locals_[servers[0] : servers[-1] + 1] if node in self._transitions.read_by_peers else ()
         key = transition.number, variables, states
         if key not in self._known:
             self._transitions.hidden.classes.begin()  # leaving that context takes longer than most checks
-            if (private := self._transitions.hidden.private) is not None:
-                private.use()  # each actor has its own class attributes then
             self._known[key] = self._outcomes(node, transition, dict(zip(servers, states, strict=False)), variables)
         return self._known[key]
 
@@ -50,17 +73,16 @@ class Invariants:
         self, node: NodeId, transition: Transition, states: Mapping[NodeId, int], variables: int
     ) -> list[Outcome]:
         timing = transition.timing
-        peers = {server: self._actor(local, timing.now_ns) for server, local in states.items()}
         has_history = node in self._transitions.with_history and transition.synced is None
-        last = self._actor(transition.local, timing.now_ns)
-        outcomes: list[Outcome] = [((), variables)]
-        checks = [(actor, peers and peers | {node: actor}, has_history) for actor in (*transition.between, last)]
-        checks += ((actor, {}, True) for actor in transition.synced or ())
-        for actor, its_peers, is_durable in checks:
-            names = {NEXT: timing.now} | {new: old for old, new in timing.names if actor is last}
+        checks = [Check(copy, bool(states), has_history) for copy in (*transition.between, None)][transition.is_sync :]
+        checks += (Check(copy, has_peers=False, has_history=True) for copy in transition.synced or ())
+        states = {**states, node: transition.local}
+        outcomes: list[Outcome] = [((), Passed(variables))]
+        for check in checks:
+            names = {NEXT: timing.now} | {new: old for old, new in timing.names if check.copy is None}
             before, outcomes = outcomes, []
-            for guards, number in before:
-                for more, after in self._check(actor, its_peers, number, has_history=is_durable):
+            for guards, earlier in before:
+                for more, after in self._check(node, check, states, before=earlier, now_ns=timing.now_ns):
                     outcomes.append(((*guards, *(guard.renamed(names) for guard in more)), after))
         passed = {after for _, after in outcomes if after is not None}
         if len(passed) == 1:  # times that the checks have compared need not tell the states apart
@@ -68,22 +90,30 @@ class Invariants:
         return outcomes
 
     def _actor(self, local: int, now_ns: int) -> Actor:
-        lone = self._transitions.locals[local].kept
-        assert lone is not None
+        lone = self._transitions.kept.nodes[local]
         lone.now_ns = now_ns if type(now_ns) is int else time_of(NEXT)
         return lone.node.actor
 
     def _check(
-        self, actor: Actor, peers: Mapping[NodeId, Actor], variables: int | None, *, has_history: bool
-    ) -> Iterator[tuple[Sequence[Guard], int | None]]:
-        if variables is None:
+        self, node: NodeId, check: Check, states: Mapping[NodeId, int], *, before: Passed | None, now_ns: int
+    ) -> Iterator[tuple[Sequence[Guard], Passed | None]]:
+        if before is None:
             yield (), None
             return
+        states = {**states, **dict(before.changed)}
         for branch in branches(Zone({})):
-            history = detached(self._variables[variables]) if has_history else None
-            if branch.run(partial(_passes, actor, peers, history)):
+            if (private := self._transitions.hidden.private) is not None:
+                private.use()  # each actor has its own class attributes then
+            actors = {server: self._actor(local, now_ns) for server, local in states.items()}
+            if check.copy is not None:
+                actors[node] = check.copy
+            history = detached(self._variables[before.variables]) if check.has_history else None
+            if passes := branch.run(partial(_passes, actors[node], actors if check.has_peers else {}, history)):
                 branch.require_no_text()
-                yield branch.guards, variables if history is None else self._number(history)
+            changed = self._transitions.after_invariants(states, history) if self._follows else {}
+            if passes:
+                variables = before.variables if history is None else self._number(history)
+                yield branch.guards, Passed(variables, (*before.changed, *changed.items()))
             else:
                 yield branch.guards, None
 

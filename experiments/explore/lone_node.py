@@ -30,7 +30,7 @@ MOST_OWN_MESSAGES = 100_000  # in one step
 class Input(NamedTuple):
     """What happens to a node in one step."""
 
-    action: str  # start, deliver, timer, sync or restart
+    action: str  # start, deliver, timer, sync, restart, or assign: an invariant has changed the attributes in `what`
     sender: NodeId = NOBODY
     what: Any = None  # a message, a timer's name, or how many records a sync or a crash makes durable
     stalls: bool = False  # whether the disk stalls first
@@ -114,6 +114,10 @@ class LoneNode:
         """
         self.now_ns, self.sent, self.events, self.changed_timers = now_ns, [], [], set()
         self._use_copy()
+        if given.action == "assign":
+            for name, value in detached(given.what).items():
+                object.__setattr__(self.node.actor, name, value)
+            return
         if given.stalls:
             self.node.sync_at_once(False)
         self.synced = None if given.action == "start" or self.node.at_once else []

@@ -12,6 +12,7 @@ from splitbrain.experiments.explore.space import Space, State
 from splitbrain.experiments.orders.run import OrderRun
 
 Stop: TypeAlias = Literal["finished", "violation", "budget", "states", "interrupt", "unconfirmed"]
+FEW_STATES = 1_000  # with more, looking for changed actors after each level takes too long
 
 
 class Limits(NamedTuple):
@@ -32,6 +33,10 @@ class Failure(NamedTuple):
 
 class NeedsStalls(Exception):
     """A server has used `send_unsaved`, so the search must begin again in a space with stalls."""
+
+
+class ChangesActors(Exception):
+    """An invariant has changed an actor, so the search must begin again with `Target.follows_invariants`."""
 
 
 class ChangesState(Exception):
@@ -60,19 +65,24 @@ class Search:
         self._has_final = space.target.subject.plan.final is not None
 
     def run(self) -> Stop:
-        """Search until one of the reasons to stop. Raises NeedsStalls, ChangesState, NeedsNumbers and BadRequest."""
+        """Search until one of the reasons to stop.
+
+        Raises: NeedsStalls, ChangesState, ChangesActors, NeedsNumbers and BadRequest.
+        """
         try:
             stop = self._run()
             if self.failure is None:
                 self._check_state()
+                self._check_actors()
             return stop
         except KeyboardInterrupt:
+            self.space.transitions.kept.look_for_changes()
             return "interrupt"
         except BadRequest:  # such state may be why steps don't repeat
             self._check_state()
             raise
         finally:
-            self.space.transitions.end()
+            self.space.transitions.kept.end()
 
     def _run(self) -> Stop:
         first = self.space.first()
@@ -91,6 +101,8 @@ class Search:
                 if self._expand(state, following):
                     return "violation"
             self._check_stalls()
+            if len(self.parents) < FEW_STATES:
+                self._check_actors()
             level = following
             self.depth += bool(level)
         self.is_cut_by_depth = bool(level)
@@ -122,6 +134,12 @@ class Search:
         known, shared = self.space.target.shared, self.space.transitions.hidden.classes.shared()
         if new := tuple(one for one in shared if one not in known):
             raise ChangesState((*known, *new))
+
+    def _check_actors(self) -> None:
+        target, kept = self.space.target, self.space.transitions.kept
+        kept.look_for_changes()
+        if kept.has_missed_change and not target.follows_invariants and not target.prefix.steps:
+            raise ChangesActors
 
     def _reason_to_stop(self) -> Stop | None:
         self._check_state()

@@ -81,7 +81,7 @@ class Space(ABC):
         self._any_timer = subject.setup.any_timer
         self._queue_of = cache(self._link_of) if target.is_in_order else None  # None: equal envelopes form a queue
         self.transitions = Transitions(subject.setup, events_read_by(subject.plan.check), self._pace, stalls=stalls)
-        self._invariants = Invariants(subject.topology, self.transitions)
+        self._invariants = Invariants(subject.topology, self.transitions, follows=target.follows_invariants)
         self.histories = Histories(subject, self.transitions.events)
         self._envelopes: Numbered[Envelope] = Numbered()
         number = self.transitions.input_number
@@ -128,14 +128,27 @@ class Space(ABC):
         ]
         events = tuple(event for _, transition in start.taken for event in transition.events)
         history = self.histories.after(EMPTY, events) if events else EMPTY
-        variables = NO_VARIABLES
-        for node, transition in start.taken:
-            if node in self.transitions.with_history:
+        if (checked := self._checked_start()) is None:
+            return None
+        locals_, variables = checked
+        return locals_, tuple(sorted(flying, key=self._queue_of)), (history, variables), 0, left
+
+    def _checked_start(self) -> tuple[tuple[int, ...], int] | None:
+        """The nodes' states and the history variables after the invariants of the start; None if one is broken."""
+        locals_, variables = tuple[int, ...](), NO_VARIABLES
+        for node, transition in self._start.taken:
+            locals_ = (*locals_[:node], transition.local, *locals_[node + 1 :])
+            if node not in self.transitions.read_by_invariants:
+                continue
+            [(_, after)] = self._invariants.after(node, transition, locals_, variables)
+            if not self.target.follows_invariants:  # that call only shows changes; the simulator knows who is up
                 [(_, after)] = self._invariants.after(node, transition, (), variables)
-                if after is None:
-                    return None
-                variables = after
-        return tuple(start.locals), tuple(sorted(flying, key=self._queue_of)), (history, variables), 0, left
+            elif transition.between:  # on the simulator, the other nodes start in between
+                self.transitions.kept.doubt(transition.between[0])
+            if after is None:
+                return None
+            locals_, variables = after.applied_to(locals_), after.variables
+        return locals_, variables
 
     def moves(self, state: State) -> Iterator[Successor]:
         """Each possible step, with the state that it leads to. Raises NeedsNumbers and BadRequest."""
@@ -267,7 +280,7 @@ class Space(ABC):
         if node not in self.transitions.read_by_invariants:
             return [((), (locals_, flying, (history, variables), time, left))]
         return [
-            (guards, None if after is None else (locals_, flying, (history, after), time, left))
+            (guards, after and (after.applied_to(locals_), flying, (history, after.variables), time, left))
             for guards, after in self._invariants.after(node, transition, locals_, variables)
         ]
 

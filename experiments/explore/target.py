@@ -75,6 +75,7 @@ class Target(NamedTuple):
     is_in_order: bool = False  # whether links behave as TCP connections
     prefix: Prefix = Prefix()  # the bounds count from its end
     shared: tuple[SharedState, ...] = ()  # the state in classes and modules that is known to change
+    follows_invariants: bool = False  # whether what they change in actors becomes part of the state, which takes time
 
 
 def read_target(

@@ -17,15 +17,14 @@ from msgspec.structs import replace
 from splitbrain.actors.history import CallBegan, Invoke, Return
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.node import Actor
-from splitbrain.actors.service import RESERVED_NAMES
 from splitbrain.actors.service_engine import Worked
 from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.guard.exits import exiting_line, exits_as_errors
 from splitbrain.cluster.journal import NOBODY, InvariantBroken
-from splitbrain.cluster.sim.copies import attributes_of, detached
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.explore.fingerprint import Fingerprint, fingerprint
 from splitbrain.experiments.explore.hidden_state import HiddenState
+from splitbrain.experiments.explore.kept_actors import KeptActors, changes_from
 from splitbrain.experiments.explore.lone_node import Input, LoneNode
 from splitbrain.experiments.explore.symbolic_time import Branch, NeedsNumbers, at_most, branches, no_later, time_of
 from splitbrain.experiments.explore.zone import ZERO, Guard, Pace, Variable, Zone
@@ -79,7 +78,6 @@ class Local(NamedTuple):
     unsynced: int = 0  # the records that wait for a stalled disk
     holds_own_message: bool = False  # whether a message to itself waits for them
     digest: Fingerprint | None = None
-    kept: LoneNode | None = None  # a node in this state, if invariants read it
 
 
 class Transition(NamedTuple):
@@ -95,6 +93,7 @@ class Transition(NamedTuple):
     synced: list[Actor] | None = None  # see `LoneNode.synced`
     saves: bool = False  # to a disk that is not stalled
     stalls: bool = False  # whether the disk stalls first
+    is_sync: bool = False  # then no handler runs but those of its messages to itself
     fails: bool = False  # a handler raised an exception, or broke an invariant of its own node
 
 
@@ -114,6 +113,7 @@ class Transitions:
         self._stalling = setup.topology.servers if stalls else ()
         self.draws = False  # whether any node has drawn a random number
         self.hidden = HiddenState(setup)
+        self.kept = KeptActors(self.hidden)
         with self.hidden.classes:
             with_peers = _servers_with(setup, "check_with_peers")
             self.with_history = _servers_with(setup, "check_with_history")
@@ -122,7 +122,6 @@ class Transitions:
         self._setup, self._read_events, self._pace = setup, read_events, pace
         self._known: dict[tuple[NodeId, int, int, int | None], list[Transition]] = {}
         self._times_in: dict[int, tuple[Variable, ...]] = {}  # by input
-        self._kept: list[tuple[LoneNode, Hashable]] = []  # each with what its invariants must not change
         self._repeated = {UNBORN}  # the states that were reached again by repeating their inputs
         self._count = 0
 
@@ -171,7 +170,7 @@ class Transitions:
 
     def _compute(self, node: NodeId, local: int, given: int, *, timing: Timing, branch: Branch) -> Transition:
         lone, between = self._node_in(node, local), list[Actor]()
-        keep = (lambda actor: between.append(detached(actor))) if node in self.read_by_invariants else None
+        keep = (lambda actor: between.append(self.kept.copy_of(actor))) if node in self.read_by_invariants else None
         self._count += 1
         after = None
         try:
@@ -187,7 +186,9 @@ class Transitions:
             told = before.told.union(time for _, what in sent for time in self._times_in[what] if time[0] == node)
             past = (*before.past, (given, timing.now_ns, branch.results))
             state = self._state_of(lone, self._pace.end(branch.zone, timing.now), told)._replace(past=past)
-            after = self._number(node, state)
+            after = self.locals.number(state, _key_of(node, state))
+            if node in self.read_by_invariants and after not in self.kept.nodes:
+                self.kept.keep(after, lone, state.digest)
             names = tuple(
                 pair for pair in zip(state.times, self.locals[after].times, strict=True) if pair[0][0] == node
             )
@@ -195,9 +196,9 @@ class Transitions:
             timing = timing._replace(names=names)
             return Transition(
                 self._count, after, timing, sent, events, changed, tuple(between), lone.synced, lone.has_saved
-            )
+            )._replace(is_sync=self.inputs[given].action == "sync")
         finally:
-            if after is None or self.locals[after].kept is not lone:
+            if after is None or self.kept.nodes.get(after) is not lone:
                 lone.end()
 
     def _state(self, local: int) -> Local:
@@ -216,21 +217,40 @@ class Transitions:
             if lone.doubt:
                 self.hidden.note(f"{type(node.actor).__name__} {lone.doubt}")
         times = tuple(zone.variables()) if digest is None else (*digest.times, *sorted(told))
-        kept = lone if node.id in self.read_by_invariants else None
         waiting = len(node.disk.unsynced()), node.holds_own_message()
-        return Local((), node.deadlines(), zone.only(times), times, told, lone.immediate(), *waiting, digest, kept)
+        return Local((), node.deadlines(), zone.only(times), times, told, lone.immediate(), *waiting, digest)
 
-    def _number(self, node: NodeId, state: Local) -> int:
-        key = None
-        if state.digest is not None:
-            private = (time for time in state.times if time[0] == node and time not in state.told)
-            names = {time: (node, -index) for index, time in enumerate(private, 1)}
-            times = tuple(names.get(time, time) for time in state.times)
-            key = node, state.digest.digest, times, state.zone.renamed(names).key()
-        number = self.locals.number(state, key)
-        if state.kept is not None and self.locals[number] is state:
-            self._kept.append((state.kept, state.digest or _readable_part(state.kept)))
-        return number
+    def after_invariants(self, locals_: Mapping[NodeId, int], history: object) -> dict[NodeId, int]:
+        """The new state of each node whose kept actor invariants have just changed. Its old state gets a new actor."""
+        kept = self.kept
+        if not (changed := {node: local for node, local in locals_.items() if kept.is_changed(local)}):
+            return {}
+        expected = kept.together(locals_.values(), history)
+        after = {node: self._with_changes(node, local) for node, local in changed.items()}
+        if expected is None or kept.together({**locals_, **after}.values(), history) != expected:
+            kept.doubt(kept.nodes[min(changed.values())].node.actor)
+        return after
+
+    def _with_changes(self, node: NodeId, local: int) -> int:
+        """The state after an input that assigns the changed attributes; `local` if no input can stand for that."""
+        state, changed = self.locals[local], self.kept.nodes[local]
+        self.kept.keep(local, self._repeat(node, local), state.digest)
+        digest, values = changed.digest(), changes_from(self.kept.nodes[local].node.actor, changed.node.actor)
+        changed.end()
+        if values is None or digest is None or state.digest is None or digest.times != state.digest.times:
+            self.kept.doubt(changed.node.actor)
+            return local
+        past = *state.past, (self.input_number(Input("assign", what=values)), 0, list[bool]())
+        state = state._replace(past=past, digest=digest)
+        after = self.locals.number(state, key := _key_of(node, state))
+        if self.locals[after].times != state.times:  # only a transition can rename times
+            after = self.locals.number(state, (key, state.times))
+        if after not in self.kept.nodes:
+            self.kept.keep(after, self._repeat(node, after), digest)
+        if self.kept.is_changed(after):  # a copy of the values differs from them
+            self.kept.doubt(changed.node.actor)
+            return local
+        return after
 
     def _events_of(self, lone: LoneNode) -> Iterator[int]:
         for event in lone.events:
@@ -272,16 +292,15 @@ class Transitions:
             f"explored; {next(iter(self.hidden.causes()), remedy)}"
         )
 
-    def end(self) -> None:
-        """Release the actors that were kept, and note whether an invariant has changed one."""
-        with self.hidden.classes:
-            for lone, before in self._kept:
-                after = lone.digest() if isinstance(before, Fingerprint) else _readable_part(lone)
-                if after != before:
-                    kind = type(lone.node.actor).__name__
-                    self.hidden.note(f"an invariant changes {kind}; keep its notes in the dict of `check_with_history`")
-                lone.end()
-        self._kept.clear()
+
+def _key_of(node: NodeId, state: Local) -> Hashable:
+    """What equal states share; None if the state can't be read."""
+    if state.digest is None:
+        return None
+    private = (time for time in state.times if time[0] == node and time not in state.told)
+    names = {time: (node, -index) for index, time in enumerate(private, 1)}
+    times = tuple(names.get(time, time) for time in state.times)
+    return node, state.digest.digest, times, state.zone.renamed(names).key()
 
 
 def _timing(state: Local, given: Input, now: Variable, *, any_timer: bool) -> Timing:
@@ -310,12 +329,6 @@ def _passes(lone: LoneNode, given: Input, *, now_ns: int, between: Callable[[Act
     except Exception:
         return False
     return not any(type(event) is InvariantBroken for event in lone.events)
-
-
-def _readable_part(lone: LoneNode) -> Hashable:
-    """The fingerprint of an actor without its coroutines and the like."""
-    attributes = attributes_of(lone.node.actor)
-    return tuple((name, fingerprint(value)) for name, value in attributes.items() if name not in RESERVED_NAMES)
 
 
 def _servers_with(setup: Setup, invariant: str) -> frozenset[NodeId]:

@@ -1,5 +1,6 @@
 """Small protocols that are drawn from a number. Each server keeps a trace of its inputs, which decides what it does."""
 
+from functools import cached_property
 from random import Random
 from typing import ClassVar
 
@@ -123,3 +124,16 @@ class WithSleeps(WithTimers, Service):
 
     def on_write(self, key, value):
         pass
+
+
+class WithChangingInvariant(WithClock):
+    """Its invariant knows the other servers' traces only from what their invariants have left in its attribute."""
+
+    @cached_property
+    def told(self):
+        return [""] * len(self.node.peers)
+
+    def check_with_peers(self, peers):
+        for peer in peers.values():
+            peer.told[self.node.id] = self.trace
+        assert len(peers) < len(self.told) or ",".join(self.told) != self.settings.forbidden

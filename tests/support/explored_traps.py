@@ -2,6 +2,8 @@
 
 import random
 import time
+from collections import defaultdict
+from functools import cached_property
 from typing import ClassVar
 
 from splitbrain.actors.client import Request
@@ -232,6 +234,62 @@ class InInvariant(Remembers):
     def check_with_peers(self, peers):
         if self.asked == 1:
             self.noted = self.last
+        assert not self.has_acted or self.noted != 2
+
+
+class InCachedProperty(Remembers):
+    @cached_property
+    def noted(self):
+        return self.last
+
+    def check_with_history(self, history):
+        assert not self.asked or self.noted != 2 or not self.has_acted
+
+
+class InPeer(Remembers):
+    def check_with_peers(self, peers):
+        if self.asked == 1:
+            peers[1].noted = self.last
+        assert not self.has_acted or peers[1].noted != 2
+
+
+class FillsCaches(Remembers):
+    quorum = None
+
+    def start(self):
+        super().start()
+        self.votes = defaultdict(set)
+
+    @cached_property
+    def is_first(self):
+        return self.node.id == 0
+
+    def check_with_peers(self, peers):
+        self.quorum = self.quorum or len(self.node.peers) // 2 + 1
+        for peer in peers.values():
+            assert peer.is_first or not peer.asked
+            assert len(peer.votes[self.asked]) < self.quorum
+
+
+class KeepsValueOfPeer(FillsCaches):
+    def check_with_peers(self, peers):
+        if self.node.id:
+            self.noted = peers[0].votes
+
+
+class KeepsTime(Remembers):
+    def check_with_peers(self, peers):
+        self.checked_ns = self.node.monotonic_ns()
+
+
+class ChangesWhatGrows(Remembers):
+    noted = 0
+
+    def check_with_peers(self, peers):
+        self.noted = -self.has_acted
+
+    def grows(self):
+        return {"noted": self.noted}
 
 
 class DrawsGlobally(Remembers):

@@ -15,6 +15,7 @@ from support.drawn_protocol import (
     REQUEST,
     RESTART,
     TIMERS,
+    WithChangingInvariant,
     WithClock,
     WithOwnMessages,
     WithRequests,
@@ -168,7 +169,7 @@ def verdicts(family, numbers):
     return counts
 
 
-@pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.parametrize("kind", [*KINDS, WithChangingInvariant])
 def test_it_breaks_what_the_simulator_breaks(tmp_path, kind):
     assert verdicts(Family(tmp_path, kind, SHAPES[0]), range(3))["seen", "fails"] == 3
 

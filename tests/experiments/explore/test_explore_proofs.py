@@ -25,7 +25,9 @@ def test_time_passes_while_a_message_is_late(tmp_path, kind):
     assert sum("wait" in step for step in explored(tmp_path, kind).found.order) == 1
 
 
-@pytest.mark.parametrize("kind", [traps.PostponesLongTimer, traps.Lease, traps.Votes, traps.VotesWhenStored])
+@pytest.mark.parametrize(
+    "kind", [traps.PostponesLongTimer, traps.Lease, traps.Votes, traps.VotesWhenStored, traps.FillsCaches]
+)
 def test_right_code_gets_a_proof(tmp_path, kind):
     assert explored(tmp_path, kind, crashes=int(kind is not traps.Lease)).holds
 
@@ -47,7 +49,17 @@ def test_history_variables_outlive_a_crash(tmp_path):
 
 
 @pytest.mark.parametrize(
-    "kind", [traps.InLambda, traps.InUnpickledField, traps.InSetOrder, traps.InHistory, traps.InClass]
+    "kind",
+    [
+        traps.InLambda,
+        traps.InUnpickledField,
+        traps.InSetOrder,
+        traps.InHistory,
+        traps.InClass,
+        traps.InInvariant,
+        traps.InCachedProperty,
+        traps.InPeer,
+    ],
 )
 def test_states_that_differ_in_one_place_are_not_merged(tmp_path, kind):
     assert explored(tmp_path, kind).found.order[0]["from"] == "n3"
@@ -57,7 +69,9 @@ def test_states_that_differ_in_one_place_are_not_merged(tmp_path, kind):
     ("kind", "words"),
     [
         (traps.VotesInClass, "VotesInClass.winners (explored_traps.py"),
-        (traps.InInvariant, "an invariant changes InInvariant"),
+        (traps.KeepsValueOfPeer, "an invariant changes KeepsValueOfPeer"),
+        (traps.KeepsTime, "an invariant changes KeepsTime"),
+        (traps.ChangesWhatGrows, "an invariant changes ChangesWhatGrows"),
         (traps.DrawsGlobally, "global `random`"),
         (traps.ReadsWallClock, "wall clock"),
         (traps.RoundsTime, "does more with a time"),
