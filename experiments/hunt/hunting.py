@@ -43,6 +43,7 @@ from splitbrain.experiments.spec.models import file_model
 from splitbrain.experiments.spec.parts import WrongSettings, systems_of
 from splitbrain.experiments.spec.systems import short_name
 from splitbrain.experiments.spec.warning_checks import idle_mutant
+from splitbrain.experiments.store import StoreError
 from splitbrain.experiments.store.activity import Activity, published
 
 SAVE_EVERY_S = 2.0
@@ -192,10 +193,11 @@ def hunt(
     target, progress = saved_progress.begin(store, target._replace(first=first), first, resume=resume)
     path = saved_progress.path_of(store, target, first)
     before, began_s = progress.done - len(progress.lost), time.monotonic()
-    written_s, interrupted = began_s, False
+    written_s = began_s
 
     def noted(now: Progress) -> None:
         nonlocal written_s
+        keeper.write_new()
         update(done=now.done, failed=len(now.found))
         told(now)
         if time.monotonic() - written_s > SAVE_EVERY_S:
@@ -207,13 +209,14 @@ def hunt(
         remote = partial(try_on_cluster, target, effort.address, deadline_s=deadline_s)
     activity = Activity(kind="hunt", name=target.name, total=effort.runs, done=progress.done, budget_s=effort.budget_s)
     with real_runs(target, effort, store) as real, published(store, activity, keep=True) as update:
+        keeper = _Keeper(target, effort, store, real, shrink_runs, told_of_shrinking, progress)
         unfinished, in_real_time = None, partial(real.try_batches, deadline_s=deadline_s) if real else None
         try:
             if progress.lost or not (progress.found and effort.until_found):
                 unfinished = search(target, progress, effort, noted, in_real_time, remote=remote)
         except KeyboardInterrupt:
-            interrupted = True
-        except FabricError:
+            keeper.is_interrupted = True
+        except (FabricError, StoreError):
             saved_progress.save(path, progress)
             raise
         saved_progress.save(path, progress)
@@ -221,17 +224,16 @@ def hunt(
         if unfinished is not None and stopped is None:
             progress.take(unfinished)
         took_s = max(time.monotonic() - began_s, 1e-9)
-        keeper = _Keeper(target, effort, store, real, shrink_runs, told_of_shrinking, interrupted, progress.inherited)
-        if found := progress.found[:1] if effort.until_found else progress.found:
+        if progress.found:
             update(state="rerunning" if real else "shrinking")
-            keeper.keep_all(found, first, deadline_s)
-        kept, interrupted = keeper.kept, keeper.is_interrupted
+            keeper.shrink_all(deadline_s)
+        kept, interrupted = keeper.findings(), keeper.is_interrupted
         update(state="interrupted" if interrupted else "finished", done=progress.done, failed=len(kept))
     return _result(target, progress, kept, stopped, runs_s=(progress.done - before) / took_s, interrupted=interrupted)
 
 
 class _Keeper(msgspec.Struct):
-    """Saves the findings of a hunt. All are written as they were drawn, which takes no run, before any is shrunk."""
+    """Saves the findings of a hunt. Each is written as it was drawn when it is found, and shrunk after the search."""
 
     target: HuntTarget
     effort: Effort
@@ -239,30 +241,44 @@ class _Keeper(msgspec.Struct):
     real: RealRuns | None
     shrink_runs: int
     told: Callable[[Shrinking], None] | None
-    is_interrupted: bool
-    inherited: list[int]  # as in `Progress`
-    kept: list[Finding] = []
+    progress: Progress
+    is_interrupted: bool = False
+    kept: dict[int, Finding] = {}  # by seed
 
-    def keep_all(self, found: list[Attempt], first: int, deadline_s: float | None) -> None:
+    def findings(self) -> list[Finding]:
+        """Those that have a file, in seed order."""
+        return [self.kept[attempt.seed] for attempt in self._found() if attempt.seed in self.kept]
+
+    def write_new(self) -> None:
+        """Write the findings that this call of `hunt` has not written yet. An interrupt waits for that."""
+        if new := [attempt for attempt in self._found() if attempt.seed not in self.kept]:
+            with Interrupts():
+                for attempt in new:
+                    self._write(attempt)
+
+    def shrink_all(self, deadline_s: float | None) -> None:
         """After the deadline, a call of the user's code that does not return ends the shrinking too."""
         watchdog = Watchdog(deadline_s, ends_slow_work=False)
         try:
-            with Interrupts():
-                self.kept.extend(self._write(attempt, attempt.seed - first + 1) for attempt in found)
+            self.write_new()
             with watchdog:
-                for index, attempt in enumerate(found):
+                for index, attempt in enumerate(self._found()):
                     if self.is_interrupted or watchdog.is_interrupted or watchdog.is_overdue:
                         break
-                    if attempt.seed not in self.inherited:
+                    if attempt.seed not in self.progress.inherited:
                         watchdog.label = f"shrinking seed {attempt.seed}"
                         self._shrink(index, attempt, watchdog)
         except KeyboardInterrupt:
             self.is_interrupted |= not watchdog.is_overdue
         self.is_interrupted |= watchdog.is_interrupted
 
-    def _write(self, attempt: Attempt, runs: int) -> Finding:
-        write = kept_earlier if attempt.seed in self.inherited else keep_as_drawn
-        return write(self.target, attempt, runs=runs, store=self.store)
+    def _found(self) -> list[Attempt]:
+        return self.progress.found[:1] if self.effort.until_found else self.progress.found
+
+    def _write(self, attempt: Attempt) -> None:
+        write = kept_earlier if attempt.seed in self.progress.inherited else keep_as_drawn
+        runs = attempt.seed - self.progress.first + 1
+        self.kept[attempt.seed] = write(self.target, attempt, runs=runs, store=self.store)
 
     def _shrink(self, index: int, attempt: Attempt, watchdog: Watchdog) -> None:
         def told(progress: Shrinking) -> None:
@@ -271,19 +287,19 @@ class _Keeper(msgspec.Struct):
             if self.told is not None:
                 self.told(progress)
 
-        is_new, runs = _is_new_kind(attempt, self.kept[:index]), self.kept[index].runs
+        is_new, runs = _is_new_kind(attempt, self.findings()[:index]), self.kept[attempt.seed].runs
         budget, rerun = (self.shrink_runs, self._rerun) if is_new else (0, lambda _: ())
         try:
             finding = keep(
                 self.target, attempt, runs=runs, store=self.store, shrink_runs=budget, told=told, rerun=rerun
             )
         except KeyboardInterrupt:
-            self._write(attempt, runs)  # its file may be at a later stage than the summary would say
+            self._write(attempt)  # its file may be at a later stage than the summary would say
             raise
-        self.kept[index] = finding
+        self.kept[attempt.seed] = finding
         if is_new and not (attempt.ends_hunt or watchdog.is_interrupted or watchdog.is_overdue):
             confirm = hunt_kind(space_of(self.target, attempt).system_kind).confirm
-            self.kept[index] = confirm(finding, self.effort, self.store)
+            self.kept[attempt.seed] = confirm(finding, self.effort, self.store)
 
     def _rerun(self, document: dict[str, Any]) -> Iterator[Attempt]:
         try:

@@ -92,6 +92,18 @@ def test_all_findings_are_written_before_one_is_shrunk_and_one_interrupt_ends_th
     assert not splitbrain.run(result.found[0].file, store=tmp_path).ok
 
 
+def test_a_finding_is_written_when_it_is_found_and_not_again_after_an_interrupt(tmp_path, monkeypatch):
+    def told(progress):
+        assert len(list(tmp_path.glob("found/*.yaml"))) == progress.done
+        if progress.done == 2:
+            monkeypatch.delattr(hunting, "keep_as_drawn")
+            raise KeyboardInterrupt
+
+    target = HuntTarget(swarm_of_mapping(FILE | NEVER | {"chaos": "standard"}))
+    result = hunting.hunt(target, Effort(runs=3, jobs=1, until_found=False), tmp_path, first=0, told=told)
+    assert (result.interrupted, [finding.runs for finding in result.found]) == (True, [1, 2])
+
+
 @pytest.mark.parametrize(("steps", "is_whole"), [(25, True), (26, False)])
 def test_the_summary_has_all_of_a_short_order(tmp_path, monkeypatch, steps, is_whole):
     story = tuple(row for step in range(steps) for row in (f"    {step}.0 ms  n1 ticks", "            and goes on"))
