@@ -226,11 +226,6 @@ class Replica(Actor):
         super().__init__(node, settings)
         self.settings = settings
         self.kind = kind
-        if not hasattr(kind, "records_type"):
-            raise TypeError(
-                f"{kind.__name__} has no `records_type`, so it can't be replicated; give it one server, "
-                "or subclass `Service` and keep its data in a service such as `raft`"
-            )
         self.records = kind.records_type()
         self.raft = Raft(node, settings.raft, self.records)
         self.raft.is_service_busy = self.is_busy

@@ -41,7 +41,7 @@ from splitbrain.experiments.spec.placement_checks import MAX_SERVICES, check_pla
 from splitbrain.experiments.spec.problem import Finding, Path
 from splitbrain.experiments.spec.program_checks import check_programs
 from splitbrain.experiments.spec.real_checks import check_real
-from splitbrain.experiments.spec.replica_checks import check_replicas
+from splitbrain.experiments.spec.replica_checks import check_replicas, check_replicated_services
 from splitbrain.experiments.spec.schedule_checks import check_outside, check_schedule
 from splitbrain.experiments.spec.shares import beyond_shares, is_share, percent_left_out
 from splitbrain.experiments.spec.systems import recorded_events, short_name
@@ -70,6 +70,7 @@ def check_file(file: ExperimentFile, variants: tuple[str, ...]) -> Iterator[Find
         yield from check_programs(file)
         yield from check_names(file)
         yield from check_replicas(file)
+        yield from check_replicated_services(file)
         yield from check_own(file)
         yield from _missing_metrics(file)
         yield from _unrecorded(file)

@@ -1,6 +1,7 @@
-"""Checks that a store's replicas by region fit the placement of its servers."""
+"""Checks that a system's replicas fit the placement of its servers."""
 
 from collections.abc import Iterator
+from inspect import getattr_static
 
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.spec.models import ExperimentFile
@@ -25,3 +26,16 @@ def check_replicas(file: ExperimentFile) -> Iterator[Finding]:
                     path,
                     f"{replicas} replicas need as many servers, and {region} has {servers}: lower it, or add some",
                 )
+
+
+def check_replicated_services(file: ExperimentFile) -> Iterator[Finding]:
+    """A `ReplicatedService` with several servers needs a `records_type`, unless it makes its replicas itself."""
+    for system, regions in zip(systems_of(file).values(), placed(file).values(), strict=True):
+        kind = system.kind
+        if len(regions) < 2 or not hasattr(kind, "replica_type") or hasattr(kind, "records_type"):
+            continue
+        from splitbrain.actors.services.replicated import ReplicatedService  # lazy: it loads Raft
+
+        if all(getattr_static(kind, name) is vars(ReplicatedService)[name] for name in ("made_for", "replica_type")):
+            remedy = "give it one server, or subclass `Service` and keep its data in a service such as `raft`"
+            yield system.path[:-1], f"{kind.__name__} has no `records_type`, so it can't be replicated; {remedy}"
