@@ -7,7 +7,6 @@ A promise stores its exception without the traceback, whose frames refer back to
 could free such cycles, and it stops a host for 100 ms when thousands of calls fail.
 """
 
-import sys
 from collections import deque
 from collections.abc import Callable, Coroutine, Generator, Sequence
 from contextlib import suppress
@@ -20,7 +19,6 @@ from splitbrain.actors.errors import Failed as Failed
 from splitbrain.actors.errors import Refused as Refused
 from splitbrain.actors.errors import meaning_of
 from splitbrain.actors.message import Value
-from splitbrain.actors.remarks import remark
 
 Steps: TypeAlias = Coroutine["Promise", None, Any]
 """The coroutine that calling an `async def` returns."""
@@ -73,30 +71,6 @@ class Named(Promise, eq=False):
     what: str = ""
 
 
-class Sleep(Named, eq=False):
-    """A sleep in a user's service. Its line gets a note if none of the sleeps from there is ever awaited or polled."""
-
-    note: str = ""
-
-    @property  # type: ignore[misc]
-    def done(self) -> bool:
-        if "__source__" in (reader := sys._getframe(1).f_globals) or not reader["__name__"].startswith("splitbrain."):
-            remark(self.note, holds=False)
-        return super().done
-
-    @done.setter
-    def done(self, done: bool) -> None:
-        vars(Promise)["done"].__set__(self, done)
-
-    def end(self, value: Any = None, why: Exception | None = None) -> None:
-        remark(self.note)
-        Promise.end(self, value, why)
-
-    def __await__(self) -> Generator[Promise, None, Any]:
-        remark(self.note, holds=False)
-        return Promise.__await__(self)
-
-
 class First(Promise, eq=False):
     """The result of the first of several promises to succeed; if none does, the last failure."""
 
@@ -118,9 +92,6 @@ def first_of(flows: "Flows", promises: Sequence[Promise]) -> First:
     """A promise of the first of `promises` to succeed. Raises ValueError if the sequence is empty."""
     if not promises:
         raise ValueError("there is nothing to wait for")
-    for promise in promises:
-        if type(promise) is Sleep:
-            remark(promise.note, holds=False)
     first = First(flows, promises=[promise for promise in dict.fromkeys(promises) if not promise.done])
     resolved = [promise for promise in promises if promise.done]
     for promise in resolved:

@@ -14,8 +14,10 @@ a `Topology` that says which node belongs to which service.
 
 import sys
 from collections.abc import Collection, Mapping, Sequence
+from dis import get_instructions
+from functools import lru_cache
 from inspect import iscoroutinefunction
-from types import FunctionType
+from types import CodeType, FunctionType
 from typing import Any, ClassVar
 
 from splitbrain.actors.caller import CONNECTION_HANDLERS, Slot
@@ -26,7 +28,7 @@ from splitbrain.actors.invariant_results import refuse_in_invariant
 from splitbrain.actors.layout import compiled
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.node import Actor, Node
-from splitbrain.actors.remarks import COLLECTED
+from splitbrain.actors.remarks import COLLECTED, remark
 from splitbrain.actors.request import IncarnationRequest, Redirect, Reply, Request
 from splitbrain.actors.service_caller import Asked, ServiceSettings
 from splitbrain.actors.service_engine import FlowFailed, Function, ServiceEngine, Worked, function_of
@@ -119,11 +121,12 @@ class Service(Actor):
     def sleep(self, time_ns: int, what: str = "time") -> Promise:
         """A promise that is resolved after `time_ns`. `what` labels the wait in traces, such as `disk read`."""
         refuse_in_invariant("sleep")
-        if COLLECTED.get() is None or not is_user_defined(type(self)):
-            return self._engine.sleep(time_ns, what)
-        caller = sys._getframe(1)
-        line = f"{caller.f_code.co_filename.rpartition('/')[2]}:{caller.f_lineno}"
-        return self._engine.sleep(time_ns, what, f"the sleep at {line} was never awaited; write `await self.sleep`")
+        if COLLECTED.get() is not None and is_user_defined(type(self)):
+            caller = sys._getframe(1)
+            if _drops_result(caller.f_code, caller.f_lasti):
+                line = f"{caller.f_code.co_filename.rpartition('/')[2]}:{caller.f_lineno}"
+                remark(f"the sleep at {line} was never awaited; write `await self.sleep`")
+        return self._engine.sleep(time_ns, what)
 
     def promise(self, what: str = "another request") -> Promise:
         """A new promise, which flows can await until its `end` is called.
@@ -185,3 +188,9 @@ RESERVED_NAMES = frozenset(
     ("request", "call", "spawn", "sleep", "promise", "first", "node", "settings", "functions", "_engine")
 )
 """The names that a subclass must not define."""
+
+
+@lru_cache(maxsize=256)
+def _drops_result(code: CodeType, offset: int) -> bool:
+    """Whether the call at this offset of the bytecode is a statement of its own."""
+    return next((one.opname for one in get_instructions(code) if one.offset > offset), "") == "POP_TOP"

@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 
 from splitbrain.actors.caller import FOREVER
 from splitbrain.actors.copies import Copies
-from splitbrain.actors.flow import MOST_FLOWS, Failed, Flow, Flows, Named, Promise, Sleep, Steps
+from splitbrain.actors.flow import MOST_FLOWS, Failed, Flow, Flows, Named, Promise, Steps
 from splitbrain.actors.idle import Idle
 from splitbrain.actors.message import Event, NodeId, Value
 from splitbrain.actors.node import Actor, Node
@@ -249,12 +249,11 @@ class ServiceEngine(ServiceCaller):
 
     # time
 
-    def sleep(self, time_ns: int, what: str = "time", note: str = "") -> Promise:
+    def sleep(self, time_ns: int, what: str = "time") -> Promise:
         """A promise that is resolved after `time_ns`. Raises TypeError for a float, which probably means seconds."""
         if isinstance(time_ns, float):
             raise TypeError(f"sleep takes whole nanoseconds, and not {time_ns}: 50 ms are 50_000_000")
-        promise = Sleep(self.flows, what=what, note=note) if note else Named(self.flows, what=what)
-        now_ns = self.node.monotonic_ns()
+        promise, now_ns = Named(self.flows, what=what), self.node.monotonic_ns()
         self.slept += 1
         due = (now_ns + max(0, time_ns), self.slept, promise)
         insort(self.sleeps, due)

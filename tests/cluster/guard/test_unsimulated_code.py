@@ -14,7 +14,7 @@ from splitbrain.experiments.spec import InvalidFile, load_spec
 SYSTEM = """\
 import asyncio, signal, sqlite3, sys, threading, time
 from time import sleep as nap
-from splitbrain.nodes import Actor, KeyValue, Reply, Request, Service
+from splitbrain.nodes import Actor, KeyValue, ReplicatedService, Reply, Request, Service
 def dump(data): open(__file__ + ".data", data).close()
 class Own(Actor):
     def start(self):
@@ -155,11 +155,13 @@ def test_a_failure_point_that_is_never_reached_gets_a_note(point, notes, tmp_pat
     [
         ("self.sleep(1)", ["the sleep at own.py:17 was never awaited; write `await self.sleep`"]),
         ("\n        late = self.sleep(5)\n        while not late.done: await self.sleep(9)", []),
+        ("\n        pause = self.sleep(1)\n        if not key: await pause", []),
+        ("\n        if not key: self.sleep(1)", []),
         ("await self.first([self.sleep(1), self.sleep(9)])", []),
         ("\n        late = self.sleep(1)\n        await self.sleep(9)\n        await late", []),
     ],
 )
-def test_a_sleep_that_is_never_awaited_gets_a_note(body, notes, tmp_path):
+def test_a_sleep_whose_result_is_dropped_gets_a_note(body, notes, tmp_path):
     assert notes_of(service(tmp_path, f"async def on_read(self, key): {body}\n    on_cas = on_write")) == notes
 
 
@@ -191,6 +193,14 @@ def test_a_line_that_only_the_files_own_schedule_reaches_counts_as_reached(tmp_p
     words = (word for one in sets for word in ("--set", one))
     said = command("hunt", file, "--jobs", "1", "--runs", "1", "--orders", "1", *words, store=tmp_path / "runs")
     assert ("own.py:10" in said.out, "own.py:12" in said.out) == (False, True), said
+
+
+def test_a_service_that_cannot_be_replicated_is_an_error_of_the_file(tmp_path):
+    kind = "class Web(ReplicatedService):\n    def on_read(self, key): pass\n    on_write = on_cas = on_read"
+    file = experiment(tmp_path, method=f"pass\n{kind}", kind="Web")
+    load_spec(file)
+    with pytest.raises(InvalidFile, match="Web has no `records_type`"):
+        load_spec(file, {"cluster.nodes": "3"})
 
 
 def service(folder, member):
