@@ -2,6 +2,7 @@
 
 import time
 from collections.abc import Callable, Iterator, Mapping
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -21,7 +22,7 @@ from splitbrain.experiments.counterexample.shrink.paths import at
 from splitbrain.experiments.hunt import saved_progress
 from splitbrain.experiments.hunt.attempt import Attempt, Effort
 from splitbrain.experiments.hunt.findings import Finding
-from splitbrain.experiments.hunt.keeping import keep, keep_as_drawn, kept_earlier, violation_of
+from splitbrain.experiments.hunt.keeping import files_of, keep, keep_as_drawn, kept_earlier, restore, violation_of
 from splitbrain.experiments.hunt.kinds import hunt_kind
 from splitbrain.experiments.hunt.order_tally import OrderReport
 from splitbrain.experiments.hunt.other_machines import try_on_cluster
@@ -41,6 +42,7 @@ from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.run.shared_state import note_on
 from splitbrain.experiments.spec.models import file_model
 from splitbrain.experiments.spec.parts import WrongSettings, systems_of
+from splitbrain.experiments.spec.problem import InvalidFile
 from splitbrain.experiments.spec.systems import short_name
 from splitbrain.experiments.spec.warning_checks import idle_mutant
 from splitbrain.experiments.store import StoreError
@@ -210,6 +212,7 @@ def hunt(
     activity = Activity(kind="hunt", name=target.name, total=effort.runs, done=progress.done, budget_s=effort.budget_s)
     with real_runs(target, effort, store) as real, published(store, activity, keep=True) as update:
         keeper = _Keeper(target, effort, store, real, shrink_runs, told_of_shrinking, progress)
+        keeper.earlier.update(attempt.seed for attempt in progress.found)
         unfinished, in_real_time = None, partial(real.try_batches, deadline_s=deadline_s) if real else None
         try:
             if progress.lost or not (progress.found and effort.until_found):
@@ -244,6 +247,7 @@ class _Keeper(msgspec.Struct):
     progress: Progress
     is_interrupted: bool = False
     kept: dict[int, Finding] = {}  # by seed
+    earlier: set[int] = set()  # the seeds found before the hunt resumed, whose files may be shrunk
 
     def findings(self) -> list[Finding]:
         """Those that have a file, in seed order."""
@@ -278,6 +282,11 @@ class _Keeper(msgspec.Struct):
     def _write(self, attempt: Attempt) -> None:
         write = kept_earlier if attempt.seed in self.progress.inherited else keep_as_drawn
         runs = attempt.seed - self.progress.first + 1
+        if attempt.seed in self.earlier and attempt.seed not in self.progress.inherited:
+            with suppress(InvalidFile):  # a file that is gone or damaged is written again
+                note = "This file was saved before the hunt resumed."
+                self.kept[attempt.seed] = kept_earlier(self.target, attempt, runs=runs, store=self.store, note=note)
+                return
         self.kept[attempt.seed] = write(self.target, attempt, runs=runs, store=self.store)
 
     def _shrink(self, index: int, attempt: Attempt, watchdog: Watchdog) -> None:
@@ -289,13 +298,17 @@ class _Keeper(msgspec.Struct):
 
         is_new, runs = _is_new_kind(attempt, self.findings()[:index]), self.kept[attempt.seed].runs
         budget, rerun = (self.shrink_runs, self._rerun) if is_new else (0, lambda _: ())
+        files = files_of(self.kept[attempt.seed])
         try:
             finding = keep(
                 self.target, attempt, runs=runs, store=self.store, shrink_runs=budget, told=told, rerun=rerun
             )
         except KeyboardInterrupt:
-            self._write(attempt)  # its file may be at a later stage than the summary would say
+            restore(files)  # they may be at another stage than the summary would say
             raise
+        if attempt.seed in self.earlier and (self.is_interrupted or watchdog.is_interrupted or watchdog.is_overdue):
+            restore(files)
+            return
         self.kept[attempt.seed] = finding
         if is_new and not (attempt.ends_hunt or watchdog.is_interrupted or watchdog.is_overdue):
             confirm = hunt_kind(space_of(self.target, attempt).system_kind).confirm

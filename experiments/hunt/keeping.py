@@ -7,6 +7,7 @@ from typing import Any
 
 from msgspec.structs import replace
 
+from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments.counterexample.finding import (
     made_absolute,
 )
@@ -77,15 +78,43 @@ def keep_as_drawn(target: HuntTarget, attempt: Attempt, *, runs: int, store: Pat
         )
 
 
-def kept_earlier(target: HuntTarget, attempt: Attempt, *, runs: int, store: Path) -> Finding:
-    """A finding that another version saved. Its file stays, since its seed may draw another run now.
+def files_of(finding: Finding) -> dict[Path, bytes | None]:
+    """What the files of a finding hold; None for one that is missing. Raises StoreError."""
+    path = Path(finding.file)
+    try:
+        return {one: one.read_bytes() if one.exists() else None for one in (path, timed_path(path))}
+    except OSError as error:
+        raise StoreError(f"{error.filename} can't be read: {error.strerror or error}") from error
+
+
+def restore(files: dict[Path, bytes | None]) -> None:
+    """Put back what `files_of` has returned. Raises StoreError."""
+    for path, data in files.items():
+        try:
+            if data is None:
+                path.unlink(missing_ok=True)
+            else:
+                write_atomically(path, data)
+        except OSError as error:
+            raise StoreError(f"{path} can't be written: {error.strerror or error}") from error
+
+
+def kept_earlier(
+    target: HuntTarget,
+    attempt: Attempt,
+    *,
+    runs: int,
+    store: Path,
+    note: str = "Another version found it and saved this file.",
+) -> Finding:
+    """A finding whose file stays as it is: it may be shrunk, or its seed may draw another run in this version.
 
     Raises: InvalidFile if the file can't be read.
     """
     path = file_of(target, attempt.seed, store)
     document = read_tree(path).plain()
     faults, steps = (len(document.get(key) or ()) for key in ("chaos", "order"))
-    finding = replace(_finding_of(target, attempt, runs, path), note="Another version found it and saved this file.")
+    finding = replace(_finding_of(target, attempt, runs, path), note=note)
     return replace(finding, faults_before=faults, faults_after=faults, steps_before=steps, steps_after=steps)
 
 

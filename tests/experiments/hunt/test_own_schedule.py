@@ -104,6 +104,20 @@ def test_a_finding_is_written_when_it_is_found_and_not_again_after_an_interrupt(
     assert (result.interrupted, [finding.runs for finding in result.found]) == (True, [1, 2])
 
 
+@pytest.mark.parametrize("during", ["told", "told_of_shrinking"])
+def test_an_interrupt_of_a_resumed_hunt_leaves_earlier_findings_shrunk(tmp_path, during):
+    def interrupt(_):
+        raise KeyboardInterrupt
+
+    target = HuntTarget(swarm_of_mapping(FILE | NEVER | {"chaos": [CRASH]}))
+    options = {"first": 0, "shrink_runs": 5, "resume": True, "told": lambda _: None}
+    (before,) = hunting.hunt(target, Effort(runs=1, jobs=1), tmp_path, **options).found
+    shrunk = Path(before.file).read_text()
+    result = hunting.hunt(target, Effort(runs=2, jobs=1), tmp_path, **options | {during: interrupt})
+    assert (result.interrupted, before.faults_after, result.found[0].faults_after) == (True, 0, 0)
+    assert Path(before.file).read_text() == shrunk
+
+
 @pytest.mark.parametrize(("steps", "is_whole"), [(25, True), (26, False)])
 def test_the_summary_has_all_of_a_short_order(tmp_path, monkeypatch, steps, is_whole):
     story = tuple(row for step in range(steps) for row in (f"    {step}.0 ms  n1 ticks", "            and goes on"))
