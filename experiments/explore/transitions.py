@@ -236,6 +236,8 @@ class Transitions:
         state, changed = self.locals[local], self.kept.nodes[local]
         self.kept.keep(local, self._repeat(node, local), state.digest)
         digest, values = changed.digest(), changes_from(self.kept.nodes[local].node.actor, changed.node.actor)
+        if node in self.with_history and (changed.node.disk.writes or state.unsynced):
+            self.kept.doubt(changed.node.actor)  # until a save is durable, a timed run checks and changes a copy
         changed.end()
         if values is None or digest is None or state.digest is None or digest.times != state.digest.times:
             self.kept.doubt(changed.node.actor)

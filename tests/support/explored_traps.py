@@ -282,6 +282,20 @@ class KeepsTime(Remembers):
         self.checked_ns = self.node.monotonic_ns()
 
 
+class NotesAfterSave(Remembers):
+    """Fails only on a slow disk, where the invariant leaves its note in a copy of the actor."""
+
+    noted = False
+
+    def remember(self, first):
+        self.node.save(first=first)
+
+    def check_with_history(self, history):
+        if self.asked and not self.noted:
+            assert not history
+            history["asked"] = self.noted = True
+
+
 class ChangesWhatGrows(Remembers):
     noted = 0
 

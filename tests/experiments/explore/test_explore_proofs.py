@@ -70,6 +70,7 @@ def test_states_that_differ_in_one_place_are_not_merged(tmp_path, kind):
     [
         (traps.VotesInClass, "VotesInClass.winners (explored_traps.py"),
         (traps.KeepsValueOfPeer, "an invariant changes KeepsValueOfPeer"),
+        (traps.NotesAfterSave, "an invariant changes NotesAfterSave"),
         (traps.KeepsTime, "an invariant changes KeepsTime"),
         (traps.ChangesWhatGrows, "an invariant changes ChangesWhatGrows"),
         (traps.DrawsGlobally, "global `random`"),
