@@ -4,9 +4,8 @@
 # answers are cached for 6 s. These times are a tenth of what AWS advises for Route 53: checks every 10 s, a lifetime of 60 s.
 name: active-active
 description: >-
-  Do carts survive concurrent changes in three regions, one of which fails? Keeping the last write loses items. With
-  siblings or a merge, removed items still return. An add-wins set has neither flaw. The last three variants use it with
-  batches, a second copy, or longer DNS caching.
+  Do carts survive concurrent changes in three regions while one fails? Keeping the last write loses items. With
+  siblings or merge, removed items return. The add-wins-set, which the rows below it also use, has neither flaw.
 cluster: {latency: aws-2025, density: 14}
 services:
   browser: {regions: &users {us-east-1: 4, eu-west-1: 4, ap-southeast-1: 4}, browser: {}}

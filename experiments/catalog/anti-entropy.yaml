@@ -2,7 +2,7 @@
 # with a few hashes. Comparing every key finds the same keys, but sends many times as many bytes.
 name: anti-entropy
 description: >-
-  How do replicas agree again after a partition? Without repair (none) they don't. Comparing every key (full) and
+  How do replicas agree again after a partition? Without repair (none), keys stay apart. Comparing every key (full) and
   comparing Merkle trees (merkle) both work, but the trees send far fewer bytes.
 cluster: {nodes: 5, latency: lan}
 system:

@@ -5,9 +5,8 @@
 # cores model a mid-sized server.
 name: cache-stampede
 description: >-
-  What keeps web servers from overloading the database when a popular page expires? A shared lock, a lease, early
-  refills and stale answers do. A lock on each server (local-lock) barely does, and jitter does not. If the cache
-  restarts empty, a lease still helps, and an early refill can't.
+  What protects the database when a popular cached page expires? With shared-lock, lease, early or stale, the queries
+  per expiry fall from thousands to a few. If the cache restarts empty, a lease still helps, but an early refill can't.
 cluster: {density: 50} # on Ray, servers that share a process
 services:
   web: {nodes: 200, web: {cure: none}}

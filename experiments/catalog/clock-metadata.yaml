@@ -2,9 +2,8 @@
 # and never comes back. Some writes reach some servers late.
 name: clock-metadata
 description: >-
-  What does a smaller version clock cost? A vector by client (vv-client) is exact but large. Pruning it causes false
-  conflicts, and a vector by server or one hybrid timestamp loses writes. Dotted version vectors (dvv) are small and
-  exact.
+  What does a smaller version clock cost? A vector by client (vv-client) is exact but large. Smaller ones cause false
+  conflicts (vv-pruned) or lost writes (vv-server, hybrid). Only dotted version vectors (dvv) are small and exact.
 cluster: {nodes: 5, latency: lan}
 system: {dynamo: {quorum: strict, timeout: 4s}}
 workload: {siblings: {rate: 200/s, keys: 1, mix: {put: 100%}, once: true, settle: 2s, timeout: 6s}}

@@ -2,9 +2,8 @@
 # cap that growth. The same clients make the same concurrent edits, under five ways to handle conflicts.
 name: conflict-detection
 description: >-
-  Which clocks detect concurrent writes? Last-writer-wins (lww) and version vectors (vv) by server lose writes. Vectors
-  by client lose none but grow, and pruning them causes false conflicts. Dotted version vectors (dvv) are exact, and one
-  for all of a key's versions (dvvset) is also small.
+  Which clocks detect concurrent writes? Last-writer-wins (lww) and vectors by server lose writes. Vectors by client
+  grow large, or cause false conflicts if pruned. Dotted version vectors (dvv, dvvset) are exact, with fewer entries.
 cluster: {nodes: 5, latency: lan}
 system:
   # Clock errors are those of a LAN with NTP. Links get slow but lose nothing, and timeouts are far above the delays. An unknown

@@ -3,9 +3,8 @@
 # each history. Linearizability is checked for each key separately.
 name: consistency-models
 description: >-
-  Are serializable and linearizable the same? No. Transactions that read from any replica (stale-reads) are serializable
-  but not linearizable. At read committed (separate-steps) it is the reverse. Through the log (strict) they are both.
-  Those that deadlock are refused.
+  Are serializable and linearizable the same? No: stale-reads passes the check serializable and fails linearizable, and
+  separate-steps does the reverse. Only strict, whose transactions all go through the log, passes both.
 services:
   db: {nodes: 3, transactions: {level: two-phase-locking}}
 workload: {list-append: {clients: 10, keys: 4}}

@@ -5,8 +5,7 @@
 name: consumer-rebalance
 description: >-
   What stops doubled messages when a slow consumer is evicted from its group? Smaller polls with more time (forwards),
-  batches or a unique key do. Looking for a copy first does not. Larger polls with less time (backwards) are worse than
-  the defaults, which refutes one claim.
+  batches or a unique key do. Larger polls with less time (backwards) make it worse.
 services:
   shop: {sender: {timeout: 500ms}}
   log: {nodes: 3, broker: {partitions: 3, timeout: 500ms}}

@@ -3,9 +3,8 @@
 # measure. Every client is a connection, and half of them are in each region.
 name: cross-region-replication
 description: >-
-  Should a database wait for a far standby? Waiting (synchronous) adds 80 ms to each write, and makes a shortage of
-  connections worse. Not waiting fails the checks if the region is lost with its last writes, or if users read the stale
-  standby (near-reads). With a second standby nearby (quorum), writes are fast and survive a lost server.
+  Should a database wait for its standby in another region? Waiting (synchronous) adds 80 ms to the write latency. Not
+  waiting (asynchronous) is fast, but confirmed writes are lost if the primary's region fails (region-lost).
 cluster: {latency: {us: {eu: 80ms}}}
 services:
   db: {regions: {us: 1, eu: 1}, log-shipping: {confirm: none}}

@@ -5,9 +5,8 @@
 # real process takes longer than a vote does.
 name: distributed-transactions
 description: >-
-  What happens to transfers between services when their coordinator crashes? Two-phase commit blocks accounts, though
-  less long if the coordinator is a Raft group. A saga does not block, but readers see partial transfers. One service
-  (one-place) needs neither.
+  What happens to transfers between services when their coordinator crashes? Two-phase commit blocks accounts, less long
+  if the coordinator is a Raft group. A saga never blocks, but readers see half a transfer (partial reads).
 services:
   one-place: {accounts: {}}
   commit: {two-phase-commit: {}}

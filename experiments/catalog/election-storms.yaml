@@ -2,9 +2,8 @@
 # and CheckQuorum. There are never two leaders in one term, and the additions avoid needless elections.
 name: election-storms
 description: >-
-  Do faults ever give Raft two leaders in one term? No, but they cause elections and downtime. The variants have one-way
-  cuts and crashes (plain), 10% or 30% of messages lost (lossy), or a flapping link. Pre-vote and CheckQuorum (guarded)
-  avoid needless elections.
+  Do crashes, lost messages or a flapping link give Raft two leaders in one term? No, but they cause elections and
+  downtime. Pre-vote and CheckQuorum reduce both: compare guarded with plain, and flapping-guarded with flapping.
 cluster: {nodes: 5, latency: lan}
 system:
   raft: {election_timeout: 300ms..600ms}

@@ -3,9 +3,8 @@
 # and compares each one's silence with its past intervals.
 name: failure-detectors
 description: >-
-  Which detector notices a crashed server sooner, SWIM's probes or phi-accrual's heartbeats? SWIM does, with far fewer
-  messages. If 30% of the messages are lost (lossy), most requests fail with either, and SWIM declares many more live
-  servers dead (false deaths).
+  Which detector notices a crashed server sooner, SWIM or phi-accrual? SWIM does (death known), with fewer messages. But
+  if 30% of the messages are lost (lossy), it declares many more live servers dead (false deaths).
 cluster: {nodes: 30, latency: lan}
 system:
   dynamo: {quorum: strict, probe_every: 300ms, probe_timeout: 100ms, suspicion_periods: 1, anti_entropy: none}

@@ -4,9 +4,8 @@
 # enough items, so that buyers are slowed only by the row that all of them write.
 name: flash-sale
 description: >-
-  Can a rush of buyers get more than the 50 items in stock? Yes, if they check it without a lock at read committed, or if
-  a counter in memory crashes (counter-dies). The last three variants have enough stock: one locked row is much slower
-  than ten, and reports have no wrong totals if they read a snapshot (steady-reports).
+  Can a rush of buyers get more than the 50 items in stock (oversold)? Yes, without a lock (read-committed), or if a
+  counter in memory crashes (counter-dies). A lock is safe, but sales are slow if all need it (one-row).
 services:
   db: {transactions: {level: read-committed}}
   counter: {counter: {stock: 50}}

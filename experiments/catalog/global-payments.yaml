@@ -5,9 +5,8 @@
 # merchant abroad reads the events that an outbox publishes. The round trips are measured; global-payments-textbook has assumed ones.
 name: global-payments
 description: >-
-  Can consistent payments be fast all over the world? Not with one Raft group, even in its best placement. A group
-  inside one region takes 3 ms, but only for users there. Payments abroad, by saga or two-phase commit, stay slow. A
-  merchant abroad learns of orders by events (event lag).
+  Can consistent payments be fast all over the world? No: in every variant, some region has a latency above 150 ms. A
+  Raft group inside one region (inside-us, inside-eu, inside-ap) takes 3 ms, but only for the users there.
 cluster: {latency: aws-2025}
 services:
   world:

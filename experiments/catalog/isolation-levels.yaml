@@ -4,9 +4,8 @@
 # there would be no aborted writes to read.
 name: isolation-levels
 description: >-
-  Which anomalies does each isolation level allow? Read uncommitted allows all five, read committed all but dirty reads,
-  repeatable read only phantoms, and snapshot only write skew. So these four fail the check (predicate). The last two
-  allow none, but refuse many transactions.
+  Which anomalies does each isolation level allow? Read uncommitted allows all five, and the next three allow some. Only
+  serializable and two-phase-locking allow none, but they refuse many transactions.
 services:
   db: {transactions: {level: serializable}}
 workload: {predicate: {clients: 10, keys: 4, longest: 8, writes: 30%, roll_back: 5%}}

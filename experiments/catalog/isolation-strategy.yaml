@@ -4,9 +4,8 @@
 # variants run all methods at one level. Every method has its own callers, which call again as soon as they get a reply.
 name: isolation-strategy
 description: >-
-  Should each method of a shop declare its own isolation level? Doing so (declared) is as correct as all-serializable,
-  with fewer aborts. Read committed everywhere loses updates and gives wrong totals. Raising the dashboard from read
-  uncommitted (committed-dashboard) costs nothing.
+  Should each method of a shop declare its own isolation level? Yes: declared is as correct as all-serializable, with
+  fewer aborts. With all-read-committed, updates are lost and totals are wrong.
 services:
   db: {transactions: {level: serializable}}
 workload:

@@ -3,9 +3,8 @@
 # inbox detects duplicates by their keys.
 name: outbox
 description: >-
-  How does each order get exactly one event while services crash? By an outbox, whose relay polls or follows the log,
-  and an inbox that drops copies. With no inbox, events are doubled. A plain call after the write loses events, and one
-  before it sends events without an order (phantom).
+  How does each order get exactly one event while services crash? With an outbox and an inbox (polling-relay,
+  log-relay). Otherwise events are doubled (no-inbox), lost (call-after), or phantoms without an order (call-before).
 services:
   orders: {outbox: {to: events, publish: polling, timeout: 50ms}}
   events: {inbox: {}}

@@ -4,9 +4,8 @@
 # worse.
 name: overload-cures
 description: >-
-  What lets a database recover from a rush of 4 s? Without a cure (none) the outage outlasts the rush. The next eight
-  variants drop some work on purpose, as the notes show, and answer more. A rush of 0.5 s (short) does lasting harm only
-  if clients retry without a budget.
+  What lets a database recover from a rush of 4 s? Dropping some work: the eight cures below none all shorten the
+  downtime. A rush of 0.5 s (short) does lasting harm only if clients retry without a budget (short-retries).
 cluster: {density: 6} # on Ray, servers that share a process
 services:
   web: {nodes: 4, web: {}}

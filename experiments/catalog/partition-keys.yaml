@@ -3,9 +3,8 @@
 # of hashes move about half, and consistent hashing about a sixth. Each key has one copy, so a shard is a server.
 name: partition-keys
 description: >-
-  How should keys be spread over servers? By first letter they are uneven, but a scan needs few shards. Hashes spread
-  them evenly. When a server joins, a ring moves far fewer keys than blocks of hashes (hash) or modulo. In ring-still
-  none joins.
+  How should keys be spread over servers? By first-letter, the fullest server has far more than its share. Hashing evens
+  that out. When a server joins, a ring moves a much smaller share of the keys than hash or modulo.
 cluster:
   nodes: 6
   latency: lan

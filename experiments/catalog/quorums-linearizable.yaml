@@ -3,9 +3,8 @@
 # exact here, to rule out other causes. Reads that first write back the value that they found fix this anomaly.
 name: quorums-linearizable
 description: >-
-  Does R + W > N make a store linearizable? No: one read may see a write, and a later one the old value (no-repair).
-  Stale reads stay at 0%, because that write was not acknowledged. Reads that first write their value back (blocking)
-  are linearizable in this run.
+  Does R + W > N make a store linearizable? No: one read may see an unfinished write, and a later one the old value
+  (no-repair). Reads that first write their value back (blocking) are linearizable in this run.
 cluster: {nodes: 3, latency: lan}
 system:
   dynamo: {n: 3, r: 2, w: 2, quorum: strict, conflicts: lww, anti_entropy: none, hinted_handoff: false, timeout: 300ms}

@@ -3,9 +3,8 @@
 # round trips.
 name: quorums
 description: >-
-  When does a read miss an acknowledged write? Reads wait for R of three replicas, and writes for W. With R + W > 3
-  (r2-w2, r1-w3) none does. r1-w1 is fastest, but often misses a recent write, as predicted. r1-w2 almost never does,
-  but has no guarantee to check.
+  When do reads miss the last write, if they wait for R of three replicas and writes for W? Never with R + W > 3 (r2-w2,
+  r1-w3). With r1-w1 they often do, as predicted. With r1-w2 it is possible, but very rare.
 cluster: {regions: {us-east-1: 1, us-west-2: 1, eu-west-1: 1}, latency: aws-2025, fsync: 0ms}
 system:
   dynamo: {n: 3, quorum: strict, read_repair: none, anti_entropy: none, trace_trips: true}

@@ -3,8 +3,7 @@
 name: raft-figure-16
 description: >-
   How fast does Raft replace a crashed leader, as in figure 16 of its paper? Each variant is a range of election
-  timeouts, in ms. Shorter ones are mostly faster. Too narrow a range (t150-155) splits the votes for so long that some
-  crashes find no leader, as the notes say.
+  timeouts, in ms. Shorter ones mostly speed up the reelection, but too narrow a range (t150-155) splits the votes.
 cluster:
   nodes: 5
   latency: lan

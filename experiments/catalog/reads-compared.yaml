@@ -1,9 +1,8 @@
 # Five ways to read from a Raft over three continents, and what each costs and promises.
 name: reads-compared
 description: >-
-  Which Raft reads are both fast and linearizable? Only those under a lease, near the leader in us-east-1. Log,
-  read-index and follower reads wait for a majority. Stale reads are fast everywhere, but not linearizable. A partition
-  causes the downtime, and briefly two leaders.
+  Which Raft reads are both fast and linearizable? Only lease reads near the leader, in us-east-1. Log, read-index and
+  follower reads wait for a majority. Stale reads have a low latency everywhere, but are not linearizable.
 cluster:
   regions: {us-east-1: 1, eu-west-1: 1, ap-southeast-1: 1}
   latency: aws-2025

@@ -1,8 +1,8 @@
 # Needs PostgreSQL. The cut separates the servers only: clients still reach the old primary. After the heal it clones the new one.
 name: real-postgres-failover
 description: >-
-  Real PostgreSQL's primary is cut off and replaced, so two servers lead. With asynchronous replication the old one
-  acknowledges writes that are then lost (the set check fails). With synchronous replication none is lost.
+  Does real PostgreSQL lose writes when its primary is cut off and replaced? With asynchronous replication it does,
+  because the old primary goes on acknowledging them. With synchronous replication there are no lost writes.
 cluster: {nodes: 3}
 system: {postgres: {replication: asynchronous, failover_after: 1s}}
 workload:

@@ -2,9 +2,8 @@
 # of 10 ms keeps transactions open long enough to overlap, at a load that a small machine can serve.
 name: real-postgres-isolation
 description: >-
-  Which isolation does each setting of real PostgreSQL give? Columns are settings, and rows are checks. Read committed
-  gets the bank's totals wrong. Its repeatable read is snapshot isolation, which allows write skew and so fails the
-  repeatable-read check. Serializable passes all its checks.
+  Which checks (rows) does each isolation level of real PostgreSQL (columns) pass? Read committed gets the bank's totals
+  wrong. Repeatable read allows write skew, so it fails the check of that name. Serializable passes all its checks.
 cluster: {nodes: 1, inside_region: 10ms}
 system: {postgres: {level: serializable, config: [deadlock_timeout = 20ms]}}
 workload:

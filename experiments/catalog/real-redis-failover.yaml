@@ -1,8 +1,8 @@
 # Needs redis-server on the PATH. The cut separates the servers only: clients still reach the old primary.
 name: real-redis-failover
 description: >-
-  Real Redis's primary is cut off and Sentinel replaces it, so two servers lead. The old one acknowledges writes that
-  are then lost (asynchronous). With WAIT none is lost, but most requests get no answer.
+  Does real Redis lose writes when its primary is cut off and replaced? Yes, the old primary goes on acknowledging them
+  (asynchronous). With WAIT there are no lost writes, but few requests are answered.
 cluster: {nodes: 3}
 system: {redis: {down_after: 1s, failover_timeout: 1s}}
 workload:

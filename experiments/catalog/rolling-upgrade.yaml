@@ -2,9 +2,8 @@
 # server is downgraded to version 1 and upgraded again. Servers of both versions form quorums together throughout.
 name: rolling-upgrade
 description: >-
-  Can Raft's servers be upgraded one by one under load? Yes. Old and new versions form quorums together, also while one
-  server goes back, and all requests are answered. A compare-and-set (cas) that finds another value (compare-failed) is
-  a normal answer.
+  Can Raft's servers be upgraded one by one under load? Yes: all requests are answered, with no downtime. The error
+  compare-failed is the normal answer of a compare-and-set (cas) that finds another value.
 cluster: {nodes: 5, latency: lan}
 system:
   raft: {election_timeout: 300ms..600ms, pre_vote: true, check_quorum: true, reads: read-index, upgrade: true}

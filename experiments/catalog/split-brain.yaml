@@ -1,8 +1,9 @@
 # Claim C03, the naive side: an election without a quorum gives each side of a partition a leader of its own, and each
 # leader answers the clients of its side.
 name: split-brain
-description: Two regions lose each other. A bully election gives each a leader, and their answers contradict each other;
-  Raft has one leader, and the smaller region waits.
+description: >-
+  What happens when two regions lose each other? A bully election gives each a leader, and their answers are not
+  linearizable. Raft keeps one leader, at the cost of downtime for the smaller region.
 cluster: {regions: {eu-west-1: 3, us-east-1: 2}, latency: aws-2025}
 system: {bully: {heartbeat: 100ms, timeout: 500ms}}
 workload:

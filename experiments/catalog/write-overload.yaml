@@ -3,9 +3,8 @@
 # servers has 20 connections to the store, and each crashes once at the peak of the rush.
 name: write-overload
 description: >-
-  What helps a store that gets more writes than its disk can take one by one? Batches, a queue, shards and a
-  log-structured engine do, and shedding load helps less. Write-behind answers at once, but loses acknowledged writes in
-  a crash.
+  What helps a store that gets more writes than its disk can take one by one? With batches, a queue, shards or a
+  log-structured engine, nearly all are answered. Write-behind answers as many, but loses messages in a crash.
 cluster: {disk_throughput: 1MB/s}
 services:
   intake: {nodes: 2, intake: {connections: 20}}
