@@ -26,6 +26,7 @@ from splitbrain.experiments.cli.run_view import (
     replay_of,
     verdicts_table,
 )
+from splitbrain.experiments.cli.screen_notes import remark_lines
 from splitbrain.experiments.cli.strips_view import print_strips
 from splitbrain.experiments.metrics import CONSISTENCY_METRICS
 from splitbrain.experiments.metrics.client_waits import clients_ran_out_in
@@ -75,6 +76,7 @@ def print_group(out: Console, done: Sequence[Finished], group: str, together: Gr
     checks = f"; passed in all: {', '.join(valid)}" if valid and is_complete else ""
     out.print(f"{ok_count} of {total} runs ok{_interrupted(done)}{group_note}{checks}", soft_wrap=True)
     print_untested(out, untested_in((run.plan, run.summary) for run in done))
+    print_lines(out, (Text(line, style=YELLOW) for line in remark_lines(side_by_side(done))))
     print_broken_of(out, done, group)
 
 

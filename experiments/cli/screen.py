@@ -12,6 +12,7 @@ from splitbrain.experiments.cli.group_view import side_by_side, store_option_of
 from splitbrain.experiments.cli.run_view import GREEN, RED, replay_of
 from splitbrain.experiments.cli.screen_notes import notes_of
 from splitbrain.experiments.cli.strips_view import remarks, strip_lines
+from splitbrain.experiments.overview.brief import Brief, brief
 from splitbrain.experiments.overview.fitting import (
     COLUMNS,
     Detail,
@@ -22,8 +23,9 @@ from splitbrain.experiments.overview.fitting import (
     paragraph,
     print_lines,
 )
-from splitbrain.experiments.overview.grid import brief_reason, curve_lines, grid, kept_metrics, subjects_of
+from splitbrain.experiments.overview.grid import MOST_COLUMNS, curve_lines, grid, kept_metrics
 from splitbrain.experiments.overview.results import Overview, overview
+from splitbrain.experiments.overview.strips import tell_apart
 from splitbrain.experiments.overview.wait_rows import region_waits
 from splitbrain.experiments.plan.repeatable import known_to_repeat
 from splitbrain.experiments.run.execute import Finished
@@ -55,26 +57,30 @@ def print_screen(
     corner, regions = region_waits([[run.summary for run in runs] for runs in by_variant.values()])
     strips, brief_strips = (strip_lines(variants, out.width, is_brief=is_brief) for is_brief in (False, True))
     sentences, notes = list(remarks(variants)), notes_of(by_variant, together, results)
-    errors = results.reasons if is_whole else list(map(brief_reason, results.reasons))
+    whole = Brief(results.checks, results.metrics, results.reasons)
+    table = whole if is_whole else brief(results, out.width)
+    unwanted = {Detail.WHOLE_TABLE}
+    if table.is_focused:  # these would bury the table that answers the file's question
+        unwanted |= {Detail.GROUPS, Detail.REGIONS, Detail.REMARKS, *[Detail.STRIPS] * (not tell_apart(variants))}
     commands = list(_commands(done, group if total > 1 else ""))
 
     def draw(keep: Keep) -> Lines:
         yield from _heading(results, out.width)
         yield from (*setup * keep(Detail.SETUP, ""), "")
         yield from curve_lines(results, out.width, keep)
-        reasons = (row for row in errors if keep(Detail.ERRORS, row.title))
-        if rows := [*results.checks, *kept_metrics(results.metrics, keep, subjects_of(results)), *reasons]:
-            yield from paragraph(
-                grid("", results.variants, rows, out.width, keep, axes=results.axes, judged=results.checks)
-            )
+        shown = table if table.is_whole or not keep(Detail.WHOLE_TABLE, "") else whole
+        if lines := [*_table(shown, results, out.width, keep), *shown.below]:
+            yield from paragraph(lines)
         if regions and keep(Detail.REGIONS, ""):
             yield from paragraph(grid(corner, results.variants, regions, out.width, axes=results.axes))
-        drawn = (strips if keep(Detail.GROUPS, "") else brief_strips) if keep(Detail.STRIPS, "") else []
+        drawn = (strips if keep(Detail.GROUPS, "") else brief_strips) if strips and keep(Detail.STRIPS, "") else []
         if lines := [*drawn, *(line for line in sentences if keep(Detail.REMARKS, line))]:
             yield from (*lines, "")
         yield from (*notes(keep), *more(keep), *commands)
 
-    lines, missing = (draw(everything), []) if is_whole else fitted(draw, out.width, variants=len(variants))
+    lines, missing = (
+        (draw(everything), []) if is_whole else fitted(draw, out.width, variants=len(variants), unwanted=unwanted)
+    )
     print_lines(out, lines)
     if missing:
         others = " and more" * (len(missing) > MOST_MISSING)
@@ -86,6 +92,17 @@ def _heading(results: Overview, width: int) -> Lines:
     gap = max(2, min(width, COLUMNS) - cell_len(results.title) - len(verdict))
     yield Text.assemble((results.title, "bold"), " " * gap, verdict)
     yield from (Text(" ".join(description.split())) for description in results.descriptions)
+
+
+def _table(table: Brief, results: Overview, width: int, keep: Keep) -> Lines:
+    reasons = (row for row in table.reasons if keep(Detail.ERRORS, row.title))
+    has_columns = len(results.variants) > MOST_COLUMNS  # which take no lines from other details
+    rows = [
+        *table.checks,
+        *(table.metrics if has_columns else kept_metrics(table.metrics, keep, table.subjects)),
+        *reasons,
+    ]
+    return grid("", results.variants, rows, width, keep, axes=results.axes) if rows else ()
 
 
 def _commands(done: Sequence[Finished], group: str) -> Iterator[str]:

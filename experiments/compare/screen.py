@@ -13,7 +13,7 @@ from splitbrain.experiments.compare.measures import LARGE, MEASURES
 from splitbrain.experiments.compare.parameters import NO_SETTINGS
 from splitbrain.experiments.metric_name import MetricName
 from splitbrain.experiments.metric_titles import title_of
-from splitbrain.experiments.overview.cell import Cell, Mark, Row, cell_of
+from splitbrain.experiments.overview.cell import NOT_CHECKED, Cell, Mark, Row, cell_of
 from splitbrain.experiments.plurals import counted
 
 MOST_PARTS = 3  # variants or matrix points that get a table; those with a change come first
@@ -108,7 +108,7 @@ def _judged(part: Comparison, rows: Sequence[Row]) -> Iterator[Line]:
     for row in rows:
         cells = zip(part.sides, row.cells, strict=True)
         marked = (cell._replace(mark=marks.get((row.name, side.letter), "")) for side, cell in cells)
-        yield Line(row.title, tuple(cell if cell.value else Cell("not checked") for cell in marked), kind="judged")
+        yield Line(row.title, tuple(cell if cell.value else NOT_CHECKED for cell in marked), kind="judged")
 
 
 def _mark(row: JudgedRow | MetricRow) -> Mark:

@@ -28,6 +28,9 @@ class Cell(NamedTuple):
         return " ".join(self.parts)
 
 
+NOT_CHECKED = Cell("not checked")
+
+
 class Row(NamedTuple):
     """A result with a cell for each variant."""
 

@@ -3,7 +3,7 @@
 What a screen draws without asking is never cut.
 """
 
-from collections.abc import Callable, Hashable, Iterable
+from collections.abc import Callable, Collection, Hashable, Iterable
 from enum import Enum
 from typing import TypeAlias
 
@@ -20,6 +20,7 @@ VARIANTS = 12  # each further one gets a further line
 class Detail(Enum):
     """What a screen may leave to `--full`, the most important first."""
 
+    WHOLE_TABLE = "more metrics"
     SUBJECTS = "the file's metrics"
     COLUMNS = "columns"  # for checks and expectations, instead of sentences
     CHANGES = "changes"
@@ -31,7 +32,6 @@ class Detail(Enum):
     WARNINGS = "notes"
     FAILURES = "failures"
     REASONS = "reasons"
-    CLAIMS = "claims"
     TRADE_OFF = "staleness"
     STRIPS = "strips"
     GROUPS = "groups of users"
@@ -66,19 +66,25 @@ def print_lines(out: Console, lines: Lines) -> None:
         out.print(str(line).translate(IN_ASCII) if is_ascii else line, soft_wrap=True)
 
 
-def fitted(draw: Callable[[Keep], Lines], width: int, *, variants: int) -> tuple[Lines, list[str]]:
-    """The lines of a screen, and the names of the details that it lacks. One line is left free for those."""
+def fitted(
+    draw: Callable[[Keep], Lines], width: int, *, variants: int, unwanted: Collection[Detail] = ()
+) -> tuple[Lines, list[str]]:
+    """The lines of a screen, and the names of the details that it lacks. One line is left free for those.
+
+    Args:
+        unwanted: details that are left out even if they fit.
+    """
     asked: dict[tuple[Detail, Hashable], bool] = {}
-    whole = list(draw(lambda *item: asked.setdefault(item, True)))
+    whole = list(draw(lambda *item: asked.setdefault(item, item[0] not in unwanted)))
     most, width = LINES + max(0, variants - VARIANTS), max(width, COLUMNS)
-    if _height(whole, width) <= most:
+    if all(asked.values()) and _height(whole, width) <= most:
         return whole, []
     kept: set[tuple[Detail, Hashable]] = set()
     lines, missing = list(draw(lambda *_: False)), []
     room = max(most - 1, _height(lines, width))
     for item in sorted(asked, key=lambda item: list(Detail).index(item[0])):
         kept.add(item)
-        if _height(longer := list(draw(lambda *other: other in kept)), width) <= room:
+        if asked[item] and _height(longer := list(draw(lambda *other: other in kept)), width) <= room:
             lines = longer
         else:
             kept.remove(item)

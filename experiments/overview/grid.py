@@ -1,6 +1,6 @@
 """The terminal's table of results: a column for each variant, or from four variants on a row for each."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from itertools import zip_longest
 from textwrap import wrap
@@ -10,7 +10,7 @@ from rich.cells import cell_len
 from rich.text import Text
 
 from splitbrain.experiments.metric_name import MetricName
-from splitbrain.experiments.overview.cell import Cell, Row
+from splitbrain.experiments.overview.cell import NOT_CHECKED, Cell, Row
 from splitbrain.experiments.overview.fitting import COLUMNS, Detail, Keep, everything
 from splitbrain.experiments.overview.readings import ANSWERED, DOWNTIME, P50, P99
 from splitbrain.experiments.overview.results import TWO_LEADERS, Overview
@@ -18,9 +18,8 @@ from splitbrain.experiments.printable import printable
 from splitbrain.experiments.text_table import GAP
 
 MOST_COLUMNS = 3  # variants
-MOST_SUBJECTS = 5
+MOST_NAMES = 6  # variants that a sentence lists
 HEAD_LINES = 3
-LONGEST_REASON = 36  # characters
 NARROWEST = 16  # to which a cell is wrapped
 WORDS = {"better": "better", "worse": "worse", "probably better": "better?", "probably worse": "worse?"}
 SIGNS = {"better": "+", "worse": "-", "probably better": "+?", "probably worse": "-?"}
@@ -32,16 +31,9 @@ STYLES = (
 _Column: TypeAlias = list[tuple[Sequence[str], str]]  # the lines and the style of its head, and of each cell
 
 
-def subjects_of(results: Overview) -> list[Row]:
-    """What a table of many variants begins with: the first metrics that the file names and in which they differ."""
-    if len(results.variants) <= MOST_COLUMNS:
-        return []
-    rows = {row.name: row for row in results.metrics if len(set(row.cells)) > 1}
-    names = (name for name in results.named if name in rows and not _repeats_wait(MetricName.parse(name)))
-    return [rows[name] for name in names][:MOST_SUBJECTS]
-
-
-def _repeats_wait(name: MetricName) -> bool:
+def repeats_wait(row: Row) -> bool:
+    """Whether a row has a latency that differs from a wait only by leaving out the unanswered requests."""
+    name = MetricName.parse(row.name) if row.name else MetricName("")
     return name.metric in (P50, P99) and dict(name.labels).keys() <= {"op", "workload"}
 
 
@@ -65,21 +57,13 @@ def _with_room(rows: Sequence[Row], keep: Keep, subjects: Sequence[Row]) -> Iter
             is_kept = keep(Detail.SUBJECTS, row.title)
         elif name.metric == "wait_p99_ms":
             is_kept = keep(Detail.TAILS, "")
-        elif _repeats_wait(name) and "wait_p50_ms" in seen:
+        elif repeats_wait(row) and "wait_p50_ms" in seen:
             is_kept = keep(Detail.LATENCIES, row.title)
         else:
             is_kept = keep(Detail.USERS if name.metric in needed else Detail.METRICS, row.title)
         seen.add(name.metric)
         if is_kept:
             yield row
-
-
-def brief_reason(row: Row) -> Row:
-    """The row of an error, whose title may hold a server's whole message. Only its middle is cut: ends often differ."""
-    if len(row.title) <= LONGEST_REASON:
-        return row
-    end = "..." + row.title[-LONGEST_REASON // 4 :]
-    return row._replace(title=row.title[: LONGEST_REASON - len(end)] + end)
 
 
 def curve_lines(results: Overview | None, width: int, keep: Keep) -> list[str]:
@@ -120,17 +104,39 @@ def grid(
     if keep is not everything and len(lines) > len(short):  # ranges are not worth a divided table
         lines, shown = short, medians
     caption = corner or ("median (range)" if shown is rows else "medians; --full adds ranges") * has_ranges
-    return [Text(caption, "bold")] * bool(caption) + lines + [_sentence(row, variants) for row in said]
+    return [Text(caption, "bold")] * bool(caption) + lines + [sentence(row, variants) for row in said]
 
 
-def _sentence(row: Row, variants: Sequence[str]) -> Text:
+def fits(labels: Mapping[str, Sequence[str]], rows: Iterable[Row], width: int) -> bool:
+    """Whether the medians of these results fit side by side, in a table with a row for each variant."""
+    columns = (_narrowed(row.title, _column(row.title, _without_ranges(row).cells, SIGNS, width)) for row in rows)
+    return _width([*_label_columns(labels, width), *columns]) <= width
+
+
+def sentence(row: Row, variants: Sequence[str]) -> Text:
     """`linearizable: failed (one, two); passed (the others)`."""
     names: dict[str, list[str]] = {}
     for name, cell in zip(variants, row.cells, strict=True):
-        names.setdefault(cell.text or "not checked", []).append(name)
-    *rare, usual = sorted(names, key=lambda text: len(names[text]))
-    listed = "".join(f"{text} ({', '.join(names[text])}); " for text in rare)
-    return Text(f"{row.title}: {listed}{usual} ({'the others' if rare else 'all'})")
+        names.setdefault(cell.text, []).append(name)
+    marks = {cell.text: cell.mark for cell in row.cells}
+    usual = [text for text in names if marks[text] == "ok"] + [NOT_CHECKED.text] * (NOT_CHECKED.text in names)
+    usual = usual or [max(names, key=lambda text: len(names[text]))]
+    parts = [(text, _listed(own)) for text, own in names.items() if text not in usual]
+    parts.append((" or ".join(usual), "the others" if parts else "all"))
+    texts = (Text(f"{text} ({where})", STYLES.get(marks.get(text, ""), "")) for text, where in parts)
+    return Text(f"{row.title}: ") + Text("; ").join(texts)
+
+
+def _listed(names: Sequence[str]) -> str:
+    if len(names) <= MOST_NAMES:
+        return ", ".join(names)
+    return f"{', '.join(names[: MOST_NAMES - 1])} and {len(names) - MOST_NAMES + 1} more"
+
+
+def shared_line(where: str, rows: Sequence[Row], variant: int = 0) -> Text:
+    """`in all: answered 100%; downtime 0 ms`, with the cells of the variant at an index."""
+    texts = (Text(f"{row.title} {row.cells[variant].text}", STYLES.get(row.cells[variant].mark, "")) for row in rows)
+    return Text(f"{where}: ") + Text("; ").join(texts)
 
 
 def _without_ranges(row: Row) -> Row:
@@ -161,7 +167,7 @@ def by_column(corner: str, heads: Sequence[str], rows: Sequence[Row], width: int
 
 def _by_row(labels: Mapping[str, Sequence[str]], rows: Sequence[Row], width: int) -> list[Text]:
     """If the table is too wide, what is the same in all variants goes into a line below it."""
-    names = [_column(head, list(map(Cell, texts)), SIGNS, width // 2) for head, texts in labels.items()]
+    names = _label_columns(labels, width)
     columns = {row: _column(row.title, row.cells, SIGNS, width) for row in rows}
     same = []
     if _width([*names, *columns.values()]) > width:
@@ -172,16 +178,25 @@ def _by_row(labels: Mapping[str, Sequence[str]], rows: Sequence[Row], width: int
     lines = []
     for band in _bands(names, list(columns.values()), width):
         lines += [Text(), *(line for row in band for line in row)]
-    shared = [Text(f"{row.title} {row.cells[0].text}", STYLES.get(row.cells[0].mark, "")) for row in same]
-    return lines[1:] + [Text("in all: ") + Text("; ").join(shared)] * bool(same)
+    return lines[1:] + [shared_line("in all", same)] * bool(same)
+
+
+def _label_columns(labels: Mapping[str, Sequence[str]], width: int) -> list[_Column]:
+    return [_column(head, list(map(Cell, texts)), SIGNS, width // 2) for head, texts in labels.items()]
 
 
 def _narrowed(head: str, column: _Column) -> _Column:
     """A column whose head wraps to the width of its cells, as far as a few lines allow."""
     width = max(1, _width([column[1:]]), *map(len, head.split()))
-    while len(lines := _wrapped((head,), width)) > HEAD_LINES:
+    return [(folded_head(head, width), "bold"), *column[1:]]
+
+
+@lru_cache(maxsize=4096)  # a screen is laid out once for each detail
+def folded_head(head: str, width: int, *, at_hyphens: bool = False) -> Sequence[str]:
+    """The lines of a column's head. They are longer than `width` only if they would be too many, or for a long word."""
+    while len(lines := wrap(printable(head), width, break_long_words=False, break_on_hyphens=at_hyphens)) > HEAD_LINES:
         width += 1
-    return [(lines, "bold"), *column[1:]]
+    return lines
 
 
 def _column(head: str, cells: Sequence[Cell], marks: Mapping[str, str], width: int) -> _Column:
@@ -226,11 +241,18 @@ def _bands(labels: list[_Column], columns: Sequence[_Column], width: int) -> Ite
 
 def _rows(columns: Sequence[_Column]) -> Iterator[list[Text]]:
     """The lines of the head, which end together, and then those of each row."""
-    widths = [_width([column]) + GAP for column in columns]
+    widths = [_width([column]) for column in columns]
     for index, cells in enumerate(zip(*columns, strict=True)):
         order, lines = 1 if index else -1, []
         for texts in zip_longest(*(own[::order] for own, _ in cells), fillvalue=""):
-            padded = (text + " " * (width - cell_len(text)) for text, width in zip(texts, widths, strict=True))
-            lines.append(Text.assemble(*zip(padded, (style for _, style in cells), strict=True)))
-            lines[-1].rstrip()
+            lines.append(padded_line(map(Text, texts, (style for _, style in cells)), widths))
         yield lines[::order]
+
+
+def padded_line(texts: Iterable[Text], widths: Sequence[int], gap: int = GAP) -> Text:
+    """A line of a table whose columns have these widths."""
+    line = Text()
+    for text, width in zip(texts, widths, strict=True):
+        line.append_text(text).append(" " * (width + gap - text.cell_len))
+    line.rstrip()
+    return line

@@ -10,7 +10,8 @@ from splitbrain.experiments import expect
 from splitbrain.experiments.metric_name import MetricName
 from splitbrain.experiments.metrics import own_among
 from splitbrain.experiments.over_seeds import statistic_name
-from splitbrain.experiments.overview.cell import Cell, Mark, Row
+from splitbrain.experiments.overview.broken import all_broken
+from splitbrain.experiments.overview.cell import NOT_CHECKED, Cell, Mark, Row
 from splitbrain.experiments.overview.check_results import (
     EXPECTED_FAILURE,
     FAILED,
@@ -34,7 +35,7 @@ from splitbrain.experiments.overview.readings import (
     WORST_OUTAGE,
     key_metrics,
 )
-from splitbrain.experiments.overview.user_rows import THROUGHPUT, detailed_rows, reason_rows
+from splitbrain.experiments.overview.user_rows import THROUGHPUT, detailed_rows, reason_rows, refused_row
 from splitbrain.experiments.overview.wait_rows import Columns
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.plan import last_word
@@ -73,7 +74,8 @@ class Overview(NamedTuple):
     faults: Mapping[str, str] = {}  # by label: `n1 crashed at 20 s`
     axes: Mapping[str, Sequence[str]] = {}  # if the variants are points of a matrix: their values of each setting
     curve: Curve | None = None
-    named: Sequence[str] = ()  # the metrics that the files expect or claim
+    named: Sequence[str] = ()  # the metrics that the files expect, claim or define
+    refused: Row | None = None  # for a table without room for the note beside the share answered
 
     @property
     def title(self) -> str:
@@ -110,7 +112,8 @@ def overview(variants: Mapping[str, Sequence[Run]], *, total: int = 0, is_group_
         faults=fault_titles(summary for _, summary in runs),
         axes=_axes({name: own[0][0] for name, own in variants.items() if own}) if all(variants.values()) else {},
         curve=curve_of(variants, named) if len(variants) > 1 else None,
-        named=named,
+        named=list(dict.fromkeys((*named, *own_among(name for _, run in runs for name in run.metrics)))),
+        refused=refused_row(columns),
     )
 
 
@@ -146,18 +149,29 @@ def verdict_of(summaries: Sequence[Summary], total: int, *, is_group_ok: bool) -
     ok_count = sum(summary.ok for summary in summaries)
     states = Counter("fabric failed" if summary.state == "failed" else summary.state for summary in summaries)
     small = " (machine too small)" if any(summary.too_small for summary in summaries) else ""
+    unknown = sum(map(_is_undecided, summaries))
     if total == len(summaries) == 1:
-        return ("ok" if ok_count and is_group_ok else "NOT OK") + small if states["complete"] else next(iter(states))
+        not_ok = "NOT OK: a check is unknown" if unknown else "NOT OK"
+        return ("ok" if ok_count and is_group_ok else not_ok) + small if states["complete"] else next(iter(states))
     early = "".join(f", {count} {state}" for state, count in states.items() if state != "complete")
     if ok_count == total and not is_group_ok:
         return f"NOT OK as a group; {ok_count} of {total} runs ok{small}"
-    return f"{ok_count} of {total} runs ok{early}{small}"
+    return f"{ok_count} of {total} runs ok{f', {unknown} unknown' * bool(unknown)}{early}{small}"
+
+
+def _is_undecided(run: Summary) -> bool:
+    """Whether a complete run is not ok only because some of its checks are unknown."""
+    if run.ok or run.state != "complete":
+        return False
+    reasons = [broken for broken in all_broken(run) if broken.outcome != EXPECTED_FAILURE]
+    return bool(reasons) and all(broken.outcome == UNKNOWN and broken.name in run.verdicts for broken in reasons)
 
 
 def _check_rows(variants: Sequence[Sequence[Summary]]) -> list[Row]:
     names = dict.fromkeys(name for runs in variants for run in runs for name in run.verdicts)
     results = [[results_by_check(run) for run in runs] for runs in variants]
     rows = [Row(name, name, tuple(_check_cell([run.get(name) for run in runs]) for runs in results)) for name in names]
+    rows = [row._replace(cells=tuple(cell if cell.value else NOT_CHECKED for cell in row.cells)) for row in rows]
     first = next((row.cells for row in rows if all(cell.mark == "ok" for cell in row.cells)), None)
     others = [row for row in rows if row.cells != first]
     if len(rows) <= MOST_CHECKS or first is None or len(rows) - len(others) < 2:

@@ -35,7 +35,7 @@ _HARM = {IDLE: 0, UP: 1, SLOW: 2, PARTLY: 3, SOMETIMES_DOWN: 4, DOWN: 5}
 LEAST_UP, MUCH_LESS = 3, 3  # tenths
 MOST_ROWS = 24  # of all variants together; then a workload's best strips share a row
 LEAST_ROWS = 3  # that a workload may always have
-MOST_VARIANTS = 12
+FEW_VARIANTS, MOST_VARIANTS = 6, 12
 MOST_FAULTS = 5  # rows
 
 
@@ -91,6 +91,14 @@ def strips_of(variants: Mapping[str, Sequence[Run]], *, is_brief: bool = False) 
             lines += [first._replace(label=name or first.label) if is_brief else first._replace(variant=name), *others]
     legend = _legend(shown, lines, left_out=len(variants) - len(shown))
     return Strips(lines, legend + ["(the users who fared worst)"] * is_brief)
+
+
+def tell_apart(variants: Mapping[str, Sequence[Run]]) -> bool:
+    """Whether the variants' strips are few, share one schedule of faults, and differ in who was served."""
+    any_seed = {plan.seed: 0 for runs in variants.values() for plan, _ in runs}
+    drawn = [variant for name, runs in variants.items() if (variant := _variant(name, runs, any_seed))]
+    served = {_worst(list(group_strips(variant.users).values())) for variant in drawn}
+    return len(drawn) <= FEW_VARIANTS and len(_by_schedule(drawn)) == 1 < len(served)
 
 
 def _worst(strips: Sequence[str]) -> str:

@@ -2,6 +2,7 @@
 
 import textwrap
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from functools import partial
 from itertools import zip_longest
 from math import floor, inf
 from string import ascii_uppercase
@@ -10,12 +11,12 @@ from typing import Literal, NamedTuple, TypeAlias
 from rich.text import Text
 
 from splitbrain.experiments.overview.cell import Row
+from splitbrain.experiments.overview.grid import folded_head, padded_line
 from splitbrain.experiments.survival import words
 from splitbrain.experiments.survival.table import GRAVE, Outcome, Scenario, Survival
 
 Changes: TypeAlias = Mapping[tuple[str, str], str]  # a scenario's name and a design -> the sign of a comparison
 
-HEAD_LINES = 3
 MOST_USUAL = 4  # rows without a fault
 TIGHT_CELL, TIGHT_TITLE = 4, 20  # characters; they leave room for twelve designs
 
@@ -88,36 +89,25 @@ def _lines(table: Survival, columns: range, form: _Form, width: int, changes: Ch
         corner = f"no fault, {len(shown)} of {len(table.usual)}"
     heads = [[Text(name, "bold") for name in (corner, *names)]]
     if sum(_widths([*heads, *usual, *failures])) + form.gap * len(columns) > width:
-        folded = map(_folded, names, _widths([*usual, *failures])[1:])
+        folded = map(partial(folded_head, at_hyphens=True), names, _widths([*usual, *failures])[1:])
         heads = [[Text(part, "bold") for part in line] for line in zip_longest([corner], *folded, fillvalue="")]
     widths = _widths([*heads, *usual, *failures])
     unit = ", in seconds" * (form.cells == "tight")
     caption = wrapped([words.caption(table, with_places=form.cells == "places") + unit], width)
     if not form.has_names:
         yield from packed((f"{_letter(at)} {table.designs[at]}" for at in columns), width)
-    above = [_joined(row, widths, form.gap) for row in (*heads, *usual)]
+    above = [padded_line(row, widths, form.gap) for row in (*heads, *usual)]
     yield from (*above, Text(), *caption) if usual else (*caption, *above)
-    yield from (_joined(row, widths, form.gap) for row in failures)
+    yield from (padded_line(row, widths, form.gap) for row in failures)
 
 
 def _widths(rows: Sequence[Sequence[Text]]) -> list[int]:
     return [max(text.cell_len for text in column) for column in zip(*rows, strict=True)]
 
 
-def _joined(row: Sequence[Text], widths: Sequence[int], gap: int) -> Text:
-    line = Text().join(text + " " * (width + gap - text.cell_len) for text, width in zip(row, widths, strict=True))
-    line.rstrip()
-    return line
-
-
 def _letter(column: int) -> str:
     turn, index = divmod(column, len(ascii_uppercase))
     return f"{ascii_uppercase[index]}{turn or ''}"
-
-
-def _folded(name: str, width: int) -> list[str]:
-    lines = textwrap.wrap(name, width, break_long_words=False)
-    return lines if len(lines) <= HEAD_LINES else _folded(name, width + 1)
 
 
 def _title(title: str, form: _Form, width: int) -> Text:

@@ -179,7 +179,9 @@ def test_only_the_full_view_has_all_of_a_long_error(small, is_full):
     done = [Finished(path=small.path, plan=small.plan, summary=summary, recording=None)] * 2
     out = PlainConsole(file=io.StringIO(), width=120, markup=False)
     answer(done, "g1", total=2, is_full=is_full).view(out)
-    assert re.search(re.escape(error) if is_full else r"failed: ConnectionReset.{,9}peer  3", out.file.getvalue())
+    assert re.search(
+        re.escape(error) if is_full else r"failed: ConnectionResetError: \[Errno \.\.\.  3", out.file.getvalue()
+    )
 
 
 def test_a_strip_of_several_seeds_shows_an_outage_that_the_median_hides(small):
@@ -239,5 +241,28 @@ def test_many_variants_begin_with_what_the_file_is_about_and_say_the_rest_once(t
         "- {id: C1, says: it is busy, metric: d.throughput_ops_s, at_least: 1/s, headline: true}\n",
     )
     assert re.search(r"throughput +operations", out), out
-    assert '\n5 expectations passed\nclaims: 2 of 2 statements hold\n  "it is busy"' in out
-    assert "it answers" not in out
+    assert "\n5 expectations passed\nclaims: 2 of 2 statements hold\n" in out
+    assert not re.search("it answers|it is busy", out)
+
+
+def test_a_claim_that_does_not_hold_is_named_however_full_the_screen_is(tmp_path):
+    out = screen_of(
+        tmp_path,
+        f"description: {'word ' * 700}\nsystem: raft\ncluster: {{nodes: 1}}\nworkload: {{register: {{rate: 5/s}}}}\n"
+        "claim: [{id: C1, says: it is down, metric: availability, at_most: 1%, verdict: disagrees, because: calm}]\n",
+    )
+    assert '"it is down": disagrees' in out
+
+
+@pytest.mark.parametrize(
+    ("variants", "verdict"),
+    [("{a: {}}", "NOT OK: a check is unknown"), ("{a: {}, b: {}}", "0 of 2 runs ok, 2 unknown")],
+)
+def test_an_unknown_check_is_in_the_heading_and_has_one_reason(tmp_path, variants, verdict):
+    out = screen_of(
+        tmp_path,
+        "system: raft\ncluster: {nodes: 1}\nworkload: {register: {rate: 5/s}}\ncheck: [liveness]\n"
+        f"chaos: [{{at: 4s, crash: {{nodes: n1}}}}]\nvariants: {variants}\n",
+    )
+    assert out.splitlines()[0].endswith(verdict)
+    assert out.count("liveness is unknown") == 1
