@@ -1,6 +1,7 @@
 """What releases 0.10 and 0.11 hashed to name a hunt's progress: the fields that their search spaces had."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator, Sequence
+from pathlib import Path
 from typing import Any
 
 import msgspec
@@ -16,17 +17,28 @@ FIELDS = (
     *("base", "system", "kinds", "outside", "vary", "duration_ns", "calm_ns", "sometimes", "elects", "checkers"),
     *("answers", "own", "is_bounded", "themes", "restricts_faults", "variant", "fixed", "system_kind", "requests"),
 )
+DESCRIPTIONS = Path(__file__).with_name("earlier_descriptions.txt")
+"""Those of the built-in experiments in these releases, one on each line. They were hashed too, so never edit them."""
 
 
 def earlier_identities(target: HuntTarget, first: int) -> Iterator[tuple[int, bytes]]:
-    """The number of each release's defaults, and what it hashed. The later release comes first."""
+    """The number of each release's defaults, and what it may have hashed. The later release comes first."""
 
-    def identity(spaces: Iterable[list[object]], number: int) -> tuple[int, bytes]:
-        parts = [list(spaces), target.mutant, sorted(target.properties or ()), first]
+    def identity(fields: list[list[object]], number: int) -> tuple[int, bytes]:
+        parts = [fields, target.mutant, sorted(target.properties or ()), first]
         return number, msgspec.json.encode(parts) + str(number).encode()
 
-    yield identity(([*fields_of(space), space.compound] for space in target.swarm.spaces), 3)
-    yield identity((fields_of(_with_faults_of_0_10(space)) for space in target.swarm.spaces), 2)
+    for spaces in _with_each_description(target.swarm.spaces):
+        yield identity([[*fields_of(space), space.compound] for space in spaces], 3)
+    for spaces in _with_each_description(list(map(_with_faults_of_0_10, target.swarm.spaces))):
+        yield identity(list(map(fields_of, spaces)), 2)
+
+
+def _with_each_description(spaces: Sequence[SearchSpace]) -> Iterator[Sequence[SearchSpace]]:
+    """The spaces as they are, and as they may have been before a built-in experiment was reworded."""
+    yield spaces
+    for description in DESCRIPTIONS.read_text(encoding="utf-8").splitlines():
+        yield [space._replace(base=space.base | {"description": description}) for space in spaces]
 
 
 def fields_of(space: SearchSpace) -> list[object]:

@@ -13,6 +13,7 @@ from splitbrain.experiments.decoding import decode_json
 from splitbrain.experiments.hunt.earlier_identities import earlier_identities, fields_of
 from splitbrain.experiments.hunt.keeping import file_of
 from splitbrain.experiments.hunt.progress import Progress
+from splitbrain.experiments.hunt.search_space import SearchSpace
 from splitbrain.experiments.hunt.slow_code import Profile
 from splitbrain.experiments.hunt.target import HuntTarget
 from splitbrain.experiments.store import StoreError
@@ -24,9 +25,17 @@ FOLDER = "hunts"
 
 def path_of(store: Path, target: HuntTarget, first: int) -> Path:
     """The progress file for what the user wrote, its defaults and the first seed. It is the same in every version."""
-    written = [space.written or fields_of(space) for space in target.swarm.spaces]
+    written = list(map(_written, target.swarm.spaces))
     identity = [written, target.mutant, sorted(target.properties or ()), first, _defaults_of(target)]
     return _path(store, target, msgspec.json.encode(identity))
+
+
+def _written(space: SearchSpace) -> object:
+    """The description is left out, since it changes no run."""
+    if space.written is None:
+        return fields_of(space)
+    document = {key: value for key, value in space.written.document.items() if key != "description"}
+    return space.written._replace(document=document)
 
 
 def _path(store: Path, target: HuntTarget, identity: bytes) -> Path:

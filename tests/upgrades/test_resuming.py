@@ -53,6 +53,16 @@ def test_a_finding_keeps_its_file_and_is_tried_again_without_one(store):
     assert splitbrain("run", finding["file"], store=store).code == 1
 
 
+def test_a_hunt_of_a_built_in_experiment_resumes_though_it_was_reworded(store):
+    assert splitbrain(*HUNT, "hunt-bully", "--runs", 1, store=store).document["runs"] == 2
+
+
+def test_a_hunt_resumes_with_another_description(tmp_path):
+    splitbrain(*HUNT, PINNED, "--runs", 2, store=tmp_path)
+    (file := tmp_path / "described.yaml").write_text(PINNED.read_text() + "description: Reworded.\n")
+    assert splitbrain(*HUNT, file, "--runs", 1, store=tmp_path).document["runs"] == 2
+
+
 def test_the_name_of_saved_progress_never_changes():
     assert saved_progress.path_of(Path(), HuntTarget(swarm_of(PINNED)), 0).name == "pinned-483cec3f745b.json"
 
