@@ -2,7 +2,9 @@
 # messages that are late, lost or doubled. In the end each acknowledged message must have had one effect. One broker may lose
 # its disk: `min_in_sync: 2` survives no more at once.
 name: hunt-broker
-description: Messages through a replicated log to a group of consumers, under every fault of the model.
+description: >-
+  Can faults make a replicated log lose a message, or its consumers process one twice? `splitbrain hunt` searches this
+  file with many schedules. `run` tries one, with no time to recover, so checks may stay unknown.
 cluster: {latency: lan}
 services:
   producer: {sender: {timeout: 300ms, patience: 1s, workers: 100}}

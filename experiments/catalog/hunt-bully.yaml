@@ -1,7 +1,9 @@
 # What `splitbrain hunt` searches for wrong bully elections. They promise one leader a round as long as no message is lost
 # or later than a time-out allows: so servers come and go, all at once or one after another.
 name: hunt-bully
-description: A bully election whose servers crash and are back soon, often while another one announces itself.
+description: >-
+  Can crashes give a bully election two leaders in one round? `splitbrain hunt` searches this file with many schedules.
+  `run` tries one, with no time to recover, so checks may stay unknown.
 cluster: {nodes: 3, latency: lan}
 system: {bully: {heartbeat: 50ms, timeout: 300ms}}
 workload: {register: {clients: 2, rate: 5/s, keys: 1, timeout: 300ms}}

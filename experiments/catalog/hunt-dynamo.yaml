@@ -5,7 +5,9 @@
 # All variants check progress in the calm. Where it is no longer than `settle`, clients only read in it, so that no later
 # write hides a loss.
 name: hunt-dynamo
-description: A store with siblings under all faults that it claims to survive; its background work is quick.
+description: >-
+  Can faults make a Dynamo-style store lose a write, or bring back a deleted value? `splitbrain hunt` searches this file
+  with many schedules. `run` tries one, with no time to recover, so checks may stay unknown.
 cluster: {nodes: 5, latency: lan}
 system:
   dynamo:

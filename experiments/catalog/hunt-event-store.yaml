@@ -1,7 +1,9 @@
 # What `splitbrain hunt` searches for a wrong event store, ledger or read model: servers restart at any time, clocks jump, queues are
 # full, and messages are late, lost or doubled. All reports of a balance agree, and in the end requests are answered again.
 name: hunt-event-store
-description: Accounts as streams of events, with reads of the past and a read model, under every fault of the model.
+description: >-
+  Can faults make an event store and its read model disagree about a balance? `splitbrain hunt` searches this file with
+  many schedules. `run` tries one, with no time to recover, so checks may stay unknown.
 cluster: {latency: lan}
 services:
   ledger: {nodes: 2, ledger: {snapshot_every: 4, timeout: 100ms, retry_pause: 20ms, workers: 100}}

@@ -1,7 +1,9 @@
 # What `splitbrain hunt` searches for a wrong outbox or inbox: crashes between any two steps, messages that come late or twice,
 # full queues, and round trips of up to 200 ms. In the end each order's event has arrived, and requests are answered again.
 name: hunt-events
-description: Orders whose events must reach another service once each, by both relays, under every fault of the model.
+description: >-
+  Can faults make an outbox lose an order's event, or deliver it twice? `splitbrain hunt` searches this file with many
+  schedules. `run` tries one, with no time to recover, so checks may stay unknown.
 cluster: {latency: lan}
 services:
   outbox: {outbox: {timeout: 200ms, retry_pause: 20ms, poll: 20ms, workers: 100}}

@@ -1,7 +1,9 @@
 # What `splitbrain hunt` searches for wrong gossip. There is one rumour, whatever the key, and each write begins a later one.
 # Writes are mostly few: once the last one is over, everybody must soon read the same.
 name: hunt-gossip
-description: A rumour goes round while servers fail, and news may begin anywhere.
+description: >-
+  Can faults keep gossiping servers from agreeing on the latest value? `splitbrain hunt` searches this file with many
+  schedules. `run` tries only one.
 cluster: {nodes: 3, latency: lan}
 system: {gossip: {interval: 50ms}}
 workload: {register: {clients: 12, rate: 40/s, keys: 1, mix: {read: 99%, write: 1%}, read_at: near, timeout: 300ms}}

@@ -1,7 +1,9 @@
 # What `splitbrain hunt` searches for wrong systems of many groups: ranges that are split and merged all the time, replicas
 # that move away from servers that are gone for a moment, and clients that ask again.
 name: hunt-multi-raft
-description: Many small Raft groups whose ranges split, merge and move, while servers crash and messages are late, lost or doubled.
+description: >-
+  Can faults break linearizability while Raft groups split, merge and move? `splitbrain hunt` searches this file with
+  many schedules. `run` tries one, with no time to recover, so checks may stay unknown.
 cluster: {nodes: 5, latency: lan}
 system:
   multi-raft: {groups: 3, split_keys: 8, merge_keys: 4, replace_after: 500ms}

@@ -1,7 +1,9 @@
 # Raft with etcd's settings, with and without the model of etcd's loop, in every linearizable read mode. Mutants don't run
 # in that model, so this is no variant of hunt-raft.
 name: hunt-raft-like-etcd
-description: A Raft with etcd's settings and each kind of read, under faults, planned stops and removals.
+description: >-
+  Can faults break linearizability in a Raft with etcd's settings? `splitbrain hunt` searches this file with many
+  schedules. `run` tries only one, whose commands Raft may refuse.
 cluster: {nodes: 3, latency: lan}
 system:
   raft: {election_timeout: 150ms..300ms, pre_vote: true, check_quorum: shortest, forward: true, parallel_write: true}

@@ -1,7 +1,9 @@
 # What `splitbrain hunt` and `bench hunt` search for wrong Rafts: everything that may happen to one, drawn anew for each
 # run. Three to five servers, of which some may begin outside; members change, the lead is handed over, logs are compacted.
 name: hunt-raft
-description: A Raft of three to five servers under all faults that it claims to survive, and its operator's whims.
+description: >-
+  Can faults and changes of membership break Raft's safety, or stop it for good? `splitbrain hunt` searches this file
+  with many schedules. `run` tries one, with no time to recover, so checks may stay unknown.
 cluster: {nodes: 5, latency: lan}
 system:
   raft: {election_timeout: 150ms..300ms, pre_vote: true, check_quorum: true, clock_drift: 20%}

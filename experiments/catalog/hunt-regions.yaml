@@ -2,7 +2,9 @@
 # time, clocks jump, regions are cut off, and messages are late, lost or doubled, and queues are full. In the end each cart
 # has what was added, and requests are answered again.
 name: hunt-regions
-description: Shopping carts in three regions, under every fault of the model.
+description: >-
+  Can faults make shopping carts in three regions lose an item? `splitbrain hunt` searches this file with many
+  schedules. `run` tries one, with no time to recover, so checks may stay unknown.
 cluster: {latency: {us: {eu: 80ms, ap: 200ms}, eu: {ap: 120ms}}}
 services:
   browser: {regions: &regions {us: 1, eu: 1, ap: 1}, browser: {timeout: 800ms, workers: 100}}

@@ -2,7 +2,9 @@
 # are back before anybody misses them, messages are late, lost or doubled, and clients ask again. After the last fault
 # every service must answer again.
 name: hunt-saga
-description: Transfers between accounts at two services by sagas, under every fault of the model.
+description: >-
+  Can faults make transfers by saga lose or create money? `splitbrain hunt` searches this file with many schedules.
+  `run` tries one, with no time to recover, so checks may stay unknown.
 cluster: {latency: lan}
 services:
   bank: {saga: {timeout: 200ms, retry_pause: 20ms}}

@@ -1,7 +1,9 @@
 # What `splitbrain hunt` searches for a database whose standbys lose a confirmed write, answer beside their primary, or
 # stop answering. One server may lose its disk: a majority of three survives no more at once.
 name: hunt-standbys
-description: A primary and its standbys under every fault of the model.
+description: >-
+  Can faults make a primary with standbys lose a confirmed write? `splitbrain hunt` searches this file with many
+  schedules. `run` tries one, with no time to recover, so checks may stay unknown.
 cluster: {latency: lan}
 services:
   db: {nodes: 3, log-shipping: {confirm: majority, resend: 100ms, workers: 100}}

@@ -1,6 +1,8 @@
 # What `splitbrain hunt` searches for wrong transactional stores. Each variant is judged by the level that it promises.
 name: hunt-transactions
-description: A transactional store whose transactions meet on a few keys, while it crashes and messages are late or lost.
+description: >-
+  Can faults make a transactional store break its isolation level? `splitbrain hunt` searches this file with many
+  schedules. `run` tries one, with no time to recover, so checks may stay unknown.
 cluster: {nodes: 1, latency: lan}
 system: {transactions: {level: serializable, idle: 300ms}}
 workload:

@@ -2,7 +2,9 @@
 # are back before anybody misses them, messages are late, lost or doubled, and clients ask again. After the last fault
 # every service must answer again.
 name: hunt-two-phase-commit
-description: Transfers between accounts at two services by two-phase commit, under every fault of the model.
+description: >-
+  Can faults make two-phase commit apply only half of a transfer? `splitbrain hunt` searches this file with many
+  schedules. `run` tries one, with no time to recover, so checks may stay unknown.
 cluster: {latency: lan}
 services:
   bank: {two-phase-commit: {timeout: 200ms, retry_pause: 20ms}}

@@ -1,7 +1,9 @@
 # What `splitbrain hunt` searches for wrong transactions of a log: each record of one log is passed on to another one, once, while
 # brokers, their keeper and those who pass records on restart at any time, and one broker may lose its disk.
 name: hunt-worker
-description: Records that transactions pass on from one replicated log to another, under every fault of the model.
+description: >-
+  Can faults make a worker between two logs lose or repeat a record? `splitbrain hunt` searches this file with many
+  schedules. `run` tries one, with no time to recover, so checks may stay unknown.
 cluster: {latency: lan}
 services:
   producer: {sender: {timeout: 300ms, patience: 1s}}
