@@ -4,8 +4,8 @@
 # 99% of 600 requests/s. With 60 pages it is 98%.
 name: million-rps
 description: >-
-  Which parts does a site need for a million requests a second, here scaled to a thousandth? All of them (whole). With
-  one balancer, fewer servers, no cache or no edge servers, almost no pages are answered.
+  Can a site serve a million requests a second, here scaled to a thousandth? Yes, with all its parts (whole). With one
+  balancer, fewer servers, no cache or no edge servers, almost no pages are answered.
 cluster: {latency: lan, bandwidth: 1Mbit/s, density: 20}
 services:
   edge: {nodes: 6, edge: {to: balancer}}

@@ -22,12 +22,19 @@ class GroupJudgement(NamedTuple):
     expected: Sequence[GroupExpected]
     claims: Sequence[JudgedClaim]
     ok: bool
+    is_whole: bool = True  # False if it lacks runs, and so was not judged
+
+    @property
+    def is_met(self) -> bool:
+        """Whether the group's own expectations and claims are met, even if some of its runs are not ok."""
+        holds = all(line.holds is True for line in self.expected)
+        return self.is_whole and holds and all(claim.as_declared for claim in self.claims)
 
 
 def judged_together(done: Sequence[Finished], *, whole: bool) -> GroupJudgement:
     """Judge the runs of a group as a whole. An incomplete group is never ok."""
     if not whole:
-        return GroupJudgement((), (), ok=False)
+        return GroupJudgement((), (), ok=False, is_whole=False)
     judged = [(run.plan, run.summary) for run in done]
     expected, claims = judge_group(judged), judge_claims(judged)
     ok = all(run.summary.ok for run in done) and all(line.holds is True for line in expected)

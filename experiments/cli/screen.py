@@ -1,7 +1,7 @@
 """The one screen of `run` and `sweep`: the verdict, what ran, a few metrics, the strips, and what went wrong."""
 
 import shlex
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 
 from rich.cells import cell_len
 from rich.console import Console
@@ -20,17 +20,19 @@ from splitbrain.experiments.overview.fitting import (
     Lines,
     everything,
     fitted,
+    height,
     paragraph,
     print_lines,
 )
 from splitbrain.experiments.overview.grid import MOST_COLUMNS, curve_lines, grid, kept_metrics
-from splitbrain.experiments.overview.results import Overview, overview
+from splitbrain.experiments.overview.results import Overview, Run, overview
 from splitbrain.experiments.overview.strips import tell_apart
 from splitbrain.experiments.overview.wait_rows import region_waits
 from splitbrain.experiments.plan.repeatable import known_to_repeat
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.store.what_ran import what_ran
 
+SHORT_SETUP = 2  # lines
 MOST_MISSING = 4  # details that the last line names
 
 
@@ -52,16 +54,14 @@ def print_screen(
     """
     by_variant = side_by_side(done)
     variants = {name: [(run.plan, run.summary) for run in runs] for name, runs in by_variant.items()}
-    results = overview(variants, total=total, is_group_ok=together.ok)
+    results = overview(variants, total=total, is_group_ok=together.is_met)
     setup = what_ran((run.plan, run.summary) for run in done)
     corner, regions = region_waits([[run.summary for run in runs] for runs in by_variant.values()])
     strips, brief_strips = (strip_lines(variants, out.width, is_brief=is_brief) for is_brief in (False, True))
     sentences, notes = list(remarks(variants)), notes_of(by_variant, together, results)
     whole = Brief(results.checks, results.metrics, results.reasons)
     table = whole if is_whole else brief(results, out.width)
-    unwanted = {Detail.WHOLE_TABLE}
-    if table.is_focused:  # these would bury the table that answers the file's question
-        unwanted |= {Detail.GROUPS, Detail.REGIONS, Detail.REMARKS, *[Detail.STRIPS] * (not tell_apart(variants))}
+    unwanted = {Detail.WHOLE_TABLE, *_distractions(table, variants, height(setup, out.width))}
     commands = list(_commands(done, group if total > 1 else ""))
 
     def draw(keep: Keep) -> Lines:
@@ -85,6 +85,19 @@ def print_screen(
     if missing:
         others = " and more" * (len(missing) > MOST_MISSING)
         out.print(f"(--full adds {', '.join(missing[:MOST_MISSING])}{others})", style="dim", soft_wrap=True)
+
+
+def _distractions(table: Brief, variants: Mapping[str, Sequence[Run]], setup_lines: int) -> Iterator[Detail]:
+    """The details that would bury a table that answers the file's question."""
+    if not table.is_focused:
+        return
+    yield from (Detail.REGIONS, Detail.REMARKS)
+    if setup_lines > SHORT_SETUP:
+        yield Detail.SETUP
+    if not tell_apart(variants):
+        yield from (Detail.STRIPS, Detail.GROUPS)
+    elif table.has_notes:  # otherwise only the strips say who was down
+        yield Detail.GROUPS
 
 
 def _heading(results: Overview, width: int) -> Lines:

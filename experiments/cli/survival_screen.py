@@ -51,7 +51,7 @@ def print_survival(
         return False
     width = out.width if out.is_terminal else min(out.width, COLUMNS)
     descriptions = [done[0].plan.description] if is_full else []
-    heading = _heading(table, min(width, COLUMNS), total=total, is_ok=together.ok)
+    heading = _heading(table, min(width, COLUMNS), together, total=total)
     middle = [Text(), *table_lines(table, width)]
     commands = [*more, *_commands(table, shlex.quote(group) + store_option_of(done[0].path.parent), is_full=is_full)]
     left_out = [f"left out: {'; '.join(table.left_out)}"] if table.left_out else []
@@ -79,10 +79,10 @@ def _shares(sizes: Sequence[int], room: int) -> list[int]:
     return [taken.count(topic) for topic in range(len(sizes))]
 
 
-def _heading(table: Survival, width: int, *, total: int, is_ok: bool) -> list[Text]:
+def _heading(table: Survival, width: int, together: GroupJudgement, *, total: int) -> list[Text]:
     plans, summaries = zip(*table.runs, strict=True)
     title = f"{plans[0].experiment}: {fabrics_text(plans)}, {words.size_text(table)}"
-    verdict = Text(verdict_of(summaries, total, is_group_ok=is_ok), GREEN if is_ok else RED)
+    verdict = Text(verdict_of(summaries, total, is_group_ok=together.is_met), GREEN if together.ok else RED)
     gap = width - len(title) - len(verdict)
     return [Text.assemble((title, "bold"), " " * gap, verdict)] if gap > 1 else [*wrapped([title], width), verdict]
 

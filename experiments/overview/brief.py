@@ -1,10 +1,10 @@
 """Chooses what the one table of `run` shows: what the file is about, and whatever went wrong for its users."""
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from math import inf
 from textwrap import shorten
-from typing import NamedTuple
+from typing import NamedTuple, TypeAlias
 
 from rich.text import Text
 
@@ -12,14 +12,16 @@ from splitbrain.experiments.metric_name import MetricName
 from splitbrain.experiments.metric_titles import title_of
 from splitbrain.experiments.overview.cell import NOT_CHECKED, Cell, Row
 from splitbrain.experiments.overview.grid import MOST_COLUMNS, fits, repeats_wait, sentence, shared_line
-from splitbrain.experiments.overview.readings import ANSWERED, DOWNTIME, LOST, MISSING, OUTAGE, P50, P99
-from splitbrain.experiments.overview.results import MOST_CHECKS, TWO_LEADERS, Overview
+from splitbrain.experiments.overview.readings import ANSWERED, DOWNTIME, LOST, MISSING, OUTAGE, P50, P99, STALE
+from splitbrain.experiments.overview.results import TWO_LEADERS, Overview
 from splitbrain.experiments.overview.wait_rows import MOST_FUNCTIONS
 
 MOST_SUBJECTS = 5  # metrics, each with all the labels that the file gives it
 LONGEST_REASON = 40  # characters
-WAITS_APART = 1.5
+WAITS_APART, NOISE_MS = 1.5, 1
 WAIT_OF = {P50: "wait_p50_ms", P99: "wait_p99_ms"}
+
+Family: TypeAlias = Sequence[Row]  # of one metric, such as a latency from three regions; they stay or go together
 
 
 class Brief(NamedTuple):
@@ -31,7 +33,8 @@ class Brief(NamedTuple):
     subjects: Sequence[Row] = ()  # the metrics that the file is about
     below: Sequence[Text] = ()
     is_whole: bool = True  # no result is left out or shortened
-    is_focused: bool = False  # the subjects have displaced usual results
+    is_focused: bool = False  # the subjects answer the file's description, and have displaced usual results
+    has_notes: bool = True  # False if there was no room to say who was down
 
 
 def brief(results: Overview, width: int) -> Brief:
@@ -45,8 +48,8 @@ def brief(results: Overview, width: int) -> Brief:
         return _of_many(results, Brief(results.checks, metrics, reasons, subjects), width)
     subjects = [row for row in subjects if not repeats_wait(row)]
     waits = [row for row in metrics if _metric(row) == WAIT_OF[P50]]
-    if is_focused := bool(subjects) and len(waits) > MOST_FUNCTIONS:
-        metrics = [row for row in metrics if row not in waits]
+    if is_focused := bool(subjects and results.descriptions) and len(waits) > MOST_FUNCTIONS:
+        metrics = [row for row in metrics if row not in waits or _is_apart(row)]
     is_whole = (*metrics, *reasons) == (*results.metrics, *results.reasons)
     return Brief(results.checks, metrics, reasons, subjects, is_whole=is_whole, is_focused=is_focused)
 
@@ -54,42 +57,64 @@ def brief(results: Overview, width: int) -> Brief:
 def _of_many(results: Overview, table: Brief, width: int) -> Brief:
     """Each variant has a row, so results compete for the width. One that tells no variants apart gets no column."""
     metrics = [_without_notes(row) if row.name == ANSWERED else row for row in table.metrics]
-    needed = [*filter(_is_harm, metrics), *filter(None, [results.refused])]
-    subjects = _families(row for one in table.subjects for row in _as_waits(one, metrics))
-    subjects.sort(key=lambda family: _metric(family[0]) == OUTAGE)  # it nearly repeats the downtime
-    first = [row for family in subjects for row in family]
-    leading = [own for family in subjects if (own := list(filter(_differs, family)))][:MOST_SUBJECTS]
-    others = _families(row for row in metrics if row not in first and not repeats_wait(row))
-    if leading:
-        needed.append(leading[0][0])
-        others = list(filter(_is_telling, others))
-    else:
-        needed += [row for row in metrics if _metric(row) in (WAIT_OF[P50], P50)][:1]
-        others += [[row] for row in table.reasons]
-    not_passed = [row for row in table.checks if any(cell.mark not in ("", "ok") for cell in row.cells)]
-    common = [[row] for row in not_passed if row.cells.count(NOT_CHECKED) < len(row.cells) / 2]
-    labels = results.axes or {"": results.variants}
+    subjects = _in_order(row for subject in table.subjects for row in _as_waits(subject, metrics))
+    harms = [*filter(_is_harm, metrics), *filter(None, [results.refused])]
+    rows = list(dict.fromkeys((*subjects, *harms, *metrics, *table.reasons)))
+    leading = _families(filter(_differs, subjects))[:MOST_SUBJECTS]
+    is_focused = bool(leading and results.descriptions)
 
-    chosen = set(filter(_differs, needed))
-    for family in (*leading, *common, *others):
-        if fits(labels, map(_without_notes, more := chosen.union(filter(_differs, family))), width):
-            chosen = more
-    chosen = chosen or set(needed)
+    def has_room(columns: Iterable[Row]) -> bool:
+        return fits(results.axes or {"": results.variants}, columns, width)
 
-    every = dict.fromkeys((*first, *needed, *metrics, *table.reasons))
-    checks, columns = ([row for row in rows if row in chosen] for rows in (not_passed, every))
-    said = [
-        row for row in every if row not in chosen and not _differs(row) and (row in (*needed, *first) or not leading)
-    ]
-    below = [
-        *(sentence(row, results.variants) for row in not_passed if row not in chosen),
-        *_passed([row for row in table.checks if row not in not_passed], results.variants),
-        *_shared(said, results.variants),
-    ]
-    is_whole = len(columns) + len(said) == len(every)
-    if not fits(labels, chosen, width):
-        columns = list(map(_without_notes, columns))
-    return Brief(checks, columns, (), first, below, is_whole, is_focused=bool(leading))
+    costs = _costs(metrics, subjects)
+    usual = _usual([row for row in metrics if row not in subjects], table.reasons, is_focused=is_focused)
+    required = [*harms, *(leading[0] if leading else _medians(metrics))[:1]]
+    chosen = _fill(required, [*leading, *_check_columns(table.checks), *([row] for row in costs), *usual], has_room)
+    columns = [row for row in rows if row in chosen]
+    rest = [row for row in rows if row not in chosen]
+    shared = [row for row in rest if not _differs(row) and (row in (*subjects, *harms) or not is_focused)]
+    shown = columns if has_room(chosen) else list(map(_without_notes, columns))
+    return Brief(
+        checks=[row for row in table.checks if row in chosen],
+        metrics=shown,
+        reasons=(),
+        below=[
+            *(_cost_line(row, results.variants) for row in costs if row not in chosen),
+            *_check_lines([row for row in table.checks if row not in chosen], results.variants),
+            *_shared(shared, results.variants),
+        ],
+        is_whole=shared == rest and shown == columns,
+        is_focused=is_focused,
+        has_notes=shown == columns,
+    )
+
+
+def _in_order(subjects: Iterable[Row]) -> list[Row]:
+    """The rows of each metric together. The longest outage comes last, since it nearly repeats the downtime."""
+    return sorted((row for family in _families(subjects) for row in family), key=lambda row: _metric(row) == OUTAGE)
+
+
+def _usual(metrics: Sequence[Row], reasons: Sequence[Row], *, is_focused: bool) -> list[Family]:
+    """What may fill the width that the file's own metrics leave, the most useful first."""
+    plain = _families(row for row in metrics if not row.waits_ms and not repeats_wait(row))
+    if is_focused:
+        return plain
+    return [*plain, *_families(row for row in metrics if row.waits_ms), *([row] for row in reasons)]
+
+
+def _check_columns(checks: Sequence[Row]) -> list[Family]:
+    """The checks that did not pass, and that most variants have."""
+    return [[row] for row in checks if not _has_passed(row) and row.cells.count(NOT_CHECKED) < len(row.cells) / 2]
+
+
+def _fill(required: Sequence[Row], wanted: Iterable[Family], has_room: Callable[[Iterable[Row]], bool]) -> set[Row]:
+    """The required columns, and each further family that still has room."""
+    chosen = set(filter(_differs, required))
+    for family in wanted:
+        wider = chosen.union(filter(_differs, family))
+        if has_room(map(_without_notes, wider)):
+            chosen = wider
+    return chosen or set(required)
 
 
 def _metric(row: Row) -> str:
@@ -109,16 +134,38 @@ def _differs(row: Row) -> bool:
     return len(set(row.cells)) > 1 and sum(bool(cell.value) for cell in row.cells) > 1
 
 
-def _is_telling(family: Sequence[Row]) -> bool:
-    """Whether rows deserve a place beside the file's subjects. Of the waits, only medians that differ much do."""
-    if not family[0].waits_ms:
-        return True
-    waits_ms = ([wait_ms for wait_ms in row.waits_ms if wait_ms is not None] for row in family)
-    return _metric(family[0]) == WAIT_OF[P50] and any(max(own) > WAITS_APART * min(own) for own in waits_ms)
+def _medians(rows: Sequence[Row]) -> list[Row]:
+    return [row for row in rows if _metric(row) in (WAIT_OF[P50], P50)]
 
 
-def _families(rows: Iterable[Row]) -> list[list[Row]]:
-    """The rows of each metric, such as a latency from three regions, which stay or go together."""
+def _is_apart(row: Row) -> bool:
+    """Whether a wait differs much between the variants. The share answered already shows those without an answer."""
+    waits_ms = [wait_ms for wait_ms in row.waits_ms if wait_ms is not None and wait_ms < inf]
+    return bool(waits_ms) and max(waits_ms) > WAITS_APART * min(waits_ms) + NOISE_MS
+
+
+def _costs(metrics: Sequence[Row], subjects: Sequence[Row]) -> list[Row]:
+    """What users pay in some variants, and so gets a line if it has no room for a column.
+
+    These are stale reads, and the median waits that differ much, or else the tails that do. A latency that the file
+    names replaces the waits of its percentile.
+    """
+    apart = list(filter(_is_apart, metrics))
+    replaced = {WAIT_OF.get(_metric(row)) for row in subjects if _differs(row)}
+    waits = [row for row in _medians(apart) or apart if _metric(row) not in replaced]
+    return [*(row for row in metrics if row.name == STALE and _differs(row)), *waits[:MOST_FUNCTIONS]]
+
+
+def _cost_line(row: Row, variants: Sequence[str]) -> Text:
+    """Of a wait only the extremes: `wait p50: from 2 ms (near) to 80 ms (far)`."""
+    if not row.waits_ms:
+        return sentence(row._replace(cells=tuple(Cell(cell.value or "no value") for cell in row.cells)), variants)
+    order = sorted((wait_ms, index) for index, wait_ms in enumerate(row.waits_ms) if wait_ms is not None)
+    least, most = (f"{row.cells[index].value} ({variants[index]})" for _, index in (order[0], order[-1]))
+    return Text(f"{row.title}: from {least} to {most}")
+
+
+def _families(rows: Iterable[Row]) -> list[Family]:
     families: dict[str, list[Row]] = {}
     for row in rows:
         families.setdefault(_metric(row), []).append(row)
@@ -167,26 +214,16 @@ def _short_reasons(rows: Sequence[Row]) -> list[Row]:
     ]
 
 
-def _passed(checks: Sequence[Row], variants: Sequence[str]) -> Iterator[Text]:
-    """One line for the checks that passed wherever they ran."""
-    titles = [row.title for row in checks if row.name and all(cell.mark for cell in row.cells)]
-    partial = [row for row in checks if not all(cell.mark for cell in row.cells)]
-    if len(partial) > MOST_CHECKS:
-        titles.append(f"{len(partial)} checks that only some variants have")
-    else:
-        titles += [f"{row.title} ({_where_checked(row, variants)})" for row in partial]
-    if titles := titles + [row.title for row in checks if not row.name]:
-        yield Text.assemble(("checks passed: ", "green"), "; ".join(titles))
+def _has_passed(check: Row) -> bool:
+    return all(cell.mark == "ok" or cell == NOT_CHECKED for cell in check.cells)
 
 
-def _where_checked(row: Row, variants: Sequence[str]) -> str:
-    checked = [name for name, cell in zip(variants, row.cells, strict=True) if cell.mark]
-    others = [name for name in variants if name not in checked]
-    return (
-        f"checked only in {', '.join(checked)}"
-        if len(checked) <= len(others)
-        else f"not checked in {', '.join(others)}"
-    )
+def _check_lines(checks: Sequence[Row], variants: Sequence[str]) -> Iterator[Text]:
+    """A line for each check that did not pass, then the names of the others."""
+    yield from (sentence(row, variants) for row in checks if not _has_passed(row))
+    for heading, is_partial in (("checks passed: ", False), ("passed where checked: ", True)):
+        if titles := [row.title for row in checks if _has_passed(row) and (NOT_CHECKED in row.cells) == is_partial]:
+            yield Text.assemble((heading, "green"), ", ".join(titles))
 
 
 def _shared(rows: Sequence[Row], variants: Sequence[str]) -> Iterator[Text]:

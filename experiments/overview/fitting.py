@@ -77,14 +77,14 @@ def fitted(
     asked: dict[tuple[Detail, Hashable], bool] = {}
     whole = list(draw(lambda *item: asked.setdefault(item, item[0] not in unwanted)))
     most, width = LINES + max(0, variants - VARIANTS), max(width, COLUMNS)
-    if all(asked.values()) and _height(whole, width) <= most:
+    if all(asked.values()) and height(whole, width) <= most:
         return whole, []
     kept: set[tuple[Detail, Hashable]] = set()
     lines, missing = list(draw(lambda *_: False)), []
-    room = max(most - 1, _height(lines, width))
+    room = max(most - 1, height(lines, width))
     for item in sorted(asked, key=lambda item: list(Detail).index(item[0])):
         kept.add(item)
-        if asked[item] and _height(longer := list(draw(lambda *other: other in kept)), width) <= room:
+        if asked[item] and height(longer := list(draw(lambda *other: other in kept)), width) <= room:
             lines = longer
         else:
             kept.remove(item)
@@ -92,5 +92,5 @@ def fitted(
     return lines, list(dict.fromkeys(missing))
 
 
-def _height(lines: Lines, width: int) -> int:
+def height(lines: Lines, width: int) -> int:
     return sum(folded(str(line), width, hang=HANG).count("\n") + 1 for line in lines)

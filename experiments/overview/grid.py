@@ -119,11 +119,10 @@ def sentence(row: Row, variants: Sequence[str]) -> Text:
     for name, cell in zip(variants, row.cells, strict=True):
         names.setdefault(cell.text, []).append(name)
     marks = {cell.text: cell.mark for cell in row.cells}
-    usual = [text for text in names if marks[text] == "ok"] + [NOT_CHECKED.text] * (NOT_CHECKED.text in names)
-    usual = usual or [max(names, key=lambda text: len(names[text]))]
-    parts = [(text, _listed(own)) for text, own in names.items() if text not in usual]
-    parts.append((" or ".join(usual), "the others" if parts else "all"))
-    texts = (Text(f"{text} ({where})", STYLES.get(marks.get(text, ""), "")) for text, where in parts)
+    usual = max(names, key=lambda text: (marks[text] == "ok" or text == NOT_CHECKED.text, len(names[text])))
+    parts = [(text, _listed(own)) for text, own in names.items() if text != usual]
+    parts.append((usual, "the others" if parts else "all"))
+    texts = (Text(f"{text} ({where})", STYLES.get(marks[text], "")) for text, where in parts)
     return Text(f"{row.title}: ") + Text("; ").join(texts)
 
 

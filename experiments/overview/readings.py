@@ -16,7 +16,7 @@ Variants: TypeAlias = Mapping[str, Sequence[Metrics]]
 """The metrics of each run, by the name of its variant."""
 
 LOST, MISSING = "writes_lost", "writes_missing"
-OUTAGE = "longest_outage_ms"
+OUTAGE, STALE = "longest_outage_ms", "stale_reads_share"
 ANSWERED, DOWNTIME, P50, P99 = "availability", "downtime_ms", "latency_p50_ms", "latency_p99_ms"
 
 

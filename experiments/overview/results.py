@@ -32,6 +32,7 @@ from splitbrain.experiments.overview.readings import (
     MISSING,
     P50,
     P99,
+    STALE,
     WORST_OUTAGE,
     key_metrics,
 )
@@ -149,7 +150,7 @@ def verdict_of(summaries: Sequence[Summary], total: int, *, is_group_ok: bool) -
     ok_count = sum(summary.ok for summary in summaries)
     states = Counter("fabric failed" if summary.state == "failed" else summary.state for summary in summaries)
     small = " (machine too small)" if any(summary.too_small for summary in summaries) else ""
-    unknown = sum(map(_is_undecided, summaries))
+    unknown = sum(map(_is_undecided, summaries)) if is_group_ok else 0  # it must not hide a failure of the group
     if total == len(summaries) == 1:
         not_ok = "NOT OK: a check is unknown" if unknown else "NOT OK"
         return ("ok" if ok_count and is_group_ok else not_ok) + small if states["complete"] else next(iter(states))
@@ -236,7 +237,7 @@ def _metric_rows(plans: Sequence[Plan], columns: Columns) -> list[Row]:
     overlap = [TWO_LEADERS] if any(run.get(TWO_LEADERS) for run in measured) else []
     own = own_among(name for run in measured for name in run)
     named = [*named_metrics(plans)[:MOST_NAMED], *own[:MOST_NAMED]]
-    return detailed_rows(columns, ["stale_reads_share", *losses, *overlap], named)
+    return detailed_rows(columns, [STALE, *losses, *overlap], named)
 
 
 def _expectation_rows(columns: Columns) -> Iterator[Row]:

@@ -256,7 +256,12 @@ def test_a_claim_that_does_not_hold_is_named_however_full_the_screen_is(tmp_path
 
 @pytest.mark.parametrize(
     ("variants", "verdict"),
-    [("{a: {}}", "NOT OK: a check is unknown"), ("{a: {}, b: {}}", "0 of 2 runs ok, 2 unknown")],
+    [
+        ("{a: {}}", "NOT OK: a check is unknown"),
+        ("{a: {}, b: {}}", "0 of 2 runs ok, 2 unknown"),
+        ("{a: {}}\nexpect: [operations < 1]", "NOT OK"),
+        ("{a: {}, b: {}}\nexpect: [a.operations > b.operations]", "0 of 2 runs ok"),
+    ],
 )
 def test_an_unknown_check_is_in_the_heading_and_has_one_reason(tmp_path, variants, verdict):
     out = screen_of(

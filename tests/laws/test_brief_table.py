@@ -38,3 +38,14 @@ def test_one_table_has_all_that_went_wrong(results):
             if (cell := row.cells[index]).mark != "ok" and cell != NOT_CHECKED:
                 assert cell.value in about
                 assert row not in results.checks or row.title in " ".join(lines)
+
+
+@given(overviews(), st.sampled_from(["wait_p50_ms", "wait_p99_ms"]), st.permutations([2, 2, 3, 90]), st.booleans())
+def test_no_file_hides_a_check_or_stale_reads_or_a_much_longer_wait(results, metric, waits_ms, is_described):
+    wait = Row(metric, "wait", tuple(Cell(f"{wait_ms} ms") for wait_ms in waits_ms), tuple(waits_ms))
+    stale = Row("stale_reads_share", "stale reads", tuple(map(Cell, ("0%", "37%", "", "0%"))))
+    table = brief(results._replace(metrics=(*results.metrics, wait, stale), descriptions=("Why?",) * is_described), 80)
+    lines = list(map(str, (*grid("", VARIANTS, [*table.checks, *table.metrics], 80), *table.below)))
+    assert any("90 ms" in line and VARIANTS[waits_ms.index(90)] in line for line in lines)
+    assert any("37%" in line and VARIANTS[1] in line for line in lines)
+    assert all(check.title in " ".join(lines) for check in results.checks)
