@@ -106,8 +106,11 @@ def facts(table: Survival) -> list[str]:
 
 
 def sentences(table: Survival) -> list[str]:
-    """Where the designs differ most, and the worst failures of each."""
-    return [*_widest_gap(table), *_worst_failures(table)]
+    """The worst failures of each design, and where they differ most. Harms come first, as a screen cuts the end."""
+    columns = range(len(table.designs))
+    harmed = [column for column in columns if table.worst_failures(column)[0]]
+    others = [column for column in columns if column not in harmed]
+    return [*_worst_failures(table, harmed), *_widest_gap(table), *_worst_failures(table, others)]
 
 
 def _widest_gap(table: Survival) -> Iterator[str]:
@@ -121,14 +124,14 @@ def _widest_gap(table: Survival) -> Iterator[str]:
         yield max(gaps)[1]
 
 
-def _worst_failures(table: Survival) -> Iterator[str]:
+def _worst_failures(table: Survival, columns: Sequence[int]) -> Iterator[str]:
     designs: dict[str, list[str]] = {}
-    for column, design in enumerate(table.designs):
+    for column in columns:
         harm, rows = table.worst_failures(column)
         titles = [row.title + _where(row.cells[column], harm) * (len(rows) <= MOST_NAMED) for row in rows]
         if titles and len(table.failures) > 1:
             why = f" ({MEANINGS[harm]})" if harm else ""
-            designs.setdefault(f"{why}: {', '.join(titles)}", []).append(design)
+            designs.setdefault(f"{why}: {', '.join(titles)}", []).append(table.designs[column])
     for text, names in designs.items():
         yield f"Worst{f' for {some(names)}' * (len(table.designs) > 1)}{text}."
 

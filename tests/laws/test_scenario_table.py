@@ -110,8 +110,8 @@ def test_failures_and_places_that_are_as_bad_are_named_too(group):
     table = survival_of(runs)
     assert [cell_text(table, row.cells[0]) for row in table.failures] == ["7.0 s a+1", "6.5 s", "0.9 s c"]
     assert sentences(table) == [
-        "Worst for safe: kill (a or b), pause.",
         "Worst for lossy (lost writes): kill (b), deploy (b).",
+        "Worst for safe: kill (a or b), pause.",
     ]
 
 

@@ -3,9 +3,11 @@
 from pathlib import Path
 
 import pytest
+from support.command import splitbrain as command
 from support.real_servers import needs
 
 import splitbrain
+from splitbrain.experiments.store import runs
 
 pytestmark = [pytest.mark.long, needs("virtual-servers", "postgres", "nginx")]
 
@@ -20,3 +22,10 @@ def test_only_a_proxy_that_repeats_posts_stores_an_order_twice(tmp_path):
     assert not retrying.ok
     reads = [one.result for one in retrying.recording().history if one.function == "read" and one.outcome == "ok"]
     assert len(reads[-1]) > len(set(reads[-1]))
+
+
+@pytest.mark.parametrize("scenario", ["pause@app.app1", "link-cut@app.one/db"])
+def test_the_common_scenarios_find_that_without_a_schedule(scenario, tmp_path):
+    command("run", SHOP, "--set", "chaos=[]", "--set", "scenarios=common", "--scenario", scenario, store=tmp_path)
+    verdicts = {run.plan.variant: run.summary.verdicts["set"].valid for run in runs(tmp_path)}
+    assert verdicts == {"default": True, "retries-posts": False}
