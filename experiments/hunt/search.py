@@ -44,6 +44,7 @@ class SeedBatch(NamedTuple):
     until_found: bool
     orders: int | None = 0  # as in `Effort`
     deadline_s: float | None = None  # by `time.monotonic`; no further seed or order starts after it
+    left_s: float | None = None  # replaces `deadline_s` on other machines, which have other clocks
     schedule: Schedule | None = None  # of its only seed, if the hunt has planned that
 
 
@@ -54,7 +55,7 @@ def try_seeds(batch: SeedBatch) -> list[Attempt]:
     """
     attempts: list[Attempt] = []
     unseen = dict.fromkeys(batch.unseen)
-    deadline_s = batch.deadline_s
+    deadline_s = batch.deadline_s if batch.left_s is None else time.monotonic() + batch.left_s
     try_one = partial(try_seed, batch.target, orders=batch.orders, deadline_s=deadline_s, schedule=batch.schedule)
     with seldom_collected(), Watchdog(None if deadline_s is None else deadline_s + GRACE_S) as watchdog:
         for seed in batch.seeds:
@@ -220,7 +221,7 @@ def _outcomes(
 def try_seeds_on_ray(batch: SeedBatch, deadline_s: float | None = None) -> list[Attempt]:
     """As `try_seeds`, in a Ray task. The batch's deadline is replaced, since this machine has another clock."""
     own_process()
-    return try_seeds(batch._replace(deadline_s=deadline_s))
+    return try_seeds(batch._replace(left_s=None if deadline_s is None else deadline_s - time.monotonic()))
 
 
 def _in_this_process(tasks: Iterator[SeedBatch]) -> Iterator[tuple[int, Any]]:
