@@ -50,7 +50,8 @@ def print_survival(
     if (table := shown_survival([(run.plan, run.summary) for run in done])) is None:
         return False
     width = out.width if out.is_terminal else min(out.width, COLUMNS)
-    descriptions = [done[0].plan.description] if is_full else []
+    plan = done[0].plan  # with `scenarios`, its description may be about the file's own schedule, and not this table
+    descriptions = [plan.description] if plan.description and (is_full or plan.scenario is None) else []
     heading = _heading(table, min(width, COLUMNS), together, total=total)
     middle = [Text(), *table_lines(table, width)]
     commands = [*more, *_commands(table, shlex.quote(group) + store_option_of(done[0].path.parent), is_full=is_full)]
