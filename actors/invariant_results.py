@@ -3,7 +3,7 @@
 import ast
 import inspect
 from collections import deque
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Container, Iterator
 from contextvars import ContextVar
 from functools import lru_cache, partial
 from sys import getrefcount
@@ -16,6 +16,7 @@ WRITES = (
 )
 
 _running = ContextVar("invariant", default="")  # not per node, since an invariant can reach the nodes of its peers
+running_invariant = _running.get  # its name, or ""
 
 
 class InvariantWrites(RuntimeError):
@@ -31,8 +32,12 @@ def refuse_in_invariant(call: str) -> None:
         )
 
 
-def protect(node: Any) -> None:
-    """Make the `WRITES` of a wrapper of a node raise inside invariants. Call it before an actor can bind them."""
+def protect(node: Any, *, but: Container[str]) -> None:
+    """Make the `WRITES` of a wrapper of a node raise inside invariants. Call it before an actor can bind them.
+
+    Args:
+        but: the methods that test `running_invariant` themselves, since a further call would slow each step.
+    """
 
     def protected(name: str, write: Callable[..., None]) -> Callable[..., None]:
         def call(*args: Any, **keywords: Any) -> None:
@@ -43,34 +48,33 @@ def protect(node: Any) -> None:
         return call
 
     for name in WRITES:
-        if hasattr(node, name):
+        if name not in but and hasattr(node, name):
             setattr(node, name, protected(name, getattr(node, name)))
 
 
-def read_only(method: str, invariant: Callable[..., Any], *args: Any) -> Any:
-    """The result of the invariant of this name; what it yields, as a list. Raises InvariantWrites."""
+def read_only(method: str, invariant: Callable[[], Any]) -> Any:
+    """The result of the invariant of this name. Raises InvariantWrites."""
     token = _running.set(method)
     try:
-        result = invariant(*args)
-        return list(result) if result is not None and isinstance(result, Iterator) else result
+        return invariant()
     finally:
         _running.reset(token)
 
 
-def assert_holds(method: str, invariant: Callable[..., Any], *args: Any) -> None:
-    """Call an invariant. Raise AssertionError if it returns false, a message, an exception or a list of problems.
-
-    A `Violation`, several of them, or a `Verdict` count as in an own check. They are recognised by their fields,
-    since this package can't import them. Other values pass, as those of `return not self.log or self.log`.
-    """
-    result = read_only(method, invariant, *args)
-    if result is None or result is True or type(result) in (int, float):  # 0 may be a count of problems
-        return
+def check_invariant(method: str, invariant: Callable[..., Any], *args: Any) -> None:
+    """Call an invariant. Raise AssertionError if it builds or yields a list of problems, or as `assert_holds`."""
+    token = _running.set(method)
+    try:
+        if (result := invariant(*args)) is None or result is True:
+            return
+        if isinstance(result, Iterator):
+            result = list(result)
+    finally:
+        _running.reset(token)
+    assert_holds(result, method)
     unshared = object()
     is_built = getrefcount(result) == getrefcount(unshared)  # so it is no part of any state
-    if isinstance(result, list | tuple) and result and (result[0] is False or _is_violation(result[0])):
-        result = result[0]
-    elif is_built and (problems := _problems_in(result)):
+    if is_built and (problems := _problems_in(result)):
         if sentences := [problem for problem in problems if isinstance(problem, str) and " " in problem]:
             raise AssertionError(min(sentences))
         assert not any(problem is False for problem in problems), f"{method} does not return False"
@@ -80,6 +84,19 @@ def assert_holds(method: str, invariant: Callable[..., Any], *args: Any) -> None
                 f"{method} returned a new {type(result).__name__} with items, which counts as a list of problems; "
                 "if it is a condition, write `return bool(...)`"
             )
+
+
+def assert_holds(result: Any, method: str) -> None:
+    """Raise AssertionError if an invariant has returned false, a message or an exception.
+
+    A `Violation`, several of them, or a `Verdict` count as in an own check. They are recognised by their fields,
+    since this package can't import them. Other values pass, as those of `return not self.log or self.log`.
+    """
+    if result is True or type(result) in (int, float):  # 0 may be a count of problems
+        return
+    if isinstance(result, list | tuple | Iterator):
+        first = next(iter(result), None)
+        result = first if first is False or _is_violation(first) else result
     if _is_violation(result):
         raise AssertionError(result.property or result.text or f"{method} returned a Violation")
     if hasattr(result, "valid") and hasattr(result, "reason"):

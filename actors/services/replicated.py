@@ -22,7 +22,7 @@ from splitbrain.actors.errors import LOST as LOST
 from splitbrain.actors.fault_model import Bound
 from splitbrain.actors.history import CallEnded
 from splitbrain.actors.inner_node import NO_TIMER_VALUES, InnerNode
-from splitbrain.actors.invariant_results import assert_holds, refuse_in_invariant
+from splitbrain.actors.invariant_results import check_invariant, refuse_in_invariant
 from splitbrain.actors.message import Event, Message, NodeId
 from splitbrain.actors.node import Actor, Growing, Node, Stored, has_invariants, hook_of
 from splitbrain.actors.operator import CommandRefused
@@ -338,7 +338,7 @@ class Replica(Actor):
         """Check Raft's invariants, and the service's while it runs here."""
         self.raft.check()
         if self.service is not None:
-            assert_holds("check", hook_of(self.service, "check"))
+            check_invariant("check", hook_of(self.service, "check"))
 
     def grows(self) -> Mapping[Growing, int]:
         """Raft's monotonic values, and the service's per term, since each leader restarts the service."""

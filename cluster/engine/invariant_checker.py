@@ -10,7 +10,7 @@ from typing import Any, TypeAlias
 
 from msgspec.structs import fields as fields_of
 
-from splitbrain.actors.invariant_results import InvariantWrites, assert_holds, read_only
+from splitbrain.actors.invariant_results import InvariantWrites, check_invariant, read_only
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.node import Actor, Growing, has_invariants, hook_of
 from splitbrain.cluster.engine.drive import DrivenNode
@@ -72,14 +72,18 @@ class InvariantChecker:
         check_with_peers: Callable[..., Any] = actor.check_with_peers
         grows: Callable[[], Mapping[Growing, int]] = hook_of(actor, "grows")
         before: Mapping[Growing, int] = {}
+        # This runs after each handler, so it skips the empty methods of `Actor`.
+        has_check, has_grows = type(actor).check is not Actor.check, type(actor).grows is not Actor.grows
+        reads_peers = peers is not None and getattr(check_with_peers, "__func__", None) is not Actor.check_with_peers
 
         def run_checks(*args: Any) -> Mapping[Growing, int] | None:
             nonlocal before
             try:
-                assert_holds("check", check)
-                if peers is not None:
-                    assert_holds("check_with_peers", check_with_peers, peers)
-                now: Mapping[Growing, int] = read_only("grows", grows)
+                if has_check:
+                    check_invariant("check", check)
+                if reads_peers:
+                    check_invariant("check_with_peers", check_with_peers, peers)
+                now: Mapping[Growing, int] = read_only("grows", grows) if has_grows else before
             except Exception as error:  # a corrupt state may crash the checks themselves
                 self.report_error(node.id, error, args)
                 return None

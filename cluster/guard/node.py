@@ -3,7 +3,7 @@
 from collections.abc import Callable, Sequence
 from typing import Any, NamedTuple, cast
 
-from splitbrain.actors.invariant_results import protect
+from splitbrain.actors.invariant_results import protect, refuse_in_invariant, running_invariant
 from splitbrain.actors.message import Event, Message, NodeId
 from splitbrain.actors.node import Actor, Node
 from splitbrain.actors.request import Reply
@@ -49,7 +49,7 @@ class GuardedNode(CheckingNode):
         if not self._encodes_saves:
             self.append = super().append  # type: ignore[method-assign]
         if world.setup.checked:
-            protect(self)
+            protect(self, but=("send", "set_timer"))
 
     def _fast_send(self) -> Callable[[NodeId, Message], None]:
         """`send`, which skips `_checked` for the usual messages. A closure, as attributes are slow here."""
@@ -59,6 +59,8 @@ class GuardedNode(CheckingNode):
 
         def fast_send(to: NodeId, message: Message) -> None:
             nonlocal last
+            if running_invariant():
+                refuse_in_invariant("send")
             try:
                 receivers = plain_receivers.get(type(message))
                 is_right = is_usual_answer(to, message) if receivers is None else to in receivers
@@ -96,6 +98,8 @@ class GuardedNode(CheckingNode):
         self._node.emit(passed)
 
     def set_timer(self, name: str, after_ns: int, value: Any = None) -> None:
+        if running_invariant():
+            refuse_in_invariant("set_timer")
         if type(after_ns) is not int:
             sends.check_delay(name, after_ns)
         if after_ns < 0:  # as in `deadline - now`; the simulator's loops need times that have not passed

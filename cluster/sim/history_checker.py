@@ -12,7 +12,7 @@ from typing import Any, NamedTuple
 
 from msgspec import Struct
 
-from splitbrain.actors.invariant_results import assert_holds
+from splitbrain.actors.invariant_results import check_invariant
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.node import Actor
 from splitbrain.cluster.engine.drive import DrivenNode
@@ -75,7 +75,7 @@ class HistoryChecker:
 
     def _check(self, node_id: NodeId, actor: Any, args: tuple[Any, ...]) -> None:
         try:
-            assert_holds("check_with_history", actor.check_with_history, self._history)
+            check_invariant("check_with_history", actor.check_with_history, self._history)
         except Exception as error:  # a corrupt state may crash the check itself
             self._report(node_id, error, args)
 

@@ -13,7 +13,7 @@ from traceback import walk_tb
 from types import FrameType, ModuleType
 from typing import Any, NamedTuple
 
-from splitbrain.actors.invariant_results import assert_holds
+from splitbrain.actors.invariant_results import check_invariant
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.node import Actor
 from splitbrain.experiments.counterexample.state_changes import MOST_ITEMS, copy_of
@@ -53,7 +53,7 @@ def assertion_of(error: BaseException | None) -> Assertion | None:
     *_, (frame, line) = walk_tb(error.__traceback__)
     with suppress(Exception):  # the user's expression may raise anything
         condition, scope = _condition_at(frame, line), frame.f_globals | frame.f_locals
-        if condition is None or frame.f_code is assert_holds.__code__:
+        if condition is None or frame.f_globals is check_invariant.__globals__:
             return None
         if _is_repeatable(condition) and not _value(condition, scope):
             operands: dict[tuple[str, str], Operand] = {}

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from functools import partial
 from typing import Any, NamedTuple, TypeAlias
 
-from splitbrain.actors.invariant_results import assert_holds
+from splitbrain.actors.invariant_results import check_invariant
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.node import Actor
 from splitbrain.cluster.guard.exits import exiting_line
@@ -129,9 +129,9 @@ class Invariants:
 def _passes(actor: Any, peers: Mapping[NodeId, Actor], history: dict[Any, Any] | None) -> bool:
     try:
         if peers:
-            assert_holds("check_with_peers", actor.check_with_peers, peers)
+            check_invariant("check_with_peers", actor.check_with_peers, peers)
         if history is not None:
-            assert_holds("check_with_history", actor.check_with_history, history)
+            check_invariant("check_with_history", actor.check_with_history, history)
     except SystemExit as exiting:
         if exiting_line(exiting) is None:
             raise

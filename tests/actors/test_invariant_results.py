@@ -5,7 +5,7 @@ from functools import partial
 import numpy as np
 import pytest
 
-from splitbrain.actors.invariant_results import assert_holds
+from splitbrain.actors.invariant_results import check_invariant
 from splitbrain.checks import Verdict, Violation
 
 TWICE = Violation(text="charged twice")
@@ -13,7 +13,7 @@ TWICE = Violation(text="charged twice")
 
 def failure_of(result):
     try:
-        assert_holds("check", lambda: result)
+        check_invariant("check", lambda: result)
     except AssertionError as error:
         return str(error).partition(";")[0]
     return None
@@ -40,15 +40,15 @@ def test_only_a_result_that_reports_no_problem_passes(result, failure):
     "log", [["late"], [2], [(2, "late")], [True, False], {1: False}, {"late"}, {2: "late"}, [ValueError()]]
 )
 def test_the_same_items_are_problems_only_if_the_invariant_builds_them(log):
-    assert_holds("check", lambda: log)
-    assert_holds("check", type(log))
+    check_invariant("check", lambda: log)
+    check_invariant("check", type(log))
     with pytest.raises(AssertionError):
-        assert_holds("check", log.copy)
+        check_invariant("check", log.copy)
 
 
 def test_a_built_condition_passes():
     for condition in (lambda: {1, 2} & {2}, lambda: [True, None], lambda: (True, str(TWICE))):
-        assert_holds("check", condition)
+        check_invariant("check", condition)
 
 
 @pytest.mark.parametrize("log", [[2], ["k1"], {"k1"}, [(2, "late")]])
@@ -62,7 +62,7 @@ def test_a_copy_of_state_passes_only_as_part_of_a_condition(log):
     def sentences():
         return not log or [f"{entry} is late" for entry in log]
 
-    assert_holds("check", partial(condition))
+    check_invariant("check", partial(condition))
     for invariant in (offenders, sentences):
         with pytest.raises(AssertionError):
-            assert_holds("check", invariant)
+            check_invariant("check", invariant)
