@@ -18,6 +18,7 @@ from splitbrain.experiments.overview.expectations import expectation_words
 from splitbrain.experiments.overview.fitting import COLUMNS, LINES, Lines
 from splitbrain.experiments.overview.measured import judged_by
 from splitbrain.experiments.overview.results import fabrics_text, verdict_of
+from splitbrain.experiments.plan.scenarios import scenario_of
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.store.summary import untested_line
@@ -51,7 +52,7 @@ def print_survival(
         return False
     width = out.width if out.is_terminal else min(out.width, COLUMNS)
     plan = done[0].plan  # with `scenarios`, its description may be about the file's own schedule, and not this table
-    descriptions = [plan.description] if plan.description and (is_full or plan.scenario is None) else []
+    descriptions = [plan.description] if plan.description and (is_full or not scenario_of(plan)) else []
     heading = _heading(table, min(width, COLUMNS), together, total=total)
     middle = [Text(), *table_lines(table, width)]
     commands = [*more, *_commands(table, shlex.quote(group) + store_option_of(done[0].path.parent), is_full=is_full)]

@@ -177,3 +177,10 @@ def test_variants_of_faults_are_shown_as_scenarios_and_remain_variants(tmp_path)
     assert command("show", "s", "--variant", "nodes=5", "--scenario", "down", store=tmp_path).code == 0
     command("report", "@last-group", "-o", tmp_path / "page.html", store=tmp_path)
     assert "nodes=5: down" in (tmp_path / "page.html").read_text()
+
+
+def test_variants_of_faults_keep_their_description_on_the_screen(tmp_path):
+    rows = {"calm": {"chaos": []}, "down": {"chaos": steps("crash")}}
+    file = BASE | {"description": "Do five help?", "system": "raft", "matrix": {"cluster.nodes": [3, 5]}}
+    ran = command("run", write(tmp_path, json.dumps(file | {"variants": rows})), "--jobs", "1", store=tmp_path)
+    assert "Do five help?" in ran.out.rpartition("cell:")[0]
