@@ -4,8 +4,9 @@
 # answers are cached for 6 s. These times are a tenth of what AWS advises for Route 53: checks every 10 s, a lifetime of 60 s.
 name: active-active
 description: >-
-  Do carts survive concurrent changes in three regions while one fails? Keeping the last write loses items. With
-  siblings or merge, removed items return. The add-wins-set, which the rows below it also use, has neither flaw.
+  Do carts survive concurrent changes in three regions? Only with add-wins-set, which the rows below it also use.
+  Keeping the last write loses items, and even with siblings or merge, removed items return. A crash causes the
+  downtime.
 cluster: {latency: aws-2025, density: 14}
 services:
   browser: {regions: &users {us-east-1: 4, eu-west-1: 4, ap-southeast-1: 4}, browser: {}}

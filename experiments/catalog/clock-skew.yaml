@@ -3,8 +3,8 @@
 # server sets the clocks, its replies to store5 take 400 ms longer, and half of that becomes a clock error.
 name: clock-skew
 description: >-
-  Do newer writes lose to older ones when clocks drift? Yes (wall), and fewer with a time server (set) or hybrid clocks.
-  With commit-wait none does, but write latency rises, unless each region has a time server (near-time).
+  Do newer writes lose to older ones when clocks drift? Yes (wall), and fewer do with a time server (set) or hybrid
+  clocks. With commit-wait none does, but a slow link to the time server delays writes, unlike a local one (near-time).
 cluster: {density: 6, latency: {us: {eu: 70ms, ap: 210ms}, eu: {ap: 160ms}}} # on Ray, servers share processes
 services:
   store: {regions: {us: 2, eu: 1, ap: 2}, registers: {stamps: wall}}

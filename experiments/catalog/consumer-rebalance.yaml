@@ -4,8 +4,8 @@
 # takes twice that. The others get its partitions and start at its last commit, while it is only half way through the same records.
 name: consumer-rebalance
 description: >-
-  What stops doubled messages when a slow consumer is evicted from its group? Smaller polls with more time (forwards),
-  batches or a unique key do. Larger polls with less time (backwards) make it worse.
+  What stops a slow consumer's doubled messages? Smaller polls with more time (forwards) or batches prevent its
+  eviction, and unique-key makes the eviction harmless. Larger polls with less time (backwards) make it worse.
 services:
   shop: {sender: {timeout: 500ms}}
   log: {nodes: 3, broker: {partitions: 3, timeout: 500ms}}

@@ -5,8 +5,8 @@
 # same range. `splitbrain report` draws the surface.
 name: cqrs-ratio
 description: >-
-  From how many reads per write does a read model pay off (break even)? Neither 10 nor 100 holds in general. The ratio
-  rises with the cost of writing the model (balances.row), and falls with the cost of the join that it saves (db.query).
+  How many reads per write make a read model pay off (break even reads)? Here, from 0.03 to 50. The number rises with
+  the cost of writing the model (balances.row), and falls with the cost of the join that it saves (db.query).
 services:
   ledger: {ledger: {}} # the write model
   events: {event-store: {}}

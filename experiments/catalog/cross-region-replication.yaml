@@ -3,8 +3,8 @@
 # measure. Every client is a connection, and half of them are in each region.
 name: cross-region-replication
 description: >-
-  Should a database wait for its standby in another region? Waiting (synchronous) adds 80 ms to the write latency. Not
-  waiting (asynchronous) is fast, but confirmed writes are lost if the primary's region fails (region-lost).
+  Should a database wait for its standby in another region? Waiting (synchronous) adds 80 ms to a write. Not waiting
+  (asynchronous) loses confirmed writes if the primary's region is cut off and the standby takes over (region-lost).
 cluster: {latency: {us: {eu: 80ms}}}
 services:
   db: {regions: {us: 1, eu: 1}, log-shipping: {confirm: none}}

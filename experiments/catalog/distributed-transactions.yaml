@@ -5,8 +5,8 @@
 # real process takes longer than a vote does.
 name: distributed-transactions
 description: >-
-  What happens to transfers between services when their coordinator crashes? Two-phase commit blocks accounts, less long
-  if the coordinator is a Raft group. A saga never blocks, but readers see half a transfer (partial reads).
+  Should transfers use two-phase commit or a saga? The first blocks accounts if its coordinator crashes. A saga allows
+  partial reads, even without a crash. Both stop while the coordinator is down; a Raft group shortens that downtime.
 services:
   one-place: {accounts: {}}
   commit: {two-phase-commit: {}}

@@ -2,8 +2,8 @@
 # partition. Clients merge siblings by union. Last-writer-wins leaves them none to merge.
 name: dynamo-sets
 description: >-
-  Does a set keep what both sides of a partition add? It does if clients merge the versions (union), though reads are
-  stale meanwhile. Last-writer-wins (lww) loses writes, even with strict quorums (lww-strict).
+  Does a set keep all concurrent adds? It does if clients merge the versions (union), though a partition makes reads
+  stale. Last-writer-wins (lww) loses writes even before the partition, and even with strict quorums (lww-strict).
 cluster: {nodes: 5, inside_region: 5ms}
 system: dynamo
 workload:

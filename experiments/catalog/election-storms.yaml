@@ -2,8 +2,8 @@
 # and CheckQuorum. There are never two leaders in one term, and the additions avoid needless elections.
 name: election-storms
 description: >-
-  Do crashes, lost messages or a flapping link give Raft two leaders in one term? No, but they cause elections and
-  downtime. Pre-vote and CheckQuorum reduce both: compare guarded with plain, and flapping-guarded with flapping.
+  Do crashes, cut links or lost messages give Raft two leaders in one term? No, but they cause elections and downtime.
+  Pre-vote and CheckQuorum reduce both: compare guarded with plain, and flapping-guarded with flapping.
 cluster: {nodes: 5, latency: lan}
 system:
   raft: {election_timeout: 300ms..600ms}

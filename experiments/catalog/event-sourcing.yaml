@@ -3,8 +3,8 @@
 # the old one keeps answering.
 name: event-sourcing
 description: >-
-  What does an account that is stored as events need? A version check, or it gets overdrawn (unchecked). And snapshots,
-  or loading it replays hundreds of events instead of at most 99 (replayed max).
+  What does an account that is stored as events need? Without a version check (unchecked), it gets overdrawn. With the
+  check and snapshots, loading it replays at most 99 events instead of hundreds (replayed max).
 cluster: {cpu: {message: 50us, byte: 20ns}} # 50 MB/s for copies and checksums, so that long replies take time
 services:
   ledger: {nodes: 2, ledger: {}}

@@ -1,8 +1,8 @@
 # Needs etcd on the PATH, which runs in virtual time. Each variant is one fault; choose one with --variant.
 name: faults-vs-etcd
 description: >-
-  Does the emulated Raft behave like real etcd? Each row gives both the same fault, so their downtimes should be close.
-  They vary with the seed; `--repeat 15` gives steadier values.
+  Is the emulated Raft down as long as real etcd under the same fault? Under most faults it is, within about 0.2 s. Here
+  they differ most under loss. Downtimes vary with the seed; `--repeat 15` steadies them.
 cluster: {nodes: 3, transport: tcp, tcp_timeout: 5s} # etcd closes a stream to a peer that is silent for 5 s
 workload: {register: {rate: 20/s, keys: 16, timeout: 2s, routing: {choose: spread}}}
 duration: 14s

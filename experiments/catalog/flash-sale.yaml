@@ -4,8 +4,8 @@
 # enough items, so that buyers are slowed only by the row that all of them write.
 name: flash-sale
 description: >-
-  Can a rush of buyers get more than the 50 items in stock (oversold)? Yes, without a lock (read-committed), or if a
-  counter in memory crashes (counter-dies). A lock is safe, but sales are slow if all need it (one-row).
+  Can a rush of buyers get more than the 50 items in stock (oversold)? Yes, with read-committed, or if a counter in
+  memory crashes (counter-dies). A row lock (for-update) is safe, but slow if there is stock for every buyer (one-row).
 services:
   db: {transactions: {level: read-committed}}
   counter: {counter: {stock: 50}}

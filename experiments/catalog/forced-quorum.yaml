@@ -2,8 +2,8 @@
 # entries that only the lost servers held are gone. The file shows that cost; it does not show that forcing is safe.
 name: forced-quorum
 description: >-
-  Three of five Raft servers are lost for good: should the other two go on alone? If an operator makes them (forced),
-  they answer again, but acknowledged writes are lost. Otherwise (waiting) the cluster stays down.
+  Three of five Raft servers are lost for good: should the other two go on alone? If forced, they answer again, but the
+  acknowledged writes that they missed while cut off are lost. Otherwise (waiting) the cluster stays down.
 cluster: {nodes: 5, latency: lan}
 system:
   raft: {election_timeout: 300ms..600ms}

@@ -1,8 +1,8 @@
 # Claim C19 with assumed round trips, 90 ms to the EU and 160 ms to Singapore; global-payments has the measured ones.
 name: global-payments-textbook
 description: >-
-  How long does a payment take with one Raft group on three continents? It takes the round trip to the nearest follower,
-  plus the user's own to the leader. The leader is assumed to be 90 ms from Europe and 160 ms from Singapore.
+  How long does a transfer take with one Raft group on three continents? About 90 ms from us-east, where the leader is:
+  the assumed round trip to its nearest follower. Other users add their own round trip, 160 ms from ap-southeast.
 cluster: {latency: textbook}
 services:
   world:
