@@ -51,7 +51,9 @@ def brief(results: Overview, width: int) -> Brief:
     if is_focused := bool(subjects and results.descriptions) and len(waits) > MOST_FUNCTIONS:
         metrics = [row for row in metrics if row not in waits or _is_apart(row)]
     is_whole = (*metrics, *reasons) == (*results.metrics, *results.reasons)
-    return Brief(results.checks, metrics, reasons, subjects, is_whole=is_whole, is_focused=is_focused)
+    checks = [row for row in results.checks if not row.checks]
+    below = list(_check_lines([row for row in results.checks if row.checks], results.variants))
+    return Brief(checks, metrics, reasons, subjects, below, is_whole, is_focused)
 
 
 def _of_many(results: Overview, table: Brief, width: int) -> Brief:
@@ -222,7 +224,8 @@ def _check_lines(checks: Sequence[Row], variants: Sequence[str]) -> Iterator[Tex
     """A line for each check that did not pass, then the names of the others."""
     yield from (sentence(row, variants) for row in checks if not _has_passed(row))
     for heading, is_partial in (("checks passed: ", False), ("passed where checked: ", True)):
-        if titles := [row.title for row in checks if _has_passed(row) and (NOT_CHECKED in row.cells) == is_partial]:
+        passed = (row for row in checks if _has_passed(row) and (NOT_CHECKED in row.cells) == is_partial)
+        if titles := [title for row in passed for title in row.checks or [row.title]]:
             yield Text.assemble((heading, "green"), ", ".join(titles))
 
 

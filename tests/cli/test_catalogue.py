@@ -73,3 +73,9 @@ def test_a_file_here_comes_before_one_that_comes_along(tmp_path, monkeypatch):
 def test_a_plain_run_says_that_it_lacks_the_calm_of_a_hunt(tmp_path, hunt, warns):
     said = splitbrain("run", str(write(tmp_path, f"{SMALL}\n{hunt}\n")), store=tmp_path / "runs")
     assert (said.code, "only `splitbrain hunt` ends a run" in said.err) == (0, warns)
+
+
+def test_the_screen_names_each_of_many_passed_checks(tmp_path):
+    checks = "linearizable, raft-safety, invariants, election-safety"
+    file = write(tmp_path, f"name: a\nsystem: raft\nworkload: register\nduration: 1s\ncheck: [{checks}]\n")
+    assert f"checks passed: {checks}\n" in splitbrain("run", file, store=tmp_path / "runs").out
