@@ -4,8 +4,8 @@
 # overload all servers are slow, and hedging adds to their load.
 name: hedged-requests
 description: >-
-  Does it help to ask a second server when the first is slow? With idle cores it cuts the p99 (hedged against none).
-  Near full load the extra requests overload the servers (busy-hedged against busy).
+  Does it help to ask a second server when the first is slow? With idle cores and brief network delays, it cuts the p99
+  (hedged against none). Near full load, with no faults, it overloads the servers (busy-hedged against busy).
 cluster: {density: 6} # on Ray, servers that share a process
 services:
   web: {nodes: 2, web: {}}

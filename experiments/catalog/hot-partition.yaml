@@ -3,8 +3,8 @@
 # detects the hot key by itself, with 20 counters (Space-Saving). A fifth shard is spare, and has no keys until one is moved to it.
 name: hot-partition
 description: >-
-  What gets all requests answered when one key overloads its shard? For writes, spreading the key over shards (salt) or
-  giving it its own (split); a hotter key needs salt. For reads, a split, a cache or coalescing does.
+  What helps when one key overloads its shard? For writes, spread the key over shards (salt) or give it its own shard
+  (split); for a hotter key, only salt works. For reads, split, cache and coalesce work, but salt does not.
 cluster: {density: 5} # on Ray, servers that share a process
 services:
   likes: {nodes: 4, likes: {cure: none}}

@@ -3,8 +3,8 @@
 # its disk: `min_in_sync: 2` survives no more at once.
 name: hunt-broker
 description: >-
-  Can faults make a replicated log lose a message, or its consumers process one twice? `splitbrain hunt` searches this
-  file with many schedules. `run` tries one, with no time to recover, so checks may stay unknown.
+  Can faults make a replicated log and its consumers lose a message, or apply it twice (check: delivered)? `splitbrain
+  hunt` tries many fault schedules. `run` tries one, with no time to recover, so checks may stay unknown.
 cluster: {latency: lan}
 services:
   producer: {sender: {timeout: 300ms, patience: 1s, workers: 100}}

@@ -6,8 +6,8 @@
 # write hides a loss.
 name: hunt-dynamo
 description: >-
-  Can faults make a Dynamo-style store lose a write, or bring back a deleted value? `splitbrain hunt` searches this file
-  with many schedules. `run` tries one, with no time to recover, so checks may stay unknown.
+  Can faults make a Dynamo-style store lose a write, or bring back a deleted value (checks: writes-kept, deletes-final)?
+  `splitbrain hunt` tries many fault schedules. `run` tries one, with no time to recover, so checks may stay unknown.
 cluster: {nodes: 5, latency: lan}
 system:
   dynamo:

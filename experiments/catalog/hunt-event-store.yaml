@@ -2,8 +2,8 @@
 # full, and messages are late, lost or doubled. All reports of a balance agree, and in the end requests are answered again.
 name: hunt-event-store
 description: >-
-  Can faults make an event store and its read model disagree about a balance? `splitbrain hunt` searches this file with
-  many schedules. `run` tries one, with no time to recover, so checks may stay unknown.
+  Can faults make an event store and its read model report balances that fit no single history (check: ledger)?
+  `splitbrain hunt` tries many fault schedules. `run` tries one, with no time to recover, so checks may stay unknown.
 cluster: {latency: lan}
 services:
   ledger: {nodes: 2, ledger: {snapshot_every: 4, timeout: 100ms, retry_pause: 20ms, workers: 100}}

@@ -2,8 +2,8 @@
 # Writes are mostly few: once the last one is over, everybody must soon read the same.
 name: hunt-gossip
 description: >-
-  Can faults keep gossiping servers from agreeing on the latest value? `splitbrain hunt` searches this file with many
-  schedules. `run` tries only one.
+  Can faults keep gossiping servers from agreeing on a value (check: convergence)? `splitbrain hunt` tries many fault
+  schedules. `run` tries one, which shows little: with seed 1, its only write comes after all faults.
 cluster: {nodes: 3, latency: lan}
 system: {gossip: {interval: 50ms}}
 workload: {register: {clients: 12, rate: 40/s, keys: 1, mix: {read: 99%, write: 1%}, read_at: near, timeout: 300ms}}

@@ -3,7 +3,7 @@
 # has what was added, and requests are answered again.
 name: hunt-regions
 description: >-
-  Can faults make shopping carts in three regions lose an item? `splitbrain hunt` searches this file with many
+  Can faults make shopping carts in three regions lose an item (check: carts-kept)? `splitbrain hunt` tries many fault
   schedules. `run` tries one, with no time to recover, so checks may stay unknown.
 cluster: {latency: {us: {eu: 80ms, ap: 200ms}, eu: {ap: 120ms}}}
 services:

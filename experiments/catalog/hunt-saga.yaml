@@ -3,8 +3,8 @@
 # every service must answer again.
 name: hunt-saga
 description: >-
-  Can faults make transfers by saga lose or create money? `splitbrain hunt` searches this file with many schedules.
-  `run` tries one, with no time to recover, so checks may stay unknown.
+  Can faults make a saga lose a transfer, or leave it half done for good (check: transfers-kept)? `splitbrain hunt`
+  tries many fault schedules. `run` tries one, with no time to recover, so checks may stay unknown.
 cluster: {latency: lan}
 services:
   bank: {saga: {timeout: 200ms, retry_pause: 20ms}}

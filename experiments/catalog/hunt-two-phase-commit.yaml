@@ -3,8 +3,8 @@
 # every service must answer again.
 name: hunt-two-phase-commit
 description: >-
-  Can faults make two-phase commit apply only half of a transfer? `splitbrain hunt` searches this file with many
-  schedules. `run` tries one, with no time to recover, so checks may stay unknown.
+  Can faults make two-phase commit show only half of a transfer (check: transfers-whole)? `splitbrain hunt` tries many
+  fault schedules. `run` tries one, with no time to recover, so checks may stay unknown.
 cluster: {latency: lan}
 services:
   bank: {two-phase-commit: {timeout: 200ms, retry_pause: 20ms}}

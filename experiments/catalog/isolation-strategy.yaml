@@ -4,8 +4,8 @@
 # variants run all methods at one level. Every method has its own callers, which call again as soon as they get a reply.
 name: isolation-strategy
 description: >-
-  Should each method of a shop declare its own isolation level? Yes: declared is as correct as all-serializable, with
-  fewer aborts. With all-read-committed, updates are lost and totals are wrong.
+  Should each method of a shop declare its own isolation level? Yes: declared has fewer aborts than all-serializable,
+  and neither has lost updates or wrong totals. The variant all-read-committed has both.
 services:
   db: {transactions: {level: serializable}}
 workload:

@@ -3,8 +3,8 @@
 # region then read stale values from it.
 name: lease-drift
 description: >-
-  Are lease reads safe with two leaders, the old one cut off and its clock slow? A lease that assumes no drift gives
-  stale reads (naive). One that allows for the drift (bounded) gives none, nor does asking a majority (read-index).
+  Are lease reads safe if the leader is cut off and its clock is slow? Only if the lease allows for the drift (bounded);
+  otherwise some reads are stale (naive). Asking a majority instead (read-index) is safe too.
 cluster:
   regions: {north: 1, south: 1, east: 1}
   latency: {north: {south: 2ms, east: 2ms}, south: {east: 2ms}}

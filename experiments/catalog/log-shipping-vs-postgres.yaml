@@ -2,9 +2,8 @@
 # emulated monitor stands beside the standby, because the real standby decides on the failover itself.
 name: log-shipping-vs-postgres
 description: >-
-  Does emulated log shipping fail over like real PostgreSQL? In both, asynchronous replication (async) loses
-  acknowledged writes (missing writes). Synchronous replication loses none, but adds a round trip between the regions to
-  each write.
+  Does emulated log shipping lose writes in a failover as real PostgreSQL does? Yes: in both, async replication loses
+  acknowledged writes (missing writes). Sync replication loses none, but adds a round trip and stays down to the end.
 cluster: {latency: aws-2025}
 services:
   db: {regions: {us-east-1: 1, eu-west-1: 1}} # each variant adds its system

@@ -3,8 +3,8 @@
 # independently.
 name: membership-under-chaos
 description: >-
-  Can Raft change its members during faults? Yes. It grows from three servers to five, moves to others and shrinks
-  again, and stays linearizable. Two leaders overlap briefly, but never in one term.
+  Can Raft change its members during faults? Yes. It grows from three servers to five, swaps the first three for a
+  sixth, and stays linearizable. Two leaders overlap briefly, but never in one term.
 cluster: {nodes: 6, latency: lan}
 system:
   raft: {election_timeout: 300ms..600ms, pre_vote: true, check_quorum: true, voters: 3, snapshot_every: 300, trailing: 30}

@@ -4,8 +4,8 @@
 # worse.
 name: overload-cures
 description: >-
-  What lets a database recover from a rush of 4 s? Dropping some work: the eight cures below none all shorten the
-  downtime. A rush of 0.5 s (short) does lasting harm only if clients retry without a budget (short-retries).
+  What shortens a database's downtime in a 4 s overload? Dropping some work does: compare the row "none" with the next
+  eight. A 0.5 s overload (short) does lasting harm only if clients retry without a budget (short-retries).
 cluster: {density: 6} # on Ray, servers that share a process
 services:
   web: {nodes: 4, web: {}}
