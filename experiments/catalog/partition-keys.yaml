@@ -3,8 +3,8 @@
 # of hashes move about half, and consistent hashing about a sixth. Each key has one copy, so a shard is a server.
 name: partition-keys
 description: >-
-  How should keys be spread over servers? By first-letter, the fullest server has far more than its share. Hashing evens
-  that out. When a server joins, a ring moves a much smaller share of the keys than hash or modulo.
+  How should keys be spread over servers? Splitting them by first letter overfills one server. Hash, modulo and ring
+  spread them more evenly, and ring moves the fewest keys when a server joins. No server joins in ring-still.
 cluster:
   nodes: 6
   latency: lan

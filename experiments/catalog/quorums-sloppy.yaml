@@ -4,7 +4,7 @@
 name: quorums-sloppy
 description: >-
   Should other servers stand in for replicas that a partition cuts off? If they do (sloppy), more requests are answered,
-  but reads miss acknowledged writes. A strict quorum refuses those requests instead.
+  but some reads are stale. A strict quorum has no stale reads, but more of its requests fail.
 cluster: {nodes: 6, latency: lan}
 system:
   dynamo: {timeout: 500ms, probe_every: 300ms, probe_timeout: 100ms, suspicion_periods: 1}

@@ -3,8 +3,8 @@
 # round trips.
 name: quorums
 description: >-
-  When do reads miss the last write, if they wait for R of three replicas and writes for W? Never with R + W > 3 (r2-w2,
-  r1-w3), at the cost of longer waits. With r1-w1 they often do, as predicted; with r1-w2, almost never.
+  When do reads miss the last write? Reads wait for R of three replicas, and writes for W. With r1-w1, reads soon after
+  a write often miss it. With r1-w2 that is very unlikely. R + W > 3 (r2-w2, r1-w3) rules it out, but is slower.
 cluster: {regions: {us-east-1: 1, us-west-2: 1, eu-west-1: 1}, latency: aws-2025, fsync: 0ms}
 system:
   dynamo: {n: 3, quorum: strict, read_repair: none, anti_entropy: none, trace_trips: true}

@@ -1,7 +1,7 @@
 name: raft-broken-quorum
 description: >-
   What if a Raft leader commits without a majority? With this deliberate bug, a cut-off leader goes on answering beside
-  the new one. Its writes are lost, so reads are stale and the linearizability check fails.
+  the new one. Neither sees the other's writes, so some reads are stale and the linearizable check fails.
 cluster: {nodes: 5, latency: lan}
 system:
   raft: {election_timeout: 300ms..600ms, mutant: commit-without-majority}

@@ -2,8 +2,8 @@
 # shortest time-out, and a leader that crashes at a random moment. Unlike there, all logs are equal.
 name: raft-figure-16
 description: >-
-  How fast does Raft replace a crashed leader, as in figure 16 of its paper? Each variant is a range of election
-  timeouts, in ms. Shorter ones mostly speed up the reelection, but too narrow a range (t150-155) splits the votes.
+  How fast does Raft replace a crashed leader (figure 16 of its paper)? Each row is a range of election timeouts, in ms.
+  Shorter ones are faster, down to t25-50. Too narrow a range (t150-155) splits the votes, and is the slowest.
 cluster:
   nodes: 5
   latency: lan

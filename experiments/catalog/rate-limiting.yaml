@@ -3,8 +3,8 @@
 # during the warm-up and stays down.
 name: rate-limiting
 description: >-
-  Which limiter holds a greedy customer's throughput to 100/s, and answers all others? A central one; ten local ones
-  admit 1,000/s. If the central one dies, the others are answered only if there are local ones too (both-dies).
+  Which limiter holds a greedy customer to 100/s, and answers all others? A central one does; ten local ones admit
+  1,000/s. If the central one dies, the others are answered only if there are local ones too (both-dies).
 cluster: {density: 10} # on Ray, servers that share a process
 services:
   api: {nodes: 10, api: {limit: none, rate: 100/s}}

@@ -2,8 +2,8 @@
 # returns, the other begins its second of work between the read and the write.
 name: real-etcd-locks
 description: >-
-  Is a lock in real etcd safe if its holder is paused beyond its lease? No: the holder goes on to write, and another
-  client's write is lost (lock). With fencing, etcd refuses the late write. The pause causes the downtime.
+  Is a lock in real etcd safe if its holder is paused beyond its lease? No: it resumes and writes while another client
+  has the lock, and a write is lost (lock). With fencing, etcd refuses the late write. The pause causes the downtime.
 cluster: {regions: {north: 2, south: 1}, latency: {north: {south: 2ms}}}
 system: {etcd: {client: etcd_locks.py:Locking}}
 workload:

@@ -1,8 +1,8 @@
 # Needs etcd on the PATH. The cut separates the servers only: clients still reach the isolated member.
 name: real-etcd
 description: >-
-  Are real etcd's reads safe when its leader is cut off? The default ones stay linearizable, even if two leaders
-  overlap. Serializable ones are stale.
+  Are real etcd's reads safe when its leader is cut off? Its default reads (linearizable) are never stale. Its
+  serializable reads can be stale, because the cut-off server goes on answering them.
 cluster: {nodes: 3}
 system: etcd
 workload:

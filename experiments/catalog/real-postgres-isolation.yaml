@@ -3,7 +3,8 @@
 name: real-postgres-isolation
 description: >-
   Which checks (rows) does each isolation level of real PostgreSQL (columns) pass? Read committed gets the bank's totals
-  wrong. Repeatable read allows write skew, so it fails the check of that name. Serializable passes all its checks.
+  wrong. Repeatable read gets them right, but fails the repeatable-read check, which forbids write skew. Serializable
+  passes all its checks.
 cluster: {nodes: 1, inside_region: 10ms}
 system: {postgres: {level: serializable, config: [deadlock_timeout = 20ms]}}
 workload:

@@ -1,8 +1,8 @@
 # Needs redis-server and PostgreSQL. One server each, so that no failover loses writes, and no replica saves them.
 name: real-power-loss
 description: >-
-  Do real Redis and PostgreSQL keep acknowledged writes when the power fails? Only if they sync before they answer
-  (safe). Otherwise the set check fails.
+  Do real Redis and PostgreSQL keep acknowledged writes when the power fails? They do if they sync to disk before they
+  answer (safe). Otherwise (unsafe) there are lost writes, and the set check fails.
 cluster: {nodes: 1}
 system: redis
 workload:

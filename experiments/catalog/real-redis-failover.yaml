@@ -1,8 +1,8 @@
 # Needs redis-server on the PATH. The cut separates the servers only: clients still reach the old primary.
 name: real-redis-failover
 description: >-
-  Does real Redis lose writes when its primary is cut off and replaced? Yes, the old primary goes on acknowledging them
-  (asynchronous). With WAIT there are no lost writes, but few requests are answered.
+  Does real Redis lose writes when its primary is cut off and replaced? Yes: the old primary goes on acknowledging them
+  (asynchronous). If writes wait for both replicas (wait), none is lost, but none is answered during the cut.
 cluster: {nodes: 3}
 system: {redis: {down_after: 1s, failover_timeout: 1s}}
 workload:

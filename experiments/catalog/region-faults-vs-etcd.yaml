@@ -2,8 +2,8 @@
 # A language model wrote these faults without sight of the emulated Raft, which was not changed after they were scored.
 name: region-faults-vs-etcd
 description: >-
-  Does the emulated Raft behave like real etcd across three regions? Each row gives both the same fault, so their
-  downtimes should be close. They vary with the seed; `--repeat 15` gives steadier values.
+  Does the emulated Raft have the same downtime as real etcd across three regions? Under most of these faults (rows) it
+  is close. Three seeds can leave large gaps by chance; `--repeat 15` gives steadier values.
 cluster:
   regions: {us-east-1: 1, us-west-2: 1, eu-west-1: 1}
   latency: {us-east-1: {us-west-2: 64ms, eu-west-1: 70ms}, us-west-2: {eu-west-1: 120ms}}

@@ -2,7 +2,7 @@
 # server is downgraded to version 1 and upgraded again. Servers of both versions form quorums together throughout.
 name: rolling-upgrade
 description: >-
-  Can Raft's servers be upgraded one by one under load? Yes: all requests are answered, with no downtime. The error
+  Can Raft's servers be upgraded one by one under load? Yes: clients retry, and all requests are answered. The error
   compare-failed is the normal answer of a compare-and-set (cas) that finds another value.
 cluster: {nodes: 5, latency: lan}
 system:

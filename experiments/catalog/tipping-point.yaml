@@ -4,8 +4,9 @@
 # the shortest surge that does this, for the file as written and for each change.
 name: tipping-point
 description: >-
-  Why does a service stay down after a short surge? Retries keep it overloaded (unrecovered), even with backoff or a
-  longer timeout (patience). It recovers with fewer retries, or if it drops or defers requests (the last five).
+  Why does a service stay down after a short surge? Retries keep it overloaded (unrecovered is 1), even with backoff or
+  a longer timeout (patience). It recovers with fewer retries (no-retries, budget), or if it drops or defers requests
+  (the rows below those).
 services:
   shop: {api: {request: 50ms, cores: 20, workers: 20}}
 workload:

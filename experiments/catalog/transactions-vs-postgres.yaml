@@ -2,8 +2,8 @@
 # one after 1 ms instead of 1 s. Each begin, step and commit takes one round trip in both.
 name: transactions-vs-postgres
 description: >-
-  Does the emulated store isolate transactions like real PostgreSQL? In both, read committed loses updates, and snapshot
-  allows write skew, so it fails the serializable check. Serializable passes it. Aborted transactions count as refused.
+  Does the emulated store isolate transactions like real PostgreSQL? Yes. In both, read-committed loses updates, and
+  snapshot fails the serializable check. The serializable level passes it, but aborts the most transactions (refused).
 cluster: {nodes: 1, inside_region: 50ms}
 system: {transactions: {locks_missing: false}}
 workload: {predicate: {clients: 8, keys: 8, longest: 4, writes: 30%, writes_per_key: 20, tries: 1}}
