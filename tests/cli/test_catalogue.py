@@ -77,5 +77,6 @@ def test_a_plain_run_says_that_it_lacks_the_calm_of_a_hunt(tmp_path, hunt, warns
 
 def test_the_screen_names_each_of_many_passed_checks(tmp_path):
     checks = "linearizable, raft-safety, invariants, election-safety"
-    file = write(tmp_path, f"name: a\nsystem: raft\nworkload: register\nduration: 1s\ncheck: [{checks}]\n")
+    text = "name: a\ncluster: {nodes: 3}\nsystem: raft\nworkload: register\nduration: 1s\n"
+    file = write(tmp_path, f"{text}check: [{checks}]\n")
     assert f"checks passed: {checks}\n" in splitbrain("run", file, store=tmp_path / "runs").out
