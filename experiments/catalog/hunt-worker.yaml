@@ -3,7 +3,7 @@
 name: hunt-worker
 description: >-
   Can faults make a worker between two logs lose or repeat a record (check: delivered)? `splitbrain hunt` tries many
-  fault schedules. `run` tries one, with no time to recover, so checks may stay unknown.
+  fault schedules. `run` tries one, with no time to recover, so records may still be on their way.
 cluster: {latency: lan}
 services:
   producer: {sender: {timeout: 300ms, patience: 1s}}

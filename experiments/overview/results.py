@@ -157,7 +157,9 @@ def verdict_of(summaries: Sequence[Summary], total: int, *, is_group_ok: bool) -
     early = "".join(f", {count} {state}" for state, count in states.items() if state != "complete")
     if ok_count == total and not is_group_ok:
         return f"NOT OK as a group; {ok_count} of {total} runs ok{small}"
-    return f"{ok_count} of {total} runs ok{f', {unknown} unknown' * bool(unknown)}{early}{small}"
+    failed = states["complete"] - ok_count - unknown
+    others = f", {failed} failed" * bool(failed) + f", {unknown} unknown" if unknown else ""
+    return f"{ok_count} of {total} runs ok{others}{early}{small}"
 
 
 def _is_undecided(run: Summary) -> bool:

@@ -259,6 +259,7 @@ def test_a_claim_that_does_not_hold_is_named_however_full_the_screen_is(tmp_path
     [
         ("{a: {}}", "NOT OK: a check is unknown"),
         ("{a: {}, b: {}}", "0 of 2 runs ok, 2 unknown"),
+        ("{a: {}, b: {}}\nexpect: ['a: operations < 1']", "0 of 2 runs ok, 1 failed, 1 unknown"),
         ("{a: {}}\nexpect: [operations < 1]", "NOT OK"),
         ("{a: {}, b: {}}\nexpect: [a.operations > b.operations]", "0 of 2 runs ok"),
     ],
