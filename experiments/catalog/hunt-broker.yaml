@@ -3,8 +3,9 @@
 # its disk: `min_in_sync: 2` survives no more at once.
 name: hunt-broker
 description: >-
-  Can faults make a replicated log and its consumers lose a message, or apply it twice (check: delivered)? `splitbrain
-  hunt` tries many fault schedules. `run` tries one, with no time to recover, so checks may stay unknown.
+  Can faults make a replicated log and its consumers lose a message, or apply it twice (check: delivered)? No check
+  fails in this one schedule. Its faults last to the end, so checks that need a recovery stay unknown. To try many, use
+  `splitbrain hunt`.
 cluster: {latency: lan}
 services:
   producer: {sender: {timeout: 300ms, patience: 1s, workers: 100}}

@@ -2,8 +2,9 @@
 # or later than a time-out allows: so servers come and go, all at once or one after another.
 name: hunt-bully
 description: >-
-  Can crashes give a bully election two leaders in one round (check: election-safety)? `splitbrain hunt` tries many
-  fault schedules. `run` tries one, with no time to recover, so checks may stay unknown.
+  Can crashes give a bully election two leaders in one round (check: election-safety)? Not in this one schedule, though
+  leaders of different rounds overlap. Its faults last to the end, so liveness stays unknown. To try many, use
+  `splitbrain hunt`.
 cluster: {nodes: 3, latency: lan}
 system: {bully: {heartbeat: 50ms, timeout: 300ms}}
 workload: {register: {clients: 2, rate: 5/s, keys: 1, timeout: 300ms}}

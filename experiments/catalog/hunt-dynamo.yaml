@@ -7,7 +7,8 @@
 name: hunt-dynamo
 description: >-
   Can faults make a Dynamo-style store lose a write, or bring back a deleted value (checks: writes-kept, deletes-final)?
-  `splitbrain hunt` tries many fault schedules. `run` tries one, with no time to recover, so checks may stay unknown.
+  No check fails in this one schedule. Its faults last to the end, so checks that need a recovery stay unknown. To try
+  many, use `splitbrain hunt`.
 cluster: {nodes: 5, latency: lan}
 system:
   dynamo:

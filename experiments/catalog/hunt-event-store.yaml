@@ -2,8 +2,9 @@
 # full, and messages are late, lost or doubled. All reports of a balance agree, and in the end requests are answered again.
 name: hunt-event-store
 description: >-
-  Can faults make an event store and its read model report balances that fit no single history (check: ledger)?
-  `splitbrain hunt` tries many fault schedules. `run` tries one, with no time to recover, so checks may stay unknown.
+  Can faults make an event store and its read model report balances that fit no single history (check: ledger)? No check
+  fails in this one schedule. Its faults last to the end, so checks that need a recovery stay unknown. To try many, use
+  `splitbrain hunt`.
 cluster: {latency: lan}
 services:
   ledger: {nodes: 2, ledger: {snapshot_every: 4, timeout: 100ms, retry_pause: 20ms, workers: 100}}

@@ -2,8 +2,9 @@
 # full queues, and round trips of up to 200 ms. In the end each order's event has arrived, and requests are answered again.
 name: hunt-events
 description: >-
-  Can faults make an outbox and an inbox lose an order's event, or record it twice (check: events-told)? `splitbrain
-  hunt` tries many fault schedules. `run` tries one, with no time to recover, so checks may stay unknown.
+  Can faults make an outbox and an inbox lose an order's event, or record it twice (check: events-told)? No check fails
+  in this one schedule. Its faults last to the end, so checks that need a recovery stay unknown. To try many, use
+  `splitbrain hunt`.
 cluster: {latency: lan}
 services:
   outbox: {outbox: {timeout: 200ms, retry_pause: 20ms, poll: 20ms, workers: 100}}

@@ -2,8 +2,9 @@
 # that move away from servers that are gone for a moment, and clients that ask again.
 name: hunt-multi-raft
 description: >-
-  Can faults cause a wrong read while Raft groups split, merge and move (check: linearizable)? `splitbrain hunt` tries
-  many fault schedules. `run` tries one, with no time to recover, so checks may stay unknown.
+  Can faults cause a wrong read while Raft groups split, merge and move (check: linearizable)? No check fails in this
+  one schedule. Its faults last to the end, so checks that need a recovery stay unknown. To try many, use `splitbrain
+  hunt`.
 cluster: {nodes: 5, latency: lan}
 system:
   multi-raft: {groups: 3, split_keys: 8, merge_keys: 4, replace_after: 500ms}

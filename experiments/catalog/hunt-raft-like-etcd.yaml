@@ -2,8 +2,8 @@
 # in that model, so this is no variant of hunt-raft.
 name: hunt-raft-like-etcd
 description: >-
-  Can faults cause a wrong read in a Raft with etcd's settings (check: linearizable)? `splitbrain hunt` tries many fault
-  schedules. `run` tries one, and reports schedule as unknown if Raft refuses one of its steps.
+  Can faults cause a wrong read in a Raft with etcd's settings (check: linearizable)? Not in this one schedule. Raft
+  refuses one of its steps, so the check `schedule` is unknown. To try many, use `splitbrain hunt`.
 cluster: {nodes: 3, latency: lan}
 system:
   raft: {election_timeout: 150ms..300ms, pre_vote: true, check_quorum: shortest, forward: true, parallel_write: true}

@@ -2,8 +2,9 @@
 # run. Three to five servers, of which some may begin outside; members change, the lead is handed over, logs are compacted.
 name: hunt-raft
 description: >-
-  Can faults and changes of membership make Raft unsafe, or stop it for good (checks: raft-safety, liveness)?
-  `splitbrain hunt` tries many fault schedules. `run` tries one, with no time to recover, so checks may stay unknown.
+  Can faults and changes of membership make Raft unsafe, or stop it for good (checks: raft-safety, liveness)? No check
+  fails in this one schedule. Its faults last to the end, so checks that need a recovery stay unknown. To try many, use
+  `splitbrain hunt`.
 cluster: {nodes: 5, latency: lan}
 system:
   raft: {election_timeout: 150ms..300ms, pre_vote: true, check_quorum: true, clock_drift: 20%}

@@ -3,8 +3,8 @@
 # has what was added, and requests are answered again.
 name: hunt-regions
 description: >-
-  Can faults make shopping carts in three regions lose an item (check: carts-kept)? `splitbrain hunt` tries many fault
-  schedules. `run` tries one, with no time to recover, so checks may stay unknown.
+  Can faults make shopping carts in three regions lose an item (check: carts-kept)? No check fails in this one schedule.
+  Its faults last to the end, so checks that need a recovery stay unknown. To try many, use `splitbrain hunt`.
 cluster: {latency: {us: {eu: 80ms, ap: 200ms}, eu: {ap: 120ms}}}
 services:
   browser: {regions: &regions {us: 1, eu: 1, ap: 1}, browser: {timeout: 800ms, workers: 100}}

@@ -3,8 +3,9 @@
 # every service must answer again.
 name: hunt-saga
 description: >-
-  Can faults make a saga lose a transfer, or leave it half done for good (check: transfers-kept)? `splitbrain hunt`
-  tries many fault schedules. `run` tries one, with no time to recover, so checks may stay unknown.
+  Can faults make a saga lose a transfer, or leave it half done for good (check: transfers-kept)? No check fails in this
+  one schedule. Its faults last to the end, so checks that need a recovery stay unknown. To try many, use `splitbrain
+  hunt`.
 cluster: {latency: lan}
 services:
   bank: {saga: {timeout: 200ms, retry_pause: 20ms}}

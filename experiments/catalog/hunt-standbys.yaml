@@ -2,8 +2,8 @@
 # stop answering. One server may lose its disk: a majority of three survives no more at once.
 name: hunt-standbys
 description: >-
-  Can faults make a primary with standbys lose a confirmed write (check: linearizable)? `splitbrain hunt` tries many
-  fault schedules. `run` tries one, with no time to recover, so checks may stay unknown.
+  Can faults make a primary with standbys lose a confirmed write (check: linearizable)? No check fails in this one
+  schedule. Its faults last to the end, so checks that need a recovery stay unknown. To try many, use `splitbrain hunt`.
 cluster: {latency: lan}
 services:
   db: {nodes: 3, log-shipping: {confirm: majority, resend: 100ms, workers: 100}}

@@ -1,8 +1,9 @@
 # What `splitbrain hunt` searches for wrong transactional stores. Each variant is judged by the level that it promises.
 name: hunt-transactions
 description: >-
-  Can faults make a transactional store break its isolation level (checks: serializable and the other levels)?
-  `splitbrain hunt` tries many fault schedules. `run` tries one, with no time to recover, so checks may stay unknown.
+  Can faults make a transactional store break its isolation level (checks: serializable and the other levels)? No check
+  fails in this one schedule. Its faults last to the end, so checks that need a recovery stay unknown. To try many, use
+  `splitbrain hunt`.
 cluster: {nodes: 1, latency: lan}
 system: {transactions: {level: serializable, idle: 300ms}}
 workload:

@@ -3,8 +3,8 @@
 # every service must answer again.
 name: hunt-two-phase-commit
 description: >-
-  Can faults make two-phase commit show only half of a transfer (check: transfers-whole)? `splitbrain hunt` tries many
-  fault schedules. `run` tries one, with no time to recover, so checks may stay unknown.
+  Can faults make two-phase commit show only half of a transfer (check: transfers-whole)? No check fails in this one
+  schedule. Its faults last to the end, so checks that need a recovery stay unknown. To try many, use `splitbrain hunt`.
 cluster: {latency: lan}
 services:
   bank: {two-phase-commit: {timeout: 200ms, retry_pause: 20ms}}

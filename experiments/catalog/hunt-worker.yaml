@@ -2,8 +2,8 @@
 # brokers, their keeper and those who pass records on restart at any time, and one broker may lose its disk.
 name: hunt-worker
 description: >-
-  Can faults make a worker between two logs lose or repeat a record (check: delivered)? `splitbrain hunt` tries many
-  fault schedules. `run` tries one, with no time to recover, so records may still be on their way.
+  Can faults make a worker between two logs lose or repeat a record (check: delivered)? This one schedule can't tell:
+  its faults last to the end, so records are still on their way. To try many, use `splitbrain hunt`.
 cluster: {latency: lan}
 services:
   producer: {sender: {timeout: 300ms, patience: 1s}}

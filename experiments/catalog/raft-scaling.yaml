@@ -2,7 +2,7 @@
 # The clients keep it busy at every size, so throughput falls from the first follower on, and no size is a threshold.
 name: raft-scaling
 description: >-
-  Is a larger Raft cluster faster? No. From 1 to 15 servers throughput falls, because the leader sends each entry to
+  Is a larger Raft cluster faster? No. Throughput halves from 1 to 9 servers, because the leader sends each entry to
   every follower. It falls more steeply without batches (unbatched).
 cluster: {nodes: 3, latency: lan, cpu: {message: 1ms, byte: 2us}, bandwidth: 10MB/s}
 system:

@@ -2,7 +2,8 @@
 name: real-etcd
 description: >-
   Are real etcd's reads safe when its leader is cut off? Its default reads (linearizable) are never stale. Its
-  serializable reads can be stale, because the cut-off server goes on answering them.
+  serializable reads can be stale, because the cut-off server goes on answering them. Clients then stay with that
+  server, and their writes time out.
 cluster: {nodes: 3}
 system: etcd
 workload:

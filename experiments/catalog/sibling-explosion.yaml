@@ -3,8 +3,9 @@
 # under version vectors, and with 2 under dotted version vector sets, which have 2 or 3 at all times.
 name: sibling-explosion
 description: >-
-  How many versions (siblings) of a key pile up when two clients write in turns? Version vectors keep all 101. Dotted
-  version vectors (dots) keep two, or three if one client does not say which version it has read (blind).
+  How many versions (siblings) of a key pile up when two clients write in turns? One version vector for all of them
+  (vv-merged) keeps all 101. Dotted version vectors (dots) keep two, or three if one client does not say which version
+  it has read (blind).
 cluster: {nodes: 3, inside_region: 5ms}
 system:
   dynamo: {quorum: strict, siblings_most: 1000} # the default limit would refuse the last write
