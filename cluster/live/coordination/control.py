@@ -78,7 +78,12 @@ class LiveControl(Control):
     def lose_power(self, nodes: tuple[NodeId, ...], cut: PowerCut) -> Heal:
         restart = super().lose_power(nodes, cut)
         if self.has_containers:
-            self.deliver(nodes, cut)
+            for node in nodes:
+                real_primitives.check_message(self._setup, node, cut)
+            # The nodes are down, so the fault has begun: don't wait while their writes are undone, which may take
+            # seconds. A host runs its calls in order, so a restart or another fault still comes after it.
+            for node in nodes:
+                self._fleet.slot_of[node].call("deliver", (node,), cut)
         return restart
 
     def _runs_program(self, node: NodeId) -> bool:
