@@ -3,7 +3,8 @@
 name: forced-quorum
 description: >-
   Three of five Raft servers are lost for good: should the other two go on alone? If forced, they answer again, but the
-  acknowledged writes that they missed while cut off are lost. Otherwise (waiting) the cluster stays down.
+  acknowledged writes that they missed while cut off are lost; later writes hide most of these from the count. Otherwise
+  (waiting) the cluster stays down.
 cluster: {nodes: 5, latency: lan}
 system:
   raft: {election_timeout: 300ms..600ms}

@@ -3,7 +3,7 @@
 name: hinted-handoff
 description: >-
   Does a crashed replica get the writes that it missed? It does if other servers keep them as hints, with sloppy or
-  strict quorums. Without hints, the replicas still differ at the end.
+  strict quorums. Without hints or any other repair, the replicas still differ at the end.
 cluster: {nodes: 5, latency: lan}
 system:
   dynamo: {read_repair: none, anti_entropy: none, timeout: 500ms, probe_every: 300ms, probe_timeout: 100ms, suspicion_periods: 1}

@@ -2,8 +2,8 @@
 # brokers, their keeper and those who pass records on restart at any time, and one broker may lose its disk.
 name: hunt-worker
 description: >-
-  Can faults make a worker between two logs lose or repeat a record (check: delivered)? This one schedule can't tell:
-  its faults last to the end, so records are still on their way. To try many, use `splitbrain hunt`.
+  Can faults make a worker between two logs lose or repeat a record (check: delivered)? Use `splitbrain hunt` to find
+  out. A plain run may fail without a bug: it ends amid faults, with records still on their way (undelivered).
 cluster: {latency: lan}
 services:
   producer: {sender: {timeout: 300ms, patience: 1s}}

@@ -3,8 +3,8 @@
 # is right. The name of each cause below is the correct answer; the diagnosis never reads this schedule.
 name: latency-spike
 description: >-
-  Why did a shop's p99 rise? In the variant spike, each seed draws one of ten causes; calm has none. The table shows
-  only the effect. `splitbrain trace @last --why p99` looks for the cause in the last run.
+  How far does one hidden fault raise a shop's p99? Several times (spike against calm). Each seed draws one of ten
+  causes; `splitbrain trace @last --why p99` looks for that of the last run.
 services:
   web: {nodes: 2, shop-front: {workers: 10, mail_timeout: 1s}, cpu: {request: 4ms}} # a page takes 4 ms to put together
   cache: {cache: {lifetime: 1s}}

@@ -3,7 +3,8 @@
 name: log-shipping-vs-postgres
 description: >-
   Does emulated log shipping lose writes in a failover as real PostgreSQL does? Yes: in both, async replication loses
-  acknowledged writes (missing writes). Sync replication loses none, but adds a round trip and stays down to the end.
+  acknowledged writes (missing writes). Sync replication loses none, but adds a round trip and stays down, since no
+  standby is left.
 cluster: {latency: aws-2025}
 services:
   db: {regions: {us-east-1: 1, eu-west-1: 1}} # each variant adds its system

@@ -4,8 +4,8 @@
 name: sibling-explosion
 description: >-
   How many versions (siblings) of a key pile up when two clients write in turns? One version vector for all of them
-  (vv-merged) keeps all 101. Dotted version vectors (dots) keep two, or three if one client does not say which version
-  it has read (blind).
+  (vectors) keeps all 101. Dotted version vectors (dots) keep two, or three if one client does not say which version it
+  has read (blind).
 cluster: {nodes: 3, inside_region: 5ms}
 system:
   dynamo: {quorum: strict, siblings_most: 1000} # the default limit would refuse the last write
