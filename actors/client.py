@@ -60,6 +60,7 @@ class ClientSettings(Settings, frozen=True):
     share: float | None = None  # of the workload's rate; None: its share of the workload's processes
     by_distance: tuple[tuple[NodeId, ...], ...] = ()  # the servers that it calls, by region, the nearest first
     choice: Choice | None = None  # what `choose: auto` means; None: nearest with `any_server`, else leader
+    system: dict[str, Any] = {}  # the settings of the service that it calls, as in the plan
 
 
 class StartOperation(Message, frozen=True):

@@ -325,6 +325,13 @@ CHANGES: tuple[Change, ...] = (
         False,
         "the scenario `packet-loss` runs over TCP, unless the design names its `transport`",
     ),
+    Change(
+        5,
+        "actors.protocols.dynamo.settings:DynamoKeywordSettings.forward_lww",
+        True,
+        "`forward_lww` of `dynamo` is false instead of true: with `conflicts: lww` no write is forwarded to an owner "
+        "that may be dead, even without `avoid_silent`",
+    ),
 )
 CURRENT = max((change.number for change in CHANGES), default=FIRST)
 

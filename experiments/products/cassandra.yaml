@@ -1,17 +1,31 @@
-# Apache Cassandra 5.0 and its drivers, with their default settings.
+# Apache Cassandra 5.0 with its default settings, and clients that keep one server and don't retry.
 system:
   dynamo:
     conflicts: lww
+    timestamps: client
+    clients: pinned
     quorum: strict
     r: local-one
     w: local-one
+    remote_fallback: false
+    timeout: 2s # write_request_timeout
+    read_timeout: 5s # read_request_timeout
+    drop_expired: true # internode_timeout
+    relay: random
     ask: needed
     digest_reads: true
     read_repair: blocking
-    anti_entropy: none
+    avoid_silent: false
+    dynamic_snitch: true
+    speculative_percentile: 99% # speculative_retry
+    detector: gossip
+    sync_every: 10s # commitlog_sync_period
+    hint_flush_every: 10s # hints_flush_period
+    handoff_every: 10s
+    hint_window: 3h # max_hint_window
+    hint_lifetime: 239h # hints expire just before tombstones do
     tombstones: grace
-    detector: phi
-    timeout: 2s
+    anti_entropy: none
 cluster:
   transport: tcp
 workload:

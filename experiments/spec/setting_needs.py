@@ -64,7 +64,7 @@ CALLS = Need("a service that calls others, which this one never does", lambda _:
 BUGGIFY = _fault("buggify")
 COMMANDS = _fault(*MEMBERSHIP_CHANGES)
 RING_STEPS = _fault(*NODE_CHANGES)
-GOSSIP = _is("detector", "swim", "phi")
+GOSSIP = _is("detector", "swim", "phi", "gossip")
 JOINS = _both(_above("spares", 0), _set("join_after", "5s"))
 LEAVES = _both(_above("leavers", 0), _set("leave_after", "5s"))
 RING_CHANGES = _either(RING_STEPS, JOINS, LEAVES, text=f"join_after or leave_after, or {RING_STEPS.text}")
@@ -131,6 +131,11 @@ NEEDS: dict[str, dict[str, Need]] = {
     "dynamo": {
         "relay": IN_REGIONS,
         "speculative_retry": _is("ask", "needed"),
+        "speculative_percentile": _is("ask", "needed"),
+        "timestamps": _is("conflicts", "lww"),
+        "sync_every": _is("storage", "disk"),
+        "hint_flush_every": HINTS,
+        "hint_window": HINTS,
         "handoff_every": HINTS,
         "hint_lifetime": HINTS,
         "anti_entropy_every": _is("anti_entropy", "merkle", "full"),
@@ -141,7 +146,7 @@ NEEDS: dict[str, dict[str, Need]] = {
         "probe_timeout": _is("detector", "swim"),
         "indirect": _is("detector", "swim"),
         "suspicion_periods": _is("detector", "swim"),
-        "phi_threshold": _is("detector", "phi"),
+        "phi_threshold": _is("detector", "phi", "gossip"),
         "tokens": _is("partitioner", "ring"),
         "racks": _is("spread", "racks", "regions"),
         "join_after": _both(_either(_above("spares", 0), RING_STEPS, text="spares: 1 or more"), GOSSIP),

@@ -9,6 +9,7 @@ of two requests: a get, and a put of all elements with the get's context. The ge
 duplicate of its answer can't pass for the put's.
 """
 
+from collections.abc import Mapping
 from typing import Any, ClassVar
 
 import msgspec
@@ -20,7 +21,7 @@ from splitbrain.actors.history import Retried
 from splitbrain.actors.load import Load
 from splitbrain.actors.message import Message, NodeId, Value
 from splitbrain.actors.node import Node
-from splitbrain.actors.protocols.dynamo.messages import Answer, Get, Put, Scan
+from splitbrain.actors.protocols.dynamo.messages import Answer, Get, Put, Scan, StampedPut
 from splitbrain.actors.settling import SettlingClient, SettlingWorkload
 from splitbrain.actors.state.consistency import Named
 from splitbrain.actors.workload import Call
@@ -60,12 +61,21 @@ class ContextClient(SettlingClient):
         **SettlingClient.volatile,
         "sessions": dict[int, dict[str, KeyView]],
         "planned": dict[int, Call],
+        "_stamps": dict[int, int],
     }
 
     def __init__(self, node: Node, settings: ClientSettings) -> None:
-        super().__init__(node, msgspec.structs.replace(settings, choice=settings.choice or "nearest"))
+        self._is_pinned = settings.system.get("clients") == "pinned"
+        self._has_stamps = (settings.system.get("timestamps"), settings.system.get("conflicts")) == ("client", "lww")
+        choice = "session" if self._is_pinned else settings.choice or "nearest"
+        super().__init__(node, msgspec.structs.replace(settings, choice=choice))
+        self._holds_connections = self._is_pinned  # type: ignore[misc]
+        self._stamps: dict[int, int] = {}  # process -> the timestamp of its open put
         self.sessions: dict[int, dict[str, KeyView]] = {}
         self.planned: dict[int, Call] = {}  # process -> the put that follows its read
+
+    def restore(self, state: Mapping[str, Any]) -> None:
+        super().restore({"_stamps": {}, **state})  # earlier releases lack them
 
     def next_call(self, slot: Slot) -> Call:
         """With `once`, each put comes from a new process, which reads the key first."""
@@ -125,7 +135,10 @@ class ContextClient(SettlingClient):
         context = self.seen_by(process, key).context
         first = self.settings.processes[self.places[process]]  # the first process of this slot
         seat = -1 if process == first else first
-        return Put(process, serial, key, value, command.function == "delete", context, w, seat)
+        fields = process, serial, key, value, command.function == "delete", context, w, seat
+        if self._has_stamps:
+            return StampedPut(*fields, self._stamps.setdefault(process, self.node.now_ns()))
+        return Put(*fields)
 
     def on_answer(self, server: NodeId, answer: Answer) -> None:
         """Complete the operation; the process keeps the context that came with the reply."""
@@ -134,6 +147,11 @@ class ContextClient(SettlingClient):
             return  # a duplicate
         slot = self.slot_of(answer.process, abs(answer.serial))
         if slot is not None and answer.error == "unavailable" and self._tries_another(slot, server):
+            return
+        if self._router is not None and self._is_silence(answer.error):
+            if slot is not None:  # like the client of a real server, it takes a coordinator's timeout for silence
+                self._avoid_target(slot, self.node.monotonic_ns())
+                self.end(slot, answer.error, None)
             return
         if slot is not None and self._router is not None and self._follows_replies():
             self.routes[""].leader = slot.target  # and not a replica to which that has forwarded the request
@@ -164,7 +182,7 @@ class ContextClient(SettlingClient):
 
         Cassandra's drivers do so too, and it matches a redirect by a server that knows no leader.
         """
-        if self._router is None or self.final_reads is not None:
+        if self._router is None or self.final_reads is not None or self._is_pinned:
             return False
         if self._has_sessions():  # its next operation begins a session elsewhere
             self._router.refused(slot.target, self.node.monotonic_ns())
@@ -201,7 +219,11 @@ class ContextClient(SettlingClient):
     def end(self, slot: Slot, error: str | None, value: Value) -> None:
         if slot.open is not None and slot.open.function == "add":
             self.planned.pop(slot.process, None)
+        self._stamps.pop(slot.process, None)
         super().end(slot, error, value)
+
+    def _is_silence(self, error: str | None) -> bool:
+        return super()._is_silence(error) or (self._is_pinned and outcome_of(error) == "info")
 
     def take_seat(self, slot: Slot) -> None:
         """Also drop the session of the process that ends."""

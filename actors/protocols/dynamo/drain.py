@@ -29,8 +29,11 @@ class Drain(PlainRequests):
     seen_as_up: dict[NodeId, bool] | None = None  # the last reply of each node
 
     def drain_before_stop(self) -> bool:
-        """Whether the others know that it stops, and the operations that it coordinates have ended."""
-        return self.announce(is_up=False) and not self.asked and not any(self.is_open(op) for _, op in self.deadlines)
+        """Whether the others know that it stops, the operations that it coordinates have ended, and all is on disk."""
+        if not self.announce(is_up=False) or self.asked or any(self.is_open(op) for _, op in self.deadlines):
+            return False
+        self._flush_hints()
+        return self._log is None or self._log.sync_now()
 
     def is_ready_after_restart(self) -> bool:
         return self.announce(is_up=True)

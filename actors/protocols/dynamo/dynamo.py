@@ -8,7 +8,7 @@ plain_requests, drain. docs/internals/architecture.md shows the order in which t
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
-from typing import ClassVar
+from typing import Any, ClassVar
 
 import msgspec
 
@@ -18,6 +18,7 @@ from splitbrain.actors.guarantees import Quorums, SettleTimes
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.node import Node
 from splitbrain.actors.protocols.dynamo.client import ContextClient, ContextWorkload
+from splitbrain.actors.protocols.dynamo.commit_log import Durable, LogState
 from splitbrain.actors.protocols.dynamo.drain import Drain
 from splitbrain.actors.protocols.dynamo.hints import EXPIRED
 from splitbrain.actors.protocols.dynamo.messages import Answer, CountKeys, KeysCounted, Scan
@@ -51,7 +52,7 @@ class Dynamo(Drain, TimeLimited):
     client_choice = "nearest"
     client_type = ContextClient
     refills_lost_disk = True
-    volatile: ClassVar = {**Drain.volatile, "counting": dict[int, PendingScan]}
+    volatile: ClassVar = {**Drain.volatile, "counting": dict[int, PendingScan], "_log_state": LogState | None}
 
     @classmethod
     def bounds(cls, settings: DynamoSettings) -> tuple[Bound, ...]:
@@ -72,8 +73,8 @@ class Dynamo(Drain, TimeLimited):
 
     @classmethod
     def most_down(cls, settings: DynamoSettings) -> int | None:
-        """A replica in memory is lost with its node, so one of the W replicas of a write must stay up."""
-        if settings.storage == "disk":
+        """An unsynced write is lost with its node, so one of the W replicas of a write must stay up."""
+        if not settings._forgets:
             return None
         regions = list(Counter(settings.by_region or {"": settings.replicas}).elements())
         return quorums_of(settings.r, settings.w, settings.replicas, regions).w - 1
@@ -85,8 +86,9 @@ class Dynamo(Drain, TimeLimited):
         if settings.hinted_handoff:
             every_ns = settings.handoff_every_ns
             unnoticed_ns = settings.timeout_ns + 2 * every_ns  # a silent owner's hint is made at the timeout
-            times_ns += (EXPIRED + 1) * every_ns, unnoticed_ns
-        hints_last = settings.hinted_handoff and settings.hint_lifetime_ns >= duration_ns and settings.storage == "disk"
+            times_ns += (EXPIRED + 1) * every_ns, unnoticed_ns + settings.hint_flush_every_ns
+        is_lossy = settings._forgets or settings.hint_flush_every_ns or 0 < settings.hint_window_ns < duration_ns
+        hints_last = settings.hinted_handoff and settings.hint_lifetime_ns >= duration_ns and not is_lossy
         if not hints_last and settings.anti_entropy != "none":
             times_ns.append(ROUNDS * settings.anti_entropy_every_ns)
         return SettleTimes(after_fault_ns=max(times_ns))
@@ -100,7 +102,7 @@ class Dynamo(Drain, TimeLimited):
         levels = workload if isinstance(workload, ContextWorkload) else ContextWorkload()
         quorums = quorums_of(levels.r or settings.r, levels.w or settings.w, settings.replicas, regions)
         overlap = quorums.overlap and settings.quorum == "strict"
-        return quorums._replace(overlap=overlap, forgets=settings.storage == "memory")
+        return quorums._replace(overlap=overlap, forgets=settings._forgets)
 
     def __init__(self, node: Node, settings: DynamoSettings) -> None:
         super().__init__(node, settings)
@@ -116,8 +118,31 @@ class Dynamo(Drain, TimeLimited):
                 sum(count for _, count in requirements(level, owners, self.node.regions, self.here))
                 for level in (settings.r, settings.w)
             )
-            forgets = settings.storage == "memory"
-            self.node.emit(Configured(settings.replicas, r, w, settings.quorum == "strict", forgets))
+            self.node.emit(Configured(settings.replicas, r, w, settings.quorum == "strict", settings._forgets))
+
+    def restore(self, state: Any) -> None:
+        """A state from an earlier release lacks some parts, which stay as they are."""
+        super().restore(self.state() | state)
+
+    # the commit log
+
+    @property
+    def _log_state(self) -> LogState | None:
+        return None if self._log is None else self._log.state
+
+    @_log_state.setter
+    def _log_state(self, state: LogState | None) -> None:
+        if self._log is not None and state is not None:
+            self._log.state = state
+
+    def _on_flush_due(self) -> None:
+        assert self._log is not None
+        self._log.on_flush()
+
+    def _on_durable(self, _: NodeId, note: Durable) -> None:
+        assert self._log is not None
+        for blocked in self._log.on_durable(note):
+            self._resume(blocked)
 
     # scans: one shard if keys are in order, all shards if they are hashed
 
@@ -178,5 +203,7 @@ class Dynamo(Drain, TimeLimited):
         Scan: on_scan,
         CountKeys: on_count_keys,
         KeysCounted: on_keys_counted,
+        Durable: _on_durable,
     }
+    timers: ClassVar = {**Drain.timers, "flush": _on_flush_due}
     events: ClassVar[tuple[type[Event], ...]] = (*Drain.events, Configured)

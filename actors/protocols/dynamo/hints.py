@@ -16,11 +16,13 @@ import msgspec
 from splitbrain.actors.events.replicas import Background, Hinted
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.node import Node
+from splitbrain.actors.protocols.dynamo.hint_files import BufferedHint, HintFiles
 from splitbrain.actors.protocols.dynamo.membership_gossip import JOINING, LEAVING, NORMAL
 from splitbrain.actors.protocols.dynamo.messages import HandedOff, Handoff, Record, WriteReplica
 from splitbrain.actors.protocols.dynamo.read import Reads
 from splitbrain.actors.protocols.dynamo.replica import encode, fingerprint
 from splitbrain.actors.protocols.dynamo.settings import DynamoSettings
+from splitbrain.actors.protocols.dynamo.write import Writing
 from splitbrain.actors.state.ring import Ring
 from splitbrain.actors.versions import Clock
 
@@ -51,8 +53,10 @@ class HintedHandoff(Reads):
         "handing": dict[NodeId, Batch],
         "stand_in_epochs": dict[str, int],
         "wall_began_ns": int,
+        "_hint_files": HintFiles,
+        "_hinted_since_ns": dict[NodeId, int],
     }
-    __slots__ = ("handing", "hints", "stand_in_epochs", "wall_began_ns")
+    __slots__ = ("_hint_files", "_hinted_since_ns", "handing", "hints", "stand_in_epochs", "wall_began_ns")
 
     def __init__(self, node: Node, settings: DynamoSettings) -> None:
         super().__init__(node, settings)
@@ -60,6 +64,8 @@ class HintedHandoff(Reads):
         self.handing: dict[NodeId, Batch] = {}  # by owner
         self.wall_began_ns = 0  # the wall clock minus the monotonic clock, when this node started
         self.stand_in_epochs: dict[str, int] = {}  # epochs of this node's events for keys that it doesn't own
+        self._hint_files = HintFiles()
+        self._hinted_since_ns: dict[NodeId, int] = {}  # by owner: since when it has had hints without a break
 
     def start(self) -> None:
         """Load the hints from disk."""
@@ -69,7 +75,12 @@ class HintedHandoff(Reads):
             if name.startswith(HINT) and value is not None:
                 owner, key = name.removeprefix(HINT).split(" ", 1)
                 self.hints.setdefault(int(owner), {})[key] = msgspec.convert(value, Hint)
-        if self.hints:
+        self._hinted_since_ns = {owner: min(h.since_ns for h in held.values()) for owner, held in self.hints.items()}
+        if self.settings.hint_flush_every_ns:
+            phases = self.node.random("hint periods")
+            self.node.set_timer("hint_flush", phases.randrange(self.settings.hint_flush_every_ns))
+            self.node.set_timer("handoff", phases.randrange(self.settings.handoff_every_ns))
+        elif self.hints:
             self.node.set_timer("handoff", self.settings.handoff_every_ns)
 
     # storing hints
@@ -82,6 +93,25 @@ class HintedHandoff(Reads):
         """
         return self.wall_began_ns + self.node.monotonic_ns()
 
+    def _hint_missed(self, owner: NodeId, op: Writing) -> None:
+        now_ns, age_ns = self.hint_clock_ns(), self.node.monotonic_ns() - op.began_ns
+        if 0 < self.settings.hint_window_ns < now_ns - self._hinted_since_ns.get(owner, now_ns):
+            return
+        if self.settings.hint_flush_every_ns:
+            self._hint_files.buffer.append(BufferedHint(owner, op.key, op.clock, now_ns - age_ns))
+        else:
+            self.keep_hint(owner, op.key, op.clock, age_ns=age_ns)
+
+    def _flush_hints(self) -> None:
+        for hint in self._hint_files.flush():
+            if hint.key not in self.hints.get(hint.owner, ()):
+                self._hint_files.open_keys.setdefault(hint.owner, set()).add(hint.key)
+            self.keep_hint(hint.owner, hint.key, hint.clock, age_ns=self.hint_clock_ns() - hint.since_ns)
+
+    def _on_hint_flush_due(self) -> None:
+        self._flush_hints()
+        self.node.set_timer("hint_flush", self.settings.hint_flush_every_ns)
+
     def keep_hint(self, owner: NodeId, key: str, clock: Clock, *, age_ns: int = 0) -> None:
         """Save a copy for an owner that is down, merged with the hint that exists already.
 
@@ -91,7 +121,7 @@ class HintedHandoff(Reads):
         if owner == self.node.id:
             self.merge(key, clock)  # the owner is this node after all
             return
-        if not self.hints:
+        if not self.hints and not self.settings.hint_flush_every_ns:
             self.node.set_timer("handoff", self.settings.handoff_every_ns)
         held = self.hints.get(owner, {}).get(key)
         hint = Hint(clock, self.hint_clock_ns() - age_ns)
@@ -100,8 +130,8 @@ class HintedHandoff(Reads):
         elif held is not None:
             hint = self.joined(held, hint)
         self.hints.setdefault(owner, {})[key] = hint
-        if self.settings.storage == "disk":
-            self.node.save(**{f"{HINT}{owner} {key}": hint})
+        self._hinted_since_ns.setdefault(owner, hint.since_ns)
+        self._write(f"{HINT}{owner} {key}", hint)
         self.node.emit(Hinted(owner, 1))
         if self.next_ring is not self.ring:
             self.copy_for_heirs(owner, key, hint)
@@ -125,9 +155,9 @@ class HintedHandoff(Reads):
         del held[key]
         if not held:
             del self.hints[owner]
+            self._hinted_since_ns.pop(owner, None)
         self.stand_in_epochs.pop(key, None)  # the hint may have been the last trace of this node's events
-        if self.settings.storage == "disk":
-            self.node.save(**{f"{HINT}{owner} {key}": None})
+        self._write(f"{HINT}{owner} {key}", None)
 
     def owners_changed(self, before: tuple[Ring, ...]) -> None:
         """Copy the hints for an owner that loses a partition to the partition's new owners.
@@ -223,7 +253,7 @@ class HintedHandoff(Reads):
         """Send each owner that is back the next batch; drop expired hints."""
         self.expire_hints()
         self.pass_on_strays()
-        if self.hints:
+        if self.hints or self.settings.hint_flush_every_ns:
             self.node.set_timer("handoff", self.settings.handoff_every_ns)
         now = self.node.monotonic_ns()
         for owner in sorted(self.hints):
@@ -231,6 +261,7 @@ class HintedHandoff(Reads):
             waiting = batch is not None and now - batch.since_ns < EXPIRED * self.settings.handoff_every_ns
             if self.is_up(owner) and not waiting:
                 self.hand_over(owner)
+                self._hint_files.close(owner)
 
     def oldest_hint_ns(self) -> int:
         """The time before which hints are expired."""
@@ -245,8 +276,11 @@ class HintedHandoff(Reads):
     def hand_over(self, owner: NodeId) -> None:
         """Send one batch of hints, and note that it awaits an acknowledgement."""
         held = self.hints[owner]
+        keys = [key for key in sorted(held) if self._hint_files.is_closed(owner, key)]
+        if not keys:
+            return
         self.ops += 1
-        batch = Handoff(tuple((key, held[key].clock) for key in sorted(held)[: self.settings.batch]), self.ops)
+        batch = Handoff(tuple((key, held[key].clock) for key in keys[: self.settings.batch]), self.ops)
         self.handing[owner] = Batch(self.ops, self.node.monotonic_ns())
         self.node.send(owner, batch)
         self.node.emit(Background("handoff", len(batch.copies), len(encode(batch))))
@@ -286,5 +320,5 @@ class HintedHandoff(Reads):
             self.hand_over(owner)
 
     handlers: ClassVar = {**Reads.handlers, Handoff: on_handoff, HandedOff: on_handed_off}
-    timers: ClassVar = {**Reads.timers, "handoff": on_handoff_due}
+    timers: ClassVar = {**Reads.timers, "handoff": on_handoff_due, "hint_flush": _on_hint_flush_due}
     events: ClassVar[tuple[type[Event], ...]] = (*Reads.events, Hinted)

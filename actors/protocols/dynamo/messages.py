@@ -35,6 +35,12 @@ class Put(Message, frozen=True):
     replaces: int = -1  # the first process of this process's client slot; -1: this process
 
 
+class StampedPut(Put, frozen=True):
+    """A put with its client's timestamp. Under `lww` it is idempotent, so any number of servers may coordinate it."""
+
+    stamp_ns: int = 0
+
+
 class Answer(Message, frozen=True):
     """The outcome of a get or a put: the siblings of a get, and the context for the next request."""
 
@@ -103,10 +109,16 @@ class WriteReplica(Message, frozen=True):
     repair: bool = False  # whether this is a read repair
 
 
+class ExpiringWrite(WriteReplica, frozen=True):
+    """A copy that its receiver drops if the coordinator has given up on it."""
+
+    expires_ns: int = 0  # by the coordinator's wall clock
+
+
 class PassOn(Message, frozen=True):
     """A write for several replicas of the receiver's region: it saves its copy, and forwards the others."""
 
-    write: WriteReplica
+    write: WriteReplica | ExpiringWrite
     others: tuple[tuple[NodeId, NodeId | None], ...]  # (node, the owner for which it is a fallback)
 
 
@@ -114,7 +126,7 @@ class Passed(Message, frozen=True):
     """A write forwarded by another replica; the reply goes to its coordinator."""
 
     coordinator: NodeId
-    write: WriteReplica
+    write: WriteReplica | ExpiringWrite
 
 
 class ReplicaWrote(Message, frozen=True):

@@ -20,6 +20,7 @@ from splitbrain.actors.protocols.dynamo.messages import (
     ReplicaWrote,
     WriteReplica,
 )
+from splitbrain.actors.protocols.dynamo.read_latencies import DynamicSnitch, ReadPercentile
 from splitbrain.actors.protocols.dynamo.region_relay import RegionRelay
 from splitbrain.actors.protocols.dynamo.replica import encode, fingerprint, live
 from splitbrain.actors.protocols.dynamo.settings import DynamoSettings
@@ -61,12 +62,29 @@ class Reading(msgspec.Struct):
 class Reads(RegionRelay):
     """The coordinator of gets: any server."""
 
-    volatile: ClassVar = {**RegionRelay.volatile, "reading": dict[int, Reading], "speculations": list[tuple[int, int]]}
+    volatile: ClassVar = {
+        **RegionRelay.volatile,
+        "reading": dict[int, Reading],
+        "speculations": list[tuple[int, int]],
+        "_snitch": DynamicSnitch,
+        "_percentile": ReadPercentile,
+    }
+    __slots__ = ("_percentile", "_snitch")
 
     def __init__(self, node: Node, settings: DynamoSettings) -> None:
         super().__init__(node, settings)
         self.reading: dict[int, Reading] = {}
         self.speculations: list[tuple[int, int]] = []
+        self._snitch = DynamicSnitch()
+        self._percentile = ReadPercentile(settings._read_timeout_ns // 2)
+
+    def start(self) -> None:
+        """At the start of a run the server has long been up, so its first update of the percentile is partly due."""
+        super().start()
+        if self.settings.speculative_percentile:
+            every_ns = self.settings._read_timeout_ns
+            age_ns = 0 if self.node.incarnation else self.node.random("percentile").randrange(every_ns)
+            self.node.set_timer("percentile", every_ns - age_ns)
 
     def on_get(self, client: NodeId, get: Get) -> None:
         """Start a read: query the replicas, or refuse if too few are healthy."""
@@ -76,8 +94,12 @@ class Reads(RegionRelay):
         targets = self.read_targets(partition)
         if not self.enough(needs, targets):
             self.node.send(client, Answer(get.process, get.serial, "unavailable"))
+            self._note_read(self.node.monotonic_ns())
             return
         chosen, spare = self.whom_to_ask(targets, needs)
+        if self.settings.speculative_percentile:
+            counted = () if (get.level or self.settings.r) == "each-quorum" else needs[0][0]
+            spare = [target for target in spare if target.owner in counted and self.is_up(target.node)][:1]
         self.ops += 1
         op = Reading(
             client=client,
@@ -121,6 +143,8 @@ class Reads(RegionRelay):
 
     def nearest_first(self, targets: list[Target]) -> list[Target]:
         """Order replicas by their rank. Without `avoid_silent`, only acknowledged writes measure their latency."""
+        if self.settings.dynamic_snitch:
+            return self._by_snitch(targets)
         if self.settings.avoid_silent:
             return sorted(targets, key=lambda target: self._rank(target.node))
 
@@ -130,6 +154,13 @@ class Reads(RegionRelay):
             return not self.is_up(node), node != self.node.id, elsewhere, self.pace_ns.get(node, 0)
 
         return sorted(targets, key=distance)
+
+    def _by_snitch(self, targets: list[Target]) -> list[Target]:
+        """The healthy replicas as the snitch ranks them, given this node first and then its region; then the others."""
+        healthy = {target.node: target for target in targets if self.is_up(target.node)}
+        nearest = sorted(healthy, key=lambda node: (node != self.node.id, self.node.regions[node] != self.here))
+        ranked = [healthy[node] for node in self._snitch.ranked(nearest)]
+        return ranked + [target for target in targets if target.node not in healthy]
 
     def fewest(self, targets: list[Target], needs: Requirements) -> list[Target]:
         """The nearest replicas that suffice for the quorum."""
@@ -163,11 +194,12 @@ class Reads(RegionRelay):
         if op is None:
             return
         owner, took_ns = op.owner_at(node), self.node.monotonic_ns() - op.began_ns
-        if owner is None or took_ns > self.settings.timeout_ns:
+        if owner is None or took_ns > self.settings._read_timeout_ns:
             return  # too late: if this node was paused since, the data may be deleted and forgotten by now
         if owner not in op.marks:
             op.trips_ns.append((node, took_ns))  # the first reply only: the network may duplicate it
             self.ranking.note_reply(node, op.asked_ns.get(node, op.began_ns), op.began_ns + took_ns)
+            self._note_replica(op, node)
         op.marks[owner] = answer.fingerprint
         if answer.clock is not None or not answer.fingerprint:
             op.data[owner] = answer.clock
@@ -225,6 +257,7 @@ class Reads(RegionRelay):
     def answer_read(self, number: int, op: Reading) -> None:
         """Give the client the siblings, and the context that covers them."""
         op.answered = True
+        self._note_read(op.began_ns)
         siblings = tuple([content.value for content in live(op.merged)])
         context = token(op.merged.join()) if op.merged is not None else b""
         self.node.send(op.client, Answer(op.process, op.serial, None, siblings, context))
@@ -287,7 +320,9 @@ class Reads(RegionRelay):
     def speculate_later(self, number: int) -> None:
         """Schedule a speculative retry: a query to more replicas."""
         after_ns = self.settings.speculative_retry_ns or 0
-        if self.settings._speculates_when_overdue:
+        if self.settings._speculates_when_overdue and self.settings.speculative_percentile:
+            after_ns = self._percentile.value_ns
+        elif self.settings._speculates_when_overdue:
             after_ns = self._retry_after_ns(target.node for target in self.reading[number].asked)
         insort(self.speculations, (self.node.monotonic_ns() + after_ns, number))
         if self.speculations[0][1] == number:
@@ -322,8 +357,32 @@ class Reads(RegionRelay):
     def expire(self, number: int) -> None:
         super().expire(number)
         op = self.reading.pop(number, None)
-        if op is not None and not op.answered:
+        if op is None:
+            return
+        for target in op.asked:
+            if target.owner not in op.marks:
+                self._note_replica(op, target.node)
+        if not op.answered:
+            self._note_read(op.began_ns)
             self.node.send(op.client, Answer(op.process, op.serial, "read-timed-out"))
+
+    # statistics
+
+    def _note_replica(self, op: Reading, node: NodeId) -> None:
+        """Measure a replica that has replied or timed out."""
+        if self.settings.dynamic_snitch:
+            now = self.node.monotonic_ns()
+            self._snitch.note(node, now - op.asked_ns.get(node, op.began_ns), now)
+
+    def _note_read(self, began_ns: int) -> None:
+        """Measure a read that ends, with or without success."""
+        if self.settings.speculative_percentile:
+            now = self.node.monotonic_ns()
+            self._percentile.note(now - began_ns, now)
+
+    def _on_percentile_due(self) -> None:
+        self._percentile.update(self.settings.speculative_percentile or 0)
+        self.node.set_timer("percentile", self.settings._read_timeout_ns)
 
     handlers: ClassVar = {
         **RegionRelay.handlers,
@@ -331,5 +390,5 @@ class Reads(RegionRelay):
         ReadReplica: on_read_replica,
         ReplicaRead: on_replica_read,
     }
-    timers: ClassVar = {**RegionRelay.timers, "speculate": on_speculate}
+    timers: ClassVar = {**RegionRelay.timers, "speculate": on_speculate, "percentile": _on_percentile_due}
     events: ClassVar[tuple[type[Event], ...]] = (*RegionRelay.events, Background)

@@ -29,7 +29,10 @@ class RegionRelay(Writes):
             region = self.node.regions[target.node]
             (direct if region == self.here or self._is_silent(target.node) else by_region[region]).append(target)
         super().send_out(number, op, direct)
-        for first, *others in by_region.values():
+        for group in by_region.values():
+            if self.settings.relay == "random":
+                self.node.random("relay").shuffle(group)
+            first, *others = group
             rest = tuple((other.node, other.stands_for) for other in others)
             self.node.send(first.node, PassOn(self.copy_for(number, op, first), rest))
         relayed = [target.node for group in by_region.values() for target in group[1:]]

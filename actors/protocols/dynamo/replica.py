@@ -1,17 +1,19 @@
 """A replica: its records of keys, on disk, in memory and in its partitions' Merkle trees.
 
 A key's record is saved in the handler that changes it; the durability barrier holds the reply until it is on disk.
+With `sync_every` it goes to the `commit_log` instead, and the reply does not wait.
 """
 
 from collections.abc import Iterable
-from typing import ClassVar, NamedTuple
+from typing import ClassVar, NamedTuple, cast
 
 import msgspec
 
 from splitbrain.actors.events.replicas import Held
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.node import Node
-from splitbrain.actors.protocols.dynamo.messages import Poll, Polled, Record, ReplicaWrote, WriteReplica
+from splitbrain.actors.protocols.dynamo.commit_log import CommitLog
+from splitbrain.actors.protocols.dynamo.messages import ExpiringWrite, Poll, Polled, Record, ReplicaWrote, WriteReplica
 from splitbrain.actors.protocols.dynamo.ranking import POLL_EVERY_NS, POLLS_PER_ROUND, Ranking
 from splitbrain.actors.protocols.dynamo.ring import RingView
 from splitbrain.actors.protocols.dynamo.settings import DynamoSettings
@@ -54,10 +56,12 @@ class Replica(RingView):
     volatile: ClassVar = {**RingView.volatile, "store": dict[str, Record], "ranking": Ranking}
     # Together the layers have too many attributes for CPython's key-sharing dicts, which would make each method call
     # about 50% slower. So some layers use slots.
-    __slots__ = ("clock_off_ns", "epochs", "fingerprints", "mechanism", "ranking", "store", "trees")
+    __slots__ = ("_log", "clock_off_ns", "epochs", "fingerprints", "mechanism", "ranking", "store", "trees")
 
     def __init__(self, node: Node, settings: DynamoSettings) -> None:
-        super().__init__(node, settings)
+        is_periodic = settings.sync_every_ns and settings.storage == "disk"
+        self._log = CommitLog(node, settings.sync_every_ns) if is_periodic else None
+        super().__init__(cast(Node, self._log or node), settings)
         self.mechanism = MECHANISMS[settings.conflicts]
         self.store: dict[str, Record] = {}
         self.fingerprints: dict[str, int] = {}
@@ -67,12 +71,16 @@ class Replica(RingView):
     def start(self) -> None:
         """Load the keys from disk."""
         super().start()
+        if self._log is not None:
+            self._log.start()
         self.epochs = self.node.random("epochs")
         error_ns = self.settings.clock_error_ns
         self.clock_off_ns = self.node.random("clock error").randint(-error_ns, error_ns)
         for name, value in sorted(self.node.load().facts.items()):
             if name.startswith(KEY) and value is not None:
                 key, record = name.removeprefix(KEY), msgspec.convert(value, Record)
+                if self._log is not None:
+                    record = Record(record.clock)  # a new epoch: others may have later events of the old one
                 self.tell_held(key, self.index(key, record), record.clock)
         self._begin_poll_rounds()
 
@@ -119,9 +127,18 @@ class Replica(RingView):
     def keep(self, key: str, record: Record) -> None:
         """Store a record in memory and on disk."""
         summary = self.index(key, record)
-        if self.settings.storage == "disk":
-            self.node.save(**{KEY + key: record})
+        self._write(KEY + key, record)
         self.tell_held(key, summary, record.clock)
+
+    def _write(self, name: str, value: object) -> None:
+        """Write a fact as durably as the settings ask for."""
+        if self._log is not None:
+            self._log.log(name, value)
+        elif self.settings.storage == "disk":
+            self.node.save(**{name: value})
+
+    def _is_log_lagging(self) -> bool:
+        return self._log is not None and self._log.lags_at(self.node.monotonic_ns())
 
     def tell_held(self, key: str, mark: ClockSummary, clock: Clock) -> None:
         siblings = clock.siblings
@@ -144,8 +161,7 @@ class Replica(RingView):
         del self.store[key]
         del self.fingerprints[key]
         self.index_change(key, 0)
-        if self.settings.storage == "disk":
-            self.node.save(**{KEY + key: None})
+        self._write(KEY + key, None)
         self.node.emit(Held(key, 0, 0, 0, 0))
 
     def owners_changed(self, before: tuple[Ring, ...]) -> None:
@@ -222,6 +238,14 @@ class Replica(RingView):
 
     def on_write_replica(self, coordinator: NodeId, write: WriteReplica) -> None:
         """Merge a copy, or save it as a hint for the owner that is down, and acknowledge it."""
+        if isinstance(write, ExpiringWrite) and self.wall_ns() > write.expires_ns:
+            return
+        if self._log is not None and self._is_log_lagging():
+            self._log.block(coordinator, write)
+        else:
+            self._apply(coordinator, write)
+
+    def _apply(self, coordinator: NodeId, write: WriteReplica) -> None:
         if write.stands_for is not None:
             self.keep_hint(write.stands_for, write.key, write.clock)
         elif write.repair:
@@ -239,6 +263,12 @@ class Replica(RingView):
         """Save a copy for an owner that is down; `HintedHandoff` implements it."""
         raise NotImplementedError
 
-    handlers: ClassVar = {**RingView.handlers, WriteReplica: on_write_replica, Poll: on_poll, Polled: on_polled}
+    handlers: ClassVar = {
+        **RingView.handlers,
+        WriteReplica: on_write_replica,
+        ExpiringWrite: on_write_replica,
+        Poll: on_poll,
+        Polled: on_polled,
+    }
     timers: ClassVar = {**RingView.timers, "poll_round": on_poll_round}
     events: ClassVar[tuple[type[Event], ...]] = (*RingView.events, Held)

@@ -27,7 +27,7 @@ from splitbrain.actors.protocols.dynamo.membership_gossip import (
     Exchange,
     Rumour,
 )
-from splitbrain.actors.protocols.dynamo.phi_detector import PhiDetector
+from splitbrain.actors.protocols.dynamo.phi_detector import ACCRUAL, PhiDetector
 from splitbrain.actors.protocols.dynamo.settings import DynamoSettings
 from splitbrain.actors.state.consistency import Level, Requirements, requirements
 from splitbrain.actors.state.ring import Member, Ring, partition_of, ring_of
@@ -161,7 +161,7 @@ class RingView(PhiDetector):
     def rumours_for(self, peer: NodeId) -> tuple[Rumour, ...]:
         """With phi-accrual, add all state changes: a node that was cut off resumes at the first heartbeat it gets."""
         rumours = super().rumours_for(peer)
-        return (*rumours, *self.all_moved()) if self.settings.detector == "phi" else rumours
+        return (*rumours, *self.all_moved()) if self.settings.detector in ACCRUAL else rumours
 
     def all_moved(self) -> list[Rumour]:
         """The records of the nodes that have ever changed their membership state."""
@@ -342,7 +342,12 @@ class RingView(PhiDetector):
         """How many replies of these owners a consistency level needs, seen from this region; cached."""
         needs = self._needs.get((level, owners))
         if needs is None:
-            needs = self._needs[level, owners] = requirements(level, owners, self.node.regions, self.here)
+            regions = self.node.regions
+            needs = requirements(level, owners, regions, self.here)
+            may_be_remote = self.settings.remote_fallback or level not in ("local-one", "local-quorum")
+            if not may_be_remote and all(regions[owner] != self.here for owner in owners):
+                needs = (((), 1),)  # which no replies meet
+            self._needs[level, owners] = needs
         return needs
 
     def partition(self, key: str) -> int:

@@ -6,7 +6,7 @@ import msgspec
 
 from splitbrain.actors.alternatives import HALF, Alternative, Alternatives
 from splitbrain.actors.protocols.dynamo.swim import SwimSettings
-from splitbrain.actors.settings import MS, SECOND, DurationNs, Most, MutantName
+from splitbrain.actors.settings import MS, SECOND, DurationNs, Most, MutantName, Share
 from splitbrain.actors.state.consistency import Named
 from splitbrain.actors.state.ring import Layout, Partitioner, Spread
 
@@ -19,6 +19,19 @@ class DynamoKeywordSettings(SwimSettings, frozen=True, kw_only=True):
     """Settings that must not shift the positional arguments of `DynamoSettings` and its subclasses."""
 
     avoid_silent: bool = True  # requests avoid slow and silent replicas; false: only those that the detector suspects
+    forward_lww: bool = False  # without `avoid_silent`: only owners coordinate writes, even with `conflicts: lww`
+    dynamic_snitch: bool = False  # reads rank replicas by their median latency; silence counts only at the timeout
+    speculative_percentile: Share | None = None  # a read that is slower than this share queries one more replica
+    read_timeout_ns: DurationNs | None = None  # how long a coordinator waits in a read; unset: `timeout`
+    drop_expired: bool = False  # a replica drops a write that arrives after its `timeout`, by the wall clocks
+    remote_fallback: bool = True  # a local level in a region without replicas counts all; false: it is unavailable
+
+    sync_every_ns: DurationNs = 0  # the period of the commit log's syncs; 0: a replica syncs before it replies
+    hint_flush_every_ns: DurationNs = 0  # how often hints are written to files for later handoffs; 0: at once
+    hint_window_ns: DurationNs = 0  # an owner that has had hints for this long gets no more; 0: no limit
+
+    timestamps: Literal["server", "client"] = "server"  # who stamps a write for `lww`; a client's retry keeps its stamp
+    clients: Literal["rerouting", "pinned"] = "rerouting"  # pinned: each keeps a server, even if that is `unavailable`
 
 
 class DynamoSettings(DynamoKeywordSettings, frozen=True):
@@ -32,7 +45,8 @@ class DynamoSettings(DynamoKeywordSettings, frozen=True):
     timeout_ns: DurationNs = SECOND  # how long a coordinator waits for its replicas
     storage: Literal["disk", "memory"] = "disk"  # memory: a crash loses the replica, as a lost disk does
 
-    relay: bool = False  # each other region gets a write once, and a replica there forwards it to the others
+    # true chooses the first owner in that region, and "random" a new one for each write
+    relay: bool | Literal["random"] = False  # each other region gets a write once, and a replica there forwards it
 
     ask: Literal["all", "needed"] = "all"  # replicas that a read queries; needed: only the nearest that suffice
     digest_reads: bool = False  # one replica sends its data, the others a fingerprint
@@ -52,7 +66,7 @@ class DynamoSettings(DynamoKeywordSettings, frozen=True):
     siblings_warn: int = 25
     siblings_most: int = 100  # a write that would leave more siblings is refused
 
-    detector: Literal["swim", "phi", "none"] = "swim"
+    detector: Literal["swim", "phi", "gossip", "none"] = "swim"
     phi_threshold: float = 8.0
     partitions: Annotated[int, Most(100_000_000)] = 64
     tokens: int = 16
@@ -74,6 +88,9 @@ class DynamoSettings(DynamoKeywordSettings, frozen=True):
     mutant: MutantName | None = None
 
     _not_waits = (
+        "sync_every_ns",
+        "hint_flush_every_ns",
+        "hint_window_ns",
         "hint_lifetime_ns",
         "tombstone_grace_ns",
         "handoff_every_ns",
@@ -94,6 +111,7 @@ class DynamoSettings(DynamoKeywordSettings, frozen=True):
         Alternative({"timeout_ns": HALF, "probe_every_ns": HALF, "probe_timeout_ns": HALF}, ("failed", "slow")),
         Alternative({"conflicts": "dvv"}, ("lost", "check")),
         Alternative({"storage": "disk"}, ("lost", "stale", "check")),
+        Alternative({"sync_every_ns": "0s"}, ("lost",)),
         Alternative({"read_repair": "blocking"}, ("stale", "check")),
         Alternative({"handoff_every_ns": HALF, "anti_entropy_every_ns": HALF}, ("stale",)),
     )
@@ -111,6 +129,20 @@ class DynamoSettings(DynamoKeywordSettings, frozen=True):
     @property
     def _speculates_when_overdue(self) -> bool:
         return _RETRY_SLOT.__get__(self) is None
+
+    @property
+    def _read_timeout_ns(self) -> int:
+        return self.read_timeout_ns or self.timeout_ns
+
+    @property
+    def _forgets(self) -> bool:
+        """Whether a replica may lose acknowledged writes in a crash."""
+        return self.storage == "memory" or self.sync_every_ns > 0
+
+    @property
+    def _forwards_puts(self) -> bool:
+        """Whether only owners coordinate puts."""
+        return self.conflicts != "lww" or (self.forward_lww and not self.avoid_silent)
 
     def layout(self) -> Layout:
         """The layout of keys over partitions and servers."""
@@ -134,6 +166,10 @@ class DynamoSettings(DynamoKeywordSettings, frozen=True):
         for field in ("timeout_ns", "handoff_every_ns", "anti_entropy_every_ns", "ring_delay_ns", "hint_lifetime_ns"):
             if getattr(self, field) <= 0:
                 problems.append((field, "it must be above 0"))
+        if self.read_timeout_ns is not None and self.read_timeout_ns <= 0:
+            problems.append(("read_timeout_ns", "it must be above 0"))
+        if self.speculative_percentile is not None and not 0 < self.speculative_percentile < 1:
+            problems.append(("speculative_percentile", "it must be between 0% and 100%, such as 99%"))
         if self.partitioner == "range" and self.partitions > 26:
             problems.append(("partitions", "by first letter there are at most 26"))
         if self.r == "any":

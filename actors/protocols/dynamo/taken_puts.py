@@ -18,7 +18,7 @@ import msgspec
 
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.node import Node
-from splitbrain.actors.protocols.dynamo.messages import Answer, Put
+from splitbrain.actors.protocols.dynamo.messages import Answer, Put, StampedPut
 from splitbrain.actors.protocols.dynamo.replica import Replica
 from splitbrain.actors.protocols.dynamo.settings import DynamoSettings
 
@@ -84,10 +84,16 @@ class TakenPuts(Replica):
 
     def take(self, client: NodeId, put: Put, *, passed_to: NodeId | None = None) -> None:
         """Record the put as the last one of its slot."""
+        if isinstance(put, StampedPut):
+            return  # a duplicate is the same write
         self.taken[slot_of_put(client, put)] = AcceptedPut(put.serial, None, put.process, passed_to)
         self.save_taken(client, put, passed_to)
 
     def save_taken(self, client: NodeId, put: Put, passed_to: NodeId | None) -> None:
         """Save the put, even with replicas in memory: a duplicate after a restart must make no second event."""
         _, slot = slot_of_put(client, put)
-        self.node.save(**{f"{TAKEN}{client} {slot}": (put.process, put.serial, passed_to)})
+        name, value = f"{TAKEN}{client} {slot}", (put.process, put.serial, passed_to)
+        if self._log is not None:
+            self._log.log(name, value)
+        else:
+            self.node.save(**{name: value})

@@ -9,6 +9,7 @@ polls run in the background and beside the put, which waits only if all owners a
 events, and any server coordinates, as in Cassandra.
 """
 
+from bisect import insort
 from typing import ClassVar
 
 import msgspec
@@ -17,13 +18,16 @@ from splitbrain.actors.events.replicas import TooManySiblings, Trips
 from splitbrain.actors.incarnations import first_number
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.node import Node
+from splitbrain.actors.protocols.dynamo.commit_log import Blocked
 from splitbrain.actors.protocols.dynamo.messages import (
     Answer,
+    ExpiringWrite,
     Forwarded,
     Polled,
     Put,
     Record,
     ReplicaWrote,
+    StampedPut,
     WriteReplica,
 )
 from splitbrain.actors.protocols.dynamo.ranking import SMOOTHING
@@ -34,6 +38,8 @@ from splitbrain.actors.state.consistency import Level, Requirements, met
 from splitbrain.actors.versions import Clock
 from splitbrain.actors.versions.content import NEVER, Content, Writer
 from splitbrain.actors.versions.vector import Context, UnreadableContext, from_token, token
+
+WRITE_THREADS = 32  # Cassandra's `concurrent_writes`
 
 
 class Target(msgspec.Struct, frozen=True):
@@ -103,11 +109,33 @@ class Writes(TakenPuts):
 
     def on_put(self, client: NodeId, put: Put) -> None:
         """Coordinate the write, or forward it to a server that can."""
-        if not self._dispatch(client, put):
+        if self._log is not None and self._must_wait_for_log(put):
+            self._log.block(client, put)
+        elif not self._dispatch(client, put):
             self.ops += 1
             self.forwarding[self.ops] = Forwarding(client, put, self.node.monotonic_ns())
             self.await_until(self.ops)
             self.on_poll_due(self.ops)
+
+    def _must_wait_for_log(self, put: Put) -> bool:
+        """Whether a put waits for a lagging log as a whole, and not only this node's copy of it.
+
+        An owner writes its own copy first, on the request's thread. Once all threads for writes are blocked, it queues
+        its copy and goes on; but an event with a dot must be stored before the next one is made.
+        """
+        if self._log is None or not self._is_log_lagging() or not self.keeps(self.partition(put.key)):
+            return False
+        return self.settings.conflicts != "lww" or len(self._log.state.blocked) < WRITE_THREADS
+
+    def _resume(self, blocked: Blocked) -> None:
+        """Go on with a write that has waited for the log. A put that has timed out meanwhile is given up."""
+        sender, write = blocked.sender, blocked.write
+        if isinstance(write, WriteReplica):
+            self._apply(sender, write)
+        elif self.node.monotonic_ns() - blocked.since_ns < self.settings.timeout_ns:
+            self.on_put(sender, write)
+        else:
+            self.node.send(sender, Answer(write.process, write.serial, "too-few-replicas"))
 
     def _dispatch(self, client: NodeId, put: Put) -> bool:
         """Give a put to its coordinator. Returns False if it must wait for a reply of that node first."""
@@ -149,9 +177,11 @@ class Writes(TakenPuts):
             return self.node.id
         if last is not None and last.is_of(put):
             return self.node.id if last.passed_to is None else last.passed_to
+        if isinstance(put, StampedPut) or not self.settings._forwards_puts:
+            return self.node.id
         if self.settings.avoid_silent:
             candidates = self._candidates(put)
-            if self.node.id in candidates or self.settings.conflicts == "lww":
+            if self.node.id in candidates:
                 return self.node.id
             return min(candidates, key=self._rank, default=self.node.id)
         coordinators = self.coordinators(self.partition(put.key))
@@ -232,15 +262,17 @@ class Writes(TakenPuts):
     def refuse(self, client: NodeId, put: Put, error: str) -> None:
         """Refuse a put definitely: neither it nor a later duplicate has any effect."""
         answer = Answer(put.process, put.serial, error)
-        self.taken[slot_of_put(client, put)] = AcceptedPut(put.serial, answer, put.process)
+        if not isinstance(put, StampedPut):
+            self.taken[slot_of_put(client, put)] = AcceptedPut(put.serial, answer, put.process)
         self.node.send(client, answer)
 
     def event_for(self, put: Put, context: Context) -> tuple[Record, Context]:
         """The node's clock after the write, and the context that the client gets."""
         record = self.base_of(put.key)
         epoch = record.epoch or self.new_epoch()
-        content = Content(put.value, self.wall_ns() if put.delete else NEVER)
-        writer = Writer(self.actor_id(epoch), put.process, self.wall_ns())
+        stamp_ns = put.stamp_ns if isinstance(put, StampedPut) else self.wall_ns()
+        content = Content(put.value, stamp_ns if put.delete else NEVER)
+        writer = Writer(self.actor_id(epoch), put.process, stamp_ns)
         clock, seen = self.mechanism.update(record.clock, self.context_for(context), content, writer)
         return Record(clock, epoch), seen
 
@@ -305,24 +337,27 @@ class Writes(TakenPuts):
 
     def enough(self, needs: Requirements, targets: list[Target]) -> bool:
         """Whether enough replicas are healthy for the request to succeed, as far as this node knows."""
-        return self.knows_ring() and met(needs, [target.owner for target in targets if self.is_up(target.node)])
+        trusts_ring = self.settings.detector == "gossip" or self.knows_ring()  # Cassandra does, even after a pause
+        return trusts_ring and met(needs, [target.owner for target in targets if self.is_up(target.node)])
 
     def send_copies(self, number: int, op: Writing, targets: list[Target], record: Record) -> None:
         """Save this node's copy and send the others; save a hint for an owner that is down and has no fallback."""
         me = self.node.id
-        needs_no_copy = self.settings.avoid_silent and self.settings.conflicts == "lww" and bool(op.needs)
+        needs_no_copy = not self.settings._forwards_puts and bool(op.needs)
         if not needs_no_copy and me not in [target.node for target in targets]:
             self.keep_apart(op, record)
         remote = []
         for target in targets:
-            if target.node == me and target.owner == me:
+            if target.node == me and self.settings.conflicts == "lww" and self._is_log_lagging():
+                remote.append(target)  # it waits like the copies of other coordinators
+            elif target.node == me and target.owner == me:
                 self.keep(op.key, record)
                 op.acked.append(me)
             elif target.node == me:
                 self.keep_hint(target.owner, op.key, op.clock)
                 op.acked.append(target.owner)
             elif not self.is_up(target.node) and self.settings.hinted_handoff:
-                self.keep_hint(target.owner, op.key, op.clock)
+                self._hint_missed(target.owner, op)
                 self.hint_kept(op, target.owner)
             else:
                 remote.append(target)
@@ -336,7 +371,14 @@ class Writes(TakenPuts):
             self.node.send(target.node, self.copy_for(number, op, target))
 
     def copy_for(self, number: int, op: Writing, target: Target) -> WriteReplica:
-        return WriteReplica(number, op.key, op.clock, target.stands_for)
+        if not self.settings.drop_expired:
+            return WriteReplica(number, op.key, op.clock, target.stands_for)
+        left_ns = op.began_ns + self.settings.timeout_ns - self.node.monotonic_ns()
+        return ExpiringWrite(number, op.key, op.clock, target.stands_for, expires_ns=self.wall_ns() + left_ns)
+
+    def _hint_missed(self, owner: NodeId, op: Writing) -> None:
+        """Keep a hint for an owner that is down or has not replied; `HintedHandoff` implements it."""
+        raise NotImplementedError
 
     def keep_apart(self, op: Writing, record: Record) -> None:
         """Save the event on a coordinator that is no target: it must be durable before any node gets it."""
@@ -382,9 +424,11 @@ class Writes(TakenPuts):
 
     def await_until(self, number: int) -> None:
         """Schedule the timeout of an operation."""
-        self.deadlines.append((self.node.monotonic_ns() + self.settings.timeout_ns, number))
-        if len(self.deadlines) == 1:
-            self.node.set_timer("deadline", self.settings.timeout_ns)
+        is_write = number in self.writing or number in self.forwarding
+        timeout_ns = self.settings.timeout_ns if is_write else self.settings._read_timeout_ns
+        insort(self.deadlines, (self.node.monotonic_ns() + timeout_ns, number))
+        if self.deadlines[0][1] == number:
+            self.node.set_timer("deadline", timeout_ns)
 
     def on_deadline(self) -> None:
         """Give up on silent replicas, and save their copies as hints."""
@@ -416,12 +460,13 @@ class Writes(TakenPuts):
             self.answer_put(op, Answer(op.process, op.serial, "too-few-replicas"))
         if self.settings.hinted_handoff:
             for target in op.silent:
-                self.keep_hint(target.owner, op.key, op.clock, age_ns=self.node.monotonic_ns() - op.began_ns)
+                self._hint_missed(target.owner, op)
         self.end_write(number, op)
 
     handlers: ClassVar = {
         **TakenPuts.handlers,
         Put: on_put,
+        StampedPut: on_put,
         Forwarded: on_forwarded,
         Polled: on_polled,
         ReplicaWrote: on_replica_wrote,

@@ -30,7 +30,7 @@ CALL_NOBODY = frozenset(
 CURES_WITH_TOKENS = ("shared-lock", "lease", "stale")
 USED_WITH = (  # a system, one of its times, and the values of another setting with which it uses that time
     ("api", "limiter_timeout_ns", "limit", ("central", "both")),
-    ("dynamo", "probe_every_ns", "detector", ("swim", "phi")),
+    ("dynamo", "probe_every_ns", "detector", ("swim", "phi", "gossip")),
     ("dynamo", "probe_timeout_ns", "detector", ("swim",)),
     ("intake", "every_ns", "way", ("batches", "behind")),
     ("outbox", "poll_ns", "publish", ("polling",)),
