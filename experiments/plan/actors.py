@@ -423,7 +423,7 @@ def client_pools(plan: Plan) -> tuple[ActorSpec, ...]:
                 follows_order=plan.begins_with_order or workload.is_manual,
                 share=share,
                 choice=usual_choice(kind),
-                system=next(other.settings for other in plan.parts if other.name == target),
+                system=next(other.system.settings for other in plan.parts if other.name == target),
                 by_distance=tuple(tuple(servers[other]) for other in _nearest_first(plan, region, servers)),
             )
             specs.append(ActorSpec(_on_fabric(of_workload or client_of(kind), plan), client))
