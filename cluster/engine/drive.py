@@ -289,6 +289,10 @@ class DrivenNode(Meters):
             (self.disk.write_at_once if self.instant else self.disk.write)(record)
         self.save()  # an empty record, for which `settle` begins the sync
 
+    def reconnect(self, to: NodeId) -> None:
+        if (tcp := getattr(self.world, "tcp", None)) is not None:
+            tcp.close_if_stuck(self.id, to)
+
     def cut(self, log: str, length: int) -> None:
         self.dirty = True
         self.record.append(("cut", log, length))

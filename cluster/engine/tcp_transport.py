@@ -59,6 +59,13 @@ class TcpTransport:
                 connection.close()
                 self._wake_ups_ns.pop(pair, None)
 
+    def close_if_stuck(self, source: NodeId, target: NodeId) -> None:
+        """Close one connection if it holds messages that have not passed its link."""
+        connection = self._connections.get((source, target))
+        if connection is not None and connection.held:
+            connection.close()
+            self._wake_ups_ns.pop((source, target), None)
+
     def refuse_old_messages(self, node: NodeId) -> None:
         """Discard the messages that are held for a restarting node, or under way: it doesn't know their connections."""
         self.close(target=node)

@@ -10,7 +10,7 @@ and `FailureDetector`.
 
 from collections.abc import Iterator, Sequence
 from random import Random
-from typing import TypeAlias
+from typing import Protocol, TypeAlias
 
 import msgspec
 
@@ -37,6 +37,13 @@ class Echo(Message, frozen=True):
     """A test of the direct link to a node, or its reply."""
 
     is_reply: bool = False
+
+
+class Connections(Protocol):
+    """What the fabrics' nodes offer in addition to `Node`."""
+
+    def reconnect(self, to: NodeId) -> None:
+        """With `transport: tcp`, drop the messages that are stuck on the way to a node, and so end their backoff."""
 
 
 class HeartbeatGossip(msgspec.Struct):

@@ -55,6 +55,15 @@ class FakeNode(Meters):
     def append(self, log: str, items: Sequence[Any]) -> None:
         self.asked.append(("append", log, tuple(items)))
 
+    def append_unsynced(self, log: str, items: Sequence[Any]) -> None:
+        self.asked.append(("append unsynced", log, tuple(items)))
+
+    def sync(self) -> None:
+        self.asked.append(("sync",))
+
+    def reconnect(self, to: NodeId) -> None:
+        self.asked.append(("reconnect", to))
+
     def cut(self, log: str, length: int) -> None:
         self.asked.append(("cut", log, length))
 
