@@ -12,6 +12,8 @@ def guaranteed_checks(file: ExperimentFile, service: str, settings: DynamoSettin
     """The checkers that no delay can make this service of a file fail."""
     yield from ("invariants", "servers-up", "values-written")
     workloads = [workload.settings for workload in workloads_of(file)]
+    if settings.sync_every_ns:
+        return  # crashes lose acknowledged writes
     # The time limits come from the system's settings, and don't cover the hints that a workload's own level counts.
     if settings.conflicts not in ("dvv", "dvvset") or any(getattr(each, "w", None) == "any" for each in workloads):
         return

@@ -73,8 +73,8 @@ class Dynamo(Drain, TimeLimited):
 
     @classmethod
     def most_down(cls, settings: DynamoSettings) -> int | None:
-        """An unsynced write is lost with its node, so one of the W replicas of a write must stay up."""
-        if not settings._forgets:
+        """A replica in memory is lost with its node, so one of the W replicas of a write must stay up."""
+        if settings.storage == "disk":
             return None
         regions = list(Counter(settings.by_region or {"": settings.replicas}).elements())
         return quorums_of(settings.r, settings.w, settings.replicas, regions).w - 1
@@ -87,8 +87,9 @@ class Dynamo(Drain, TimeLimited):
             every_ns = settings.handoff_every_ns
             unnoticed_ns = settings.timeout_ns + 2 * every_ns  # a silent owner's hint is made at the timeout
             times_ns += (EXPIRED + 1) * every_ns, unnoticed_ns + settings.hint_flush_every_ns
-        is_lossy = settings._forgets or settings.hint_flush_every_ns or 0 < settings.hint_window_ns < duration_ns
-        hints_last = settings.hinted_handoff and settings.hint_lifetime_ns >= duration_ns and not is_lossy
+        is_lossy = settings.storage == "memory" or settings.sync_every_ns or settings.hint_flush_every_ns
+        kept_ns = min(settings.hint_lifetime_ns, settings.hint_window_ns or duration_ns)
+        hints_last = settings.hinted_handoff and kept_ns >= duration_ns and not is_lossy
         if not hints_last and settings.anti_entropy != "none":
             times_ns.append(ROUNDS * settings.anti_entropy_every_ns)
         return SettleTimes(after_fault_ns=max(times_ns))
@@ -102,7 +103,7 @@ class Dynamo(Drain, TimeLimited):
         levels = workload if isinstance(workload, ContextWorkload) else ContextWorkload()
         quorums = quorums_of(levels.r or settings.r, levels.w or settings.w, settings.replicas, regions)
         overlap = quorums.overlap and settings.quorum == "strict"
-        return quorums._replace(overlap=overlap, forgets=settings._forgets)
+        return quorums._replace(overlap=overlap, forgets=settings.storage == "memory")
 
     def __init__(self, node: Node, settings: DynamoSettings) -> None:
         super().__init__(node, settings)
@@ -118,7 +119,8 @@ class Dynamo(Drain, TimeLimited):
                 sum(count for _, count in requirements(level, owners, self.node.regions, self.here))
                 for level in (settings.r, settings.w)
             )
-            self.node.emit(Configured(settings.replicas, r, w, settings.quorum == "strict", settings._forgets))
+            forgets = settings.storage == "memory"  # checkers excuse such losses, but must show those of `sync_every`
+            self.node.emit(Configured(settings.replicas, r, w, settings.quorum == "strict", forgets))
 
     def restore(self, state: Any) -> None:
         """A state from an earlier release lacks some parts, which stay as they are."""

@@ -135,11 +135,6 @@ class DynamoSettings(DynamoKeywordSettings, frozen=True):
         return self.read_timeout_ns or self.timeout_ns
 
     @property
-    def _forgets(self) -> bool:
-        """Whether a replica may lose acknowledged writes in a crash."""
-        return self.storage == "memory" or self.sync_every_ns > 0
-
-    @property
     def _forwards_puts(self) -> bool:
         """Whether only owners coordinate puts."""
         return self.conflicts != "lww" or (self.forward_lww and not self.avoid_silent)
