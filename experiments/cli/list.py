@@ -42,6 +42,7 @@ WHAT = (
     "runs",
     "groups",
     "systems",
+    "products",
     "faults",
     "workloads",
     "checkers",
@@ -96,9 +97,9 @@ def list_runs(
 ) -> Answer:
     """List the runs of the store, newest first, or the names that a file can use.
 
-    WHAT is one of runs, groups, experiments, claims, systems, faults, targets, conditions, mixes, workloads, checkers,
-    models, anomalies, metrics, profiles, mutants, scenarios, terms, keys. A group is the runs of one command, and its
-    line says what changed since the previous group of its experiment.
+    WHAT is one of runs, groups, experiments, claims, systems, products, faults, targets, conditions, mixes, workloads,
+    checkers, models, anomalies, metrics, profiles, mutants, scenarios, terms, keys. A group is the runs of one command,
+    and its line says what changed since the previous group of its experiment.
     Experiments and systems are listed by topic; with a TOPIC, those of that topic are described.
 
     \b

@@ -13,7 +13,7 @@ from splitbrain.experiments.compare.comparison import Difference, Kind
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import workloads_of
 from splitbrain.experiments.plan.enough_clients import enough_clients
-from splitbrain.experiments.plan.parameters import parameters_of
+from splitbrain.experiments.plan.parameters import default_parameters_of, parameters_of
 from splitbrain.experiments.spec.client_pools import pool_shares
 from splitbrain.experiments.store import StoredRun
 
@@ -32,7 +32,19 @@ def differences(sides: Mapping[str, Sequence[StoredRun]]) -> tuple[Difference, .
             differs = any(value != values["a"] for value in values.values())
             if differs and (_part_of(path) is None or _part_of(path) in everywhere):
                 differing.append(Difference(path=path, kind=kind, values=values))
-    return tuple(differing)
+    return _without_inherited(differing, [run.plan for runs in sides.values() for run in runs])
+
+
+def _without_inherited(differing: Sequence[Difference], plans: Sequence[Plan]) -> tuple[Difference, ...]:
+    """Leave out the settings that a difference in `like` explains: each run has a product's value, or the default."""
+    paths = {difference.path for difference in differing}
+    by_plan = [{path for like in plan.likes or () if like.path in paths for path in like.inherited} for plan in plans]
+    explained: set[str] = set().union(*by_plan)
+    for plan, inherited in zip(plans, by_plan, strict=True):
+        if own := explained - inherited:
+            values, defaults = parameters_of(plan), default_parameters_of(plan)
+            explained -= {path for path in own if values.get(path) != defaults.get(path)}
+    return tuple(difference for difference in differing if difference.path not in explained)
 
 
 def _part_of(path: str) -> str | None:

@@ -25,6 +25,7 @@ from splitbrain.experiments.spec.document import Tree, read_tree, tree_of
 from splitbrain.experiments.spec.earlier_workloads import base_for
 from splitbrain.experiments.spec.load import grid_of, read_extended, with_overrides
 from splitbrain.experiments.spec.points import FOLDED, combinations
+from splitbrain.experiments.spec.products import pasted
 from splitbrain.experiments.spec.program_command import files_of
 from splitbrain.experiments.spec.relative_paths import resolve_paths
 from splitbrain.experiments.store.folder import EXPERIMENT
@@ -47,7 +48,7 @@ def document_of(target: Target) -> dict[str, Any] | None:
                 return None
             document = with_paths(overrides.without(tree, NOT_OF_ONE_RUN).plain(), loaded) | {"seed": target.plan.seed}
             if _run_key(plan_of(document)) == _run_key(target.plan):
-                return dict(document)
+                return pasted(dict(document))
     return None
 
 

@@ -32,6 +32,7 @@ from splitbrain.experiments.spec.order import order_of
 from splitbrain.experiments.spec.overrides import without
 from splitbrain.experiments.spec.parts import kind_in
 from splitbrain.experiments.spec.points import combinations, variant_names
+from splitbrain.experiments.spec.products import pasted
 from splitbrain.experiments.spec.systems import CheckedTolerance
 from splitbrain.experiments.spec.warning_table import about_system
 
@@ -180,7 +181,7 @@ def _configuration(
     if not has_order:
         tree = without(tree, ("order", "order_after"))
     spec = spec_of(tree, path, {})
-    return tree.plain() | {"seed": spec.points[0].file.seed[0]}, spec
+    return pasted(tree.plain()) | {"seed": spec.points[0].file.seed[0]}, spec
 
 
 def _first_pools(subject: Subject) -> dict[NodeId, ClientSettings]:

@@ -15,6 +15,7 @@ from splitbrain.experiments.hunt.strength import rounded
 from splitbrain.experiments.hunt.swarm import Swarm, applies_to_one_run, draw_space
 from splitbrain.experiments.run.trial import plan_of
 from splitbrain.experiments.spec import InvalidFile
+from splitbrain.experiments.spec.products import pasted
 from splitbrain.experiments.spec.setting_text import duration_text
 
 VARIED_EVERY = 8  # seeds
@@ -44,7 +45,7 @@ def own_run(swarm: Swarm, seed: int, first: int) -> OwnRun | None:
 
 def _as_written(space: SearchSpace) -> dict[str, Any]:
     assert space.written is not None
-    document = {key: value for key, value in space.base.items() if key not in ADAPTED}
+    document = {key: value for key, value in pasted(space.base).items() if key not in ADAPTED}
     document |= {key: value for key, value in space.written.document.items() if key in (*ADAPTED, "chaos")}
     if document.get("expect"):
         document["expect"] = list(filter(applies_to_one_run, document["expect"]))
@@ -73,7 +74,7 @@ def _varied(space: SearchSpace, seed: int) -> dict[str, Any] | None:
     if not space.has_unsafe and all(kind.may_hit_all for kind in space.kinds):  # else only their times make them safe
         _move(timed, stream(seed, "hunt", "own schedule"))
     chaos = chaos | {"steps": steps, "mixes": []} if isinstance(chaos, dict) else steps
-    document = copy.deepcopy(space.base) | {"seed": seed, "chaos": chaos}
+    document = copy.deepcopy(pasted(space.base)) | {"seed": seed, "chaos": chaos}
     for settings in system_settings(document) if space.system_kind.has_containers else ():
         settings.setdefault(SYNC_AT_START, True)  # see `young_cluster.py`
     with suppress(InvalidFile):

@@ -56,6 +56,7 @@ from splitbrain.experiments.spec.overrides import assigned, merged, without
 from splitbrain.experiments.spec.parts import kind_in, system_of, systems_of
 from splitbrain.experiments.spec.points import combinations, has_scenarios, variant_names
 from splitbrain.experiments.spec.problem import InvalidFile, Problem
+from splitbrain.experiments.spec.products import pasted
 from splitbrain.experiments.spec.service_roles import service_roles
 from splitbrain.experiments.spec.setting_text import duration_text
 
@@ -187,7 +188,7 @@ def _swarm(tree: Tree, folder: Path, sets: Mapping[str, str], mutant: str | None
             cell = cell._replace(tree=merged(cell.tree, assigned("chaos", kind.mix)))
             file = _validated(cell.tree, tree)
             notes.append(f"the file has no chaos, so faults are drawn from the mix {kind.mix}; chaos: [] means none")
-        source = Written(document, cell.variant, tuple(sorted(sets)), mutant)
+        source = Written(pasted(document), cell.variant, tuple(sorted(sets)), mutant)
         space = _search_space(cell.tree, file, mutant)._replace(variant=cell.variant, written=source)
         if has_chaos and any(map(chaos_of(cell.tree).get, ("steps", "mixes"))):
             space = space._replace(own_seeds=seeds(file))
@@ -389,7 +390,7 @@ def _varied(space: SearchSpace, seed: int) -> dict[str, Any]:
     for path, values in space.vary.items():
         value = values[0] if len(values) == 1 else stream(seed, "hunt", "vary", path).choice(values)
         put(document, path, copy.deepcopy(value) if isinstance(value, dict | list) else value)
-    return document
+    return pasted(document)
 
 
 def draw_chaos(space: SearchSpace, seed: int, *, servers: tuple[str, ...]) -> Iterator[dict[str, Any]]:

@@ -6,6 +6,7 @@ from itertools import islice
 from typing import Any
 
 import msgspec
+from msgspec.structs import replace
 
 from splitbrain.actors.node import Actor
 from splitbrain.actors.settings import Settings, file_key
@@ -62,6 +63,19 @@ def parameters_of(plan: Plan) -> dict[str, Any]:
     return dict(_plan(plan))
 
 
+def default_parameters_of(plan: Plan) -> dict[str, Any]:
+    """The parameters of the plan if its cluster, systems and workloads had their default settings."""
+    return parameters_of(
+        replace(
+            plan,
+            cluster=ClusterSettings(regions=plan.cluster.regions, latency=plan.cluster.latency),
+            system=replace(plan.system, settings={}),
+            services=tuple(replace(one, system=replace(one.system, settings={})) for one in plan.services),
+            workloads=tuple(replace(one, settings={}) for one in plan.workloads),
+        )
+    )
+
+
 def system_names(plan: Plan) -> str:
     """The names of the plan's systems, each once."""
     return ", ".join(dict.fromkeys(short_name(part.system.name) for part in plan.parts))
@@ -87,6 +101,8 @@ def _plan(plan: Plan) -> Iterator[tuple[str, Any]]:
                 if workload.keyspace:
                     yield f"workload.{workload.called}.keyspace", workload.keyspace
                 yield from _part(f"workload.{workload.called}", workload, _workload_type(plan, workload))
+        elif name == "likes":
+            yield from ((like.path, like.product) for like in value)
         elif name == "chaos":
             for number, step in enumerate(value):
                 yield from _step(f"chaos.{number}", step)

@@ -54,6 +54,14 @@ class ServicePlan(msgspec.Struct, frozen=True, kw_only=True):
     cpu: CpuModel | None = None  # of each server; None: the cluster's
 
 
+class LikePlan(msgspec.Struct, frozen=True, kw_only=True):
+    """Which of a plan's settings came from a product. It is for screens only: the plan has all values."""
+
+    path: str  # of the key, such as system.dynamo.like
+    product: str
+    inherited: tuple[str, ...]  # paths as in `parameters_of`
+
+
 class ClaimPlan(msgspec.Struct, frozen=True, kw_only=True):
     """A claim to verify: a value for the median of the group's runs, bounds for each run, or an expectation."""
 
@@ -118,6 +126,7 @@ class Plan(msgspec.Struct, frozen=True, kw_only=True):
     fits_density: bool | msgspec.UnsetType = msgspec.UNSET  # on a Ray cluster, its cores decide; unset: they don't
     scenario: ScenarioPlan | msgspec.UnsetType = msgspec.UNSET  # read it with `scenario_of`
     roles_of: str | msgspec.UnsetType = msgspec.UNSET  # the service that a role without `of` means; unset: any
+    likes: tuple[LikePlan, ...] | msgspec.UnsetType = msgspec.UNSET  # unset: the file has no `like`
 
     @property
     def title(self) -> str:

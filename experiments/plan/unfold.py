@@ -13,11 +13,13 @@ from splitbrain.cluster.fabric_table import SIMULATOR
 from splitbrain.experiments import expect
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.plan import ClaimPlan, ClusterSettings, PartPlan, Plan, ServicePlan, WorkloadPlan, schedule
+from splitbrain.experiments.plan.plan import LikePlan
 from splitbrain.experiments.plan.programs import has_programs
 from splitbrain.experiments.scenario import OWN
 from splitbrain.experiments.spec import Point, Spec
 from splitbrain.experiments.spec.fields import values_of_keys
 from splitbrain.experiments.spec.limits import MAX_ALL_CLIENTS
+from splitbrain.experiments.spec.messages import LIKE
 from splitbrain.experiments.spec.models import CLUSTER_OTHERWISE, ExperimentFile, FinalFile, checks_of
 from splitbrain.experiments.spec.order import order_of
 from splitbrain.experiments.spec.own_functions import meters_in, metrics_in
@@ -32,6 +34,7 @@ from splitbrain.experiments.spec.parts import (
     systems_of,
     workloads_of,
 )
+from splitbrain.experiments.spec.products import Like
 from splitbrain.experiments.spec.program_command import with_absolute_paths
 from splitbrain.experiments.spec.real_checks import checks_left_out, fabric_for, is_real
 
@@ -82,10 +85,18 @@ def _plans(point: Point, fabric: str) -> Iterator[Plan]:
         safe_with_any_timing=msgspec.UNSET if file.safe_with_any_timing is None else file.safe_with_any_timing,
         fits_density=_fits_density(file, fabric) or msgspec.UNSET,
         scenario=point.scenario or msgspec.UNSET,
+        likes=tuple(_like_plan(like, workloads) for like in point.likes) or msgspec.UNSET,
     )
     chaos = schedule.planned(file, len(regions_of(file)), seeds(file), fabric)
     for seed, fields in zip(seeds(file), chaos, strict=True):
         yield _with_enough_clients(msgspec.structs.replace(plan, seed=seed, **fields), workloads)
+
+
+def _like_plan(like: Like, workloads: list[NamedWorkload]) -> LikePlan:
+    called = {workload.path: ("workload", workload.called) for workload in workloads}
+    paths = ((*called.get(path[:-1], path[:-1]), path[-1]) for path in like.inherited)
+    inherited = tuple(".".join(map(str, path)) for path in paths)
+    return LikePlan(path=".".join(map(str, (*like.path, LIKE))), product=like.product, inherited=inherited)
 
 
 def _fits_density(file: ExperimentFile, fabric: str) -> bool:

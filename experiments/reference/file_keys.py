@@ -14,7 +14,9 @@ from splitbrain.experiments.reference.glossary import SettingRow, settings_rows
 from splitbrain.experiments.reference.key_sentences import listed, sentences
 from splitbrain.experiments.reference.key_tables import field_row
 from splitbrain.experiments.spec.file_model import FileModel, fields_of
+from splitbrain.experiments.spec.messages import LIKE, SYSTEM_OF_PRODUCT
 from splitbrain.experiments.spec.models import ClaimFile, FinalFile, HuntFile, ServiceFile, cluster_model, file_model
+from splitbrain.experiments.spec.products import PURPOSE, products_of
 from splitbrain.experiments.spec.schedule import chaos_model, step_model
 from splitbrain.experiments.spec.sizing import SizeFile, SumFile
 from splitbrain.experiments.workloads import WORKLOADS
@@ -45,7 +47,7 @@ def key_names() -> set[str]:
     """The names of all keys."""
     models = (field.name for model in KEYS_OF.values() for field in fields_of(model()).values())
     settings = (file_key(name) for kind in _settings().values() for name in kind.__struct_fields__)
-    return {*BESIDE_THE_MODEL, *models, *settings} - set(FAULTS)
+    return {LIKE, *BESIDE_THE_MODEL, *models, *settings} - set(FAULTS)
 
 
 def _settings() -> dict[str, type[Settings]]:
@@ -67,6 +69,8 @@ def _rows() -> Iterator[tuple[str, SettingRow]]:
     """Yield (section, row) for every key."""
     for name, purpose in BESIDE_THE_MODEL.items():
         yield "the file", SettingRow(name, "a path" if name == "extends" else "a mapping", "none", purpose)
+    for system in dict.fromkeys(SYSTEM_OF_PRODUCT.values()):
+        yield system, SettingRow(LIKE, " or ".join(products_of(system)), "none", PURPOSE)
     for section, model in KEYS_OF.items():
         for field in fields_of(model()).values():
             if field.name not in FAULTS:  # faults have their own glossary entries

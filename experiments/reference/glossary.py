@@ -19,6 +19,7 @@ from splitbrain.cluster.models.latency import load_profile, profile_names
 from splitbrain.experiments.reference.terms import METRIC_OF_HEAD, TERMS
 from splitbrain.experiments.spec.catalogue import CATALOG, names_of_experiments, path_of
 from splitbrain.experiments.spec.document import read_tree
+from splitbrain.experiments.spec.messages import LIKE, SYSTEM_OF_PRODUCT, like_line
 from splitbrain.experiments.spec.setting_text import allowed_values, default_text, purposes
 
 Names: TypeAlias = Collection[str] | None
@@ -47,7 +48,27 @@ def systems(only: Names = None) -> Iterator[Term]:
     for name in _among(SYSTEMS, only):
         kind = SYSTEMS[name]
         module = inspect.getmodule(kind)
-        yield _term("system", name, (module and module.__doc__) or kind.__doc__, kind.settings_type)
+        term = _term("system", name, (module and module.__doc__) or kind.__doc__, kind.settings_type)
+        pointers = [
+            f"`{like_line(product)}` is the model of {product}; `splitbrain explain {product}` lists its settings."
+            for product, system in SYSTEM_OF_PRODUCT.items()
+            if name in (product, system)
+        ]
+        yield term._replace(paragraph="\n\n".join((term.paragraph, *pointers)))
+
+
+def products(only: Names = None) -> Iterator[Term]:
+    """The products that `like` selects, with their files."""
+    for name in _among(SYSTEM_OF_PRODUCT, only):
+        from splitbrain.experiments.spec.products import file_of
+
+        line = f"The settings with which {SYSTEM_OF_PRODUCT[name]} behaves like {name}."
+        usage = (
+            f"To use them: `{like_line(name)}`. Your own keys win. Those under `workload` apply to each workload that "
+            "calls the system."
+        )
+        text = textwrap.indent(file_of(name).read_text(encoding="utf-8").rstrip(), "    ", lambda _: True)
+        yield Term("product", name, line, f"{line} {usage}\n\n{text}")
 
 
 def faults(only: Names = None) -> Iterator[Term]:
@@ -263,6 +284,7 @@ def _among(names: Iterable[str], only: Names) -> list[str]:
 
 LISTS: Mapping[str, Callable[..., Iterator[Term]]] = {
     "systems": systems,
+    "products": products,
     "faults": faults,
     "workloads": workloads,
     "checkers": checkers,
@@ -299,6 +321,8 @@ KEYS_TOO = {
 
 def find(name: str) -> list[Term]:
     """All glossary entries with this name, and then the metric that has it as its title."""
+    if name == LIKE:
+        return [*keys([name]), *products()]
     spellings = {name, named(name)}
     entries = [term for what, terms in LISTS.items() if what not in LATE for term in terms(spellings)]
     if not entries or not spellings.isdisjoint(KEYS_TOO):
@@ -342,6 +366,8 @@ def shown_by(name: str) -> Iterator[str]:
 def _uses(path: Path, wanted: set[str]) -> bool:
     """Whether one of these words is a key of the file or occurs in its values; comments don't count."""
     text = path.read_text(encoding="utf-8")
+    if wanted == {LIKE}:  # descriptions have the plain word
+        return f"{LIKE}: " in text
     return any(word in text for word in wanted) and not wanted.isdisjoint(_words(read_tree(path).plain()))
 
 

@@ -2,6 +2,7 @@
 
 document   parses YAML into a tree with line numbers
 overrides  applies --set and variants to the tree
+products   pastes the settings of the product that `like` names
 models     the file's keys, with their defaults
 fields     turns unit markers into readers of values
 checks     finds errors that involve several parts of the file

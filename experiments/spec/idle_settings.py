@@ -1,7 +1,8 @@
 """Finds settings that a file sets but that have no effect in any of its runs. The rules are in `setting_needs`."""
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from itertools import repeat
 from typing import Any, NamedTuple
 
 from msgspec.structs import asdict
@@ -15,6 +16,7 @@ from splitbrain.experiments.spec.fitted import every_step, schedule_of
 from splitbrain.experiments.spec.models import MAX_NODES, ExperimentFile
 from splitbrain.experiments.spec.parts import chosen, model_of, placed, systems_of, workloads_of
 from splitbrain.experiments.spec.problem import Path
+from splitbrain.experiments.spec.products import Like, origin_of
 from splitbrain.experiments.spec.setting_needs import NEEDS, RETRY, Need, Possible
 
 
@@ -28,15 +30,19 @@ class Part(NamedTuple):
     regions: tuple[str, ...] = ()  # of its servers
 
 
-def idle_settings(files: Iterable[ExperimentFile]) -> dict[Path, str]:
-    """Path -> a warning, for each setting that has no effect in any of the valid `files` that set it."""
+def idle_settings(files: Iterable[ExperimentFile], likes: Sequence[Iterable[Like]] = ()) -> dict[Path, str]:
+    """Path -> a warning, for each setting that has no effect in any of the valid `files` that set it.
+
+    Args:
+        likes: those of each file. What a product has set gets no warning, since the user can't leave it out.
+    """
     lacking: dict[Path, Need] = {}
     used: set[Path] = set()
-    for file in files:
+    for file, own_likes in zip(files, likes or repeat(()), strict=False):
         for path, need, possible in _given_with_needs(file):
             if need.is_met(possible):
                 used.add(path)
-            else:
+            elif not origin_of(path, own_likes):
                 lacking[path] = need
     idle = {path: need for path, need in lacking.items() if path not in used}
     outermost = (path for path in idle if path[:-1] not in idle)

@@ -35,7 +35,8 @@ from splitbrain.experiments.spec.points import (
     has_scenarios,
     variant_names,
 )
-from splitbrain.experiments.spec.problem import InvalidFile, Problem, path_text
+from splitbrain.experiments.spec.problem import Finding, InvalidFile, Problem, path_text
+from splitbrain.experiments.spec.products import Like, origin_of, problem_at, resolved
 from splitbrain.experiments.spec.real_checks import fabric_for
 from splitbrain.experiments.spec.relative_paths import experiment_folders, file_in, resolve_paths
 from splitbrain.experiments.spec.warning_checks import named_warnings, warnings_for_code
@@ -58,6 +59,7 @@ class Point(msgspec.Struct, frozen=True, kw_only=True):
     scenario: ScenarioPlan | None = None
     swept: Swept = ()
     set_by_scenario: tuple[str, ...] = ()  # those of `overridden` that only its scenario replaces
+    likes: tuple[Like, ...] = ()  # the products that `file` has settings from
 
 
 class Spec(msgspec.Struct, frozen=True, kw_only=True):
@@ -123,7 +125,7 @@ def spec_of(
     warnings += _oddities(points, narrowed, trees)
     warnings += overridden_sets(sets, [point for point in points if selects(chosen, point.variant)])
     setups = misleading_setups([point.file for point in points], is_whole=not chosen)
-    warnings += [trees[index].problem(*oddity) for index, oddity in setups]
+    warnings += [problem_at(trees[index], points[index].likes, *oddity) for index, oddity in setups]
     idle = tuple(_idle(points, trees))
     of_code = tuple(dict.fromkeys(_of_code(points, trees)))
     built_in = set(map(str, BUILT_IN.values()))
@@ -155,7 +157,9 @@ def _oddities(points: Sequence[Point], narrowed: Sequence[Point], trees: Sequenc
         for path, message, name in (*named_warnings(whole.file, point.variant), *_blanks(tree)):
             if path[:1] == ("expect",) and path[1:] and whole.file.expect[path[1]] not in point.file.expect:
                 continue
-            problem = tree.problem(path, message, name)
+            if name == Warn.IDLE_SETTING.label and origin_of(path, point.likes):
+                continue
+            problem = problem_at(tree, point.likes, path, message, name)
             if first.setdefault((problem.file, problem.line, problem.path), scenario) == scenario:
                 yield problem
 
@@ -204,6 +208,7 @@ def _valid_points(
                     scenario=point.scenario,
                     swept=point.swept,
                     set_by_scenario=tuple(path for path in lost if overrides.survives(given[path], design)),
+                    likes=_likes(point.tree),
                 )
             )
             trees.append(point.tree)
@@ -218,6 +223,14 @@ def _valid_points(
     if problems:
         raise InvalidFile(problems)
     return points, trees
+
+
+def _likes(tree: Tree) -> tuple[Like, ...]:
+    """Those of one configuration; none if they disagree, which is an error of its own."""
+    try:
+        return resolved(tree.plain()).likes
+    except Unreadable:
+        return ()
 
 
 def _lacking_scenarios(tree: Tree, file: ExperimentFile) -> Iterator[Problem]:
@@ -269,7 +282,7 @@ def _explained(errors: Iterable[Problem], merges: Sequence[Problem]) -> Iterator
 
 def _idle(points: list[Point], trees: list[Tree]) -> Iterator[Problem]:
     """A warning for each setting without effect, at the first line that sets it."""
-    for path, message in idle_settings(point.file for point in points).items():
+    for path, message in idle_settings([point.file for point in points], [point.likes for point in points]).items():
         dotted = ".".join(map(str, path))
         written = [(tree, path) for tree in trees if _has(tree, path)]
         written += [(tree, varied) for tree in trees if _has(tree, varied := ("hunt", "vary", dotted))]
@@ -306,8 +319,7 @@ def validate(
         unreadable = messages_of(mistakes, tree, lambda guess: validate(guess, variants, fabric, is_guess=True)[1])
         findings = list(islice(unreadable.items(), MAX_PROBLEMS))
         rest = islice(check_remainder(tree.plain(), list(unreadable), variants), MAX_PROBLEMS - len(findings))
-        combined = [tree.problem(_as_written(tree, path), message) for path, message in (*findings, *rest)]
-        return None, sorted(combined, key=lambda problem: problem.line)
+        return None, sorted(_problems(tree, [*findings, *rest]), key=lambda problem: problem.line)
     errors = list(islice(check_file(file, variants), MAX_PROBLEMS))
     if not errors and tree.has_blanks():
         from splitbrain.experiments.spec.blank_keys import blank_errors  # lazy: few files have any
@@ -317,8 +329,12 @@ def validate(
     errors = errors or list(check_order_fabric(file, fabric))
     errors = errors or list(islice(check_support(file, fabric), MAX_PROBLEMS))
     errors = errors or list(islice(check_limits(file, fabric), MAX_PROBLEMS))
-    problems = [tree.problem(_as_written(tree, path), message) for path, message in errors]
-    return (None if problems else file), problems
+    return (None if errors else file), _problems(tree, errors)
+
+
+def _problems(tree: Tree, errors: Sequence[Finding]) -> list[Problem]:
+    likes = _likes(tree) if errors else ()
+    return [problem_at(tree, likes, _as_written(tree, path), message) for path, message in errors]
 
 
 def read_extended(path: Path, above: tuple[Path, ...] = (), *, folder: Path | None = None) -> Tree:

@@ -68,6 +68,19 @@ _PRODUCTS = {
 }
 SIMILAR_SYSTEMS = {product: system for system, products in _PRODUCTS.items() for product in products.split()}
 """Well-known products and protocols, each with the built-in system that is most like it."""
+LIKE = "like"
+SYSTEM_OF_PRODUCT = {"cassandra": "dynamo", "etcd": "raft"}
+"""The values of `like`, each with the system that takes it. Their settings are in experiments/products."""
+
+
+def like_line(product: str, key: str = "system") -> str:
+    """The line of a file that selects a product for its system, or for the service of this name."""
+    return f"{key}: {{{SYSTEM_OF_PRODUCT[product]}: {{{LIKE}: {product}}}}}"
+
+
+def like_choices() -> str:
+    """All that `like` can select."""
+    return " or ".join(f"{system}: {{{LIKE}: {product}}}" for product, system in SYSTEM_OF_PRODUCT.items())
 
 
 def not_of(kind: type, given: Any) -> str:
@@ -83,6 +96,12 @@ def unknown_key(key: str, known: Iterable[str], parent: Path = ()) -> str:
     meant = (SYNONYMS | STEP_SYNONYMS).get(key.lower())
     if meant in known:
         return f"unknown key {key!r}; did you mean {meant}?"
+    if key == LIKE:
+        return f"unknown key {key!r}; only these systems have it: {like_choices()}"
+    if key.lower() == "cassandra" and "dynamo" in known:
+        real = "`splitbrain run dynamo-vs-cassandra` runs the real server beside it"
+        line = like_line("cassandra", above[-1] if above else "system")
+        return f"unknown key {key!r}; for its model write {line}; {real}"
     if (similar := SIMILAR_SYSTEMS.get(key.lower())) in known and "raft" in known:
         return (
             f"unknown key {key!r}; the most similar built-in system is {similar}; `splitbrain list systems` shows all"

@@ -42,6 +42,7 @@ from splitbrain.experiments.spec.kinds import (
     Schema,
 )
 from splitbrain.experiments.spec.problem import Path
+from splitbrain.experiments.spec.products import like_key, pasted
 from splitbrain.experiments.spec.quantities import MAX_WHOLE
 from splitbrain.experiments.spec.schedule import MAX_STEPS, by_mix, chaos_model, choice, step_model
 from splitbrain.experiments.spec.sizing import SizeFile
@@ -347,8 +348,8 @@ class ExperimentFile(FileModel):
 
     @classmethod
     def model_validate(cls, value: Any) -> Self:
-        """Parse a whole file, with the defaults that it names. Raises Unreadable with all errors."""
-        file = super().model_validate(value)
+        """Parse a whole file, with the defaults and the products that it names. Raises Unreadable with all errors."""
+        file = super().model_validate(pasted(value) if isinstance(value, dict) else value)
         return file.with_defaults(file.defaults)
 
 
@@ -395,8 +396,13 @@ def file_model() -> type[ExperimentFile]:
     return model
 
 
+@cache
 def _system_model(name: str) -> type[FileModel]:
-    return settings_model(SYSTEMS[name].settings_type)
+    model = settings_model(SYSTEMS[name].settings_type)
+    if not (like := like_key(name)):
+        return model
+    with_like: type[FileModel] = create_model(model.__name__, like, base=model, about=model.__doc__)
+    return with_like
 
 
 def _workload_model(name: str) -> type[FileModel]:

@@ -24,6 +24,7 @@ from splitbrain.experiments.spec import InvalidFile, Problem
 from splitbrain.experiments.spec.document import text_of
 from splitbrain.experiments.spec.finding_header import Header, header_of
 from splitbrain.experiments.spec.implied_defaults import read_experiment
+from splitbrain.experiments.spec.products import pasted
 from splitbrain.experiments.testing.renames import new_names, with_names
 
 Document = dict[str, Any]
@@ -47,7 +48,7 @@ def hunted_in(target: HuntTarget, variant: str | None) -> Hunted | None:
     base = next((space.base for space in target.swarm.spaces if space.variant == variant), None)
     if base is None:
         return None
-    design = _without(base, OF_ONE_RUN)
+    design = _without(pasted(base), OF_ONE_RUN)
     return Hunted(target.name, variant, made_absolute(msgspec.json.decode(msgspec.json.encode(design)), Path()))
 
 
