@@ -51,7 +51,7 @@ long park_on_clock(struct thread *thread, clockid_t clock, int64_t time_ns) {
     if (!options.is_node) return park(thread, until_ns); /* the stored runs of programs depend on this */
     thread->empty_polls = 0;
     thread->wait.is_on_wall_clock = is_wall_clock(clock) && until_ns != NEVER;
-    return park(thread, MAX(until_ns, deadline_after(TIMER_SLACK_NS)));
+    return park(thread, MAX(until_ns, deadline_after(MAX(thread->timer_slack_ns, TIMER_SLACK_NS))));
 }
 
 void set_wall_offset(int64_t offset_ns) {

@@ -1,6 +1,9 @@
 /* Sleeping and yielding. */
 #include "family.h"
 
+#include <sys/prctl.h>
+
+#define MOST_SLACK_NS ((uint64_t)SECOND) /* Linux may end a sleep at any time within the slack */
 #define YIELD_NS MICROSECOND
 #define YIELDS_PER_DOUBLING 32
 #define MOST_DOUBLINGS 10
@@ -41,11 +44,21 @@ static long on_sched_yield(struct thread *thread) {
     return park_uninterruptibly(thread, deadline_after(YIELD_NS << doublings));
 }
 
+static long on_prctl(struct thread *thread) {
+    int operation = thread->arguments[0];
+    uint64_t slack_ns = thread->arguments[1];
+    if (operation == PR_SET_TIMERSLACK) thread->timer_slack_ns = MIN(slack_ns, MOST_SLACK_NS);
+    return NEXT;
+}
+
+static void on_birth(struct thread *parent, struct thread *child) { child->timer_slack_ns = parent->timer_slack_ns; }
+
 static const struct handler calls[] = {
     CALL(nanosleep, on_nanosleep),
     CALL(clock_nanosleep, on_clock_nanosleep),
     CALL(sched_yield, on_sched_yield),
+    NODE_CALL(prctl, on_prctl),
     END_OF_CALLS,
 };
 
-const struct family sleep_family = {.calls = calls};
+const struct family sleep_family = {.calls = calls, .on_birth = on_birth};

@@ -57,6 +57,7 @@ struct thread {
     struct wait_state wait;
 
     int64_t getrandom_ns;         /* when it last called getrandom */
+    int64_t timer_slack_ns;       /* set with prctl, or inherited; 0: Linux's default */
     bool may_have_signal;         /* false if it has no pending one */
     int64_t signals_checked_turn; /* the turn whose wait they are known not to end */
 
