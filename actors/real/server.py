@@ -60,6 +60,7 @@ class RealSettings(Settings, frozen=True, kw_only=True):
     """The settings of every real system."""
 
     variables: Variables = ()  # more environment variables for its commands
+    inherited_variables: tuple[str, ...] = ()  # those of your shell that its commands get in virtual time too
     after: tuple[str, ...] = ()  # the services that must be ready before its servers start for the first time
     probe_every_ns: DurationNs = 20 * MS  # how often roles are polled; in virtual time less often for a quiet server
     ready_within_ns: DurationNs = 60 * SECOND  # how long the servers may take to become ready before the run

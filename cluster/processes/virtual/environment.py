@@ -1,7 +1,8 @@
 """The variables and paths that a node sees in virtual time. They don't depend on the user, the shell or the folder.
 
 Even the length of a variable moves a program's memory, and with it a Go program's garbage collections. So a node
-inherits no variable, and reaches the user's programs, libraries and modules through fixed paths in `FIXED`.
+inherits only the variables that its settings name, and reaches the user's programs, libraries and modules through fixed
+paths in `FIXED`.
 """
 
 import os
@@ -86,10 +87,11 @@ def _restore_code(folder: str, target: Path) -> None:
 
 def environment_of(node: NodeId, topology: Topology, kind: type[RealServer], settings: RealSettings) -> Environment:
     """The environment of a server, or of a client of its service."""
-    variables = DEFAULTS | variables_of(node, topology, kind, settings)
+    inherited = {name: users_variable(name) for name in settings.inherited_variables if name in os.environ}
+    variables = DEFAULTS | inherited | variables_of(node, topology, kind, settings)
     paths = {name: variables.get(name, users_variable(name)) for name in SEARCH_PATHS}
     shared = shared_paths(settings, variables)
-    needed = [*map(folders_of, paths.values()), sys.path, TEMPORARY_PATH.findall(repr(settings))]
+    needed = [*map(folders_of, paths.values()), sys.path, TEMPORARY_PATH.findall(repr((settings, inherited)))]
     needed.append([str(way) for path in shared if not path.startswith(NODE_FOLDER) for way in Path(path).parents])
     mounts = _kept_visible([PACKAGE, sys.prefix, sys.base_prefix, *(path for some in needed for path in some)])
     mounts[PRELOAD] = PRELOAD_FILE
