@@ -1,6 +1,6 @@
 # Needs what real-cassandra needs. The 14 runs of Cassandra take half an hour of CPU time; the model's take seconds:
 #   splitbrain run dynamo-vs-cassandra --variant model-quorum --variant model-one
-extends: real-cassandra
+extends: real-cassandra.yaml
 name: dynamo-vs-cassandra
 description: Does a failure harm the same users of the emulated Dynamo as of real Cassandra, and for as long?
 duration: 45s
