@@ -332,6 +332,13 @@ CHANGES: tuple[Change, ...] = (
         "`forward_lww` of `dynamo` is false instead of true: with `conflicts: lww` no write is forwarded to an owner "
         "that may be dead, even without `avoid_silent`",
     ),
+    Change(
+        5,
+        "actors.protocols.dynamo.settings:DynamoKeywordSettings.return_ends_probe",
+        False,
+        "`return_ends_probe` of `dynamo` is true instead of false: after a planned restart, a server is not suspected "
+        "for a probe that it missed while it was down",
+    ),
 )
 CURRENT = max((change.number for change in CHANGES), default=FIRST)
 

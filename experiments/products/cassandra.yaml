@@ -11,6 +11,8 @@ system:
     timeout: 2s # write_request_timeout
     read_timeout: 5s # read_request_timeout
     drop_expired: true # internode_timeout
+    tokens: 256 # even shares of the keys, which Cassandra gets by placing its 16 tokens well
+    partitions: 256
     relay: random
     ask: needed
     digest_reads: true

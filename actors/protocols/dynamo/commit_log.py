@@ -69,7 +69,7 @@ class CommitLog:
         """Begin at a random point of the period, since servers don't sync in step."""
         age_ns = self.node.random("commit log").randrange(self.sync_every_ns)
         self.state.synced_ns = self.state.sync_began_ns = self.node.monotonic_ns() - age_ns
-        self.node.set_timer("flush", age_ns % FLUSH_EVERY_NS)
+        self._await_flush()
 
     def log(self, name: str, value: Any) -> None:
         """Like `save`, but the value is durable only after the next sync."""
@@ -78,11 +78,17 @@ class CommitLog:
     def on_flush(self) -> None:
         """Flush, and begin a sync if one is due."""
         state = self.state
-        self.node.set_timer("flush", min(FLUSH_EVERY_NS, self.sync_every_ns))
         if state.synced_ns == state.sync_began_ns:
             self._flush()
             if self.node.monotonic_ns() - state.synced_ns >= self.sync_every_ns:
                 self._sync()
+        self._await_flush()
+
+    def _await_flush(self) -> None:
+        """Flushes are counted back from the next sync, so that this is on time."""
+        until_sync_ns = self.state.sync_began_ns + self.sync_every_ns - self.node.monotonic_ns()
+        every_ns = min(FLUSH_EVERY_NS, self.sync_every_ns)
+        self.node.set_timer("flush", until_sync_ns % every_ns or every_ns)
 
     def sync_now(self) -> bool:
         """Make the log durable before a planned stop. Returns: whether it is."""

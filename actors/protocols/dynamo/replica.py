@@ -199,7 +199,8 @@ class Replica(RingView):
     def _retry_after_ns(self, nodes: Iterable[NodeId]) -> int:
         """How long to wait for these replicas before trying others."""
         overdue_ns = max(map(self.ranking.overdue_after_ns, nodes), default=1)
-        return min(overdue_ns, self.settings.timeout_ns // LEAST_ATTEMPTS + 1)
+        timeout_ns = min(self.settings.timeout_ns, self.settings._read_timeout_ns)
+        return min(overdue_ns, timeout_ns // LEAST_ATTEMPTS + 1)
 
     def _poll(self, node: NodeId) -> None:
         now = self.node.monotonic_ns()

@@ -20,6 +20,7 @@ class DynamoKeywordSettings(SwimSettings, frozen=True, kw_only=True):
 
     avoid_silent: bool = True  # requests avoid slow and silent replicas; false: only those that the detector suspects
     forward_lww: bool = False  # without `avoid_silent`: only owners coordinate writes, even with `conflicts: lww`
+    return_ends_probe: bool = True  # a server that is back from a planned stop is not suspected for an earlier probe
     dynamic_snitch: bool = False  # reads rank replicas by their median latency; silence counts only at the timeout
     speculative_percentile: Share | None = None  # a read that is slower than this share queries one more replica
     read_timeout_ns: DurationNs | None = None  # how long a coordinator waits in a read; unset: `timeout`

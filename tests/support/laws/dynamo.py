@@ -40,7 +40,7 @@ def draw_experiment(rng, *, has_faults, avoid_silent, rate=30):
 
 
 def client_timeout_ns(settings):
-    return settings.timeout_ns + SECOND
+    return max(settings.timeout_ns, settings.read_timeout_ns or 0) + SECOND
 
 
 def ring_settled_ns(oracle):
@@ -110,6 +110,8 @@ def without_faults(seed, *, avoid_silent=True):
     document |= {"duration": time_text(end_ns + SECOND), "check": ["values-written"]}
     trial = run(document)
     require(not trial.violated and not trial.error, f"a promise is broken: {trial.error or trial.reasons}", document)
+    if oracle.holds_up_writes:
+        return 0
     owners, judged = defaultdict(set), 0  # a key's owners are the servers that stored its writes
     for seen in trial.recording.events:
         if isinstance(seen.event, Held) and seen.event.fingerprint and seen.time_ns > begin_ns:

@@ -51,7 +51,10 @@ class Oracle:
         """Groups of owners, each with the number of replies that a level needs of it."""
         groups = [owners]
         if level in ("local-one", "local-quorum"):
-            groups = [self.within(owners, self.layout.region_of(coordinator)) or owners]
+            local = self.within(owners, self.layout.region_of(coordinator))
+            if not local and not self.settings.remote_fallback:
+                return [(local, 1)]
+            groups = [local or owners]
         elif level == "each-quorum":
             groups = [group for region in self.layout.regions if (group := self.within(owners, region))]
         count = {"any": 0, "one": 1, "local-one": 1, "two": 2, "all": self.n}.get(level, level)
@@ -81,7 +84,9 @@ class Oracle:
         if repairs:
             checks.append("replicas-agree")
         restarts = {"kill", "crash", "region_outage", "restart_loop"}
-        if settings.storage == "memory" and any(restarts & set(fault.step) for fault in self.faults):
+        if (settings.storage == "memory" or settings.sync_every_ns) and any(
+            restarts & set(fault.step) for fault in self.faults
+        ):
             return checks
         overlap = settings.quorum == "strict" and self.overlap(settings.r, settings.w)
         is_exact = settings.conflicts in ("dvv", "dvvset") or (settings.conflicts == "vv-client" and overlap)
@@ -101,7 +106,7 @@ class Oracle:
     def must_answer(self, user, function):
         """Whether a region's users reach a server, and each that they may choose has a quorum of every key."""
         layout, settings = self.layout, self.settings
-        if settings.timeout_ns < 4 * (layout.longest_rtt_ns + layout.fsync_ns):
+        if self.shortest_timeout_ns < 4 * (layout.longest_rtt_ns + layout.fsync_ns) or self.holds_up_writes:
             return False
         if function == "get" and settings.ask == "needed" and not self.retries_in_time():
             return False
@@ -113,9 +118,27 @@ class Oracle:
         chosen = first if first & working else allowed
         return all(self.serves(server, user, function) for server in chosen if self.may_talk(user, server))
 
+    @property
+    def shortest_timeout_ns(self):
+        return min(self.settings.timeout_ns, self.settings.read_timeout_ns or self.settings.timeout_ns)
+
+    @property
+    def is_periodic(self):
+        return self.settings.storage == "disk" and self.settings.sync_every_ns > 0
+
+    @property
+    def holds_up_writes(self):
+        """Whether healthy replicas may block writes for lagging syncs, or drop them as expired."""
+        settings, layout = self.settings, self.layout
+        lags = self.is_periodic and settings.sync_every_ns < 4 * layout.fsync_ns
+        latest_ns = 2 * settings.clock_error_ns + layout.longest_rtt_ns + 2 * layout.fsync_ns
+        return lags or (settings.drop_expired and settings.timeout_ns < latest_ns)
+
     def retries_in_time(self):
         after_ns = self.settings.speculative_retry_ns
-        return self.settings._speculates_when_overdue or 0 < after_ns <= self.settings.timeout_ns / 4
+        if self.settings.speculative_percentile:
+            return False  # its only retry may go to a silent replica too
+        return self.settings._speculates_when_overdue or 0 < after_ns <= self.shortest_timeout_ns / 4
 
     def first_choices(self, user):
         is_local = self.routing.choose != "spread"
@@ -166,6 +189,12 @@ class Oracle:
 
     # the third law
 
+    @property
+    def least_syncs(self):
+        """Those of a write. Even in memory a coordinator saves which puts it has taken, unless clients stamp them."""
+        is_stamped = (self.settings.conflicts, self.settings.timestamps) == ("lww", "client")
+        return 0 if self.is_periodic or (is_stamped and (self.settings.storage == "memory")) else 1
+
     def latencies_ns(self, user, function, holders):
         """The least and the most that an operation takes without faults, over the servers that a user may choose.
 
@@ -182,9 +211,11 @@ class Oracle:
                     continue
                 way_ns = (layout.rtt_ns(user, server) + hop_ns + layout.rtt_ns(coordinator, user)) / 2
                 quorum_ns = max(
-                    sorted([0] + [layout.rtt_ns(coordinator, owner) for owner in group])[count]
+                    sorted([0] + [layout.rtt_ns(coordinator, owner) for owner in group])[min(count, len(group))]
                     for group, count in self.quorum(level, owners, coordinator)
                 )
                 # At most, the server, the coordinator and a replica sync in turn.
-                times += way_ns + quorum_ns + fsync_ns, way_ns + quorum_ns + 3 * fsync_ns
+                times += way_ns + quorum_ns + self.least_syncs * fsync_ns, way_ns + quorum_ns + 3 * fsync_ns
+                if function == "get" and self.settings.dynamic_snitch:  # it tries each replica, and tolerates slow ones
+                    times.append(way_ns + max(layout.rtt_ns(coordinator, owner) for owner in owners))
         return min(times), max(times)

@@ -1,0 +1,331 @@
+"""The settings that stand for Cassandra's mechanisms, each against the arithmetic of its periods and thresholds."""
+
+from math import log
+
+import pytest
+from support.dynamo.alone import KEY, preference, server
+from support.fabrics.fake_node import tell
+from support.laws.experiment import run
+
+from splitbrain.actors.events.members import HealthChanged
+from splitbrain.actors.events.replicas import Hinted
+from splitbrain.actors.protocols.dynamo.commit_log import Durable
+from splitbrain.actors.protocols.dynamo.heartbeat_gossip import HeartbeatGossip
+from splitbrain.actors.protocols.dynamo.messages import (
+    Answer,
+    ExpiringWrite,
+    Get,
+    Handoff,
+    ReadReplica,
+    ReplicaRead,
+    ReplicaWrote,
+    StampedPut,
+    WriteReplica,
+)
+from splitbrain.actors.protocols.dynamo.read_latencies import DynamicSnitch, ReadPercentile
+from splitbrain.actors.settings import MS, SECOND
+from splitbrain.actors.versions.content import NEVER, Content
+from splitbrain.actors.versions.last_write import LastWrite
+
+CLIENT = 5
+OWNERS = preference()[:3]
+LWW = {"conflicts": "lww", "quorum": "strict", "avoid_silent": False, "anti_entropy": "none", "detector": "gossip"}
+READS = LWW | {"ask": "needed", "dynamic_snitch": True, "speculative_percentile": 0.99, "read_timeout_ns": 5 * SECOND}
+CONVICTION_S = 8 * log(10)  # of silence, at a mean interval of 1 s
+
+
+def recording(chaos, seconds, *, workload=None, more=None, **settings):
+    document = {
+        "name": "like-cassandra",
+        "cluster": {"nodes": 3},
+        "system": {"dynamo": LWW | {"timestamps": "client"} | settings},
+        "workload": {"register": {"rate": "20/s", "keys": 50} | (workload or {})},
+        "duration": f"{seconds}s",
+        "chaos": [step | {"max_affected": "all"} for step in chaos],
+        "check": ["invariants"],
+    }
+    trial = run(document | (more or {}))
+    assert not trial.error
+    assert not trial.violated
+    return trial.recording
+
+
+def put(serial=1, stamp_ns=1):
+    return StampedPut(0, serial, KEY, serial, False, b"", stamp_ns=stamp_ns)
+
+
+def copy(number=1):
+    return WriteReplica(number, KEY, LastWrite(number, Content(number, NEVER)))
+
+
+def receivers(node, kind):
+    return [to for to, _ in node.sent(kind)]
+
+
+def errors(history):
+    return {op.error for op in history if op.error}
+
+
+# the commit log
+
+
+def lost_ages_ns(fault, sync_every):
+    """How long before a stop of the only server the writes were acknowledged that later reads miss."""
+    chaos = [{"at": "2500ms", "for": "100ms", **fault}]
+    more = {"cluster": {"nodes": 1}, "final": {"wait": "10ms"}}
+    workload = {"rate": "200/s", "keys": 200, "timeout": "100ms"}
+    history = recording(chaos, 2.6, workload=workload, more=more, n=1, sync_every=sync_every).history
+    written = {op.key: op for op in history if op.function == "write" and op.error != "connection-refused"}
+    found = {op.key: op.result for op in history if op.function == "read" and op.invoke_ns > 2600 * MS}
+    lost = [op for key, op in written.items() if op.outcome == "ok" and found[key] != op.value]
+    return [2500 * MS - op.return_ns for op in lost]
+
+
+@pytest.mark.parametrize(("fault", "most_ns"), [("kill", 100 * MS), ("power_loss", 2 * SECOND)])
+def test_a_kill_loses_the_writes_since_the_last_flush_and_a_power_loss_since_the_last_sync(fault, most_ns):
+    assert most_ns / 20 < max(lost_ages_ns({fault: {"nodes": "n1"}}, "2s")) <= most_ns + MS
+
+
+def test_no_write_is_lost_in_a_planned_stop_or_without_periodic_syncs():
+    assert not lost_ages_ns({"kill": {"nodes": "n1", "grace": "50ms"}}, "2s")
+    assert not lost_ages_ns({"power_loss": {"nodes": "n1"}}, "0s")
+
+
+def server_with_stalled_sync():
+    """An owner whose second sync has begun 10 s after the first, and has not ended; and when the first began."""
+    actor, node = server(**LWW, sync_every_ns=10 * SECOND)
+    notes = []
+    while len(notes) < 2:
+        tell(actor, OWNERS[1], copy(node.clock_ns + 1))
+        node.fire(actor, "flush")
+        notes = [note for _, note in node.sent(Durable)]
+        if notes:
+            tell(actor, node.id, notes[0])
+    assert notes[1].synced_ns - notes[0].synced_ns == 10 * SECOND
+    node.forget()
+    return actor, node, notes
+
+
+@pytest.mark.parametrize(("after_ns", "is_blocked"), [(15 * SECOND, False), (15 * SECOND + 1, True)])
+def test_writes_wait_for_a_sync_only_after_one_and_a_half_periods_and_reads_never(after_ns, is_blocked):
+    actor, node, (done, stalled) = server_with_stalled_sync()
+    node.clock_ns = done.synced_ns + after_ns
+    tell(actor, OWNERS[1], copy())
+    tell(actor, OWNERS[1], ReadReplica(1, KEY, False))
+    unheld = [type(call[2]) for call in node.asked if call[0] == "send unsaved"]
+    assert unheld == ([ReplicaRead] if is_blocked else [ReplicaWrote, ReplicaRead])
+    tell(actor, node.id, stalled)
+    assert len(node.sent(ReplicaWrote)) == 1
+
+
+def test_a_coordinator_with_a_lagging_log_goes_on_once_its_32_threads_are_blocked():
+    actor, node, _ = server_with_stalled_sync()
+    node.clock_ns += 6 * SECOND
+    for serial in range(1, 34):
+        assert not node.sent(WriteReplica)
+        tell(actor, CLIENT, put(serial))
+    assert receivers(node, WriteReplica) == list(OWNERS)
+
+
+@pytest.mark.parametrize(("timestamps", "syncs"), [("server", 1), ("client", 0)])
+def test_a_store_in_memory_syncs_only_to_recognize_the_duplicates_that_it_would_stamp_anew(timestamps, syncs):
+    chaos = [{"at": "0s", "for": "1s", "slow_fsync": {"nodes": "all", "time": "40ms"}}]
+    history = recording(chaos, 1, storage="memory", timestamps=timestamps).history
+    assert min(op.return_ns - op.invoke_ns for op in history if op.function == "write") // (40 * MS) == syncs
+
+
+# timestamps and timeouts
+
+
+@pytest.mark.parametrize(("timestamps", "is_stale"), [("server", True), ("client", False)])
+def test_a_late_copy_of_a_retried_write_replaces_newer_ones_unless_the_client_stamps_it(timestamps, is_stale):
+    chaos = [{"at": f"{second}s", "for": "700ms", "pause": {"nodes": "n1"}} for second in (1, 2, 3)]
+    workload = {"rate": "80/s", "keys": 10, "retry": {"attempts": 2, "after": "50ms"}}
+    done = [op for op in recording(chaos, 4, workload=workload, timestamps=timestamps).history if op.outcome == "ok"]
+    writes = {op.value: op for op in done if op.function == "write"}
+    assert is_stale == any(
+        newer.key == read.key and writes[read.result].return_ns < newer.invoke_ns and newer.return_ns < read.invoke_ns
+        for read in done
+        if read.function == "read" and read.result in writes
+        for newer in writes.values()
+    )
+
+
+def test_a_write_times_out_before_an_earlier_read():
+    actor, node = server(3, **LWW, timeout_ns=2 * SECOND, read_timeout_ns=5 * SECOND)
+    tell(actor, CLIENT, Get(1, 1, KEY))
+    node.clock_ns += SECOND
+    tell(actor, CLIENT, put())
+    for second, error in ((3, "too-few-replicas"), (5, "read-timed-out")):
+        node.fire(actor, "deadline")
+        assert (node.clock_ns, node.sent(Answer)[-1][1].error) == (second * SECOND, error)
+
+
+@pytest.mark.parametrize(("delay_ns", "is_stored"), [(SECOND, True), (SECOND + 1, False)])
+def test_a_replica_drops_a_write_that_arrives_after_the_timeout(delay_ns, is_stored):
+    coordinator, sender = server(3, **LWW, drop_expired=True)
+    tell(coordinator, CLIENT, put())
+    replica, node = server(**LWW)
+    node.clock_ns = delay_ns
+    tell(replica, sender.id, sender.sent(ExpiringWrite)[0][1])
+    assert (KEY in replica.store) == is_stored
+
+
+@pytest.mark.parametrize(("defaults", "failures"), [(4, {"timed-out"}), (5, set())])
+def test_no_lww_write_is_forwarded_to_a_dead_owner_since_defaults_5(defaults, failures):
+    chaos, more = [{"at": "0s", "for": "3s", "kill": {"nodes": "n1"}}], {"defaults": defaults, "cluster": {"nodes": 5}}
+    history = recording(chaos, 3, workload={"timeout": "500ms"}, more=more, timestamps="server").history
+    assert errors(history) - {"connection-refused"} == failures
+
+
+# the failure detector
+
+
+def changes_s(recorded, health):
+    events = (seen for seen in recorded.events if isinstance(seen.event, HealthChanged))
+    return [seen.time_ns / SECOND for seen in events if seen.event.health == health]
+
+
+def test_a_killed_server_times_requests_out_until_gossip_marks_it_down():
+    recorded = recording([{"at": "5s", "for": "24s", "kill": {"nodes": "n1"}}], 32, r="all", w="all", clients="pinned")
+    down_s, up_s = changes_s(recorded, "dead"), changes_s(recorded, "alive")
+    assert len(down_s) == len(up_s) == 2
+    assert all(4 + CONVICTION_S < second < 5 + 1.1 * CONVICTION_S + 2 for second in down_s)
+    assert all(29 < second < 31 for second in up_s)
+    refused_s = [op.invoke_ns / SECOND for op in recorded.history if op.error == "unavailable"]
+    assert min(down_s) - 0.01 < min(refused_s) < max(refused_s) < max(up_s)
+
+
+@pytest.mark.parametrize(("detector", "convictions"), [("phi", 2), ("gossip", 0)])
+def test_a_third_server_passes_heartbeats_around_a_cut_link(detector, convictions):
+    chaos = [{"at": "1s", "for": "29s", "partition": {"between": ["n1", "n2"]}}]
+    assert len(changes_s(recording(chaos, 30, workload={"rate": "1/s"}, detector=detector), "dead")) == convictions
+
+
+def test_tcp_does_not_prolong_a_cut_that_gossip_has_noticed():
+    """A connection would retransmit after 25.4 s, and then after 51 s."""
+    chaos = [{"at": "1s", "for": "28s", "partition": {"isolate": "n1"}}]
+    recorded = recording(chaos, 35, workload={"rate": "2/s"}, more={"cluster": {"nodes": 3, "transport": "tcp"}})
+    assert len(changes_s(recorded, "alive")) == 4
+
+
+def test_after_its_own_pause_a_server_marks_none_as_down_for_five_periods():
+    gossip = HeartbeatGossip.begin([1], SECOND, 0, is_restart=False)
+    assert [bool(gossip.silent(8, second * SECOND)) for second in range(30, 36)] == [False] * 5 + [True]
+
+
+def test_a_restarted_server_marks_those_as_down_that_do_not_reply_within_a_period():
+    chaos = [{"at": "1s", "for": "7s", "kill": {"nodes": "n1"}}, {"at": "2s", "for": "1s", "kill": {"nodes": "n2"}}]
+    (down_s,) = changes_s(recording(chaos, 8), "dead")
+    assert 4 <= down_s <= 5
+
+
+@pytest.mark.parametrize(("defaults", "is_suspected"), [(4, True), (5, False)])
+def test_a_probe_from_before_a_planned_restart_makes_no_suspect_since_defaults_5(defaults, is_suspected):
+    chaos = [{"at": "1s", "rolling_restart": {"nodes": "all", "down": "3s", "pause": "1s"}}]
+    recorded = recording(chaos, 14, more={"defaults": defaults}, detector="swim")
+    changes = [seen.event for seen in recorded.events if isinstance(seen.event, HealthChanged)]
+    assert any(change.health == "suspect" and change.incarnation for change in changes) == is_suspected
+
+
+# hints
+
+
+def test_a_hint_is_handed_over_in_the_second_round_after_its_flush():
+    actor, node = server(3, **LWW, hint_flush_every_ns=10 * SECOND, handoff_every_ns=10 * SECOND)
+    tell(actor, CLIENT, put())
+    for timer in ("deadline", "handoff", "handoff"):
+        node.fire(actor, timer)
+    assert not node.saved()
+    for timer in ("hint_flush", "handoff", "handoff"):
+        assert not node.sent(Handoff)
+        node.fire(actor, timer)
+    assert receivers(node, Handoff) == sorted(OWNERS)
+
+
+def test_only_the_writes_in_the_window_get_hints():
+    actor, node = server(3, **LWW, hint_window_ns=3 * SECOND)
+    for serial in range(1, 7):  # each times out after 1 s
+        tell(actor, CLIENT, put(serial, stamp_ns=serial))
+        node.fire(actor, "deadline")
+    assert len(node.emitted(Hinted)) == 3 * len(OWNERS)
+
+
+# reads
+
+
+def test_a_read_speculates_once_at_first_after_half_its_timeout_and_then_after_the_percentile():
+    actor, node = server(3, **READS, r=1)
+    tell(actor, CLIENT, Get(0, 1, KEY))
+    node.fire(actor, "speculate")
+    assert (node.clock_ns, receivers(node, ReadReplica)) == (2500 * MS, list(OWNERS[:2]))
+    assert "speculate" not in node.timers
+    tell(actor, OWNERS[1], ReplicaRead(actor.ops, 0, None))
+    node.fire(actor, "percentile")
+    tell(actor, CLIENT, Get(0, 2, KEY))
+    assert 2500 * MS <= node.timers["speculate"] - node.clock_ns < 1.2 * 2500 * MS
+
+
+@pytest.mark.parametrize("level", ["all", "each-quorum"])
+def test_some_levels_never_speculate(level):
+    actor, node = server(3, **READS, r=level)
+    tell(actor, CLIENT, Get(0, 1, KEY))
+    assert "speculate" not in node.timers
+
+
+@pytest.mark.parametrize(("age_s", "expected_ns"), [(0, MS), (55, MS), (65, SECOND)])
+def test_the_percentile_halves_the_weight_of_reads_each_minute(age_s, expected_ns):
+    percentile = ReadPercentile(0)
+    for _ in range(198):
+        percentile.note(MS, 0)
+    percentile.note(SECOND, age_s * SECOND)
+    percentile.update(0.99)
+    assert expected_ns <= percentile.value_ns < 1.2 * expected_ns
+
+
+@pytest.mark.parametrize(("nearest_ms", "order"), [(20, [1, 2]), (21, [2, 1])])
+def test_the_snitch_keeps_the_nearest_replica_until_it_is_twice_as_slow(nearest_ms, order):
+    snitch = DynamicSnitch()
+    snitch.note(1, nearest_ms * MS, 0)
+    snitch.note(2, 10 * MS, 0)
+    assert list(snitch.ranked([1, 2])) == order
+
+
+def test_the_snitch_passes_over_a_silent_replica_only_after_a_timeout():
+    actor, node = server(3, **READS, r=1)
+    for serial in (1, 2):
+        tell(actor, CLIENT, Get(0, serial, KEY))
+        node.clock_ns += 2 * SECOND
+    node.fire(actor, "deadline")
+    tell(actor, CLIENT, Get(0, 3, KEY))
+    assert receivers(node, ReadReplica) == [OWNERS[0], OWNERS[0], OWNERS[1]]
+
+
+# regions and clients
+
+
+@pytest.mark.parametrize(("remote_fallback", "failures"), [(True, set()), (False, {"unavailable"})])
+@pytest.mark.parametrize("level", ["local-one", "local-quorum"])
+def test_a_local_level_in_a_region_without_replicas(level, remote_fallback, failures):
+    more = {"cluster": {"regions": {"us-east-1": 2, "us-east-2": 1}}}
+    settings = {"n": {"us-east-1": 2}, "r": level, "w": level, "remote_fallback": remote_fallback, "clients": "pinned"}
+    history = recording([], 1, workload={"client_regions": "us-east-2"}, more=more, **settings).history
+    assert {op.error for op in history} == (failures or {None})
+
+
+def test_a_dead_relay_fails_its_third_of_the_writes_until_it_is_marked_down():
+    more = {"cluster": {"regions": {"us-east-1": 1, "us-east-2": 3}}}
+    workload = {"rate": "30/s", "keys": 1, "mix": {"write": "100%"}, "client_regions": "us-east-1", "clients": 30}
+    chaos = [{"at": "0s", "for": "24s", "crash": {"nodes": "n4"}}]
+    settings = {"n": 4, "w": "each-quorum", "relay": "random", "timeout": "200ms"}
+    history = recording(chaos, 24, workload=workload, more=more, **settings).history
+    failed = [op.outcome != "ok" for op in history if op.invoke_ns < 18 * SECOND]
+    assert sum(failed) / len(failed) == pytest.approx(1 / 3, abs=0.07)
+    assert not errors(op for op in history if op.invoke_ns > 21 * SECOND)
+
+
+@pytest.mark.parametrize(("clients", "failures"), [("rerouting", set()), ("pinned", {"unavailable"})])
+def test_a_pinned_client_tries_no_other_coordinator(clients, failures):
+    chaos = [{"at": "0s", "for": "5s", "partition": {"isolate": "n1"}}]
+    history = recording(chaos, 5, clients=clients, probe_every="100ms", timeout="100ms").history
+    assert errors(op for op in history if op.invoke_ns > 3 * SECOND) == failures
