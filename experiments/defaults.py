@@ -339,6 +339,12 @@ CHANGES: tuple[Change, ...] = (
         "`return_ends_probe` of `dynamo` is true instead of false: after a planned restart, a server is not suspected "
         "for a probe that it missed while it was down",
     ),
+    Change(
+        5,
+        "actors.protocols.raft.settings:RaftKeywordSettings.renew_staleness",
+        False,
+        "`renew_staleness` of `raft` is true instead of false: heartbeats renew the bound of stale reads",
+    ),
 )
 CURRENT = max((change.number for change in CHANGES), default=FIRST)
 

@@ -10,7 +10,11 @@ from splitbrain.cluster.control import Control
 
 
 class AddNode(ClusterFault, kw_only=True, frozen=True):
-    """Let `nodes` join. If the step has an end, they leave again then."""
+    """Let `nodes` join. If the step has an end, they leave again then.
+
+    In `raft`, a server first catches up as a learner, so one that can't be reached never counts for the quorum. With
+    `join_as: voter`, and in `etcd`, it counts at once.
+    """
 
     only_adds_servers: ClassVar = True
 

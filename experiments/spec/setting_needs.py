@@ -100,15 +100,27 @@ RETRY = {
 
 NO_CALLS = _of_calls(CALLS, "timeout", "retry_pause", "breaker", "hedged")
 
+OF_ETCD_MODEL = ("strict_reconfig_check", "hold_until_ready")
+ETCD_MODEL = Need(
+    "the model of etcd, as in raft: {like: etcd}",
+    lambda possible: (
+        "shortest" in possible["check_quorum"]
+        and all(any(possible[key]) for key in ("like_etcd", "forward", "parallel_write"))
+    ),
+)
+NO_ETCD_MODEL = Need("the model of etcd, which only the system raft has", lambda _: False)
+
 GROUP = {
     "clock_drift": _is("reads", "lease"),
     "staleness": _is("reads", "stale"),
+    "renew_staleness": _set("staleness", "5s"),
     "trailing": _set("snapshot_every", "1000"),
 }
 
 REPLICATED = {
     "raft": SEVERAL,
     "raft.clock_drift": Need("reads: lease, which only the system raft has", lambda _: False),
+    **{f"raft.{key}": NO_ETCD_MODEL for key in OF_ETCD_MODEL},
     "raft.trailing": _set("raft.snapshot_every", "1000"),
     "raft.chunk": _set("raft.snapshot_every", "1000"),
     "raft.promote_lag": _either(COMMANDS, text="a fault members in chaos"),
@@ -165,6 +177,7 @@ NEEDS: dict[str, dict[str, Need]] = {
     "log-shipping": {"confirm": SEVERAL},
     "monitor": REPLICATED | _of_calls(CALLS),
     "multi-raft": GROUP
+    | dict.fromkeys(OF_ETCD_MODEL, NO_ETCD_MODEL)
     | {
         "replace_after": _either(
             Need("", lambda possible: max(possible[SERVERS]) > min(possible["replicas"])),
@@ -175,6 +188,7 @@ NEEDS: dict[str, dict[str, Need]] = {
     "outbox": REPLICATED | {"poll": _is("publish", "polling")},
     "queue": REPLICATED,
     "raft": GROUP
+    | dict.fromkeys(OF_ETCD_MODEL, ETCD_MODEL)
     | dict.fromkeys(("batch", "in_flight", "in_flight_kb", "forward"), SEVERAL)
     | {"chunk": _set("snapshot_every", "1000"), "promote_lag": _either(COMMANDS, text="a fault members in chaos")},
     "registers": {

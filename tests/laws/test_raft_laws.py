@@ -2,14 +2,19 @@
 
 import pytest
 from support.laws.experiment import run
-from support.laws.raft import availability, draw_safety_experiment, latency, safety
+from support.laws.raft import availability, bounded_staleness, draw_safety_experiment, latency, safety
 
 from splitbrain.actors.protocols.raft.elections import Elections
+from splitbrain.actors.protocols.raft.like_etcd.reconfig_check import ReconfigCheckingRaft
+from splitbrain.actors.protocols.raft.like_etcd.requests import EtcdLikeRaft
+from splitbrain.actors.protocols.raft.messages import Renew, Renewed
+from splitbrain.actors.protocols.raft.raft import Raft
 from splitbrain.actors.protocols.raft.settings import RaftSettings
 
 SAMPLE = 18
 JUDGED = {
     safety: {"linearizable", "raft-safety", "invariants"},
+    bounded_staleness: {"staleness"},
     availability: {"all", "no write"},
     latency: {"exact"},
 }
@@ -60,6 +65,17 @@ def test_safety_finds_a_server_that_campaigns_during_a_lease(monkeypatch):
     monkeypatch.setattr(Elections, "is_bound_by_lease", lambda _: False)
     with pytest.raises(AssertionError, match="holds its lease"):
         judged(safety, filter(has_leases_and_ticks, range(3000)))
+
+
+@pytest.mark.long
+def test_bounded_staleness_finds_a_leader_that_renews_without_a_quorum(monkeypatch):
+    def renew_at_once(raft, follower, request):
+        raft.node.send(follower, Renewed(request, raft.commit))
+
+    for kind in (Raft, EtcdLikeRaft, ReconfigCheckingRaft):
+        monkeypatch.setitem(kind.handlers, Renew, renew_at_once)
+    with pytest.raises(AssertionError, match="behind"):
+        judged(bounded_staleness, range(1000))
 
 
 @pytest.mark.long

@@ -24,6 +24,8 @@ from splitbrain.actors.protocols.raft.messages import (
     ReadAt,
     ReadIndex,
     Rejected,
+    Renew,
+    Renewed,
     RequestVote,
     SnapshotTaken,
     TimeoutNow,
@@ -109,6 +111,8 @@ BetweenReplicas: TypeAlias = (
     | NotTaken
     | FollowerStopping
     | GetCommitIndex
+    | Renew
+    | Renewed
     | CommitIndex
     | Rest
     | Resting

@@ -47,6 +47,8 @@ from splitbrain.actors.protocols.raft.messages import (
     InstallSnapshot,
     NotTaken,
     PreVote,
+    Renew,
+    Renewed,
     RequestVote,
 )
 from splitbrain.actors.protocols.raft.raft import Raft
@@ -59,7 +61,7 @@ from splitbrain.actors.state.snapshot import Snapshot
 TO_MEMBERS = (RequestVote, PreVote, AppendEntries, InstallSnapshot)
 """Messages that only members of a group get. A server that gets one for an unknown group starts an empty replica."""
 
-TO_SLEEPERS = (Rest, Resting, Appended)
+TO_SLEEPERS = (Rest, Resting, Appended, Renew, Renewed)
 """Messages that wake no sleeping replica."""
 
 

@@ -6,7 +6,7 @@ from splitbrain.actors.alternatives import Alternative, Alternatives
 from splitbrain.actors.protocols.raft.settings import CheckQuorum, RaftSettings
 from splitbrain.actors.settings import SECOND, DurationNs, Most, Rate
 
-UNSUPPORTED_SETTINGS = ("voters", "learners", "witnesses", "preferred", "upgrade")
+UNSUPPORTED_SETTINGS = ("voters", "learners", "witnesses", "preferred", "upgrade", "join_as")
 
 
 class MultiRaftSettings(RaftSettings, frozen=True):

@@ -17,6 +17,7 @@ from splitbrain.actors.fault_model import Bound
 from splitbrain.actors.message import Message, NodeId
 from splitbrain.actors.node import Actor, Node
 from splitbrain.actors.protocols.raft.failback import Failback
+from splitbrain.actors.protocols.raft.freshness import Freshness
 from splitbrain.actors.protocols.raft.messages import Reconfigure
 from splitbrain.actors.protocols.raft.pending import Order, Reading, Waiting
 from splitbrain.actors.protocols.raft.settings import LATEST_VERSION, RaftSettings
@@ -77,6 +78,7 @@ class RaftBase(Actor):
         "later_reads": list[Reading],
         "reads_asked": int,
         "confirmed_ns": int | None,
+        "freshness": Freshness | None,
         "had": int,
         "lives": int,
         "forced": Configuration | None,
@@ -159,6 +161,7 @@ class RaftBase(Actor):
         self.later_reads: list[Reading] = []  # reads that wait until the log is applied up to their index
         self.reads_asked = 0
         self.confirmed_ns: int | None = None  # all entries committed by this time are applied, as a leader confirmed
+        self.freshness = Freshness() if settings.renews_staleness else None
         self.had = 0  # the log's end at the last start: stale reads wait until it is applied again
         self.lives = 0  # how often it had to discard its state after a forced quorum
         self.failback: Failback | None = None
@@ -178,6 +181,8 @@ class RaftBase(Actor):
         self.sent_rounds: dict[int, int] = {}  # when the rounds after that one were sent, by the monotonic clock
         self.early_reads: list[Reading] = []  # reads that came before an entry of this term was committed
         self.unconfirmed: list[Reading] = []  # reads that wait for their round, in order
+        if self.freshness is not None:
+            self.freshness.renewals.clear()  # their rounds are those of an earlier term
         self.goal: Reconfigure | None = None
         self.leaving = False  # whether to leave the joint configuration once it is committed, by an operator's command
         self.transferee: NodeId | None = None

@@ -78,14 +78,15 @@ class Commands(RaftBase):
         self.node.save(orders=msgspec.json.encode(self.orders).decode())
 
     def end(self, number: int, refused: str = "") -> None:
-        """Mark a command as done, or as refused for the reason `refused`; later duplicates change nothing."""
+        """Mark a command as done, or as refused for the reason `refused`. Only a temporary refusal allows a retry."""
         if number < 0:
             return
         self.report(CommandRefused(number, refused) if refused else CommandDone(number))
         if self.role == "leader":
+            ended = CommandEnded(number, self.term if refused.endswith(TEMPORARY_SUFFIX) else -1)
             for peer in self.node.peers:
                 if peer != self.node.id:
-                    self.node.send(peer, CommandEnded(number))
+                    self.node.send(peer, ended)
 
     def report(self, end: CommandDone | CommandRefused) -> None:
         """Emit and save the outcome of a command."""

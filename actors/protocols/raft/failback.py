@@ -239,6 +239,6 @@ def may_step_down(raft: "RaftBase", successor: NodeId) -> bool:
     return raft.configuration.may_lead(successor) and not is_changing
 
 
-def delegated(method: Callable[..., None]) -> Callable[..., None]:
-    """A handler of Raft that calls a method of its `Failback`."""
-    return lambda raft, *arguments: method(raft.failback, raft, *arguments)
+def delegated(method: Callable[..., None], part: str = "failback") -> Callable[..., None]:
+    """A handler of Raft that calls a method of its `Failback`, or of the part in another attribute."""
+    return lambda raft, *arguments: method(getattr(raft, part), raft, *arguments)

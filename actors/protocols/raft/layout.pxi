@@ -25,6 +25,7 @@ cdef extern class splitbrain.actors.protocols.raft.base.RaftBase [object RaftBas
     cdef object early_reads
     cdef object failback
     cdef object forced
+    cdef object freshness
     cdef object goal
     cdef object had
     cdef object handed_over
@@ -91,10 +92,14 @@ cdef extern class splitbrain.actors.protocols.raft.messages.LogStored [object Lo
 
 cdef extern class splitbrain.actors.protocols.raft.settings.RaftSettings [object RaftSettingsFields, check_size ignore]:
     cdef object first_leader
+    cdef object hold_until_ready
+    cdef object join_as
     cdef object leader_priority
     cdef object like_etcd
     cdef object removal_notices
+    cdef object renew_staleness
     cdef object strict_etcd
+    cdef object strict_reconfig_check
     cdef object batch
     cdef object check_quorum
     cdef object chunk
@@ -163,12 +168,12 @@ cdef extern class splitbrain.actors.state.progress.Progress [object ProgressFiel
 check({
     "splitbrain.actors.client.Command": "function key process serial value",
     "splitbrain.actors.client.Request": "command",
-    "splitbrain.actors.protocols.raft.base.RaftBase": "node answered_round applied asked commit compacts configuration configurations confirmed_ns early_reads failback forced goal had handed_over heard_ns incoming is_service_busy later_reads leader leaving lives log machine notes_hearing orders patience polled progress reads_asked reads_by_log refusals removed_at role rotten round sent_rounds settings snapshot sticky stored term timeout_ns timeouts transferee uncommitted_bytes unconfirmed version voted_for votes waiting window window_bytes",
+    "splitbrain.actors.protocols.raft.base.RaftBase": "node answered_round applied asked commit compacts configuration configurations confirmed_ns early_reads failback forced freshness goal had handed_over heard_ns incoming is_service_busy later_reads leader leaving lives log machine notes_hearing orders patience polled progress reads_asked reads_by_log refusals removed_at role rotten round sent_rounds settings snapshot sticky stored term timeout_ns timeouts transferee uncommitted_bytes unconfirmed version voted_for votes waiting window window_bytes",
     "splitbrain.actors.protocols.raft.pending.Waiting": "client process serial size_bytes",
     "splitbrain.actors.protocols.raft.messages.Appended": "match round term",
     "splitbrain.actors.protocols.raft.messages.AppendEntries": "commit entries previous round term",
     "splitbrain.actors.protocols.raft.messages.LogStored": "index term",
-    "splitbrain.actors.protocols.raft.settings.RaftSettings": "first_leader leader_priority like_etcd removal_notices strict_etcd batch check_quorum chunk clock_drift election_timeout_ns forward heartbeat_ns in_flight in_flight_kb learners mutant parallel_write pre_vote preferred promote_lag reads session_entries snapshot_every staleness_ns trailing uncommitted_kb upgrade voters witnesses",
+    "splitbrain.actors.protocols.raft.settings.RaftSettings": "first_leader hold_until_ready join_as leader_priority like_etcd removal_notices renew_staleness strict_etcd strict_reconfig_check batch check_quorum chunk clock_drift election_timeout_ns forward heartbeat_ns in_flight in_flight_kb learners mutant parallel_write pre_vote preferred promote_lag reads session_entries snapshot_every staleness_ns trailing uncommitted_kb upgrade voters witnesses",
     "splitbrain.actors.state.configuration.Configuration": "forced learners leave outgoing serial voters witnesses",
     "splitbrain.actors.state.key_value.KeyValue": "expired sessions values",
     "splitbrain.actors.state.log.Entry": "command term",

@@ -1,8 +1,8 @@
 """Raft's membership changes (§6; Ongaro's thesis, 2014, chapter 4): single-server changes and joint consensus.
 
 A server uses the latest configuration in its log, committed or not. An operator names the new members, and the leader
-plans the steps: new voters catch up as learners first (§4.2.1); then one voter changes at a time, or a joint
-configuration is entered and, once it is committed, left.
+plans the steps: new voters catch up as learners first (§4.2.1), unless `join_as` is `voter`; then one voter changes at
+a time, or a joint configuration is entered and, once it is committed, left.
 
 A forced quorum is done only when the named servers are the committed voters. A named server that misses the command
 counts as lost. If it is elected all the same, it leads the old members and the command is refused. The servers that
@@ -176,11 +176,12 @@ class Membership(Commands):
             raise InvalidChange(f"there is no server {unknown[0] + 1}")
         if self.configuration.is_joint:
             raise InvalidChange("the configuration is joint: it must be left first")
-        first = self.learners_first(target)
-        if first is not None:
-            return first
-        if not self.have_caught_up(target):
-            return None
+        if self.settings.join_as == "learner":
+            first = self.learners_first(target)
+            if first is not None:
+                return first
+            if not self.have_caught_up(target):
+                return None
         return follow_up(self.configuration, target, joint=goal.joint, leave=goal.leave)
 
     def learners_first(self, target: Target) -> Configuration | None:

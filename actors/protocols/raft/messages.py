@@ -172,6 +172,20 @@ class ReadAt(Message, frozen=True):
     index: int
 
 
+class Renew(Message, frozen=True):
+    """A follower's request for a read index that no client waits for: it renews the bound of stale reads."""
+
+    incarnation: int
+    asked_ns: int  # by the follower's monotonic clock
+
+
+class Renewed(Message, frozen=True):
+    """The reply to Renew: the leader still led after the request came, and had committed up to `index`."""
+
+    request: Renew
+    index: int
+
+
 class Forwarded(Message, frozen=True):
     """A follower forwards a client's command to the leader, which replies to the client directly."""
 

@@ -149,6 +149,8 @@ cdef class Append(Quick):
             log.last_index = end
         commit_up_to(raft, commit if commit < end else end, turn)
         turn.effects.append((sender, Appended(request.term, log.last_index, request.round)))
+        if raft.freshness is not None:
+            raft.freshness.on_round(raft, sender, request.round)
         return True
 
 
@@ -298,7 +300,8 @@ cdef int count_round(RaftBase raft, Turn turn) except -1:
         for number in range(before, answered):
             (<dict>raft.sent_rounds).pop(number, None)
         raft.answered_round = answered
-    if answered == UNKNOWN or (raft.unconfirmed and raft.unconfirmed[0].round <= raft.answered_round):
+    cdef bint has_answers = raft.unconfirmed and raft.unconfirmed[0].round <= raft.answered_round
+    if answered == UNKNOWN or has_answers or raft.freshness is not None:
         (<object>raft).round_answered()
     return 0
 

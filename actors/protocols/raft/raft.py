@@ -32,6 +32,7 @@ from splitbrain.actors.protocols.raft.commands import Commands
 from splitbrain.actors.protocols.raft.drain import Drain
 from splitbrain.actors.protocols.raft.elections import Elections
 from splitbrain.actors.protocols.raft.failback import Failback, delegated
+from splitbrain.actors.protocols.raft.freshness import Freshness
 from splitbrain.actors.protocols.raft.invariants import Invariants
 from splitbrain.actors.protocols.raft.membership import Membership
 from splitbrain.actors.protocols.raft.messages import (
@@ -61,6 +62,8 @@ from splitbrain.actors.protocols.raft.messages import (
     Reconfigure,
     Rejected,
     RemovalNotice,
+    Renew,
+    Renewed,
     RequestVote,
     SnapshotTaken,
     TimeoutNow,
@@ -100,6 +103,8 @@ class Raft(Invariants, Elections, Replication, Snapshots, Reads, Membership, Dra
         Eligible: delegated(Failback.on_eligible),
         ReadIndex: Reads.on_read_index,
         ReadAt: Reads.on_read_at,
+        Renew: delegated(Freshness.on_renew, "freshness"),
+        Renewed: delegated(Freshness.on_renewed, "freshness"),
         Forwarded: Clients.on_forwarded,
         NotTaken: Clients.on_not_taken,
         Request: Clients.on_request,
@@ -150,6 +155,8 @@ class Raft(Invariants, Elections, Replication, Snapshots, Reads, Membership, Dra
         """The class that runs with a plan's settings, of which this version may lack some."""
         if not RaftSettings(**{key: values[key] for key in ETCD_SETTINGS if key in values}).is_like_etcd:
             return Raft
-        from splitbrain.actors.protocols.raft.like_etcd.requests import EtcdLikeRaft  # lazy: it is a subclass
+        # Imported late: they are subclasses.
+        from splitbrain.actors.protocols.raft.like_etcd.reconfig_check import ReconfigCheckingRaft
+        from splitbrain.actors.protocols.raft.like_etcd.requests import EtcdLikeRaft
 
-        return EtcdLikeRaft
+        return ReconfigCheckingRaft if values.get("strict_reconfig_check") else EtcdLikeRaft

@@ -6,7 +6,8 @@
 - *lease*: a round that a quorum acknowledged rules out other leaders for an election time-out, so a read needs no round
   of its own. If clocks drift beyond their bound, reads can be stale.
 - *follower*: any server requests the read index from the leader, and replies from its own state.
-- *stale*: any server replies at once; with a staleness bound, only if a leader confirmed its state within that time.
+- *stale*: any server replies at once; with a staleness bound, only if a leader confirmed its state within that time
+  (see `freshness`).
 
 One test by the clock protects a lease: for the shortest election time-out after a leader's message, and after a start,
 a server votes for nobody, not even for itself. Only `TimeoutNow` overrides that, and its sender gives up its lease.
@@ -98,6 +99,8 @@ class Reads(RaftBase):
             self.answered_round = answered
         while self.unconfirmed and self.unconfirmed[0].round <= self.answered_round:
             self.answer(self.unconfirmed.pop(0))
+        if self.freshness is not None:
+            self.freshness.on_round_answered(self)
 
     def holds_lease(self) -> bool:
         """Whether no other server can lead yet, if clocks keep their bound; False after a transfer has begun."""
@@ -203,7 +206,7 @@ class Reads(RaftBase):
         it requested the last read index that its leader confirmed.
         """
         confirmed_ns = self.confirmed_ns
-        if self.role == "leader":
+        if self.role == "leader" and self.freshness is None:
             is_known = self.log.term_at(self.commit) == self.term
             confirmed_ns = self.sent_rounds.get(self.answered_round) if is_known else None
         return confirmed_ns is not None and self.node.monotonic_ns() - confirmed_ns <= bound_ns

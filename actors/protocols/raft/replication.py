@@ -155,6 +155,8 @@ class Replication(RaftBase):
         if self.rotten is not None:
             self.regain()
         self.acknowledge(leader, Appended(self.term, match, answered))
+        if self.freshness is not None:
+            self.freshness.on_round(self, leader, answered)
 
     def is_denied(self, previous: LogId, entries: tuple[Entry, ...] = ()) -> bool:
         """Whether the leader's log conflicts with an entry committed here; only a forced quorum can cause that."""

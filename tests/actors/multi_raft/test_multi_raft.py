@@ -139,6 +139,23 @@ def test_idle_groups_cost_nothing_but_one_life_sign_between_two_servers(tmp_path
     assert sent[60, True] < 0.2 * sent[60, False]
 
 
+def test_renewals_of_stale_reads_keep_no_group_awake(tmp_path):
+    quiet = {"append": {"clients": 1, "rate": "1/s", "keys": 1}}
+    sent = {
+        sleep: run(
+            tmp_path,
+            system={"multi-raft": {"groups": 12, "sleep": sleep, "reads": "stale", "staleness": "1s"}},
+            workload=quiet,
+            warm_up="2s",
+            duration="4s",
+            record="messages",
+            check=["raft-safety"],
+        ).metrics["bytes_sent"]
+        for sleep in (True, False)
+    }
+    assert sent[True] < 0.5 * sent[False]
+
+
 @pytest.mark.parametrize("down", ["20ms", "1s"])
 def test_a_group_that_sleeps_misses_its_leader(tmp_path, down):
     """Also one that is back before anybody could notice its silence: it leads nothing any more."""

@@ -238,6 +238,7 @@ def test_who_starts_over_after_a_forced_quorum_answers_no_stale_read_from_a_part
     for value in ("newer", "newest"):
         cluster.propose(0, value)
         cluster.settle()
+    cluster.heartbeat(0)
     read = cluster.propose(1, function="read")
     cluster.settle()
     assert cluster.answer_to(read) == "newest"

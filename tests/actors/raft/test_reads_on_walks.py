@@ -11,7 +11,7 @@ import pytest
 from support.raft.cluster import PLAIN, Letter, RaftCluster
 
 from splitbrain.actors.client import Command, Reply, Request
-from splitbrain.actors.protocols.raft.messages import Reconfigure, TransferLeadership
+from splitbrain.actors.protocols.raft.messages import Reconfigure, Renew, Renewed, TransferLeadership
 from splitbrain.actors.protocols.raft.raft import Raft
 from splitbrain.actors.settings import MS
 from splitbrain.chaos.zoo.raft import RAFT
@@ -34,7 +34,7 @@ class Answered(RaftCluster):
 
     def __init__(self, kind: type[Raft], flavour: str, rng: Random) -> None:
         self.rng, self.settings = rng, FLAVOURS[flavour]
-        drift = 0.09 if flavour == "lease" else 0.0
+        drift = 0.09 if flavour in ("lease", "stale") else 0.0
         self.rates = [rng.choice((1 - drift, 1 + drift)) for _ in range(SERVERS)]
         self.added: dict[int, int] = {}  # when each append was answered
         self.due: dict[int, set[int]] = {}  # by read: what it must return
@@ -64,7 +64,7 @@ class Answered(RaftCluster):
         node = self.rng.choice(self.leaders if self.leaders and self.rng.random() < 0.6 else sorted(self.actors))
         function = self.rng.choice(("append", "read"))
         if function == "read":
-            latest_ns = self.clock_ns - (self.settings.staleness_ns or -1)
+            latest_ns = self.clock_ns - (self.settings.staleness_ns or -1) / self.rates[node]  # by that server's clock
             self.due[self.serial] = {number for number, at_ns in self.added.items() if at_ns < latest_ns}
         command = Command(self.serial, 1, function, "k", self.serial)
         self.hand(Letter(self.client, node, Request(command)))
@@ -118,3 +118,19 @@ def test_no_read_lacks_what_was_answered_before_it(flavour):
 def test_the_walks_find_stale_reads(mutant, flavour):
     with pytest.raises(AssertionError, match="a stale read"):
         sum(walk(RAFT[mutant], flavour, seed) for seed in range(300))
+
+
+def dates_it_by_its_arrival(raft, leader, answer):
+    request = Renew(answer.request.incarnation, raft.node.monotonic_ns())
+    raft.freshness.on_renewed(raft, leader, Renewed(request, answer.index))
+
+
+def ignores_its_own_lag(raft, leader, answer):
+    raft.freshness.on_renewed(raft, leader, Renewed(answer.request, 0))
+
+
+@pytest.mark.parametrize("on_renewed", [dates_it_by_its_arrival, ignores_its_own_lag])
+def test_the_walks_find_unsafe_renewals(on_renewed):
+    kind = type("Unsafe", (Raft,), {"handlers": Raft.handlers | {Renewed: on_renewed}})
+    with pytest.raises(AssertionError, match="a stale read"):
+        sum(walk(kind, "stale", seed) for seed in range(300))

@@ -4,6 +4,7 @@ To search: PYTHONPATH=tests python -m support.laws.raft FIRST_SEED CPU_MINUTES
 """
 
 from itertools import product
+from math import ceil
 from random import Random
 from statistics import median
 
@@ -30,7 +31,7 @@ def round_ns(layout):
     return layout.longest_rtt_ns + 2 * layout.fsync_ns
 
 
-def draw_raft(rng, layout):
+def draw_raft(rng, layout, **fixed):
     """Settings whose election time-outs are well above a round, as the manual demands."""
     shortest_ms = max(150, 4 * round_ns(layout) // MS) * rng.choice([1, 2])
     given = {
@@ -38,14 +39,14 @@ def draw_raft(rng, layout):
         "election_timeout_ns": (shortest_ms * MS, int(shortest_ms * rng.choice([1.25, 2, 2])) * MS),
         "heartbeat_ns": lambda rng, _: rng.choice([None, int(shortest_ms * rng.choice([0.1, 0.1, 0.4, 0.6])) * MS]),
     }
-    return draw_settings(rng, RaftSettings, layout, given=given | rng.choice(PRESETS))
+    return draw_settings(rng, RaftSettings, layout, given=given | rng.choice(PRESETS) | fixed)
 
 
-def draw_cluster(rng, *, timeouts):
+def draw_cluster(rng, *, timeouts, **fixed):
     """A `Cluster`, and its valid experiment without faults. Clients wait for so many shortest election time-outs."""
     while True:
         layout = draw_layout(rng)
-        settings = draw_raft(rng, layout)
+        settings = draw_raft(rng, layout, **fixed)
         clients, routing, _ = draw_clients(rng, layout, int(timeouts * settings.election_timeout_ns[0]))
         document = {
             "name": "law",
@@ -112,10 +113,10 @@ def draw_episode(rng, cluster):
     return [Fault({"partition": {"between": ["leader", minority]}}), rng.choice(kinds)(rng, layout)]
 
 
-def draw_safety_experiment(seed):
+def draw_safety_experiment(seed, **fixed):
     """Six episodes of one or two faults, while one clock drifts by as much as the settings allow."""
     rng = Random(f"safety {seed}")
-    cluster, document = draw_cluster(rng, timeouts=rng.choice([0.5, 2]))
+    cluster, document = draw_cluster(rng, timeouts=rng.choice([0.5, 2]), **fixed)
     settings, timeout_ns = cluster.settings, cluster.settings.election_timeout_ns[1]
     steps = document["chaos"] = []
     for episode_ns in range(2 * timeout_ns, 32 * timeout_ns, 5 * timeout_ns):
@@ -132,6 +133,19 @@ def draw_safety_experiment(seed):
 def safety(seed):
     """No fault loses a committed write, lets a leader's lease overlap the next leader, or breaks linearizability."""
     return passed(draw_safety_experiment(seed)[1]).decided
+
+
+def bounded_staleness(seed):
+    """A stale read has every write that was acknowledged `staleness` before it began, by the slowest clock."""
+
+    def staleness_ns(rng, drawn):
+        return int(drawn["election_timeout_ns"][1] * rng.choice([0.3, 1, 2]))
+
+    cluster, document = draw_safety_experiment(seed, reads="stale", staleness_ns=staleness_ns, renew_staleness=True)
+    slowest_ppm = min([0, *(step["clock_drift"]["ppm"] for step in document["chaos"] if "clock_drift" in step)])
+    within_ns = ceil(cluster.settings.staleness_ns / (1 + slowest_ppm / 1e6))
+    document["check"] = [{"staleness": {"within": time_text(within_ns)}}]
+    return passed(document).decided
 
 
 # availability
@@ -195,4 +209,4 @@ def latency(seed):
 
 
 if __name__ == "__main__":
-    search(safety, availability, latency)
+    search(safety, bounded_staleness, availability, latency)

@@ -25,6 +25,7 @@ from splitbrain.actors.protocols.raft.messages import (
     LinkProbe,
     LinkProbed,
     ReadAt,
+    Renewed,
     TimeoutNow,
 )
 from splitbrain.actors.protocols.raft.raft import Raft
@@ -38,7 +39,7 @@ NARROWEST_TICKS = 2  # of the range of election time-outs
 DATABASE_INTERVAL_NS = 100 * MS  # --backend-batch-interval
 DATABASE_SYNCS = 2  # bbolt syncs its pages, and then the page that points to them
 
-Unsaved: TypeAlias = AppendEntries | InstallSnapshot | LinkProbe | LinkProbed | ReadAt | Reply | TimeoutNow
+Unsaved: TypeAlias = AppendEntries | InstallSnapshot | LinkProbe | LinkProbed | ReadAt | Renewed | Reply | TimeoutNow
 
 
 class BatchSynced(Message, frozen=True):

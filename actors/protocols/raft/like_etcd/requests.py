@@ -4,7 +4,8 @@ It forwards a write to its leader once, or keeps it until there is one, and repl
 So a write that went to a lost leader times out, and one that a deposed leader had replicated still succeeds.
 
 It requests one read index at a time, for all reads that have arrived. It repeats the request until it gets an answer,
-and fails those reads if it learns of a new leader first.
+and fails those reads if it learns of a new leader first. That spares the reads that arrive at a starting member: etcd
+takes no request until it has announced itself through the log (`publish` in etcdserver/server.go).
 """
 
 from typing import Any, ClassVar
@@ -49,6 +50,7 @@ class EtcdLikeRaft(Loop):
         "next_reads": list[Accepted],
         "open_reads": list[Accepted],
         "read_number": int,
+        "is_ready": bool,
     }
 
     def __init__(self, node: Node, settings: RaftSettings) -> None:
@@ -58,6 +60,7 @@ class EtcdLikeRaft(Loop):
         self.next_reads: list[Accepted] = []
         self.open_reads: list[Accepted] = []  # those that wait for the read index of `read_number`
         self.read_number = 0
+        self.is_ready = not settings.hold_until_ready
 
     def on_request(self, client: NodeId, request: Request) -> None:
         """Accept a command, unless this server would never apply it."""
@@ -152,9 +155,16 @@ class EtcdLikeRaft(Loop):
 
     # reads
 
+    def commit_up_to(self, index: int) -> None:
+        """A commit in the current term stands for that of the member's announcement."""
+        super().commit_up_to(index)
+        if not self.is_ready and self.log.term_at(self.commit) == self.term:
+            self.is_ready = True
+            self.begin_reads()
+
     def begin_reads(self) -> None:
         """Request a read index for the reads that have arrived, unless a request is open."""
-        if self.next_reads and not self.open_reads:
+        if self.is_ready and self.next_reads and not self.open_reads:
             self.open_reads, self.next_reads = self.next_reads, []
             self.read_number = self.next_read()
             self.on_read_retry()

@@ -1,0 +1,67 @@
+"""Heartbeats renew `staleness`. The walks and the law `bounded_staleness` hold the bound against histories."""
+
+import msgspec
+import pytest
+from support.laws.experiment import run
+from support.raft.cluster import PLAIN, Letter, RaftCluster
+
+from splitbrain.actors.protocols.raft.messages import Renew, Renewed
+from splitbrain.actors.protocols.raft.raft import Raft
+from splitbrain.actors.settings import MS, SECOND
+
+BOUNDED = {"election_timeout": "200ms..400ms", "heartbeat": "50ms", "reads": "stale", "staleness": "1s"}
+ETCD = {"forward": True, "parallel_write": True, "check_quorum": "shortest"}
+
+
+def without_quorum(system, survivor, at_ms, **keys):
+    """An experiment in which n1 leads until all servers but one are killed."""
+    killed = sorted({"n1", "n2", "n3"} - {survivor})
+    return {
+        "name": "no-quorum",
+        "cluster": {"nodes": 3},
+        "system": system,
+        "workload": {"register": {"rate": "100/s", "keys": 2, "timeout": "200ms", "routing": {"choose": "spread"}}},
+        "duration": "4s",
+        "chaos": [{"at": f"{at_ms}ms", "kill": {"nodes": killed}, "max_affected": "all"}],
+        **keys,
+    }
+
+
+def answered_for_ms(settings, survivor, at_ms, **keys):
+    """How long after the loss of the quorum the last answered read began."""
+    system = {"raft": BOUNDED | {"first_leader": "n1"} | settings}
+    history = run(without_quorum(system, survivor, at_ms, **keys)).recording.history
+    reads = [one for one in history if one.function == "read" and one.outcome == "ok" and one.return_ns < 4 * SECOND]
+    return max(one.invoke_ns for one in reads) // MS - at_ms
+
+
+@pytest.mark.parametrize("at_ms", [1510, 1830, 2170])
+@pytest.mark.parametrize("survivor", ["n1", "n3"])
+@pytest.mark.parametrize("settings", [{}, {"check_quorum": True}, ETCD])
+def test_reads_outlast_the_quorum_by_the_bound_less_two_heartbeats(settings, survivor, at_ms):
+    """The lower limit allows another 100 ms for the gaps between reads."""
+    assert 1000 - 2 * 50 - 100 <= answered_for_ms(settings, survivor, at_ms) <= 1000
+
+
+def test_under_earlier_defaults_only_reads_renew_the_bound():
+    assert min(answered_for_ms({}, "n3", at_ms, defaults=4) for at_ms in (1510, 1830, 2170)) < 500
+
+
+def test_the_compiled_handlers_give_the_same_run(monkeypatch):
+    document = without_quorum({"raft": BOUNDED}, "n3", 2000)
+    compiled = run(document).recording
+    monkeypatch.setattr(Raft, "quick", {})
+    plain = run(document).recording
+    assert (compiled.history, compiled.events) == (plain.history, plain.events)
+
+
+def test_a_renewal_from_before_a_restart_counts_for_nothing():
+    """Its time is that of another clock."""
+    cluster = RaftCluster(3, settings=msgspec.structs.replace(PLAIN, reads="stale", staleness_ns=SECOND))
+    cluster.elect(0)
+    cluster.crash(1)
+    cluster.start(1)
+    cluster.hand(Letter(0, 1, Renewed(Renew(incarnation=0, asked_ns=0), index=0)))
+    assert not cluster.actors[1].is_fresh(SECOND)
+    cluster.hand(Letter(0, 1, Renewed(Renew(incarnation=1, asked_ns=0), index=0)))
+    assert cluster.actors[1].is_fresh(SECOND)
