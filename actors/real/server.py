@@ -2,8 +2,8 @@
 
 Commands run under `sh -e` in the node's folder, with $NAME, $ADDRESS, $FIRST (the address of the service's first
 server), $SERVERS (the names of all of them), $SERVERS_DB (those of a service `db`), $CLIENT_DIR (the folder of the
-client's file, or else of the experiment) and $PYTHON. Each node has its own address, so default ports work. A container
-is no security boundary: it sees the user's files.
+client's file, or else of the experiment), $PYTHON and, if the settings mention it, $REGION. Each node has its own
+address, so default ports work. A container is no security boundary: it sees the user's files.
 """
 
 import re

@@ -8,12 +8,15 @@ from collections import defaultdict
 from functools import lru_cache
 from typing import Any
 
-from cassandra import ConsistencyLevel, InvalidRequest, OperationTimedOut, Unavailable
-from cassandra.cluster import EXEC_PROFILE_DEFAULT, Cluster, ExecutionProfile, NoHostAvailable, Session
-from cassandra.policies import FallthroughRetryPolicy, WhiteListRoundRobinPolicy
-from cassandra.query import SimpleStatement
-
 from splitbrain.servers import Busy, Connection, NotHere
+
+try:
+    from cassandra import ConsistencyLevel, InvalidRequest, OperationTimedOut, Unavailable
+    from cassandra.cluster import EXEC_PROFILE_DEFAULT, Cluster, ExecutionProfile, NoHostAvailable, Session
+    from cassandra.policies import FallthroughRetryPolicy, WhiteListRoundRobinPolicy
+    from cassandra.query import SimpleStatement
+except ModuleNotFoundError as missing:
+    raise ModuleNotFoundError(f"{missing}; install it with: pip install cassandra-driver") from missing
 
 READ = "SELECT value FROM store.registers WHERE key = %s"
 WRITE = "INSERT INTO store.registers (key, value) VALUES (%s, %s) USING TIMESTAMP %s"

@@ -25,4 +25,4 @@ workload:
 duration: 20s
 chaos:
   - {at: 12s, for: 4s, pause: {nodes: n1}}
-check: [servers-up]
+expect: ["downtime_ms <= 3s"] # one timeout

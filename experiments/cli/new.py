@@ -2,6 +2,7 @@
 
 import re
 import shlex
+from collections.abc import Iterator
 from contextlib import ExitStack
 from pathlib import Path
 
@@ -125,15 +126,25 @@ def _yaml_string(name: str) -> str:
 
 
 def _copy_of(experiment: str, path: Path) -> dict[Path, str]:
-    """The text of a built-in experiment under another name, and of its code. Raises BadRequest if it is unknown."""
+    """The text of a built-in experiment under another name, and of the files that it needs. Raises BadRequest."""
     known = names_of_experiments()
     if experiment not in known:
         hint = did_you_mean(experiment, known, "splitbrain list experiments")
         raise BadRequest(f"--from {experiment}: no built-in experiment has this name; {hint}")
     text = (CATALOG / f"{experiment}.yaml").read_text("utf-8")
-    texts = {path: re.sub(r"^name: .*$", f"name: {_yaml_string(path.stem)}", text, count=1, flags=re.MULTILINE)}
-    code = (file for file in CATALOG.glob("*.py") if f"{file.name}:" in text)
-    return texts | {path.with_name(file.name): file.read_text("utf-8") for file in code}
+    renamed = re.sub(r"^name: .*$", f"name: {_yaml_string(path.stem)}", text, count=1, flags=re.MULTILINE)
+    texts = {path.with_name(file.name): file.read_text("utf-8") for file in _named_in(text)}
+    if path in texts:
+        raise BadRequest(f"{experiment} builds on a file {path.name}; choose another name")
+    return {path: renamed} | texts
+
+
+def _named_in(text: str) -> Iterator[Path]:
+    """The catalogue's files that an experiment needs: its code, the experiment that it extends, and that one's."""
+    yield from (file for file in sorted(CATALOG.glob("*.py")) if file.name in text)
+    if base := re.search(r"^extends: (\S+)", text, flags=re.MULTILINE):
+        yield CATALOG / base[1]
+        yield from _named_in((CATALOG / base[1]).read_text("utf-8"))
 
 
 def _filled(path: Path, *, services: bool, server: bool, actor: bool = False) -> dict[Path, str]:

@@ -66,6 +66,13 @@ def test_a_copy_of_a_built_in_experiment_differs_only_in_its_name(tmp_path):
     assert splitbrain("validate", "123.yaml").code == 0
 
 
+def test_a_copy_comes_with_the_files_that_it_builds_on(tmp_path):
+    assert splitbrain("new", "mine", "--from", "dynamo-vs-cassandra").code == 0
+    written = {path.name for path in tmp_path.iterdir() if path.is_file()}
+    assert written == {"mine.yaml", "real-cassandra.yaml", "cassandra_client.py", "cassandra_server.py"}
+    assert splitbrain("validate", "mine.yaml").code == 0
+
+
 @pytest.mark.parametrize(
     ("options", "error"),
     [

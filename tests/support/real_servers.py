@@ -42,4 +42,4 @@ needs_libfaketime = skip_without("clock-faults")
 
 def starts_real_servers(path):
     """Whether a file of the catalogue has a real system in any variant, by its name."""
-    return path.stem.startswith("real-") or path.stem.endswith(("-vs-etcd", "-vs-postgres"))
+    return path.stem.startswith("real-") or path.stem.endswith(("-vs-etcd", "-vs-postgres", "-vs-cassandra"))

@@ -157,3 +157,18 @@ def test_a_poll_that_does_not_wait_sees_a_close():
 )
 def test_a_futex_conforms(case):
     assert_conforms(Path(__file__).with_name("programs") / "futexes.c", case)
+
+
+def test_a_timer_slack_is_inherited_and_is_the_shortest_sleep():
+    code = """
+import ctypes, threading
+def slept_ms():
+    began = time.monotonic(); time.sleep(1e-5); print(round((time.monotonic() - began) * 1000))
+slept_ms()
+ctypes.CDLL(None).prctl(29, ctypes.c_ulong(3_000_000))
+slept_ms()
+thread = threading.Thread(target=slept_ms); thread.start(); thread.join()
+ctypes.CDLL(None).prctl(29, ctypes.c_ulong(0))
+slept_ms()
+"""
+    assert run_in_node(PRELUDE + code).split() == ["0", "3", "3", "0"]

@@ -1,0 +1,27 @@
+"""The variables that a server in virtual time gets only on request."""
+
+from support.requirements import skip_without
+from support.witnessed_run import SERVE, server, witness
+
+pytestmark = skip_without("virtual-servers")
+
+
+def printed(command, cluster=None, **settings):
+    """The words that a command prints after `seen`, by node."""
+    system = server(run=f"echo seen {command}; {SERVE}", **settings)
+    lines = witness(system=system, cluster=cluster or {"nodes": 1}, duration="100ms").lines
+    return {line.node: line.words[1:] for line in lines if line.words[:1] == ["seen"]}
+
+
+def test_a_command_gets_its_region():
+    cluster = {"regions": {"north": 1, "south": 1}, "latency": {"north": {"south": "2ms"}}}
+    assert printed("${REGION}", cluster) == {"n1": ["north"], "n2": ["south"]}
+
+
+def test_only_the_named_variables_are_inherited(monkeypatch, tmp_path):
+    (tmp_path / "file").write_text("content")
+    for name, value in {"FOLDER": tmp_path, "OTHER": "shell", "BOTH": "shell"}.items():
+        monkeypatch.setenv(name, str(value))
+    settings = {"inherited_variables": ["FOLDER", "BOTH", "UNSET"], "variables": {"BOTH": "file"}}
+    command = '$(cat "$FOLDER/file") ${OTHER-none} $BOTH ${UNSET-none} $(env | grep -c ^REGION=)'
+    assert printed(command, **settings) == {"n1": ["content", "none", "file", "none", "0"]}
