@@ -7,6 +7,9 @@ from typing import Any, Protocol
 class PageCache(Protocol):
     """The operating system's cache of a node's logs: a `kill` keeps it, and a crash keeps only a random prefix.
 
+    A crash keeps none of it if the actor's class sets `_has_writeback` to False, because it syncs before the kernel
+    would write the pages back.
+
     Other writes overtake the cached ones, so call `sync` before changing the same log in another way.
     """
 

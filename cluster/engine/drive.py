@@ -354,7 +354,8 @@ class DrivenNode(Meters):
     def write_page_cache(self) -> None:
         """Before a crash, add the cached writes to the disk's unsynced records, whose fate they share."""
         for record in self.world.page_caches.pop(self.id, ()):
-            self.disk.write(record)
+            if self.impairments.keeps_writes or getattr(self.actor, "_has_writeback", True):
+                self.disk.write(record)
 
     def deadlines(self) -> dict[str, int]:
         """When each timer that is set fires, in ns of the run."""

@@ -52,6 +52,7 @@ class Dynamo(Drain, TimeLimited):
     client_choice = "nearest"
     client_type = ContextClient
     refills_lost_disk = True
+    _has_writeback = False  # Linux writes a page back after 30 s, and the usual `sync_every` is shorter
     volatile: ClassVar = {**Drain.volatile, "counting": dict[int, PendingScan], "_log_state": LogState | None}
 
     @classmethod

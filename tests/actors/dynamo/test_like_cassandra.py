@@ -86,6 +86,10 @@ def test_a_kill_loses_the_writes_since_the_last_flush_and_a_power_loss_since_the
     assert most_ns / 20 < max(lost_ages_ns({fault: {"nodes": "n1"}}, "2s")) <= most_ns + MS
 
 
+def test_a_power_loss_keeps_nothing_of_a_log_that_was_never_synced():
+    assert max(lost_ages_ns({"power_loss": {"nodes": "n1"}}, "1000h")) > 2400 * MS
+
+
 def test_no_write_is_lost_in_a_planned_stop_or_without_periodic_syncs():
     assert not lost_ages_ns({"kill": {"nodes": "n1", "grace": "50ms"}}, "2s")
     assert not lost_ages_ns({"power_loss": {"nodes": "n1"}}, "0s")
@@ -116,6 +120,18 @@ def test_writes_wait_for_a_sync_only_after_one_and_a_half_periods_and_reads_neve
     assert unheld == ([ReplicaRead] if is_blocked else [ReplicaWrote, ReplicaRead])
     tell(actor, node.id, stalled)
     assert len(node.sent(ReplicaWrote)) == 1
+
+
+def test_the_state_has_the_blocked_writes():
+    actor, node, (_, stalled) = server_with_stalled_sync()
+    node.clock_ns += 6 * SECOND
+    tell(actor, OWNERS[1], copy())
+    tell(actor, CLIENT, put())
+    restored, node = server(**LWW, sync_every_ns=10 * SECOND)
+    restored.restore(actor.state())
+    node.clock_ns = actor.node.monotonic_ns()
+    tell(restored, node.id, stalled)
+    assert (receivers(node, ReplicaWrote), receivers(node, WriteReplica)) == ([OWNERS[1]], list(OWNERS[1:]))
 
 
 def test_a_coordinator_with_a_lagging_log_goes_on_once_its_32_threads_are_blocked():
