@@ -18,7 +18,7 @@ from splitbrain.actors.guarantees import Quorums, SettleTimes
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.node import Node
 from splitbrain.actors.protocols.dynamo.client import ContextClient, ContextWorkload
-from splitbrain.actors.protocols.dynamo.commit_log import Durable, LogState
+from splitbrain.actors.protocols.dynamo.commit_log import LOG, Durable, Entry, LogState
 from splitbrain.actors.protocols.dynamo.drain import Drain
 from splitbrain.actors.protocols.dynamo.hints import EXPIRED
 from splitbrain.actors.protocols.dynamo.messages import Answer, CountKeys, KeysCounted, Scan
@@ -51,6 +51,7 @@ class Dynamo(Drain, TimeLimited):
 
     client_choice = "nearest"
     client_type = ContextClient
+    logs: ClassVar = {LOG: Entry}
     refills_lost_disk = True
     _has_writeback = False  # Linux writes a page back after 30 s, and the usual `sync_every` is shorter
     volatile: ClassVar = {**Drain.volatile, "counting": dict[int, PendingScan], "_log_state": LogState | None}
