@@ -20,6 +20,7 @@ from splitbrain.actors.state.phi import Arrivals
 
 LONGEST = 2  # periods: the longest interval that enters the estimate, and the first guess
 LOCAL_PAUSE = 5  # periods: after a longer pause of its own, a node marks no other as down for as long
+RECONNECT_EVERY = 3  # periods: an attempt to connect to a node that is down takes 2 s, and a pause of 1 s follows
 
 Beat: TypeAlias = tuple[int, int]
 """A node's starts so far, and its periods since the last."""

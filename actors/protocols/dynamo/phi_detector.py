@@ -11,7 +11,14 @@ import msgspec
 from splitbrain.actors.events.members import HealthChanged
 from splitbrain.actors.message import Message, NodeId
 from splitbrain.actors.node import Node
-from splitbrain.actors.protocols.dynamo.heartbeat_gossip import Beats, Connections, Echo, HeartbeatGossip, partners
+from splitbrain.actors.protocols.dynamo.heartbeat_gossip import (
+    RECONNECT_EVERY,
+    Beats,
+    Connections,
+    Echo,
+    HeartbeatGossip,
+    partners,
+)
 from splitbrain.actors.protocols.dynamo.membership_gossip import ALIVE, DEAD, HEALTHS, Rumour
 from splitbrain.actors.protocols.dynamo.swim import Swim, SwimSettings
 from splitbrain.actors.state.phi import Arrivals
@@ -116,7 +123,7 @@ class PhiDetector(Swim):
         for peer in self._gossip.silent(cast(_Choice, self.settings).phi_threshold, self.node.monotonic_ns()):
             self._mark(peer, DEAD)
         down = [peer for peer in self.others if not self.is_up(peer)]
-        for peer in down:
+        for peer in () if self.periods % RECONNECT_EVERY else down:
             cast(Connections, self.node).reconnect(peer)
         for peer in partners(list(filter(self.is_up, self.others)), down, self.choices):
             self.node.send(peer, Beats(1, (), self.rumours_for(peer)))

@@ -221,7 +221,7 @@ def test_a_third_server_passes_heartbeats_around_a_cut_link(detector, conviction
 def test_tcp_does_not_prolong_a_cut_that_gossip_has_noticed():
     """A connection would retransmit after 25.4 s, and then after 51 s."""
     chaos = [{"at": "1s", "for": "28s", "partition": {"isolate": "n1"}}]
-    recorded = recording(chaos, 35, workload={"rate": "2/s"}, more={"cluster": {"nodes": 3, "transport": "tcp"}})
+    recorded = recording(chaos, 37, workload={"rate": "2/s"}, more={"cluster": {"nodes": 3, "transport": "tcp"}})
     assert len(changes_s(recorded, "alive")) == 4
 
 
