@@ -5,10 +5,7 @@ from support.laws.experiment import run
 from support.laws.raft import availability, bounded_staleness, draw_safety_experiment, latency, safety
 
 from splitbrain.actors.protocols.raft.elections import Elections
-from splitbrain.actors.protocols.raft.like_etcd.reconfig_check import ReconfigCheckingRaft
-from splitbrain.actors.protocols.raft.like_etcd.requests import EtcdLikeRaft
-from splitbrain.actors.protocols.raft.messages import Renew, Renewed
-from splitbrain.actors.protocols.raft.raft import Raft
+from splitbrain.actors.protocols.raft.reads import Reads
 from splitbrain.actors.protocols.raft.settings import RaftSettings
 
 SAMPLE = 18
@@ -67,15 +64,11 @@ def test_safety_finds_a_server_that_campaigns_during_a_lease(monkeypatch):
         judged(safety, filter(has_leases_and_ticks, range(3000)))
 
 
-@pytest.mark.long
-def test_bounded_staleness_finds_a_leader_that_renews_without_a_quorum(monkeypatch):
-    def renew_at_once(raft, follower, request):
-        raft.node.send(follower, Renewed(request, raft.commit))
-
-    for kind in (Raft, EtcdLikeRaft, ReconfigCheckingRaft):
-        monkeypatch.setitem(kind.handlers, Renew, renew_at_once)
+def test_bounded_staleness_finds_renewals_that_last_too_long(monkeypatch):
+    is_fresh = Reads.is_fresh
+    monkeypatch.setattr(Reads, "is_fresh", lambda raft, bound_ns: is_fresh(raft, 2 * bound_ns))
     with pytest.raises(AssertionError, match="behind"):
-        judged(bounded_staleness, range(1000))
+        judged(bounded_staleness, range(100))
 
 
 @pytest.mark.long

@@ -4,6 +4,7 @@ import msgspec
 import pytest
 from support.laws.experiment import run
 from support.raft.cluster import PLAIN, Letter, RaftCluster
+from support.raft.read_stories import a_replaced_leader_and_its_follower_are_read
 
 from splitbrain.actors.protocols.raft.messages import Renew, Renewed
 from splitbrain.actors.protocols.raft.raft import Raft
@@ -53,6 +54,16 @@ def test_the_compiled_handlers_give_the_same_run(monkeypatch):
     monkeypatch.setattr(Raft, "quick", {})
     plain = run(document).recording
     assert (compiled.history, compiled.events) == (plain.history, plain.events)
+
+
+def test_a_deposed_leader_renews_nobody_because_it_waits_for_a_quorum():
+    def renew_at_once(raft, follower, request):
+        raft.node.send(follower, Renewed(request, raft.commit))
+
+    a_replaced_leader_and_its_follower_are_read(Raft)
+    hasty = type("Hasty", (Raft,), {"handlers": Raft.handlers | {Renew: renew_at_once}})
+    with pytest.raises(AssertionError, match="older than the bound"):
+        a_replaced_leader_and_its_follower_are_read(hasty)
 
 
 def test_a_renewal_from_before_a_restart_counts_for_nothing():
