@@ -21,6 +21,7 @@ system:
     dynamic_snitch: true
     speculative_percentile: 99% # speculative_retry
     detector: gossip
+    start_delay: 1s # the first round of gossip, in which a server only listens; without the JVM's own start
     sync_every: 10s # commitlog_sync_period
     hint_flush_every: 10s # hints_flush_period
     handoff_every: 10s

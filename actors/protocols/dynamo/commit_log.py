@@ -15,7 +15,7 @@ import msgspec
 from splitbrain.actors.message import Message, NodeId
 from splitbrain.actors.node import Node, Stored
 from splitbrain.actors.page_cache import PageCache
-from splitbrain.actors.protocols.dynamo.messages import ExpiringWrite, Put, StampedPut, WriteReplica
+from splitbrain.actors.protocols.dynamo.messages import ExpiringWrite, Put, WriteReplica
 from splitbrain.actors.settings import MS
 
 LOG = "commit log"
@@ -42,7 +42,7 @@ class Blocked(msgspec.Struct, frozen=True):
 
     since_ns: int
     sender: NodeId
-    write: Put | StampedPut | WriteReplica | ExpiringWrite
+    write: Put | WriteReplica | ExpiringWrite
 
 
 class LogState(msgspec.Struct):

@@ -21,9 +21,11 @@ from splitbrain.actors.protocols.dynamo.client import ContextClient, ContextWork
 from splitbrain.actors.protocols.dynamo.commit_log import LOG, Durable, Entry, LogState
 from splitbrain.actors.protocols.dynamo.drain import Drain
 from splitbrain.actors.protocols.dynamo.hints import EXPIRED
-from splitbrain.actors.protocols.dynamo.messages import Answer, CountKeys, KeysCounted, Scan
+from splitbrain.actors.protocols.dynamo.messages import Answer, CountKeys, Get, KeysCounted, Put, Scan
 from splitbrain.actors.protocols.dynamo.replica import live
 from splitbrain.actors.protocols.dynamo.settings import DynamoSettings
+from splitbrain.actors.refusals import ConnectionRefused
+from splitbrain.actors.request import Command, Request
 from splitbrain.actors.state.consistency import quorums_of, requirements
 from splitbrain.actors.state.ring import partition_of
 from splitbrain.actors.workload import Workload
@@ -54,7 +56,12 @@ class Dynamo(Drain, TimeLimited):
     logs: ClassVar = {LOG: Entry}
     refills_lost_disk = True
     _has_writeback = False  # Linux writes a page back after 30 s, and the usual `sync_every` is shorter
-    volatile: ClassVar = {**Drain.volatile, "counting": dict[int, PendingScan], "_log_state": LogState | None}
+    volatile: ClassVar = {
+        **Drain.volatile,
+        "counting": dict[int, PendingScan],
+        "_log_state": LogState | None,
+        "_is_starting": bool,
+    }
 
     @classmethod
     def bounds(cls, settings: DynamoSettings) -> tuple[Bound, ...]:
@@ -110,6 +117,7 @@ class Dynamo(Drain, TimeLimited):
     def __init__(self, node: Node, settings: DynamoSettings) -> None:
         super().__init__(node, settings)
         self.counting: dict[int, PendingScan] = {}
+        self._is_starting = bool(node.incarnation and settings.start_delay_ns)
 
     def start(self) -> None:
         """Start all layers; the first server emits the store's quorum configuration."""
@@ -127,6 +135,38 @@ class Dynamo(Drain, TimeLimited):
     def restore(self, state: Any) -> None:
         """A state from an earlier release lacks some parts, which stay as they are."""
         super().restore(self.state() | state)
+
+    # the delay after a restart
+
+    def start_detector(self) -> None:
+        if self._is_starting:
+            self.node.set_timer("started", self.settings.start_delay_ns)
+        else:
+            super().start_detector()
+
+    def _on_started(self) -> None:
+        self._is_starting = False
+        self.start_detector()
+
+    def is_ready_after_restart(self) -> bool:
+        return not self._is_starting and super().is_ready_after_restart()
+
+    def _refuses(self, client: NodeId, request: Get | Put | Scan | Command) -> bool:
+        if self._is_starting:  # a duplicate of the request may come late enough to be handled
+            self.node.send(client, ConnectionRefused(request.process, request.serial, is_only_copy=False))
+        return self._is_starting
+
+    def on_get(self, client: NodeId, get: Get) -> None:
+        if not self._refuses(client, get):
+            super().on_get(client, get)
+
+    def on_put(self, client: NodeId, put: Put) -> None:
+        if not self._refuses(client, put):
+            super().on_put(client, put)
+
+    def on_request(self, client: NodeId, request: Request) -> None:
+        if not self._refuses(client, request.command):
+            super().on_request(client, request)
 
     # the commit log
 
@@ -152,6 +192,8 @@ class Dynamo(Drain, TimeLimited):
 
     def on_scan(self, client: NodeId, scan: Scan) -> None:
         """For each partition that may hold keys of the range, query the first healthy owner that isn't silent."""
+        if self._refuses(client, scan):
+            return
         layout = self.layout
         partitions = range(layout.partitions)
         if layout.partitioner == "range":
@@ -209,5 +251,5 @@ class Dynamo(Drain, TimeLimited):
         KeysCounted: on_keys_counted,
         Durable: _on_durable,
     }
-    timers: ClassVar = {**Drain.timers, "flush": _on_flush_due}
+    timers: ClassVar = {**Drain.timers, "flush": _on_flush_due, "started": _on_started}
     events: ClassVar[tuple[type[Event], ...]] = (*Drain.events, Configured)

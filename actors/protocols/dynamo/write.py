@@ -39,8 +39,6 @@ from splitbrain.actors.versions import Clock
 from splitbrain.actors.versions.content import NEVER, Content, Writer
 from splitbrain.actors.versions.vector import Context, UnreadableContext, from_token, token
 
-WRITE_THREADS = 32  # Cassandra's `concurrent_writes`
-
 
 class Target(msgspec.Struct, frozen=True):
     """The receiver of a copy: an owner, or a fallback node for that owner."""
@@ -118,14 +116,11 @@ class Writes(TakenPuts):
             self.on_poll_due(self.ops)
 
     def _must_wait_for_log(self, put: Put) -> bool:
-        """Whether a put waits for a lagging log as a whole, and not only this node's copy of it.
+        """Whether a put waits for a lagging log as a whole: an event must be stored before the next one is made.
 
-        An owner writes its own copy first, on the request's thread. Once all threads for writes are blocked, it queues
-        its copy and goes on; but an event with a dot must be stored before the next one is made.
+        With `lww` there are no events, so only this node's own copy waits.
         """
-        if self._log is None or not self._is_log_lagging() or not self.keeps(self.partition(put.key)):
-            return False
-        return self.settings.conflicts != "lww" or len(self._log.state.blocked) < WRITE_THREADS
+        return self.settings.conflicts != "lww" and self._is_log_lagging()
 
     def _resume(self, blocked: Blocked) -> None:
         """Go on with a write that has waited for the log. A put that has timed out meanwhile is given up."""

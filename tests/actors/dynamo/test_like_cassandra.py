@@ -126,21 +126,22 @@ def test_the_state_has_the_blocked_writes():
     actor, node, (_, stalled) = server_with_stalled_sync()
     node.clock_ns += 6 * SECOND
     tell(actor, OWNERS[1], copy())
-    tell(actor, CLIENT, put())
     restored, node = server(**LWW, sync_every_ns=10 * SECOND)
     restored.restore(actor.state())
     node.clock_ns = actor.node.monotonic_ns()
     tell(restored, node.id, stalled)
-    assert (receivers(node, ReplicaWrote), receivers(node, WriteReplica)) == ([OWNERS[1]], list(OWNERS[1:]))
+    assert receivers(node, ReplicaWrote) == [OWNERS[1]]
 
 
-def test_a_coordinator_with_a_lagging_log_goes_on_once_its_32_threads_are_blocked():
+def test_a_coordinator_with_a_lagging_log_sends_its_copies_and_does_not_count_its_own():
     actor, node, _ = server_with_stalled_sync()
     node.clock_ns += 6 * SECOND
-    for serial in range(1, 34):
-        assert not node.sent(WriteReplica)
-        tell(actor, CLIENT, put(serial))
+    tell(actor, CLIENT, put())
     assert receivers(node, WriteReplica) == list(OWNERS)
+    for owner in OWNERS[1:]:
+        assert not node.sent(Answer)
+        tell(actor, owner, ReplicaWrote(actor.ops))
+    assert node.sent(Answer)
 
 
 @pytest.mark.parametrize(("timestamps", "syncs"), [("server", 1), ("client", 0)])
@@ -234,6 +235,13 @@ def test_a_restarted_server_marks_those_as_down_that_do_not_reply_within_a_perio
     chaos = [{"at": "1s", "for": "7s", "kill": {"nodes": "n1"}}, {"at": "2s", "for": "1s", "kill": {"nodes": "n2"}}]
     (down_s,) = changes_s(recording(chaos, 8), "dead")
     assert 4 <= down_s <= 5
+
+
+def test_a_restarted_server_refuses_clients_for_its_start_delay():
+    chaos = [{"at": "1s", "for": "1s", "kill": {"nodes": "all"}}]
+    history = recording(chaos, 4, workload={"rate": "100/s"}, start_delay="700ms").history
+    first_ns = min(op.return_ns for op in history if op.outcome == "ok" and op.return_ns > 1100 * MS)
+    assert 2700 * MS < first_ns < 2800 * MS
 
 
 @pytest.mark.parametrize(("defaults", "is_suspected"), [(4, True), (5, False)])
