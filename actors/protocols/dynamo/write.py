@@ -107,7 +107,7 @@ class Writes(TakenPuts):
 
     def on_put(self, client: NodeId, put: Put) -> None:
         """Coordinate the write, or forward it to a server that can."""
-        if self._log is not None and self._must_wait_for_log(put):
+        if self._log is not None and self._must_wait_for_log():
             self._log.block(client, put)
         elif not self._dispatch(client, put):
             self.ops += 1
@@ -115,7 +115,7 @@ class Writes(TakenPuts):
             self.await_until(self.ops)
             self.on_poll_due(self.ops)
 
-    def _must_wait_for_log(self, put: Put) -> bool:
+    def _must_wait_for_log(self) -> bool:
         """Whether a put waits for a lagging log as a whole: an event must be stored before the next one is made.
 
         With `lww` there are no events, so only this node's own copy waits.
