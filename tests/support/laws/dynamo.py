@@ -110,8 +110,8 @@ def without_faults(seed, *, avoid_silent=True):
     document |= {"duration": time_text(end_ns + SECOND), "check": ["values-written"]}
     trial = run(document)
     require(not trial.violated and not trial.error, f"a promise is broken: {trial.error or trial.reasons}", document)
-    if oracle.holds_up_writes:
-        return 0
+    if oracle.holds_up_writes or (oracle.settings.clients == "pinned" and oracle.may_time_out):
+        return 0  # pinned clients leave a server whose requests time out
     owners, judged = defaultdict(set), 0  # a key's owners are the servers that stored its writes
     for seen in trial.recording.events:
         if isinstance(seen.event, Held) and seen.event.fingerprint and seen.time_ns > begin_ns:

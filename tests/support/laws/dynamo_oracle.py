@@ -106,7 +106,7 @@ class Oracle:
     def must_answer(self, user, function):
         """Whether a region's users reach a server, and each that they may choose has a quorum of every key."""
         layout, settings = self.layout, self.settings
-        if self.shortest_timeout_ns < 4 * (layout.longest_rtt_ns + layout.fsync_ns) or self.holds_up_writes:
+        if self.may_time_out or self.holds_up_writes:
             return False
         if function == "get" and settings.ask == "needed" and not self.retries_in_time():
             return False
@@ -121,6 +121,10 @@ class Oracle:
     @property
     def shortest_timeout_ns(self):
         return min(self.settings.timeout_ns, self.settings.read_timeout_ns or self.settings.timeout_ns)
+
+    @property
+    def may_time_out(self):
+        return self.shortest_timeout_ns < 4 * (self.layout.longest_rtt_ns + self.layout.fsync_ns)
 
     @property
     def is_periodic(self):
