@@ -116,6 +116,8 @@ def without_faults(seed, *, avoid_silent=True):
     for seen in trial.recording.events:
         if isinstance(seen.event, Held) and seen.event.fingerprint and seen.time_ns > begin_ns:
             owners[seen.event.key].add(f"n{seen.node + 1}")
+    is_busy = rate * oracle.layout.fsync_ns >= SECOND / 2  # a request and its reply then both wait for others' syncs
+    slack_ns = oracle.layout.fsync_ns * (2 if is_busy else 1)
     for (user, function), operations in by_user(trial.recording, begin_ns, end_ns).items():
         done = [op for op in operations if op.outcome == "ok" and op.key in owners]
         remote = [op for op in done if not oracle.within(owners[op.key], user)]  # the others would hide their median
@@ -124,7 +126,7 @@ def without_faults(seed, *, avoid_silent=True):
             early_ns = median(least_ns - took_ns for took_ns, least_ns, _ in times)
             late_ns = median(took_ns - most_ns for took_ns, _, most_ns in times)
             require(early_ns <= JITTER_NS, f"{function} in {user} is {early_ns} ns too fast", document)
-            require(late_ns <= oracle.layout.fsync_ns, f"{function} in {user} is {late_ns} ns too slow", document)
+            require(late_ns <= slack_ns, f"{function} in {user} is {late_ns} ns too slow", document)
             judged += 1
     return judged
 
