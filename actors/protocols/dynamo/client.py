@@ -148,7 +148,7 @@ class ContextClient(SettlingClient):
         slot = self.slot_of(answer.process, abs(answer.serial))
         if slot is not None and answer.error == "unavailable" and self._tries_another(slot, server):
             return
-        if self._router is not None and self._is_silence(answer.error):
+        if self._router is not None and self._is_silence(answer.error) and answer.error != "copy-refused":
             if slot is not None:  # like the client of a real server, it takes a coordinator's timeout for silence
                 self._avoid_target(slot, self.node.monotonic_ns())
                 self.end(slot, answer.error, None)

@@ -84,10 +84,9 @@ class TakenPuts(Replica):
 
     def take(self, client: NodeId, put: Put, *, passed_to: NodeId | None = None) -> None:
         """Record the put as the last one of its slot."""
-        if isinstance(put, StampedPut):
-            return  # a duplicate is the same write
         self.taken[slot_of_put(client, put)] = AcceptedPut(put.serial, None, put.process, passed_to)
-        self.save_taken(client, put, passed_to)
+        if not isinstance(put, StampedPut):  # whose duplicate is the same write
+            self.save_taken(client, put, passed_to)
 
     def save_taken(self, client: NodeId, put: Put, passed_to: NodeId | None) -> None:
         """Save the put, even with replicas in memory: a duplicate after a restart must make no second event."""

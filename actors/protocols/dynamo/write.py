@@ -210,7 +210,8 @@ class Writes(TakenPuts):
 
     def coordinate_put(self, client: NodeId, put: Put) -> None:
         """Make the event, save it and send it to the replicas; only once for a put that arrives twice."""
-        if self.is_taken(client, put):
+        is_repeated = self._is_repeated(client, put)
+        if not is_repeated and self.is_taken(client, put):
             return
         self.take(client, put)
         try:
@@ -222,7 +223,7 @@ class Writes(TakenPuts):
         targets = self.write_targets(partition)
         needs = self.write_needs(partition, put.level)
         if not self.enough(needs, targets):
-            self.refuse(client, put, "unavailable")
+            self.refuse(client, put, "copy-refused" if is_repeated else "unavailable")
             return
         record, seen = self.event_for(put, context)
         if self.too_many(put.key, record.clock):
@@ -247,6 +248,13 @@ class Writes(TakenPuts):
         self.await_until(self.ops)
         self.advance_write(self.ops, op)
 
+    def _is_repeated(self, client: NodeId, put: Put) -> bool:
+        """Whether it is a stamped put of which this node has sent out a copy. It is then written again."""
+        last = self.taken.get(slot_of_put(client, put))
+        if not isinstance(put, StampedPut) or last is None or not last.is_of(put):
+            return False
+        return last.answer is None or last.answer.error != "unavailable"
+
     def answer_put(self, op: Writing, answer: Answer) -> None:
         """Send the client the outcome of its write."""
         last = self.taken.get((op.client, op.seat))
@@ -257,8 +265,7 @@ class Writes(TakenPuts):
     def refuse(self, client: NodeId, put: Put, error: str) -> None:
         """Refuse a put definitely: neither it nor a later duplicate has any effect."""
         answer = Answer(put.process, put.serial, error)
-        if not isinstance(put, StampedPut):
-            self.taken[slot_of_put(client, put)] = AcceptedPut(put.serial, answer, put.process)
+        self.taken[slot_of_put(client, put)] = AcceptedPut(put.serial, answer, put.process)
         self.node.send(client, answer)
 
     def event_for(self, put: Put, context: Context) -> tuple[Record, Context]:

@@ -7,10 +7,12 @@ from support.dynamo.alone import KEY, preference, server
 from support.fabrics.fake_node import tell
 from support.laws.experiment import run
 
+from splitbrain.actors.errors import outcome_of
 from splitbrain.actors.events.members import HealthChanged
 from splitbrain.actors.events.replicas import Hinted
 from splitbrain.actors.protocols.dynamo.commit_log import Durable
 from splitbrain.actors.protocols.dynamo.heartbeat_gossip import HeartbeatGossip
+from splitbrain.actors.protocols.dynamo.membership_gossip import ALIVE, DEAD
 from splitbrain.actors.protocols.dynamo.messages import (
     Answer,
     ExpiringWrite,
@@ -166,6 +168,32 @@ def test_a_late_copy_of_a_retried_write_replaces_newer_ones_unless_the_client_st
         if read.function == "read" and read.result in writes
         for newer in writes.values()
     )
+
+
+def mark_owners(actor, health):
+    for owner in OWNERS:
+        actor._mark(owner, health)
+
+
+@pytest.mark.parametrize("later_puts", [0, 1])
+def test_a_late_duplicate_of_a_refused_stamped_put_has_no_effect(later_puts):
+    actor, node = server(3, **LWW)
+    mark_owners(actor, DEAD)
+    for serial in range(1, later_puts + 2):
+        tell(actor, CLIENT, put(serial))
+    mark_owners(actor, ALIVE)
+    tell(actor, CLIENT, put())
+    assert {answer.error for _, answer in node.sent(Answer)} == {"unavailable"}
+    assert not node.sent(WriteReplica)
+
+
+def test_a_stamped_put_is_sent_out_for_each_copy_and_a_later_refusal_is_not_definite():
+    actor, node = server(3, **LWW)
+    for health in (ALIVE, ALIVE, DEAD):
+        mark_owners(actor, health)
+        tell(actor, CLIENT, put())
+    assert sorted(receivers(node, WriteReplica)) == sorted(2 * OWNERS)
+    assert [outcome_of(answer.error) for _, answer in node.sent(Answer)] == ["info"]
 
 
 def test_a_write_times_out_before_an_earlier_read():
