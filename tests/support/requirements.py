@@ -17,8 +17,9 @@ import pytest
 from support.seccomp import PIDFD_GETFD
 
 from splitbrain.cluster.features import FEATURES
+from splitbrain.experiments.catalog import cassandra_server
 
-OPTIONAL = {"valkey", "javac", "micromamba", "valgrind"}
+OPTIONAL = {"cassandra", "java", "valkey", "javac", "micromamba", "valgrind"}
 OPENTELEMETRY = Path(sys.prefix) / "opentelemetry"
 
 
@@ -50,6 +51,7 @@ def _has_pidfd_getfd():
 
 
 CHECKS = {
+    "cassandra": ((cassandra_server.home() / "lib").exists, f"set CASSANDRA_HOME, or run `{cassandra_server.FETCH}`"),
     "pidfd_getfd": (_has_pidfd_getfd, "in Docker, add `--security-opt seccomp=unconfined`"),
     "linux": (lambda: sys.platform == "linux", "it uses /proc or devices of Linux"),
     "hosts": (_has_hosts, "test hosts need root, namespaces, and `apt install iproute2 nftables`"),
