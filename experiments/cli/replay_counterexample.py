@@ -12,6 +12,7 @@ from splitbrain.experiments.cli.output import FABRIC_FAILED, NOT_OK, OK, STORE, 
 from splitbrain.experiments.counterexample.causal_story import STORY, tell
 from splitbrain.experiments.counterexample.doubt import Doubt, doubt_of
 from splitbrain.experiments.counterexample.finding import made_absolute
+from splitbrain.experiments.counterexample.finding_paths import own_path
 from splitbrain.experiments.counterexample.other_run import why_another_run
 from splitbrain.experiments.counterexample.story_layout import Part, rows_of
 from splitbrain.experiments.exporters.files import writing
@@ -103,7 +104,7 @@ def _search_nearby(path: Path, violation: str, store: Path) -> tuple[int, Path |
     if nearby.failing is None:
         return nearby.runs, None
     found = store / "found" / f"{path.stem}-near.yaml"
-    with writing(found):
+    with writing(found), own_path(found, nearby.failing, violation) as found:
         trial = save_order(nearby.failing, found, violation=violation, origin=ORIGIN)
     return nearby.runs, found if violation in trial.violated else None
 

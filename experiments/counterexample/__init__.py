@@ -7,6 +7,7 @@ shrink/       makes a failing document small             nearest      finds the 
 file          shrinks a schedule, and saves it           why          reruns without each fault in turn
 causal_story  the steps that led to the failure          steer        repeats the simulator's order of steps on Ray
 server_story  the same for real servers                  log_lines    chooses lines of their logs
+finding_paths keeps findings of one name apart
 
 `story`, `event_words` and `message_capture` are frozen: only programs that were written against a release use them.
 """

@@ -141,15 +141,20 @@ def _relative(path: str, folder: Path, project: Sequence[Path]) -> str:
 
 def folders_of(document: Mapping[str, Any]) -> set[Path]:
     """The folders of the files that a document names."""
-    folders = set()
+    return {path if os.path.isdir(path) else path.parent for path in paths_in(document)}
+
+
+def paths_in(document: Mapping[str, Any]) -> set[Path]:
+    """The absolute paths of the files and folders that a document names."""
+    paths = set()
 
     def note(path: str) -> str:
         if os.path.isabs(path):
-            folders.add(Path(path) if os.path.isdir(path) else Path(path).parent)
+            paths.add(Path(path))
         return path
 
     map_paths(resolve_paths(tree_of(document, SOURCE), Path()), note)
-    return folders
+    return paths
 
 
 # YAML as a person would write it

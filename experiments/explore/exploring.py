@@ -13,6 +13,7 @@ import msgspec
 from splitbrain.actors.remarks import notes_in
 from splitbrain.cluster.guard.watchdog import GRACE_S, Watchdog
 from splitbrain.cluster.observed_code import observing
+from splitbrain.experiments.counterexample.finding_paths import own_path
 from splitbrain.experiments.counterexample.livelock import keep_livelock, nears_limit
 from splitbrain.experiments.explore.fixed_space import FixedTimeSpace
 from splitbrain.experiments.explore.search import (
@@ -211,7 +212,8 @@ def _timed_livelock(target: Target, store: Path) -> Found | None:
     if not nears_limit(document):
         return None
     try:
-        kept = keep_livelock(document, path, origin="Found by `splitbrain explore` in a timed run.", budget_runs=1)
+        with own_path(path, document, CRASHED) as path:
+            kept = keep_livelock(document, path, origin="Found by `splitbrain explore` in a timed run.", budget_runs=1)
     except OSError as error:
         raise StoreError(f"can't write {path}: {error.strerror}; choose another --store") from error
     return kept and Found(violation=CRASHED, reason=kept.reason, is_shortest=True, order=[], file=str(path))
@@ -256,7 +258,8 @@ def _saved(target: Target, failure: Failure, store: Path) -> Found | None:
         origin += " It kept links in order (--in-order)."
     path = store / FOLDER / f"{name}.yaml"
     try:
-        trial = save_order(document, path, violation=failure.violation, origin=origin)
+        with own_path(path, document, failure.violation) as path:
+            trial = save_order(document, path, violation=failure.violation, origin=origin)
     except OSError as error:
         raise StoreError(f"can't write {path}: {error.strerror}; choose another --store") from error
     if failure.violation not in trial.violated:

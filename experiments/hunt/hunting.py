@@ -16,13 +16,22 @@ from splitbrain.cluster.guard.watchdog import Watchdog
 from splitbrain.cluster.sim.interrupts import Interrupts
 from splitbrain.cluster.user_class import NoSuchClass, load_class, written_at
 from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.counterexample.finding_paths import UNKNOWN, failure_in
 from splitbrain.experiments.counterexample.shrink import Progress as Shrinking
 from splitbrain.experiments.counterexample.shrink.paths import Path as Place
 from splitbrain.experiments.counterexample.shrink.paths import at
 from splitbrain.experiments.hunt import saved_progress
 from splitbrain.experiments.hunt.attempt import Attempt, Effort
 from splitbrain.experiments.hunt.findings import Finding
-from splitbrain.experiments.hunt.keeping import files_of, keep, keep_as_drawn, kept_earlier, restore, violation_of
+from splitbrain.experiments.hunt.keeping import (
+    file_of,
+    files_of,
+    keep,
+    keep_as_drawn,
+    kept_earlier,
+    restore,
+    violation_of,
+)
 from splitbrain.experiments.hunt.kinds import hunt_kind
 from splitbrain.experiments.hunt.order_tally import OrderReport
 from splitbrain.experiments.hunt.other_machines import try_on_cluster
@@ -52,6 +61,8 @@ from splitbrain.experiments.store.activity import Activity, published
 SAVE_EVERY_S = 2.0
 MOST_CAUSES = 5  # of crashes that are shrunk
 NO_FAULT = "no fault was injected in any run"
+OF_OTHER_VERSION = "Another version found it and saved this file."
+BEFORE_RESUMING = "This file was saved before the hunt resumed."
 SAMPLED_DOCUMENTS = 40  # documents to draw before reporting that a mutant has no effect
 
 
@@ -290,14 +301,19 @@ class _Keeper(msgspec.Struct):
         return self.progress.found[:1] if self.effort.until_found else self.progress.found
 
     def _write(self, attempt: Attempt) -> None:
-        write = kept_earlier if attempt.seed in self.progress.inherited else keep_as_drawn
-        runs = attempt.seed - self.progress.first + 1
-        if attempt.seed in self.earlier and attempt.seed not in self.progress.inherited:
-            with suppress(InvalidFile):  # a file that is gone or damaged is written again
-                note = "This file was saved before the hunt resumed."
-                self.kept[attempt.seed] = kept_earlier(self.target, attempt, runs=runs, store=self.store, note=note)
+        seed, runs = attempt.seed, attempt.seed - self.progress.first + 1
+        is_inherited = seed in self.progress.inherited
+        failure = self.progress.failures.get(seed, UNKNOWN if is_inherited else None)
+        path = None if failure is None else file_of(self.target, seed, self.store, failure)
+        if path is not None and is_inherited:
+            self.kept[seed] = kept_earlier(self.target, attempt, runs=runs, path=path, note=OF_OTHER_VERSION)
+            return
+        if path is not None and seed in self.earlier:
+            with suppress(InvalidFile):  # a file that is damaged is written again
+                self.kept[seed] = kept_earlier(self.target, attempt, runs=runs, path=path, note=BEFORE_RESUMING)
                 return
-        self.kept[attempt.seed] = write(self.target, attempt, runs=runs, store=self.store)
+        self.kept[seed] = keep_as_drawn(self.target, attempt, runs=runs, store=self.store)
+        self.progress.failures[seed] = failure_in(Path(self.kept[seed].file))
 
     def _shrink(self, index: int, attempt: Attempt, watchdog: Watchdog) -> None:
         def told(progress: Shrinking) -> None:
@@ -308,10 +324,10 @@ class _Keeper(msgspec.Struct):
 
         is_new, runs = _is_new_kind(attempt, self.findings()[:index]), self.kept[attempt.seed].runs
         budget, rerun = (self.shrink_runs, self._rerun) if is_new else (0, lambda _: ())
-        files = files_of(self.kept[attempt.seed])
+        files, path = files_of(self.kept[attempt.seed]), Path(self.kept[attempt.seed].file)
         try:
             finding = keep(
-                self.target, attempt, runs=runs, store=self.store, shrink_runs=budget, told=told, rerun=rerun
+                self.target, attempt, runs=runs, store=self.store, shrink_runs=budget, told=told, rerun=rerun, path=path
             )
         except KeyboardInterrupt:
             restore(files)  # they may be at another stage than the summary would say

@@ -11,6 +11,7 @@ from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments.counterexample.finding import (
     made_absolute,
 )
+from splitbrain.experiments.counterexample.finding_paths import own_path, saved_path
 from splitbrain.experiments.counterexample.shrink import Progress
 from splitbrain.experiments.counterexample.shrink.still_fails import SERVERS_UP
 from splitbrain.experiments.hunt.adversaries.table import OF_ANSWERS
@@ -43,6 +44,7 @@ def keep(
     shrink_runs: int,
     told: Callable[[Progress], None] | None = None,
     rerun: Callable[[dict[str, Any]], Iterable[Attempt]] = lambda _: (),
+    path: Path | None = None,
 ) -> Finding:
     """Save a failing run's document three times: as drawn, with its faults as explicit steps, and shrunk.
 
@@ -53,12 +55,16 @@ def keep(
         runs: the number of runs that the hunt had made.
         shrink_runs: the budget of runs for shrinking; 0 skips it.
         rerun: runs a document of real servers a few times. Such a document is never shrunk.
+        path: the file that the finding already has, if any.
 
     Raises: StoreError if the store can't be written to.
     """
     space = space_of(target, attempt)
     kind = hunt_kind(space.system_kind)
-    with _saving(target, attempt, runs, store) as (finding, document, origin):
+    path = path or Path(keep_as_drawn(target, attempt, runs=runs, store=store).file)
+    document = _document_of(target, attempt)
+    with _writing(path):
+        finding, origin = _begin(target, attempt, runs, path, document)
         if attempt.ends_hunt:
             return keep_endless(finding, document, origin, min(shrink_runs, kind.livelock_runs))
         if attempt.order is not None:
@@ -68,7 +74,9 @@ def keep(
 
 def keep_as_drawn(target: HuntTarget, attempt: Attempt, *, runs: int, store: Path) -> Finding:
     """As `keep`, but without any further run. Raises StoreError."""
-    with _saving(target, attempt, runs, store) as (finding, document, origin):
+    document, wanted = _document_of(target, attempt), _first_path(target, attempt.seed, store)
+    with _writing(wanted), own_path(wanted, document, violation_of(attempt)) as path:
+        finding, origin = _begin(target, attempt, runs, path, document)
         if attempt.run:
             return keep_real(finding, document, origin, Shrinking(space_of(target, attempt), 0))
         return (
@@ -90,28 +98,18 @@ def files_of(finding: Finding) -> dict[Path, bytes | None]:
 def restore(files: dict[Path, bytes | None]) -> None:
     """Put back what `files_of` has returned. Raises StoreError."""
     for path, data in files.items():
-        try:
+        with _writing(path):
             if data is None:
                 path.unlink(missing_ok=True)
             else:
                 write_atomically(path, data)
-        except OSError as error:
-            raise StoreError(f"{path} can't be written: {error.strerror or error}") from error
 
 
-def kept_earlier(
-    target: HuntTarget,
-    attempt: Attempt,
-    *,
-    runs: int,
-    store: Path,
-    note: str = "Another version found it and saved this file.",
-) -> Finding:
+def kept_earlier(target: HuntTarget, attempt: Attempt, *, runs: int, path: Path, note: str) -> Finding:
     """A finding whose file stays as it is: it may be shrunk, or its seed may draw another run in this version.
 
     Raises: InvalidFile if the file can't be read.
     """
-    path = file_of(target, attempt.seed, store)
     document = read_tree(path).plain()
     faults, steps = (len(document.get(key) or ()) for key in ("chaos", "order"))
     finding = replace(_finding_of(target, attempt, runs, path), note=note)
@@ -119,12 +117,20 @@ def kept_earlier(
 
 
 @contextmanager
-def _saving(
-    target: HuntTarget, attempt: Attempt, runs: int, store: Path
-) -> Iterator[tuple[Finding, dict[str, Any], str]]:
-    """The finding, its document, and a sentence on how it was found. Turns an OSError into a StoreError."""
-    document = _document_of(target, attempt)
-    finding = _finding_of(target, attempt, runs, file_of(target, attempt.seed, store))
+def _writing(path: Path) -> Iterator[None]:
+    """Turn an OSError into a StoreError."""
+    try:
+        yield
+    except OSError as error:
+        raise StoreError(f"{path} can't be written: {error.strerror or error}") from error
+
+
+def _begin(
+    target: HuntTarget, attempt: Attempt, runs: int, path: Path, document: dict[str, Any]
+) -> tuple[Finding, str]:
+    """Remove the timed run of what this path had before; return the finding, and a sentence on how it was found."""
+    timed_path(path).unlink(missing_ok=True)
+    finding = _finding_of(target, attempt, runs, path)
     hunted = f"{target.swarm.name} (variant {finding.variant})" if finding.variant else target.swarm.name
     origin = f"Found in run {runs:,} of a hunt with {hunted}, with seed {attempt.seed}."
     if attempt.own is not None:
@@ -132,11 +138,7 @@ def _saving(
         origin += f" That run had the file's own schedule {how}."
     elif attempt.schedule is not None and attempt.schedule.seed != attempt.seed:
         origin += f" It continues an earlier run, and so has seed {attempt.schedule.seed}."
-    try:
-        timed_path(Path(finding.file)).unlink(missing_ok=True)  # of an earlier finding with this name
-        yield finding, document, origin
-    except OSError as error:
-        raise StoreError(f"{finding.file} can't be written: {error.strerror or error}") from error
+    return finding, origin
 
 
 def violation_of(attempt: Attempt) -> str:
@@ -182,11 +184,15 @@ def _document_of(target: HuntTarget, attempt: Attempt) -> dict[str, Any]:
     return made_absolute(named, Path())
 
 
-def file_of(target: HuntTarget, seed: int, store: Path) -> Path:
-    """Where the finding of a seed is saved."""
+def file_of(target: HuntTarget, seed: int, store: Path, failure: str) -> Path | None:
+    """Where a seed's failure with this digest was saved; None if the file is gone."""
+    return saved_path(_first_path(target, seed, store), failure)
+
+
+def _first_path(target: HuntTarget, seed: int, store: Path) -> Path:
     return store / FOLDER / f"{name_of(target, seed)}.yaml"
 
 
 def name_of(target: HuntTarget, seed: int) -> str:
-    """The name of a failing run's experiment and of its file."""
+    """The name of a failing run's experiment, and of its file unless another finding has that."""
     return f"{target.name}-{seed}"[:80]

@@ -48,6 +48,7 @@ class Progress(msgspec.Struct, kw_only=True):
     sources: str = ""  # the hash of that splitbrain's sources
     has_ended: bool = False  # whether the last command shrank its findings without an interrupt
     inherited: list[int] = []  # the seeds of `found` that another version drew, perhaps with other faults
+    failures: dict[int, str] = {}  # by seed, the digests that lead to the files of `found`; see `finding_paths.py`
 
     def take(self, attempt: Attempt) -> None:
         """Add the result of the next seed, or replace that of a lost one."""

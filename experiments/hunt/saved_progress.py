@@ -10,6 +10,7 @@ import msgspec
 
 from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments import defaults
+from splitbrain.experiments.counterexample import finding_paths
 from splitbrain.experiments.decoding import decode_json
 from splitbrain.experiments.hunt.earlier_identities import earlier_identities, fields_of
 from splitbrain.experiments.hunt.keeping import file_of
@@ -125,7 +126,7 @@ def _inherit_findings(progress: Progress, target: HuntTarget, store: Path, *, is
     earlier = [one for one in progress.found if is_upgrade or one.seed in progress.inherited]
     progress.inherited = []
     for attempt in earlier:
-        if file_of(target, attempt.seed, store).is_file():
+        if file_of(target, attempt.seed, store, progress.failures.get(attempt.seed, finding_paths.UNKNOWN)):
             progress.inherited.append(attempt.seed)
         else:
             progress.try_again(attempt, "it failed in another version, and the store has no file of it")

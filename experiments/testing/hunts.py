@@ -138,7 +138,7 @@ class Counterexamples(NamedTuple):
     def _save(self, finding: Finding) -> Saved:
         """Copy a finding from the store."""
         found = Saved.read(Path(finding.file))
-        path = self._free_path(found.path)
+        path = self._free_path(found.path.with_stem(found.document["name"]))  # without its number in the store
         notes = tuple(row.replace(found.path.name, path.name) for row in found.header.notes)
         saved = Saved(path, replace(found.header, notes=notes), found.document, hunted_in(self.target, finding.variant))
         saved.write(self.project)
