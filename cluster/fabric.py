@@ -79,6 +79,7 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     keeps_states: bool = False  # record each server's `FinalState`
     faults: tuple[str, ...] = ()  # the names of the faults in the schedule; containers need hooks for some
     tcp_segments: bool = True
+    tcp_reconnect_every_ns: int = 0
     any_timer: bool = False  # in an order: any pending timer may fire, and none must
     private_state: tuple[str, ...] = ()  # on the simulator: state in classes and modules that each server has a copy of
     strict_sends: bool = True  # check a user's handlers, and what they pass to their node

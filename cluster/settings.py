@@ -42,3 +42,4 @@ class ClusterSettings(msgspec.Struct, frozen=True, kw_only=True):
     private_state: tuple[str, ...] | None = None  # class and module variables kept per server; else a rerun tries all
     strict_sends: bool = True  # a bad receiver, reply or value of your class is an error in the line that passes it
     early_sends: bool = True  # what your handler sends before its first write does not wait for that write
+    tcp_reconnect_every_ns: DurationNs = 0  # with tcp, simulated: how often servers try to reach a stopped peer

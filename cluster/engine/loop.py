@@ -162,6 +162,7 @@ class Loop(Mailboxes):
             self._disks[node_id] = node.disk.crash(self.crash_draw(node))
         if self.tcp is not None:
             self.tcp.close(source=node_id)
+            self.tcp.break_connections(node_id, is_reset=node.impairments.keeps_writes)
         if self.recorder is not None:
             self.recorder.forget(node_id)
         node.end()

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 from splitbrain.actors.message import Message, NodeId
 from splitbrain.cluster.engine.due import DELIVER, HELD_NS, TCP
 from splitbrain.cluster.journal import NOBODY
+from splitbrain.cluster.models.broken_connection import BrokenConnection
 from splitbrain.cluster.models.tcp import TcpConnection
 from splitbrain.cluster.models.tcp_sender import Segment
 
@@ -23,6 +24,7 @@ class TcpTransport:
         self._timeout_ns = timeout_ns
         self._connections: dict[tuple[NodeId, NodeId], TcpConnection] = {}
         self._wake_ups_ns: dict[tuple[NodeId, NodeId], int] = {}  # the valid heap entry of each connection
+        self._broken: dict[tuple[NodeId, NodeId], BrokenConnection] = {}
 
     def send(self, source: NodeId, target: NodeId, message: Message, leaves_ns: int) -> None:
         """Give a message to its connection, which sends it at `leaves_ns` or later."""
@@ -32,6 +34,30 @@ class TcpTransport:
             return
         if loop.recorder is not None:
             segment.note = loop.recorder.buffered(source, target, message, now_ns=loop.now_ns)
+        if not self._broken or not self._intercepts(source, target, segment):
+            self._write(source, target, segment)
+
+    def _intercepts(self, source: NodeId, target: NodeId, segment: Segment) -> bool:
+        """Whether a broken connection queues or loses a message. One that is about to reopen only delays it."""
+        broken = self._broken.get((source, target))
+        if broken is None:
+            return False
+        if broken.reopens_ns is not None and broken.reopens_ns <= self._loop.now_ns:
+            del self._broken[source, target]
+            return False
+        if broken.first_send_ns is None:
+            broken.first_send_ns = self._loop.now_ns
+        if broken.rto_ns is not None:
+            self._resolve(source, target, segment, None)
+        elif broken.reopens_ns is None:
+            broken.queue.append(segment)
+        else:
+            segment.leaves_ns = max(segment.leaves_ns, broken.reopens_ns)
+            return False
+        return True
+
+    def _write(self, source: NodeId, target: NodeId, segment: Segment) -> None:
+        loop = self._loop
         if (connection := self._connections.get((source, target))) is None:
             connection = self._connections[source, target] = TcpConnection(
                 loop.network.link(source, target),
@@ -58,9 +84,45 @@ class TcpTransport:
             if pair[0] == source or pair[1] == target:
                 connection.close()
                 self._wake_ups_ns.pop(pair, None)
+        for pair in [pair for pair in self._broken if pair[0] == source or pair[1] == target]:
+            self._abandon(*pair)
+            if pair[1] == target:
+                self._broken.pop(pair, None)
+
+    def break_connections(self, target: NodeId, *, is_reset: bool) -> None:
+        """With `tcp_reconnect_every`, break the connections of its peers to a server that stops."""
+        setup = self._loop.setup
+        if not setup.tcp_reconnect_every_ns or target in setup.topology.clients:
+            return
+        for source in setup.topology.peers(target):
+            connection = self._connections.get((source, target))
+            is_half_open = connection is not None and not is_reset and source in self._loop.nodes
+            self._broken[source, target] = BrokenConnection(connection.rto_ns if connection and is_half_open else None)
+
+    def _abandon(self, source: NodeId, target: NodeId) -> None:
+        """Discard a broken connection and its queue. The next message begins an attempt to connect."""
+        broken = self._broken.pop((source, target))
+        for segment in broken.queue:
+            self._resolve(source, target, segment, None)
+        if broken.reopens_ns is None:
+            self._broken[source, target] = BrokenConnection()
+
+    def _reopen(self, source: NodeId, target: NodeId, broken: BrokenConnection) -> None:
+        """Send the queue for a restarting server at the sender's next attempt, without what has timed out."""
+        every_ns = self._loop.setup.tcp_reconnect_every_ns
+        at_ns = broken.next_attempt_ns(self._loop.now_ns, every_ns=every_ns, timeout_ns=self._timeout_ns)
+        self._broken[source, target] = BrokenConnection(broken.rto_ns, reopens_ns=at_ns)
+        for segment in broken.queue:
+            if at_ns - segment.leaves_ns > self._timeout_ns:
+                self._resolve(source, target, segment, None)
+            else:
+                segment.leaves_ns = max(segment.leaves_ns, at_ns)
+                self._write(source, target, segment)
 
     def close_if_stuck(self, source: NodeId, target: NodeId) -> None:
         """Close one connection if it holds messages that have not passed its link."""
+        if (source, target) in self._broken:
+            self._abandon(source, target)
         connection = self._connections.get((source, target))
         if connection is not None and connection.held:
             connection.close()
@@ -68,12 +130,15 @@ class TcpTransport:
 
     def refuse_old_messages(self, node: NodeId) -> None:
         """Discard the messages that are held for a restarting node, or under way: it doesn't know their connections."""
+        broken = {pair: self._broken.pop(pair) for pair in list(self._broken) if pair[1] == node}
         self.close(target=node)
         heap = self._loop.heap
         kept = [due for due in heap if due[2:4] != (DELIVER, node) or due[4] in (NOBODY, node)]
         self._loop.dropped += len(heap) - len(kept)
         heap[:] = kept
         heapq.heapify(heap)
+        for pair, connection in broken.items():
+            self._reopen(*pair, connection)
 
     def held(self) -> Iterator[tuple[NodeId, NodeId, Message]]:
         """The (source, target, message) of each message whose time of delivery is not known yet."""
@@ -81,6 +146,9 @@ class TcpTransport:
             for segment in connection.held:
                 if segment.is_last:
                     yield source, target, segment.message
+        for (source, target), broken in self._broken.items():
+            for segment in broken.queue:
+                yield source, target, segment.message
 
     def _schedule(self, source: NodeId, target: NodeId, due_ns: int | None) -> None:
         if due_ns is not None and due_ns < self._wake_ups_ns.get((source, target), due_ns + 1):

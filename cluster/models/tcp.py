@@ -57,6 +57,10 @@ class TcpConnection(TcpSender):
         self.held: deque[Segment] = deque()  # unresolved: they, or earlier ones, have not passed the link
         self._is_established = True
 
+    @property
+    def rto_ns(self) -> int:
+        return self._timeouts.rto_ns
+
     def _reset(self) -> None:
         super()._reset()
         self._held_bytes = 0

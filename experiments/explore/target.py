@@ -37,7 +37,7 @@ from splitbrain.experiments.spec.systems import CheckedTolerance
 from splitbrain.experiments.spec.warning_table import about_system
 
 SAMPLED_CALLS = 500
-TCP_KEYS = ("transport", "tcp_timeout", "tcp_segments")
+TCP_KEYS = ("transport", "tcp_timeout", "tcp_segments", "tcp_reconnect_every")
 EFFECTS: dict[str, Effect] = {"duplicates": "duplicate", "losses": "loss"}
 """A field of Bounds -> the effect of its steps."""
 

@@ -22,6 +22,7 @@ system:
     speculative_percentile: 99% # speculative_retry
     detector: gossip
     start_delay: 1s # the first round of gossip, in which a server only listens; without the JVM's own start
+    stop_delay: 4s # shutdown_announce_in_ms, and then Netty's quiet period of 2 s
     sync_every: 10s # commitlog_sync_period
     hint_flush_every: 10s # hints_flush_period
     handoff_every: 10s
@@ -31,6 +32,7 @@ system:
     anti_entropy: none
 cluster:
   transport: tcp
+  tcp_reconnect_every: 1s # half of the shortest request timeout
 workload:
   routing:
     failover: region # the drivers stay in one data centre

@@ -111,6 +111,7 @@ def setup_of(plan: Plan, *, name: str) -> Setup:
         transport=plan.cluster.transport,
         tcp_timeout_ns=plan.cluster.tcp_timeout_ns,
         tcp_segments=plan.cluster.tcp_segments,
+        tcp_reconnect_every_ns=plan.cluster.tcp_reconnect_every_ns,
         actors=servers_of(plan) + client_pools(plan),
         duration_ns=plan.duration_ns,
         warm_up_ns=plan.warm_up_ns,

@@ -6,7 +6,7 @@ Without that they would forward puts to it until their failure detectors notice,
 from typing import ClassVar
 
 from splitbrain.actors.message import Message, NodeId
-from splitbrain.actors.protocols.dynamo.membership_gossip import Rumour
+from splitbrain.actors.protocols.dynamo.membership_gossip import DEAD, Rumour
 from splitbrain.actors.protocols.dynamo.plain_requests import PlainRequests
 
 
@@ -27,10 +27,15 @@ class Drain(PlainRequests):
     """The layer that implements the hooks of a planned restart."""
 
     seen_as_up: dict[NodeId, bool] | None = None  # the last reply of each node
+    _stops_ns: int | None = None  # the end of `stop_delay`
 
     def drain_before_stop(self) -> bool:
         """Whether the others know that it stops, the operations that it coordinates have ended, and all is on disk."""
+        if self._stops_ns is None:
+            self._stops_ns = self.node.monotonic_ns() + self.settings.stop_delay_ns
         if not self.announce(is_up=False) or self.asked or any(self.is_open(op) for _, op in self.deadlines):
+            return False
+        if self.node.monotonic_ns() < self._stops_ns:
             return False
         self._flush_hints()
         return self._log is None or self._log.sync_now()
@@ -51,6 +56,9 @@ class Drain(PlainRequests):
         self.hear((news.record,))
         if not news.is_up and news.record.incarnation == self.record_of(peer).incarnation:
             self.stopping |= {peer}
+            if self.settings.detector == "gossip":  # a rumour of its restart is not enough: it may still be starting
+                self._gossip.note_stop(peer)
+                self._mark(peer, DEAD)
         self.node.send(peer, Announced(self.is_up(peer)))
 
     def on_announced(self, peer: NodeId, answer: Announced) -> None:

@@ -21,6 +21,7 @@ from splitbrain.actors.state.phi import Arrivals
 LONGEST = 2  # periods: the longest interval that enters the estimate, and the first guess
 LOCAL_PAUSE = 5  # periods: after a longer pause of its own, a node marks no other as down for as long
 RECONNECT_EVERY = 3  # periods: an attempt to connect to a node that is down takes 2 s, and a pause of 1 s follows
+LAST_BEAT = 1 << 31  # of a node that has announced its stop
 
 Beat: TypeAlias = tuple[int, int]
 """A node's starts so far, and its periods since the last."""
@@ -66,6 +67,10 @@ class HeartbeatGossip(msgspec.Struct):
 
     def beat(self, me: NodeId, starts: int) -> None:
         self.beats[me] = starts, self.beats.get(me, (starts, 0))[1] + 1
+
+    def note_stop(self, peer: NodeId) -> None:
+        """Only a counter from the peer's next start is a sign of life from now on."""
+        self.beats[peer] = self.beats.get(peer, (0, 0))[0], LAST_BEAT
 
     def merge(self, beats: tuple[tuple[NodeId, Beat], ...], now_ns: int) -> Iterator[NodeId]:
         """Adopt the higher counters of peers, and yield those peers."""

@@ -280,6 +280,41 @@ def test_a_probe_from_before_a_planned_restart_makes_no_suspect_since_defaults_5
     assert any(change.health == "suspect" and change.incarnation for change in changes) == is_suspected
 
 
+# stops and reconnections
+
+
+def test_a_server_is_down_for_its_peers_from_the_start_of_its_drain_to_the_end_of_its_start_delay():
+    chaos = [{"at": "2s", "rolling_restart": {"nodes": "n1", "down": "1s"}}]
+    recorded = recording(chaos, 11, r="all", clients="pinned", stop_delay="3s", start_delay="2s")
+    assert changes_s(recorded, "dead") == pytest.approx([2, 2], abs=0.02)
+    up_s = changes_s(recorded, "alive")
+    assert len(up_s) == 2
+    assert all(2 + 3 + 1 + 2 < second < 11 for second in up_s)
+
+
+def writes_around_an_outage(fault, reconnect_every):
+    """The writes at ALL through n1, with a timeout of 1 s, while n2 is down from 1 s to 5.2 s."""
+    cluster = {"regions": {"us-east-1": 1, "us-east-2": 1}, "transport": "tcp", "tcp_reconnect_every": reconnect_every}
+    workload = {"rate": "50/s", "mix": {"write": "100%"}, "timeout": "2s", "client_regions": "us-east-1"}
+    chaos = [{"at": "1s", "for": "4200ms", fault: {"nodes": "n2"}}]
+    settings = {"n": 2, "w": "all", "clients": "pinned", "drop_expired": True}
+    history = recording(chaos, 10, workload=workload, more={"cluster": cluster}, **settings).history
+    return [op for op in history if op.outcome == "ok" and op.invoke_ns > SECOND]
+
+
+@pytest.mark.parametrize(("reconnect_every", "sent_s", "done_s"), [("0s", 5.2, 5.2), ("500ms", 4.5, 5.5)])
+def test_writes_for_a_killed_server_wait_for_the_next_attempt_to_connect(reconnect_every, sent_s, done_s):
+    writes = writes_around_an_outage("kill", reconnect_every)
+    assert min(op.invoke_ns for op in writes) / SECOND == pytest.approx(sent_s, abs=0.15)
+    assert min(op.return_ns for op in writes) / SECOND == pytest.approx(done_s, abs=0.15)
+
+
+def test_writes_for_a_machine_that_lost_power_are_lost_until_the_next_retransmission():
+    """The fifth comes after 31 timeouts of 200 ms and a round trip, and a timer is up to an eighth late."""
+    first_s = min(op.invoke_ns for op in writes_around_an_outage("power_loss", "500ms")) / SECOND
+    assert 31 * 0.2 < first_s - 1 < 31 * 0.22 * 9 / 8 + 0.15
+
+
 # hints
 
 
