@@ -27,11 +27,15 @@ ALLOWED = {
     ],
     "in temporary folders or in memory": [
         "cluster/sim/trace.py:__init__",
+        "experiments/catalog/cassandra_server.py:fetch",
         "experiments/recording/collected.py",
         "experiments/run/twice.py",
         "experiments/store/archive.py:pack",
     ],
-    "files of containers, which no later command reads as a record": ["cluster/processes/"],
+    "files of containers, which no later command reads as a record": [
+        "cluster/processes/",
+        "experiments/catalog/cassandra_server.py:setup",
+    ],
     "for `make docs`": [f"experiments/reference/{name}.py" for name in ("documents", "picture", "samples")],
 }
 
