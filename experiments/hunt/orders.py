@@ -39,10 +39,11 @@ from splitbrain.experiments.spec.setting_text import duration_text
 ENTRIES_PER_ORDER = 350  # of a seed's run; so the orders of a user's code get most of the time
 HISTORY_FACTOR = 3  # `check_with_history` slows a timed run, which copies the states that wait for a sync
 FEWEST, MOST = 12, 200
-# An archive of rare states needs seconds to pay off, so a few seeds have a long one. Of each `ROUND` of seeds, the
-# n-th has its turn after n times `TURN_STEPS` steps of its orders. With fewer steps, `SHORT_SEED` has it last.
-ROUND, TURN_STEPS, SHORT_SEED = 6, 40_000, 2
-FUTURE_STEPS_FACTOR = 4  # times the steps of the orders before it, up to `TURN_STEPS`; this bounds the memory too
+# An archive of rare states needs seconds to pay off, so a few seeds have a long one. The n-th seed of each `ROUND` has
+# its turn if it gets n times `TURN_ORDERS` orders, after the first few. If it gets fewer, `SHORT_SEED` has it last.
+ROUND, TURN_ORDERS, FIRST_ORDERS, SHORT_SEED = 6, 45, 4, 2
+MOST_FUTURE_STEPS = 160_000  # of a turn; this bounds the memory too
+SHORT_FACTOR = 4  # the turn of `SHORT_SEED` has so many times the steps of its orders
 
 
 class FailingOrder(NamedTuple):
@@ -106,9 +107,9 @@ class OrderSearch:
         watch.passed.update(watch.probes.passed)
         may_go_on = by_cost and tried.shows_states and bool(watch.probes.blocks)
         while spent < count:
-            if may_go_on and tried.steps >= (seed % ROUND + 1) * TURN_STEPS:
+            if may_go_on and spent >= FIRST_ORDERS and count >= (seed % ROUND + 1) * TURN_ORDERS:
                 may_go_on = False
-                if (failing := self._try_futures(watch, seed, deadline_s)) is not None:
+                if (failing := self._try_futures(watch, seed, MOST_FUTURE_STEPS, deadline_s)) is not None:
                     return failing
             if deadline_s is not None and time.monotonic() >= deadline_s:
                 tried.is_unfinished = True
@@ -135,10 +136,11 @@ class OrderSearch:
                 tried.unconfirmed += self._should_repeat(run)
             del run, coverage
             collect_last_order()
-        is_due = may_go_on and seed % ROUND == SHORT_SEED and tried.steps < TURN_STEPS and not tried.is_unfinished
-        return self._try_futures(watch, seed, deadline_s) if is_due else None
+        if may_go_on and seed % ROUND == SHORT_SEED and count < TURN_ORDERS and not tried.is_unfinished:
+            return self._try_futures(watch, seed, min(SHORT_FACTOR * tried.steps, MOST_FUTURE_STEPS), deadline_s)
+        return None
 
-    def _try_futures(self, watch: SeedWatch, seed: int, deadline_s: float | None) -> FailingOrder | None:
+    def _try_futures(self, watch: SeedWatch, seed: int, steps: int, deadline_s: float | None) -> FailingOrder | None:
         """Go on from rare states, until a future fails."""
         # Imported late: most seeds don't get here.
         from splitbrain.experiments.orders.frontier.search import futures, why_no_frontier
@@ -147,9 +149,8 @@ class OrderSearch:
         tried.why_no_futures = why_no_frontier(self._subject, has_shared_state=bool(watch.shared))
         if tried.why_no_futures:
             return None
-        most_steps = FUTURE_STEPS_FACTOR * min(tried.steps, TURN_STEPS)
         try:
-            for run in futures(self._subject, self._model, stream(seed, "hunt", "futures"), most_steps):
+            for run in futures(self._subject, self._model, stream(seed, "hunt", "futures"), steps):
                 tried.futures += 1
                 stop_search(run.mistakes, "in an order")
                 if run.violated:
