@@ -1,7 +1,7 @@
 """Tries the orders of a seed, with the settings that the seed has drawn for its run."""
 
 import time
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from typing import Any, NamedTuple
 
 from msgspec.structs import replace
@@ -142,28 +142,35 @@ class OrderSearch:
 
     def _try_futures(self, watch: SeedWatch, seed: int, steps: int, deadline_s: float | None) -> FailingOrder | None:
         """Go on from rare states, until a future fails."""
+        tried = watch.tried
+        for run in self._futures(watch, seed, steps):
+            tried.futures += 1
+            stop_search(run.mistakes, "in an order")
+            if run.violated:
+                if (failing := self._as_file(run)).trial.violated:
+                    return failing
+                tried.unconfirmed += self._should_repeat(run)
+                break  # many futures of that state would fail alike
+            if deadline_s is not None and time.monotonic() >= deadline_s:
+                tried.is_unfinished = True
+                break
+        return None
+
+    def _futures(self, watch: SeedWatch, seed: int, steps: int) -> Iterator[OrderRun]:
+        """The futures of rare states. If they can't be tried, or end with an error, `watch` says why."""
         # Imported late: most seeds don't get here.
         from splitbrain.experiments.orders.frontier.search import futures, why_no_frontier
 
         tried = watch.tried
         tried.why_no_futures = why_no_frontier(self._subject, has_shared_state=bool(watch.shared))
         if tried.why_no_futures:
-            return None
+            return
         try:
-            for run in futures(self._subject, self._model, stream(seed, "hunt", "futures"), steps):
-                tried.futures += 1
-                stop_search(run.mistakes, "in an order")
-                if run.violated:
-                    if (failing := self._as_file(run)).trial.violated:
-                        return failing
-                    tried.unconfirmed += self._should_repeat(run)
-                    break  # many futures of that state would fail alike
-                if deadline_s is not None and time.monotonic() >= deadline_s:
-                    tried.is_unfinished = True
-                    break
+            yield from futures(self._subject, self._model, stream(seed, "hunt", "futures"), steps)
         except CannotCopy as error:
             tried.why_no_futures = f"the run holds a {error}, which can't be copied"
-        return None
+        except Exception as error:  # it reads and restores the user's objects, whose methods may raise anything
+            tried.why_no_futures = f"that search ended with {type(error).__name__}, which is no failure of the system"
 
     def _should_repeat(self, run: OrderRun) -> bool:
         """Whether a failing order should fail as a file too. The checks of a final phase get a longer wait there."""

@@ -13,10 +13,12 @@ from decimal import Decimal
 from enum import Enum
 from fractions import Fraction
 from functools import cache, partial
+from logging import Logger
 from random import Random
 from types import (
     BuiltinMethodType,
     CellType,
+    FrameType,
     FunctionType,
     GenericAlias,
     MappingProxyType,
@@ -37,6 +39,8 @@ CONSTANTS = (
     GenericAlias,
     Enum,
     ModuleType,
+    FrameType,  # of a handler that has returned, in `EarlySendingNode`
+    Logger,
     Settings,
     Decimal,
     Fraction,

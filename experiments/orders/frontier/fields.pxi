@@ -2,6 +2,7 @@
 
 cdef enum:
     MOST_PATHS = 1023
+    MOST_FIELDS = 128  # of one object. Further ones are not compared: the time grows with the square
     MOST_ALIKE = 32
     MOST_NAMED = 7  # keys of a mapping whose values get paths of their own
     LONGEST_BALLOT = 3  # a tuple of at most so many numbers compares as a whole
@@ -30,7 +31,7 @@ cdef struct Item:
 cdef class Path:
     """A place in all servers' states, and what has been seen there."""
 
-    cdef int number
+    cdef int number, level  # the latter: how many parts it has
     cdef str name  # the attribute's; else the whole path
     cdef dict children
     cdef bint is_of_server, has_no_ids, is_time
@@ -83,6 +84,7 @@ cdef inline uint64_t written_bit(int64_t number) noexcept:
     return 1ULL << (number - FIRST_VALUE) % 64 if FIRST_VALUE <= number < 2 * FIRST_VALUE else 0
 
 
+cdef int64_t values_digested = 0  # by all readers of this process
 cdef dict slot_names = {}  # by class; None if its objects are not read
 
 
@@ -101,15 +103,17 @@ cdef inline bint is_word(value) except -1:
 
 cdef uint64_t digest_of(value, uint64_t* writes, int depth) except? 0:
     """A hash in which all times are equal. Adds the bits of the written values that it meets to `writes`."""
+    global values_digested
     cdef uint64_t digest = 5
     cdef int64_t number
+    values_digested += 1
     if type(value) is int:
         number = number_of(value)
         writes[0] |= written_bit(number)
         return min(number, LEAST_TIME)
     if is_word(value) or type(value) is bytes:
         return hash(value)
-    if depth > 8:
+    if depth > 8 or PyType_IsSubtype(type(value), Actor):  # an entry may refer back to its server
         return digest
     if isinstance(value, (list, tuple)) or type(value) is deque:
         for item in value:
@@ -146,12 +150,13 @@ cdef class Reader:
         self.is_learning = True
         self.add_path("", True)
 
-    cdef Path add_path(self, str name, bint is_of_server):
+    cdef Path add_path(self, str name, bint is_of_server, int level=0):
         if len(self.paths) == MOST_PATHS:
             return self.paths[MOST_PATHS - 1]
         cdef Path path = Path()
         path.number, path.name, path.is_of_server = len(self.paths), name, is_of_server
         path.children, path.length = {}, -1
+        path.level = level if path.number < MOST_PATHS - 1 else MOST_PATHS  # the last stands for all further ones
         self.paths.append(path)
         return path
 
@@ -160,7 +165,7 @@ cdef class Reader:
         path = parent.children.get(key)
         if path is None:
             name = f"{parent.number}{key}" if type(key) is not str or key.startswith(".") else key
-            path = parent.children[key] = self.add_path(name, parent.is_of_server)
+            path = parent.children[key] = self.add_path(name, parent.is_of_server, parent.level + 1)
         return path
 
     cdef Fields read(self, value, Path path, int depth):
@@ -177,10 +182,11 @@ cdef class Reader:
                 return
             path.varies = True
         path.is_large |= kind == NUMBER and value >= self.servers
-        into.fields = <Field*>with_room(into.fields, into.count, sizeof(Field))
-        into.fields[into.count] = Field(path.number, kind, peer, value, first_item, into.item_count)
-        into.count += 1
         into.digest = mixed(mixed(into.digest, path.number * 16 + peer), value)
+        if into.count < MOST_FIELDS:
+            into.fields = <Field*>with_room(into.fields, into.count, sizeof(Field))
+            into.fields[into.count] = Field(path.number, kind, peer, value, first_item, into.item_count)
+            into.count += 1
 
     cdef void add(self, Fields into, value, Path path, int depth, int peer):
         cdef int64_t number
@@ -229,8 +235,9 @@ cdef class Reader:
             for index, item in enumerate(value):
                 self.add(into, item, self.child(path, ".peer"), depth + 1, index)
         elif is_mapping and 0 < length <= MOST_NAMED and len(path.children) < 2 * MOST_NAMED and has_names(value):
+            depth += depth > 1 or path.level > DEEPEST  # the first few count as attributes, but one may be cyclic
             for key, item in dict.items(value):
-                self.add(into, item, self.child(path, key), depth + (depth > 1), peer)
+                self.add(into, item, self.child(path, key), depth, peer)
         else:
             self.add_items(into, value, path, depth, peer)
 
@@ -251,8 +258,8 @@ cdef class Reader:
         cdef uint64_t writes = 0, whole = 0
         cdef bint is_mapping = isinstance(value, dict), is_set = isinstance(value, (set, frozenset))
         cdef Item item
-        for key in value:
-            held = <object>PyDict_GetItemWithError(value, key) if is_mapping else key
+        for key in dict.keys(value) if is_mapping else value:  # a subclass may iterate over other keys
+            held = dict.__getitem__(value, key) if is_mapping else key
             item.digest = digest_of(held, &writes, 0)
             item.key = digest_of(key, &writes, 0) if is_mapping or is_set else into.item_count - first
             whole += mixed(mixed(1, item.key), item.digest)
@@ -281,7 +288,7 @@ cdef class Reader:
         into.records[path.number, item.key] = fields
 
 
-cdef int64_t ballot_in(parts) except -2:
+cdef int64_t ballot_in(parts) except? -2:
     """A short tuple of small numbers as one number with the same order; -1 for any other tuple."""
     cdef int64_t ballot = 0, number
     if len(parts) > LONGEST_BALLOT:

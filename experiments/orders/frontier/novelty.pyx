@@ -7,10 +7,10 @@ servers, and of the step itself. No result depends on the value of a hash, so it
 
 from collections import Counter, deque
 from enum import Enum
+from logging import Logger
 from random import Random
-from types import MemberDescriptorType
+from types import MemberDescriptorType, ModuleType
 
-from cpython.dict cimport PyDict_GetItemWithError
 from cpython.mem cimport PyMem_Free, PyMem_Realloc
 from cpython.object cimport Py_TYPE
 from libc.math cimport sqrt
@@ -18,6 +18,7 @@ from libc.stdint cimport int64_t, uint8_t, uint32_t, uint64_t
 from libc.stdlib cimport calloc, free, qsort
 from libc.string cimport memset
 
+from splitbrain.actors.node import Actor
 from splitbrain.actors.request import Command
 from splitbrain.actors.settings import Settings
 from splitbrain.actors.state.machine import StateMachine
@@ -35,9 +36,10 @@ cdef enum:
     MOST_SERVERS = 9  # as in the package
     ANYWHERE = MOST_SERVERS
     MOST_RECORDS = 3  # that count for one step
+    MOST_CAUSES = 100  # further ones count as one, since each has a table of 10 MB
 
 cdef int64_t FIRST_VALUE = frontier.FIRST_VALUE
-cdef tuple UNREAD = (Settings, Random, StateMachine, float, bytes)
+cdef tuple UNREAD = (Settings, Random, StateMachine, Logger, ModuleType, float, bytes)
 
 include "fields.pxi"
 include "pair_counts.pxi"
@@ -118,7 +120,7 @@ cdef class Views:
     cdef void update_groups(self) noexcept:
         """Note on how many servers each relation holds, and which hold from each server to a majority."""
         cdef uint8_t tally[2 * MOST_RELATIONS]
-        cdef int number, share, majority = self.servers // 2 + 1
+        cdef int number, holders, share, majority = self.servers // 2 + 1
         memset(tally, 0, 2 * self.of_pairs.used + 2)
         self.census.count = 0
         for one in range(self.servers):
@@ -127,8 +129,8 @@ cdef class Views:
         for one in range(self.servers):
             for at in range(self.own[one].count):
                 number = self.own[one].numbers[at]
-                if tally[number]:
-                    share = 4 if tally[number] == self.servers else 3 if tally[number] >= majority else min(tally[number], 2)
+                if holders := tally[number]:
+                    share = 4 if holders == self.servers else 3 if holders >= majority else min(holders, 2)
                     append(&self.census, self.of_groups.number(2, share, 0, number))
                     tally[number] = 0
         for one in range(self.servers):
@@ -192,18 +194,14 @@ cdef class Novelty:
     cdef dict record_views  # by path
     cdef dict causes  # the name of a message or a timer -> the path of its fields, and the table of its steps
     cdef readonly State state
+    cdef readonly int64_t values_read  # in the servers' containers, over all steps
 
     def __init__(self, int servers):
         if not 2 <= servers <= MOST_SERVERS:
             raise ValueError(f"{servers} servers")
         self.reader = Reader(servers)
         self.comparer, self.causes = Comparer(self.reader), {}
-        self.forget()
-
-    def forget(self):
-        """Count from nothing again. No earlier state may be used afterwards."""
         self.views, self.record_views = Views(self.comparer), {}
-        self.causes = {name: (path, Table()) for name, (path, _) in self.causes.items()}
 
     def end_learning(self):
         """Stop learning which numbers compare, and begin to count."""
@@ -221,7 +219,7 @@ cdef class Novelty:
         self.state.make_room(len(self.reader.paths))
         self.views.update(self.state.servers, self.state, NO_PEER, True)
 
-    def after_step(self, int server, actor, str cause, message, int sender, uint64_t flags, acknowledged):
+    def after_step(self, int server, actor, cause, message, int sender, uint64_t flags, acknowledged):
         """The rarity of the state after a server's step; None if its fields have not changed.
 
         Args:
@@ -233,11 +231,15 @@ cdef class Novelty:
         cdef Reader reader = self.reader
         cdef State state = self.state
         reader.server = server
+        cdef int64_t digested = values_digested
         cdef Fields before = state.servers[server], now = reader.read(actor, reader.paths[0], 0)
+        self.values_read += values_digested - digested
         if now.digest == before.digest:
             return None
+        if cause not in self.causes and len(self.causes) >= MOST_CAUSES:
+            cause = ""
         if cause not in self.causes:
-            self.causes[cause] = reader.add_path(cause, False), Table()
+            self.causes[cause] = reader.add_path(str(cause), False), Table()
         path, table = self.causes[cause]
         cdef Fields received = reader.read(message, path, 1)
         state.servers[server], state.pairs = now, Pairs()
@@ -245,8 +247,9 @@ cdef class Novelty:
             self.learn(before, now, received)
             return 0.0
         state.make_room(len(reader.paths))
-        cdef bint has_new_past = state.note_largest(server) or written_bit(acknowledged) != state.acknowledged
-        state.acknowledged = written_bit(acknowledged)
+        cdef uint64_t written = written_bit(number_of(acknowledged))
+        cdef bint has_new_past = state.note_largest(server) or written != state.acknowledged
+        state.acknowledged = written
         self.views.count_step(state.servers, state, server, has_new_past, state.pairs)
         self.count_step(table, server, before, received, sender, flags)
         return state.pairs.weight()

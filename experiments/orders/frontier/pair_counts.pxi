@@ -5,6 +5,7 @@ cdef enum:
     ROW = 2 * MOST_RELATIONS + 576  # no power of two, or all rows would share lines of the cache
     HASHED = 4 * MOST_RELATIONS
     MOST_IN_VIEW = 1024
+    MOST_PAIRS = 1 << 14  # that weigh for one step; each takes 16 bytes of a kept state
     COMMON = 100  # a pair that was counted so often weighs nothing
     CHANGE_BITS = 20
 
@@ -129,6 +130,8 @@ cdef class Table:
                 mine[0] = COMMON
                 continue
             count[0] += 1
+            if into.count == MOST_PAIRS:
+                continue
             expected = <double>self.began[one >> 1] * self.held[other >> 1]
             expected = (expected + <double>self.began[other >> 1] * self.held[one >> 1]) / self.views
             into.pairs = <Pair*>with_room(into.pairs, into.count, sizeof(Pair))

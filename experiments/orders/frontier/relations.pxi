@@ -179,7 +179,8 @@ cdef class Comparer:
                 if field.kind == NUMBER and field.value == peer and not self.path_of(field).is_large:
                     append(view, table.number(NAMES_PEER, field.path, 0, 2))
                 if same != NULL and same.kind == field.kind:
-                    append(view, table.number(AGAINST_SAME, field.path, 0, self.against_same(ours, field, theirs, same)))
+                    outcome = self.against_same(ours, field, theirs, same)
+                    append(view, table.number(AGAINST_SAME, field.path, 0, outcome))
                 self.against_alike(view, table, AGAINST_PEERS, field, field.path)
         empty(&self.index, theirs)
         fill(&self.index, ours, NO_PEER)

@@ -34,6 +34,7 @@ FUTURES = 3  # for each return to a state
 NEW_SHARE = 0.09  # how often a new run begins in place of a return
 HALVING_STEPS = 60  # the depth at which a state's rarity counts half
 MOST_KEPT = 1_000
+VALUES_PER_STEP = 1_000  # each step reads its server's whole state, so a larger one gets fewer steps
 SPENT, LEAST_RUNS = 0.25, 200  # an archive ends when its best score is below the one, after so many runs
 FIRST_TYPE_FLAG, FLAGS = 3, 64  # the bits for the types of the messages that a step sends
 
@@ -54,7 +55,7 @@ def why_no_frontier(subject: Subject, *, has_shared_state: bool) -> str:
 def futures(subject: Subject, model: FaultModel, rng: Random, most_steps: int) -> Iterator[OrderRun]:
     """Judged runs, until the steps or the rare states are used up. Each is valid until the next. Raises CannotCopy."""
     many, few = (Frontier(subject, model, rng, requests) for requests in (MANY_REQUESTS, FEW_REQUESTS))
-    while many.steps + few.steps < most_steps and not (many.is_spent and few.is_spent):
+    while many.cost + few.cost < most_steps and not (many.is_spent and few.is_spent):
         yield (many if few.is_spent or (many.steps <= 2 * few.steps and not many.is_spent) else few).next_run()
 
 
@@ -76,6 +77,7 @@ class Future(NamedTuple):
     lineage: Lineage
     start: Snapshot
     seed: int
+    scenes: int
     changes: list[bool]  # for each step so far, whether it has changed its server, on which later choices depend
 
 
@@ -107,6 +109,11 @@ class Frontier:
         self._runs = self._kept = self._futures_left = 0
         self._again: Iterator[bool] | None = None  # the `changes` of the steps that are being taken again
         self._type_flags: dict[str, int] = {}
+
+    @property
+    def cost(self) -> int:
+        """In steps."""
+        return max(self.steps, int(self._novelty.values_read) // VALUES_PER_STEP)
 
     @property
     def is_spent(self) -> bool:
@@ -142,16 +149,20 @@ class Frontier:
 
     def _run_future(self, kept: Kept) -> OrderRun:
         self._futures_left -= 1
-        run, start = kept.lineage.run, self._restore(kept)
-        steps, delivered = len(run.steps), run.loop.delivered  # the latter also counts a final phase
+        run, steps, delivered = kept.lineage.run, 0, 0
+        (kept.way if isinstance(kept.way, Snapshot) else kept.way[0].start).restore()
         self._novelty.return_to(kept.relations)
         with run:
-            self._play(kept.lineage, start, SCENES_OF_FUTURE)
+            if not isinstance(kept.way, Snapshot):
+                self._take_again(*kept.way)
+                kept.way = self._snapshot(kept.lineage)
+            steps, delivered = len(run.steps), run.loop.delivered  # the latter also counts a final phase
+            self._play(kept.lineage, kept.way, SCENES_OF_FUTURE)
         self.steps += max(len(run.steps) - steps, run.loop.delivered - delivered) + SCENES_OF_FUTURE
         return run
 
     def _play(self, lineage: Lineage, start: Snapshot, scenes: int) -> None:
-        self._future = Future(lineage, start, self._rng.getrandbits(40), [])
+        self._future = Future(lineage, start, self._rng.getrandbits(40), scenes, [])
         self._scene_rng.seed(self._future.seed)
         for _ in range(scenes):
             lineage.scenes.play()
@@ -189,20 +200,16 @@ class Frontier:
         self._level = min(score, self._level * 1.2 + 0.1)  # it rises slowly, or one odd state would keep out all others
         return archive[0][2]
 
-    def _restore(self, kept: Kept) -> Snapshot:
-        """Bring a state's run into that state."""
-        if isinstance(kept.way, Snapshot):
-            kept.way.restore()
-            return kept.way
-        future, steps = kept.way
-        future.start.restore()
+    def _take_again(self, future: Future, steps: int) -> None:
+        """Repeat a future's first steps. They may differ, if the system depends on something that no snapshot has."""
         self._scene_rng.seed(future.seed)
         self._again = iter(future.changes[:steps])
-        with suppress(Reached):
-            while True:
-                kept.lineage.scenes.play()
-        self._again, kept.way = None, self._snapshot(kept.lineage)
-        return kept.way
+        try:
+            with suppress(Reached):
+                for _ in range(future.scenes):
+                    future.lineage.scenes.play()
+        finally:
+            self._again = None
 
     def _snapshot(self, lineage: Lineage) -> Snapshot:
         return lineage.run.snapshot(lineage, constants=(self, self._scene_rng))
