@@ -24,7 +24,6 @@ COMPILED = (
     "splitbrain/cluster/live/quick_turn",
     "splitbrain/cluster/sim/quick_steps",
     "splitbrain/experiments/checkers/internal/quick_replay",
-    "splitbrain/experiments/orders/frontier/novelty",
     "splitbrain/experiments/store/quick_rows",
 )
 STEPPER = "splitbrain.cluster.processes.lockstep"

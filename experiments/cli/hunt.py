@@ -288,7 +288,6 @@ def _view(out: Console, outcome: HuntResult, tell: Tell) -> None:
     status += f", {len(outcome.lost):,} lost" if outcome.lost else ""
     runs, faults = counted(outcome.runs, "run"), counted(outcome.faults, "fault")
     orders = f", {counted(outcome.orders.orders, 'order')}" if outcome.orders.orders else ""
-    orders += f", {outcome.orders.futures:,} more from rare states" if outcome.orders.futures else ""
     out.print(f"{runs}, {_rate(outcome.runs_s)}, {faults}{orders}: {status}")
     for line in (*_found_lines(outcome, tell=tell), *accused_lines(outcome)):
         out.print(line, soft_wrap=True)

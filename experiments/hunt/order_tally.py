@@ -24,8 +24,6 @@ class SeedOrders(msgspec.Struct, kw_only=True):
     limit: str = ""  # a note if a system limits their clock
     count: int = 0
     steps: int = 0
-    futures: int = 0  # further orders, which went on from rare states
-    why_no_futures: str = ""
     unconfirmed: int = 0  # orders that failed, but not again as a file
     states: list[list[int]] = []  # checksums of abstract states, for each order that passed
     parts: list[tuple[Part, bool]] = []  # of the user's code, and whether the seed's run or orders reached them
@@ -42,7 +40,6 @@ class OrderReport(msgspec.Struct, frozen=True, kw_only=True):
 
     orders: int = 0
     steps: int = 0
-    futures: int = 0  # further orders, which went on from rare states
     states: list[tuple[int, int]] = []  # (orders so far, distinct abstract states); empty if hidden, as in programs
     states_grow: bool = False  # whether the last quarter of the orders still reached new states
     unreached: list[str] = []  # lines, messages and timers of the user's code that no run reached
@@ -54,7 +51,6 @@ class OrderTally(msgspec.Struct, kw_only=True):
 
     orders: int = 0
     steps: int = 0
-    futures: int = 0
     unconfirmed: int = 0
     states: dict[int, int] = {}  # each with the number of the order that reached it first
     watched: int = 0  # seeds that count for `reached`; not those that were lost, or tried with `--orders 0`
@@ -72,14 +68,12 @@ class OrderTally(msgspec.Struct, kw_only=True):
                 self.states.setdefault(state, number)
         self.orders += tried.count
         self.steps += tried.steps
-        self.futures += tried.futures
         self.unconfirmed += tried.unconfirmed
         for part, is_reached in tried.parts:
             (self.reached if is_reached else self.missed).add(part)
         self.left_out += [check for check in tried.left_out if check not in self.left_out]
         why_not = tried.why_not and f"no orders are tried where {tried.why_not}"
-        no_futures = tried.why_no_futures and f"no order goes on from rare states: {tried.why_no_futures}"
-        notes = why_not, no_futures, tried.limit, tried.hint, tried.timing_hint
+        notes = why_not, tried.limit, tried.hint, tried.timing_hint
         self.notes += [note for note in notes if note and note not in self.notes]
 
     def report(self, seeds: int) -> OrderReport:
@@ -104,7 +98,6 @@ class OrderTally(msgspec.Struct, kw_only=True):
         return OrderReport(
             orders=self.orders,
             steps=self.steps,
-            futures=self.futures,
             states=[(orders, bisect_right(firsts, orders)) for orders in counts],
             states_grow=recent > GROWING * len(firsts) or len(firsts) >= MOST_STATES,
             unreached=unreached,

@@ -1,7 +1,7 @@
 """Tries the orders of a seed, with the settings that the seed has drawn for its run."""
 
 import time
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from typing import Any, NamedTuple
 
 from msgspec.structs import replace
@@ -24,7 +24,6 @@ from splitbrain.experiments.orders.counterexample import document_of
 from splitbrain.experiments.orders.probes import Probes, is_users
 from splitbrain.experiments.orders.random_order import Walked, run_random_order
 from splitbrain.experiments.orders.run import OrderRun, Subject
-from splitbrain.experiments.orders.snapshot import CannotCopy
 from splitbrain.experiments.orders.traits import Traits
 from splitbrain.experiments.orders.unreached import parts_of
 from splitbrain.experiments.plan import Plan
@@ -39,11 +38,6 @@ from splitbrain.experiments.spec.setting_text import duration_text
 ENTRIES_PER_ORDER = 350  # of a seed's run; so the orders of a user's code get most of the time
 HISTORY_FACTOR = 3  # `check_with_history` slows a timed run, which copies the states that wait for a sync
 FEWEST, MOST = 12, 200
-# An archive of rare states needs seconds to pay off, so a few seeds have a long one. The n-th seed of each `ROUND` has
-# its turn if it gets n times `TURN_ORDERS` orders, after the first few. If it gets fewer, `SHORT_SEED` has it last.
-ROUND, TURN_ORDERS, FIRST_ORDERS, SHORT_SEED = 6, 45, 4, 2
-MOST_FUTURE_STEPS = 160_000  # of a turn; this bounds the memory too
-SHORT_FACTOR = 4  # the turn of `SHORT_SEED` has so many times the steps of its orders
 
 
 class FailingOrder(NamedTuple):
@@ -99,18 +93,13 @@ class OrderSearch:
         """Try orders until one fails, and add them to `watch`.
 
         Args:
-            by_cost: whether a short order counts only as a part of one, and the seed may go on from rare states too.
+            by_cost: whether a short order counts only as a part of one.
             deadline_s: by `time.monotonic`; no order starts after it.
         """
         rng, tried, spent = stream(seed, "hunt", "orders"), watch.tried, 0.0
         tried.left_out = [name for name in self._checks if name not in self._subject.plan.check]
         watch.passed.update(watch.probes.passed)
-        may_go_on = by_cost and tried.shows_states and bool(watch.probes.blocks)
         while spent < count:
-            if may_go_on and spent >= FIRST_ORDERS and count >= (seed % ROUND + 1) * TURN_ORDERS:
-                may_go_on = False
-                if (failing := self._try_futures(watch, seed, MOST_FUTURE_STEPS, deadline_s)) is not None:
-                    return failing
             if deadline_s is not None and time.monotonic() >= deadline_s:
                 tried.is_unfinished = True
                 break
@@ -132,52 +121,14 @@ class OrderSearch:
                 tried.states.append(sorted(coverage.states) if self._reads_states else [])
             elif (failing := self._as_file(run)).trial.violated:
                 return failing
-            else:
-                tried.unconfirmed += self._should_repeat(run)
+            else:  # only the checks of a final phase may pass by its longer wait
+                tried.unconfirmed += any(
+                    name == CRASHED or holds_in_any_order(name, self._checks.get(name), has_final=False)
+                    for name in run.violated
+                )
             del run, coverage
             collect_last_order()
-        if may_go_on and seed % ROUND == SHORT_SEED and count < TURN_ORDERS and not tried.is_unfinished:
-            return self._try_futures(watch, seed, min(SHORT_FACTOR * tried.steps, MOST_FUTURE_STEPS), deadline_s)
         return None
-
-    def _try_futures(self, watch: SeedWatch, seed: int, steps: int, deadline_s: float | None) -> FailingOrder | None:
-        """Go on from rare states, until a future fails."""
-        tried = watch.tried
-        for run in self._futures(watch, seed, steps):
-            tried.futures += 1
-            stop_search(run.mistakes, "in an order")
-            if run.violated:
-                if (failing := self._as_file(run)).trial.violated:
-                    return failing
-                tried.unconfirmed += self._should_repeat(run)
-                break  # many futures of that state would fail alike
-            if deadline_s is not None and time.monotonic() >= deadline_s:
-                tried.is_unfinished = True
-                break
-        return None
-
-    def _futures(self, watch: SeedWatch, seed: int, steps: int) -> Iterator[OrderRun]:
-        """The futures of rare states. If they can't be tried, or end with an error, `watch` says why."""
-        # Imported late: most seeds don't get here.
-        from splitbrain.experiments.orders.frontier.search import futures, why_no_frontier
-
-        tried = watch.tried
-        tried.why_no_futures = why_no_frontier(self._subject, has_shared_state=bool(watch.shared))
-        if tried.why_no_futures:
-            return
-        try:
-            yield from futures(self._subject, self._model, stream(seed, "hunt", "futures"), steps)
-        except CannotCopy as error:
-            tried.why_no_futures = f"the run holds a {error}, which can't be copied"
-        except Exception as error:  # it reads and restores the user's objects, whose methods may raise anything
-            tried.why_no_futures = f"that search ended with {type(error).__name__}, which is no failure of the system"
-
-    def _should_repeat(self, run: OrderRun) -> bool:
-        """Whether a failing order should fail as a file too. The checks of a final phase get a longer wait there."""
-        return any(
-            name == CRASHED or holds_in_any_order(name, self._checks.get(name), has_final=False)
-            for name in run.violated
-        )
 
     def _run_order(self, subject: Subject, seed: int, watch: SeedWatch) -> Walked:
         return run_random_order(subject, self._model, seed, watch.probes, self._traits)

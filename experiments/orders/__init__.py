@@ -9,7 +9,6 @@ new_messages.py    takes what those two have sent, and serves the clients
 rounds.py          one of `partitions.py` in each round, with a `round_style.py` and a `round_network.py`
 walk.py            a decision for each message, with a `style.py` and a `backlog.py`
 noise.py           independent steps at fixed rates
-frontier/          another search, which goes on from rare states by a `snapshot.py` of their run
 coverage.py        notes what a run reaches, by `probes.py` in the user's code and `abstract_state.py`
 shrink.py          removes the steps that a failure does not need
 counterexample.py  saves the rest

@@ -52,7 +52,7 @@ def run_random_order(subject: Subject, model: FaultModel, seed: int, probes: Pro
     with run:
         run.start()
         strategy(run, model, coverage, rng)
-    if run.error is not None and not is_of_a_step(run.error):
+    if run.error is not None and not _is_of_a_step(run.error):
         raise run.error
     traits.note_order(run)
     return Walked(run, coverage, cost)
@@ -120,7 +120,7 @@ def _is_long_enough(run: OrderRun, coverage: Coverage) -> bool:
     return len(run.steps) > STEPS_PER_KIND * max(len(coverage.counts), len(coverage.blocks()) // 2)
 
 
-def is_of_a_step(error: BaseException) -> bool:
+def _is_of_a_step(error: BaseException) -> bool:
     """Whether an error was raised inside the simulator's loop. Any other is a bug of the search, not the system."""
     return any(
         isinstance(frame.f_locals.get("self"), SimLoop | DrivenNode) for frame, _ in walk_tb(error.__traceback__)

@@ -21,12 +21,8 @@ DRAWS = 4  # to get a read, or anything else
 class Requests:
     """The requests of one run. They use few keys, so that they conflict."""
 
-    def __init__(self, run: OrderRun, keys: int, first_value: int = 0) -> None:
-        """Args:
-        first_value: where the values of built-in workloads begin, unless final reads must be derived from them.
-        """
+    def __init__(self, run: OrderRun, keys: int) -> None:
         self._run, self._keys = run, keys
-        self._first_value = first_value if run.subject.plan.final is None else 0
         self._workloads: dict[NodeId, Workload | None] = {}
         self._last_function = ""
 
@@ -45,7 +41,6 @@ class Requests:
         is_first = not self._last_function
         wants_read = not is_first and (reads == 1 or (self._last_function != READ and rng.random() < reads))
         unique = actor.issued * actor.settings.pools + actor.settings.pool + 1  # as in `Client.next_call`
-        unique += 0 if is_users(type(workload)) else self._first_value
         for _ in range(DRAWS if is_first or wants_read else 1):
             call = _written_call(workload, rng, unique, actor.seen)
             if call is None or (call.function == READ) == wants_read:

@@ -18,7 +18,6 @@ from splitbrain.cluster.sim.search_loop import SearchLoop
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.checkers.own.errors import check_errors
 from splitbrain.experiments.judge.verdicts import verdicts_of
-from splitbrain.experiments.orders.snapshot import Snapshot
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.abilities import kind_of
 from splitbrain.experiments.plan.actors import with_plan
@@ -102,21 +101,6 @@ class OrderRun:
         heap[:] = (entry for entry in heap if entry[2] != ORDER)
         heapify(heap)
         self._settle()
-
-    def snapshot(self, *others: object, constants: Iterable[object] = ()) -> Snapshot:
-        """The state of the run and of some other objects. After restoring it, go on in a new `with` block.
-
-        Args:
-            constants: objects that are not restored.
-
-        Raises: CannotCopy.
-        """
-        loop, subject = self.loop, self.subject
-        of_the_plan = subject, subject.plan, subject.topology, subject.empty, loop.setup, loop.network
-        # `number` only has to grow, and `user_state` is about modules. Orders use no digest and no compiled handlers.
-        quick = (node.quick for node in loop.nodes.values())
-        unused = loop.number, self._run.simulator.user_state, loop.digest, *quick
-        return Snapshot((self, *others), (*of_the_plan, *unused, *constants))
 
     def follow(self, steps: Iterable[OrderStep]) -> None:
         """Take those of the steps that are possible."""
