@@ -18,6 +18,7 @@ ALL_ANSWERED = Statement("answers as usual", "fine")
 AS_USUAL = Statement("as without a fault", "failed")
 NOT_RUN, HIT_NOTHING = Statement("not run", "fine"), Statement("the fault hit nothing", "unknown")
 MOST_CHECKS = 2  # that passed; more are counted
+MOST_TITLES = 2  # of one step's faults; with more, its row has the step's name
 
 
 class Cell(NamedTuple):
@@ -194,8 +195,8 @@ def _cell_after(runs: Sequence[Run], usual: Result, steps: Sequence[str], is_who
 
 
 def _checks_cell(runs: Sequence[Run]) -> Cell:
-    result = at_the_end(runs)
-    own = [one for one in result.statements() if one not in before_faults(runs).statements()]
+    result, usual = at_the_end(runs), before_faults(runs).statements()
+    own = [one for one in result.statements() if one not in usual]
     is_kept = has_all_writes(runs) and not any(is_grave(one.harm) and one.harm.kind == "lost" for one in result.shown)
     return Cell(result, (*own, *_passed([run for _, run in runs]), *[Statement("no write lost", "fine")] * is_kept))
 
@@ -204,6 +205,6 @@ def _title(step: str, runs: Sequence[Summary]) -> str:
     """What a step did, if that was the same in all runs: `n1 crashed`. Otherwise its name."""
     timelines = (run.effects.timeline for run in runs if run.effects and run.effects.timeline)
     titles = {tuple(fault.title for fault in timeline.faults if fault.name == step) for timeline in timelines}
-    if len(titles) == 1 and 0 < len(own := list(dict.fromkeys(*titles))) <= MOST_CHECKS:
+    if len(titles) == 1 and 0 < len(own := list(dict.fromkeys(*titles))) <= MOST_TITLES:
         return ", ".join(own)
     return step.replace("_", " ")
