@@ -70,16 +70,16 @@ class Client(Connection):
     functions = ("read", "write")
 
     def __init__(self, address: str, settings: Any, timeout_s: float) -> None:
-        self.levels = {"read": level_of("READ_LEVEL"), "write": level_of("WRITE_LEVEL")}
+        self.level_by_function = {"read": level_of("READ_LEVEL"), "write": level_of("WRITE_LEVEL")}
         self.address, self.timeout_s = address, timeout_s
         session_at(address, timeout_s)
 
     def invoke(self, function: str, key: str, value: Any) -> Any:
         if function == "write":
             text = json.dumps(value)
-            self.execute(WRITE, self.levels[function], key, text, timestamp_us(key, text))
+            self.execute(WRITE, self.level_by_function[function], key, text, timestamp_us(key, text))
             return value
-        row = self.execute(READ, self.levels[function], key).one()
+        row = self.execute(READ, self.level_by_function[function], key).one()
         return row and json.loads(row.value)
 
     def execute(self, query: str, level: int, *values: Any) -> Any:
