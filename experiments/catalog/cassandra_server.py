@@ -16,7 +16,7 @@ import tempfile
 from pathlib import Path
 
 VERSION = "5.0.9"
-FETCH = "python -m splitbrain.experiments.catalog.cassandra_server fetch"
+FETCH = "splitbrain new mine --from real-cassandra && python3 cassandra_server.py fetch"
 PR_SET_TIMERSLACK = 29
 TIMER_SLACK_NS = 1_000_000
 TOKENS = 64  # with the usual 16, fixed random tokens would give the servers unequal shares

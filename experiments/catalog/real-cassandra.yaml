@@ -1,5 +1,5 @@
-# Needs Java 17, the extra `servers`, and Cassandra 5.0: set CASSANDRA_HOME, or let Maven fetch it with
-#   python -m splitbrain.experiments.catalog.cassandra_server fetch
+# Needs Java 17, the extra `servers`, and Cassandra 5.0: set CASSANDRA_HOME, or let Maven fetch it. The script for
+# that comes with a copy of this file (`splitbrain new mine --from real-cassandra`): python3 cassandra_server.py fetch
 # Each region is a data centre with REPLICAS replicas of every key. A run takes about two minutes.
 name: real-cassandra
 description: >-

@@ -32,7 +32,7 @@ class DynamoKeywordSettings(SwimSettings, frozen=True, kw_only=True):
     hint_window_ns: DurationNs = 0  # an owner that has had hints for this long gets no more; 0: no limit
 
     start_delay_ns: DurationNs = 0  # after a restart, a server refuses clients and sends no heartbeats for this long
-    stop_delay_ns: DurationNs = 0  # in a planned stop, a server ends no sooner than this after it has announced that
+    stop_delay_ns: DurationNs = 0  # the least time from the announcement of a planned stop to the server's end
 
     timestamps: Literal["server", "client"] = "server"  # who stamps a write for `lww`; a client's retry keeps its stamp
     clients: Literal["rerouting", "pinned"] = "rerouting"  # pinned: each keeps a server, even if that is `unavailable`

@@ -24,9 +24,7 @@ class RaftKeywordSettings(Settings, frozen=True, kw_only=True):
     renew_staleness: bool = True  # heartbeats renew `staleness`; false: only reads that consult the leader do
     join_as: Literal["learner", "voter"] = "learner"  # a new voter first catches up as a learner, or counts at once
     strict_reconfig_check: bool = False  # with like_etcd: refuse to add or remove a voter while others are disconnected
-    hold_until_ready: bool = (
-        False  # with like_etcd: after a start, follower reads wait for a commit of the current term
-    )
+    hold_until_ready: bool = False  # with like_etcd: a starting server's reads wait for a commit of the current term
 
 
 class RaftSettings(RaftKeywordSettings, frozen=True):
