@@ -345,6 +345,20 @@ CHANGES: tuple[Change, ...] = (
         False,
         "`renew_staleness` of `raft` is true instead of false: heartbeats renew the bound of stale reads",
     ),
+    Change(
+        5,
+        "actors.real.server:RealSettings.pause_interrupts_waits",
+        False,
+        "a real server's `pause_interrupts_waits` is true instead of false: in virtual time too, a pause ends waits "
+        "such as `epoll_wait` with EINTR",
+    ),
+    Change(
+        5,
+        "actors.real.server:RealSettings.strict_http",
+        False,
+        "a real server's `strict_http` is true instead of false: an HTTP operation is one attempt at one server, and "
+        "only a whole, final reply is its result",
+    ),
 )
 CURRENT = max((change.number for change in CHANGES), default=FIRST)
 

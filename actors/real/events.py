@@ -108,3 +108,12 @@ class StopAllowed(Event, frozen=True):
 
     commands: tuple[int, ...]  # the numbers of their `ShellStarted`
     within_ns: int  # how long after their end it may still fail
+
+
+class HttpReplied(Event, frozen=True):
+    """The emitting client has got its first reply with this status to this function."""
+
+    function: str
+    status: int
+    body: str  # its beginning, on one line; "" for a good status
+    error: str | None  # of the operation; None also for a 404 that a read takes for no value

@@ -84,6 +84,8 @@ class RealSettings(Settings, frozen=True, kw_only=True):
     service_names: bool = True  # false: only the names of servers resolve, such as db1, and not those of services
     distant_exceptions: bool = True  # false: in virtual time, a failure quotes no exception that many lines follow
     pause_spares_kernel: bool = True  # false: a paused node completes no TCP handshake, and acknowledges nothing
+    pause_interrupts_waits: bool = True  # false: in virtual time, no wait ends with EINTR after a pause
+    strict_http: bool = True  # false: an HTTP client leaves a server that fails, and may take a cut reply for a result
 
     _not_waits: ClassVar[tuple[str, ...]] = ("ready_within_ns", "restart_within_ns", "restart_ns")
 
