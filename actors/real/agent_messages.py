@@ -30,6 +30,16 @@ class Answered(NamedTuple):
     value: Value
 
 
+class HttpResult(NamedTuple):
+    """The value of an `Answered` that has an HTTP reply."""
+
+    status: int
+    has_length: bool
+    body: str  # its beginning; "" for a success
+    error: str | None = None
+    value: Value = None
+
+
 class Redirected(NamedTuple):
     """An invocation had no effect, and must go to another server."""
 

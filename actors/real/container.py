@@ -24,6 +24,10 @@ class Packet(Message, frozen=True):
     data: bytes
 
 
+class ServerDied(Message, frozen=True):
+    """The fabric's notice that a server was killed or has exited. To TCP, that looks like the end of a reply."""
+
+
 class RunShell(Message, frozen=True):
     """A fault's request for `Container.execute`. The fabric handles it, since the node may be down."""
 
@@ -114,6 +118,13 @@ class ContainerActor(Actor):
 
     container: Container
     restart_container: Callable[[], bool]  # kills its processes and starts them; False while it executes a command
+    _announce_death: Callable[[], None] = staticmethod(lambda: None)  # the fabric's sends `ServerDied` to the clients
+    _has_exited = False
+
+    def _on_killed(self) -> None:
+        """Called when a fault ends its processes, but not its machine."""
+        if not self._has_exited:
+            self._announce_death()
 
     def on_packets(self) -> None:
         """Send the container's packets."""
@@ -130,3 +141,9 @@ class ContainerActor(Actor):
 
     handlers: ClassVar = {Packet: on_packet}
     timers: ClassVar = {"packets": on_packets, "reports": on_reports}
+
+
+def has_http_clients(kind: type[Actor], settings: Mapping[str, Any]) -> bool:
+    """Whether the clients of a system with these settings are of the class `HttpClient`."""
+    is_mapping = issubclass(kind, ContainerActor) and isinstance(settings.get("client"), dict)
+    return is_mapping and bool(settings.get("strict_http"))

@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 from urllib.parse import quote
 
 PORT, READY, HEADERS = "http", "ready", "headers"  # each other key of the mapping is a function
-REQUEST, BODY = "request", "body"
+REQUEST, BODY, OK, RESULT = "request", "body", "ok", "result"
 PLACEHOLDER = re.compile(r"\{(\w+)\}")
 CONTENT_TYPE = "Content-Type"
 
@@ -30,9 +30,15 @@ def functions_in(client: Mapping[str, Any]) -> tuple[str, ...]:
     return tuple(name for name in client if name not in (PORT, READY, HEADERS))
 
 
+def template_of(client: Mapping[str, Any], name: str) -> Mapping[str, Any]:
+    """The entry under a name, in its long form."""
+    template = client[name]
+    return template if isinstance(template, dict) else {REQUEST: template}
+
+
 def request_for(client: Mapping[str, Any], name: str, values: Mapping[str, Any]) -> HttpRequest:
     """The request under a name of a valid mapping. Each placeholder's value is escaped as its place requires."""
-    template = client[name] if isinstance(client[name], dict) else {REQUEST: client[name]}
+    template = template_of(client, name)
     method, target = template[REQUEST].split()
     headers = {
         header.title(): _filled(str(text), values, _percent_encoded)

@@ -33,6 +33,7 @@ from splitbrain.actors.real.events import (
     Answering,
     FailedBlocksLost,
     FsyncFaultMissed,
+    HttpReplied,
     Logged,
     PowerLost,
     ProcessExited,
@@ -52,6 +53,7 @@ from splitbrain.actors.settings import MS, SECOND, DurationNs, Most, Settings, S
 
 MIN_MTU, MAX_MTU = 576, 65_535  # every IPv4 host must accept the first, and no packet is larger than the second
 HTTP_CONNECTION = "splitbrain.cluster.processes.clients.http_client:HttpConnection"
+STRICT_HTTP_CONNECTION = "splitbrain.cluster.processes.clients.http_connection:StrictHttpConnection"
 NO_CONNECTION = "splitbrain.actors.real.connection:Connection"  # it opens no socket, and is ready at once
 _VARIABLE = re.compile(r"[A-Za-z_][A-Za-z0-9_]*=[^\0]*")
 
@@ -112,7 +114,9 @@ class RealSettings(Settings, frozen=True, kw_only=True):
 
 
 def _users_connection(settings: RealSettings) -> str | None:
-    return HTTP_CONNECTION if isinstance(settings.client, dict) else settings.client
+    if isinstance(settings.client, dict):
+        return STRICT_HTTP_CONNECTION if settings.strict_http else HTTP_CONNECTION
+    return settings.client
 
 
 class RealServer(ContainerActor):
@@ -138,6 +142,7 @@ class RealServer(ContainerActor):
         ProcessRestarted,
         RestartScheduled,
         ServerReady,
+        HttpReplied,
     )
     libraries: ClassVar[tuple[str, ...]] = ()  # the modules of the extra `servers` that its connection imports
     logs_roles: ClassVar[bool] = False  # whether each change of role comes with output, so that probes can be rare
@@ -206,6 +211,9 @@ class RealServer(ContainerActor):
             self.node.emit(RoleChanged(role, self.term))
 
     def on_exited(self, exited: Exited) -> None:
+        self._has_exited = True
+        if exited.status or not self._is_terminated:  # else it has finished its replies
+            self._announce_death()
         if not (self._is_terminated and exited.status in CLEAN_STATUSES):
             self.node.emit(ProcessExited(exited.command, exited.status, exited.log))
         if self.settings.restart_ns is not None and not self._is_terminated:
@@ -224,7 +232,7 @@ class RealServer(ContainerActor):
             self.node.set_timer("restart", self.settings.restart_ns)
 
     def _on_restarted(self, _: Restarted) -> None:
-        self._awaits_restart = self._has_answered = False
+        self._awaits_restart = self._has_answered = self._has_exited = False
         self.node.emit(ProcessRestarted())
 
     def on_executed(self, executed: Executed) -> None:

@@ -9,6 +9,7 @@ import heapq
 from abc import abstractmethod
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from functools import partial
 from random import Random
 from typing import TYPE_CHECKING, Any, cast
 
@@ -17,6 +18,7 @@ from msgspec.structs import replace
 from splitbrain.actors.message import Message, NodeId
 from splitbrain.actors.node import Node, Stored
 from splitbrain.actors.programs.process import ProcessActor
+from splitbrain.actors.real.container import ContainerActor
 from splitbrain.actors.settings import Settings
 from splitbrain.actors.unchanging import is_user_defined
 from splitbrain.cluster.control import LinkRule
@@ -139,6 +141,8 @@ class Loop(Mailboxes):
         actor = spec.kind.made_for(api, configured(spec.settings, node.impairments))
         if isinstance(actor, ProcessActor):
             self.programs.start(node, actor, self.now_ns)
+        elif isinstance(actor, ContainerActor):
+            actor._announce_death = partial(self.refuser.on_death, node_id)
         node.attach(actor)
         if self.virtual_cluster is not None:
             self.virtual_cluster.attach(node)
@@ -156,6 +160,8 @@ class Loop(Mailboxes):
         if node.impairments.keeps_writes:
             self._disks[node_id] = node.disk.kill()
             self.programs.keep_files(node_id)
+            if isinstance(node.actor, ContainerActor):
+                node.actor._on_killed()
         elif node.disk.asked == node.disk.durable:  # nothing to draw, and a new stream is slow
             self._disks[node_id] = node.disk.kill()
         else:

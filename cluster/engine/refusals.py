@@ -7,6 +7,7 @@ a corrupted one is discarded. Real servers need none of this, since they have a 
 from typing import TYPE_CHECKING
 
 from splitbrain.actors.message import Message, NodeId
+from splitbrain.actors.real.container import ServerDied
 from splitbrain.actors.refusals import ConnectionRefused, ConnectionReset, GoAway
 from splitbrain.actors.router import ClientProbe
 from splitbrain.actors.service_caller import is_process_of
@@ -29,6 +30,12 @@ class Refuser:
         self._killed.add(server)
         if not is_drained:
             self._notify_callers(server, ConnectionReset())
+
+    def on_death(self, server: NodeId) -> None:
+        """Notify the clients of a real server, whose kernel closes its connections as if it had finished."""
+        for client in self._topology.clients:
+            if server in self._topology.peers(client):
+                self._transmit(server, client, ServerDied())
 
     def on_start(self, server: NodeId) -> None:
         """Over TCP, the requests that are under way belong to connections that the new process doesn't know."""
@@ -81,9 +88,12 @@ class Refuser:
                 self._send(server, node, message)
 
     def _send(self, server: NodeId, target: NodeId, message: Message) -> None:
+        if self._loop.sends_refusals() and not self._loop.is_silent(server):
+            self._transmit(server, target, message)
+
+    def _transmit(self, server: NodeId, target: NodeId, message: Message) -> None:
         loop = self._loop
-        is_handled = type(message) in loop.setup.actors[target].kind.handlers
-        if not is_handled or not loop.sends_refusals() or loop.is_silent(server):
+        if type(message) not in loop.setup.actors[target].kind.handlers:
             return
         link = loop.network.link(server, target)
         dues_ns = link.pass_(loop.now_ns, message)[:1]

@@ -6,7 +6,7 @@ import reprlib
 import sys
 from typing import TYPE_CHECKING, Any, NamedTuple, cast, get_args
 
-from splitbrain.actors.real.agent_messages import Mistake
+from splitbrain.actors.real.agent_messages import HttpResult, Mistake
 from splitbrain.actors.real.connection import Connection
 
 if TYPE_CHECKING:
@@ -29,7 +29,7 @@ class _Frame(NamedTuple):
 
 def as_value(result: Any) -> Value:
     """An operation's result, with tuples in place of lists. Raises WrongResult if a history can't hold it."""
-    if result is None or type(result) in (int, float, str, bool):
+    if result is None or type(result) in (int, float, str, bool, HttpResult):
         return cast("Value", result)
     import msgspec  # imported late: it would double the cost of an agent's start
 

@@ -19,6 +19,7 @@ from splitbrain.actors.guarantees import Quorums
 from splitbrain.actors.history import CallBegan
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.node import Actor, invariant_hooks
+from splitbrain.actors.real.container import has_http_clients
 from splitbrain.actors.routing import CallModel, late_margin_of, routing_of
 from splitbrain.actors.settings import settings_from
 from splitbrain.actors.systems import SYSTEMS
@@ -399,6 +400,14 @@ def _key_prefixes(plan: Plan, workloads: Sequence[Workload]) -> list[str]:
     return [f"{keyspace}/" if keyspace in prefixed else "" for keyspace in keyspaces]
 
 
+def _client_type(system: type[Actor], pool: ClientSettings) -> type[Actor]:
+    if not has_http_clients(system, pool.system):
+        return client_of(system)
+    from splitbrain.actors.real.http_client import HttpClient  # lazy: few runs have real servers
+
+    return HttpClient
+
+
 def client_pools(plan: Plan) -> tuple[ActorSpec, ...]:
     """Distribute each workload's client processes over its client nodes, numbered across workloads."""
     workloads, targets, pools = workloads_of(to_run(plan)), _target_services(plan), len(_pools(plan))
@@ -426,6 +435,6 @@ def client_pools(plan: Plan) -> tuple[ActorSpec, ...]:
                 system=next(other.system.settings for other in plan.parts if other.name == target),
                 by_distance=tuple(tuple(servers[other]) for other in _nearest_first(plan, region, servers)),
             )
-            specs.append(ActorSpec(_on_fabric(of_workload or client_of(kind), plan), client))
+            specs.append(ActorSpec(_on_fabric(of_workload or _client_type(kind, client), plan), client))
         first += workload.clients
     return tuple(specs)

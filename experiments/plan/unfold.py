@@ -7,6 +7,7 @@ from pathlib import Path
 import msgspec
 
 from splitbrain.actors.programs.process import ProcessActor
+from splitbrain.actors.routing import routing_of
 from splitbrain.actors.settings import planned_values
 from splitbrain.chaos.final_phase import FinalSettings
 from splitbrain.cluster.fabric_table import SIMULATOR
@@ -36,7 +37,7 @@ from splitbrain.experiments.spec.parts import (
 )
 from splitbrain.experiments.spec.products import Like
 from splitbrain.experiments.spec.program_command import with_absolute_paths
-from splitbrain.experiments.spec.real_checks import checks_left_out, fabric_for, is_real
+from splitbrain.experiments.spec.real_checks import calls_over_http, checks_left_out, fabric_for, is_real
 
 ALONE_UP_TO = 16  # on Ray, up to this many nodes get an actor each
 
@@ -53,7 +54,7 @@ def _plans(point: Point, fabric: str) -> Iterator[Plan]:
     checks = {name: options for name, options in checks_of(file).items() if name not in left_out}
     checks = {name: {} for name in kind_in(file).implicit_checks} | checks
     checks |= {name: {} for name in (point.scenario.may_fail if point.scenario else ()) if name not in checks}
-    workloads = workloads_of(file)
+    workloads = [_with_default_failover(workload, file) for workload in workloads_of(file)]
     lines = [text for text in file.expect if point.scenario or _is_of_own_schedule(text)]
     plan = Plan(
         defaults=file.defaults,
@@ -90,6 +91,15 @@ def _plans(point: Point, fabric: str) -> Iterator[Plan]:
     chaos = schedule.planned(file, len(regions_of(file)), seeds(file), fabric)
     for seed, fields in zip(seeds(file), chaos, strict=True):
         yield _with_enough_clients(msgspec.structs.replace(plan, seed=seed, **fields), workloads)
+
+
+def _with_default_failover(workload: NamedWorkload, file: ExperimentFile) -> NamedWorkload:
+    """The users of a web application leave no server, unless the file gives them a `failover` or a `retry`."""
+    settings, routing = workload.settings, routing_of(workload.settings)
+    if routing is None or workload.names_failover or settings.retry.attempts > 1 or not calls_over_http(file, workload):
+        return workload
+    routing = msgspec.structs.replace(routing, failover="never")
+    return workload._replace(settings=msgspec.structs.replace(settings, routing=routing))
 
 
 def _like_plan(like: Like, workloads: list[NamedWorkload]) -> LikePlan:

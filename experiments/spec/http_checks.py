@@ -4,14 +4,16 @@ import re
 from collections.abc import Iterator, Mapping
 from typing import Any
 
-from splitbrain.actors.real.http_requests import BODY, HEADERS, PLACEHOLDER, PORT, READY, REQUEST
+from splitbrain.actors.real.http_replies import statuses_in
+from splitbrain.actors.real.http_requests import BODY, HEADERS, OK, PLACEHOLDER, PORT, READY, REQUEST, RESULT
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.spec.messages import shown
 from splitbrain.experiments.spec.problem import Finding, Path
 
 MAX_PORT = 65_535
 PLACEHOLDERS = ("key", "value")
-REQUEST_KEYS = (REQUEST, BODY, HEADERS)
+REQUEST_KEYS = (REQUEST, BODY, HEADERS, OK, RESULT)
+FINAL_STATUS = re.compile(r"[2-5]([0-9]{2}|xx)")
 REQUEST_LINE = re.compile(r"[A-Z]+ +/\S*")
 HEADER_NAME = re.compile(r"[A-Za-z0-9!#$%&'*+.^_`|~-]+")
 HEADER_VALUE = re.compile(r"[ -~]*")
@@ -19,8 +21,8 @@ FRAMING = ("content-length", "transfer-encoding")
 EXAMPLE = '"POST /orders/{key}/{value}"'
 
 
-def check_http_client(client: Mapping[str, Any], path: Path) -> Iterator[Finding]:
-    """The errors in the mapping at a path."""
+def check_http_client(client: Mapping[str, Any], path: Path, *, is_strict: bool = True) -> Iterator[Finding]:
+    """The errors in the mapping at a path. `is_strict` is its server's `strict_http`."""
     if type(port := client.get(PORT)) is not int or not 0 < port <= MAX_PORT:
         problem = f"{shown(port)} is not a port" if PORT in client else "the server's port is missing"
         yield (*path, PORT), f"{problem}; write it as {PORT}: 8000"
@@ -28,18 +30,26 @@ def check_http_client(client: Mapping[str, Any], path: Path) -> Iterator[Finding
         here = (*path, name)
         if name == "txn":
             yield here, "a transaction takes several requests; write the client as a Python class"
+        elif name in (OK, RESULT) and not (isinstance(value, dict) or REQUEST_LINE.fullmatch(str(value))):
+            yield here, f'it belongs to one function; write read: {{{REQUEST}: "GET /{{key}}", {name}: {value}}}'
         elif name != PORT:
-            yield from _headers(value, here) if name == HEADERS else _request(value, here)
+            yield from _headers(value, here) if name == HEADERS else _request(value, here, is_strict=is_strict)
             yield from _placeholders(value, here, is_function=name not in (READY, HEADERS))
 
 
-def _request(template: Any, path: Path) -> Iterator[Finding]:
+def _request(template: Any, path: Path, *, is_strict: bool) -> Iterator[Finding]:
     if not isinstance(template, dict):
         yield from _request_line(template, path)
         return
     for key in template:
         if key not in REQUEST_KEYS:
             yield (*path, key), f"unknown key {key!r}; {did_you_mean(key, REQUEST_KEYS)}"
+        elif key in (OK, RESULT) and not is_strict:
+            yield (*path, key), "the HTTP client of earlier defaults ignores it; add strict_http: true beside `client`"
+    if OK in template and not all(FINAL_STATUS.fullmatch(str(status)) for status in statuses_in(template) or [None]):
+        yield (*path, OK), f"{shown(template[OK])} is no list of statuses from 200 to 599; write {OK}: [2xx, 302]"
+    if not isinstance(result := template.get(RESULT, ""), str) or "{value}" in result:
+        yield (*path, RESULT), f'{shown(result)} is not a path into the JSON of a read; write {RESULT}: "items.id"'
     yield from _request_line(template.get(REQUEST), (*path, REQUEST))
     yield from _headers(template.get(HEADERS, {}), (*path, HEADERS))
 

@@ -144,6 +144,7 @@ class NamedWorkload(NamedTuple):
     service: str | None  # the service that its clients call; None: the first service
     is_sized: bool = False  # whether its plan decides the number of clients, instead of `settings.clients`
     keyspace: str | None = None  # None: `called`
+    names_failover: bool = False  # whether the file sets its `routing.failover`
 
     @property
     def effective_keyspace(self) -> str:
@@ -173,16 +174,16 @@ def workloads_of(file: ExperimentFile) -> list[NamedWorkload]:
             kind, settings = _own_workload(item, path)
             name = place_of(kind) or item.use
             is_sized = is_timed and "clients" not in (item.with_ or ()) and is_sizable(settings)
-            workloads.append(
-                NamedWorkload(called or kind.__name__, name, kind, settings, path, service, is_sized, keyspace)
-            )
+            routing = (item.with_ or {}).get("routing")
+            workload = NamedWorkload(called or kind.__name__, name, kind, settings, path, service, is_sized, keyspace)
+            workloads.append(workload._replace(names_failover=isinstance(routing, dict) and "failover" in routing))
         for name in chosen(item, WORKLOADS):
             kind, model = WORKLOADS[name], model_of(item, name)
             settings = settings_of(kind, model)
             is_sized = is_timed and "clients" not in model.model_fields_set and is_sizable(settings)
-            workloads.append(
-                NamedWorkload(called or name, name, kind, settings, (*path, name), service, is_sized, keyspace)
-            )
+            routing_keys = getattr(vars(model).get("routing"), "model_fields_set", ())
+            workload = NamedWorkload(called or name, name, kind, settings, (*path, name), service, is_sized, keyspace)
+            workloads.append(workload._replace(names_failover="failover" in routing_keys))
     return workloads
 
 

@@ -7,7 +7,9 @@ from collections.abc import Iterator
 from graphlib import CycleError, TopologicalSorter
 from typing import TYPE_CHECKING, Any
 
-from splitbrain.actors.real.container import ContainerActor
+from msgspec.structs import asdict
+
+from splitbrain.actors.real.container import ContainerActor, has_http_clients
 from splitbrain.cluster.models.distributions import Distribution
 from splitbrain.cluster.user_class import NoSuchClass, load_subclass, short_name
 from splitbrain.experiments.checkers import CHECKERS
@@ -93,6 +95,13 @@ def _requests_of(system: ChosenSystem) -> dict[str, Any] | None:
     return client if isinstance(client, dict) else None
 
 
+def calls_over_http(file: ExperimentFile, workload: NamedWorkload) -> bool:
+    """Whether a workload's clients are of the class `HttpClient`."""
+    systems = systems_of(file)
+    system = systems.get(workload.service or next(iter(systems)))
+    return system is not None and has_http_clients(system.kind, asdict(system.settings))
+
+
 def _lacks_client(system: ChosenSystem) -> bool:
     return system.name == "server" and getattr(system.settings, "client", None) is None
 
@@ -114,7 +123,7 @@ def check_real(file: ExperimentFile) -> Iterator[Finding]:
     yield from _start_order(real)
     yield from _unrecorded_calls(file, real.keys() - called)
     for workload in workloads_of(file):
-        if workload.settings.retry.attempts > 1:
+        if workload.settings.retry.attempts > 1 and not calls_over_http(file, workload):
             yield (*workload.path, "retry"), "a real server would apply a repeated write twice; leave retry out"
         if (target := real.get(workload.service or next(iter(systems)))) is not None:
             yield from _transaction_errors(target, workload)
@@ -150,7 +159,7 @@ def _check_client(system: ChosenSystem, *, is_called: bool) -> Iterator[Finding]
         remedy = 'write client: {http: 8000, read: "GET /{key}", ...}, or give the workload another `service`'
         yield path, f"a workload calls this service, but {problem}; {remedy}"
     if (requests := _requests_of(system)) is not None:
-        yield from check_http_client(requests, path)
+        yield from check_http_client(requests, path, is_strict=has_http_clients(system.kind, asdict(system.settings)))
 
 
 def _client_errors(system: ChosenSystem, *, is_called: bool) -> Iterator[str]:

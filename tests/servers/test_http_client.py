@@ -1,7 +1,10 @@
 """A `client` of HTTP requests, driven by the agent against a local server that records what it receives."""
 
 import json
+import socket
 import threading
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from types import SimpleNamespace
 from urllib.parse import parse_qsl, unquote, urlsplit
@@ -11,11 +14,12 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 
 from splitbrain.actors.errors import meaning_of
-from splitbrain.actors.real.agent_messages import Invocation
+from splitbrain.actors.real.agent_messages import HttpResult, Invocation
 from splitbrain.actors.real.connection import ErrorReply
 from splitbrain.actors.real.server import RealSettings
 from splitbrain.cluster.processes.agent import Agent, AgentSpec
 from splitbrain.cluster.processes.clients.http_client import HttpConnection
+from splitbrain.cluster.processes.clients.http_connection import StrictHttpConnection
 
 FORM = {"content-type": "application/x-www-form-urlencoded"}
 REQUESTS = {
@@ -28,6 +32,11 @@ REQUESTS = {
     "json-text": {"request": "POST /", "body": '{"k": "{key}"}', "headers": {"Content-Type": "application/json"}},
     "form": {"request": "POST /", "body": "k={key}&v={value}", "headers": FORM},
     "text": {"request": "POST /", "body": "{key}:{value}"},
+    "page": "GET /",
+    "login": {"request": "POST /", "ok": [302, "4xx"]},
+    "rows": {"request": "GET /", "result": "data.{key}.id", "ok": 200},
+    "jq": {"request": "GET /", "result": ".data.k[].id"},
+    "first": {"request": "GET /", "result": "$.data.k[0].id"},
 }
 
 
@@ -43,21 +52,27 @@ class Recorder(BaseHTTPRequestHandler):
         self.do_GET()
 
 
-class Local(HttpConnection):
-    def __init__(self, address, settings, timeout_s):
-        super().__init__("127.0.0.1", settings, timeout_s)
+def local(kind):
+    class Local(kind):
+        def __init__(self, address, settings, timeout_s):
+            super().__init__("127.0.0.1", settings, timeout_s)
+
+    return Local
+
+
+strict = pytest.mark.parametrize("server", [StrictHttpConnection], indirect=True, ids=["strict"])
 
 
 def reply_of(status, body=b""):
     return b"HTTP/1.1 %d X\r\nLocation: /\r\nContent-Length: %d\r\n\r\n%s" % (status, len(body), body)
 
 
-@pytest.fixture(scope="module")
-def server():
+@pytest.fixture(scope="module", params=[StrictHttpConnection, HttpConnection], ids=["strict", "earlier"])
+def server(request):
     with HTTPServer(("127.0.0.1", 0), Recorder) as server:
-        server.received, server.reports = [], []
+        server.received, server.reports, server.kind = [], [], local(request.param)
         server.settings = RealSettings(client={"http": server.server_port, **REQUESTS})
-        server.agent = Agent(AgentSpec(Local, server.settings, None), SimpleNamespace(send=server.reports.append))
+        server.agent = Agent(AgentSpec(server.kind, server.settings, None), SimpleNamespace(send=server.reports.append))
         thread = threading.Thread(target=server.serve_forever, args=(0.01,))
         thread.start()
         yield server
@@ -71,7 +86,8 @@ def call(server, function, key, value, reply):
     command = SimpleNamespace(process=0, serial=1, function=function, key=key, value=value)
     server.agent.invoke(Invocation(0, 0, command, 30))
     (request,) = server.received
-    return request, server.reports[0]
+    report = server.reports[0]
+    return request, report.value if isinstance(getattr(report, "value", None), HttpResult) else report
 
 
 @given(key=st.text(), value=st.text() | st.integers())
@@ -102,7 +118,7 @@ def test_a_read_returns_json_or_text_or_nothing(server, status, body, result):
     assert (answer.error, answer.value) == (None, result)
 
 
-@given(status=st.integers(300, 599))
+@given(status=st.integers(300, 599).filter(lambda status: status != 303))
 @example(status=404)
 def test_any_other_status_is_no_answer_and_has_its_number(server, status):
     _, answer = call(server, "text", "k", 1, reply_of(status))
@@ -110,9 +126,60 @@ def test_any_other_status_is_no_answer_and_has_its_number(server, status):
     assert meaning_of(answer.error)[:2] == ("info", False)
 
 
-@pytest.mark.parametrize("reply", [b"", b"hello", reply_of(200, b"12")[:-1]])
-def test_a_broken_reply_is_unknown_and_the_request_is_not_repeated(server, reply):
-    assert meaning_of(call(server, "read", "k", None, reply)[1].error).outcome == "info"
+def test_a_reply_that_is_no_http_is_unknown(server):
+    assert meaning_of(call(server, "read", "k", None, b"hello\r\n\r\n")[1].error).outcome == "info"
+
+
+@strict
+@given(interim=st.lists(st.sampled_from([100, 102, 103]), max_size=2), is_chunked=st.booleans(), data=st.data())
+def test_only_the_whole_final_reply_is_a_result(server, interim, is_chunked, data):
+    chunked = b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n12\r\n2\r\n34\r\n0\r\n\r\n"
+    reply = b"".join(b"HTTP/1.1 %d X\r\nLink: </a>\r\n\r\n" % status for status in interim)
+    reply += chunked if is_chunked else reply_of(200, b"1234")
+    assert call(server, "read", "k", None, reply)[1] == HttpResult(200, has_length=True, body="", value=1234)
+    cut = reply[: data.draw(st.integers(0, len(reply) - 1))]
+    assert not isinstance(call(server, "read", "k", None, cut)[1], HttpResult)
+
+
+@strict
+@pytest.mark.parametrize(
+    ("function", "value", "good", "bad"),
+    [
+        ("text", 1, [201, 303], [302, 307]),
+        ("text", None, [200], [303]),
+        ("page", 1, [200], [303, 404]),
+        ("login", 1, [302, 418], [200, 303]),
+        ("rows", None, [200], [201, 404]),
+    ],
+)
+def test_the_good_statuses(server, function, value, good, bad):
+    errors = [call(server, function, "k", value, reply_of(status))[1].error for status in (*good, *bad)]
+    assert errors == [None] * len(good) + [f"failed: HTTP {status}" for status in bad]
+
+
+@strict
+@given(ids=st.lists(st.integers(0, 99) | st.text() | st.none(), max_size=3))
+def test_a_path_finds_the_values_inside_objects(server, ids):
+    reply = reply_of(200, json.dumps({"data": {"k": [{"id": one, "more": {}} for one in ids]}}).encode())
+    values = [call(server, function, "k", None, reply)[1].value for function in ("rows", "jq", "first")]
+    assert values == [tuple(ids), tuple(ids), ids[0] if ids else None]
+
+
+@strict
+@pytest.mark.parametrize("body", ['{"error": "no database"}', "<p>Maintenance</p>", '{"data": {"k": [1]}}'])
+def test_a_body_that_lacks_the_path_is_unknown_and_is_quoted(server, body):
+    _, result = call(server, "rows", "k", None, reply_of(200, body.encode()))
+    assert (result.error, result.body) == ("failed: HTTP 200 without data.{key}.id", body)
+
+
+@pytest.mark.parametrize("answered", [0, 1])
+def test_a_health_check_may_be_slow_or_get_no_reply(answered):
+    with socket.create_server(("127.0.0.1", 0)) as listener, ThreadPoolExecutor() as pool, ExitStack() as stack:
+        settings = RealSettings(client={"http": listener.getsockname()[1], **REQUESTS}, restart_within_ns=300_000_000)
+        is_ready = pool.submit(StrictHttpConnection("127.0.0.1", settings, 30).is_ready)
+        _, *checks = (stack.enter_context(listener.accept()[0]) for _ in range(3))
+        checks[answered].sendall(reply_of(200))
+        assert is_ready.result()
 
 
 def test_a_conflict_refuses_a_compare_and_set(server):
@@ -122,12 +189,12 @@ def test_a_conflict_refuses_a_compare_and_set(server):
 def test_an_object_is_a_mistake_only_as_the_result_of_a_read(server):
     reply = reply_of(200, b'{"n": 1}')
     assert call(server, "text", "k", 1, reply)[1].error is None
-    assert """answered read with '{"n": 1}'""" in call(server, "read", "k", None, reply)[1].text
+    assert '{"n": 1}' in call(server, "read", "k", None, reply)[1].text
 
 
 def test_a_server_is_ready_once_the_request_succeeds(server):
     server.reply = reply_of(200)
-    connection = Local("", server.settings, 30)
+    connection = server.kind("", server.settings, 30)
     assert connection.is_ready()
     server.reply = reply_of(404)
     with pytest.raises(ErrorReply, match="HTTP 404"):

@@ -1,0 +1,95 @@
+"""The client node of a server whose `client` maps functions to HTTP requests.
+
+It stands for an application's users, who have no driver that looks for a better server. A status is an answer, whatever
+it says. A refused or broken connection follows the rules of `Caller`, and so ends its operation unless the workload has
+a `retry` or a `failover`.
+"""
+
+from typing import Any, ClassVar
+
+from splitbrain.actors.caller import Due, Slot
+from splitbrain.actors.errors import SILENCES
+from splitbrain.actors.message import Message, NodeId, Value
+from splitbrain.actors.real.agent_messages import Answered, HttpResult, Redirected
+from splitbrain.actors.real.client import RealClient
+from splitbrain.actors.real.container import ServerDied
+from splitbrain.actors.real.events import HttpReplied
+from splitbrain.actors.request import Reply, Request
+from splitbrain.actors.settings import MS
+
+HOLD_NS = 2 * MS
+"""How long a reply without a length waits for `ServerDied`: a process closes its sockets before its exit is known."""
+
+
+class HttpClient(RealClient):
+    """A pool of client processes that send each attempt to one server, and accept only whole replies."""
+
+    def __init__(self, node: Any, settings: Any) -> None:
+        super().__init__(node, settings)
+        self._under_way: dict[int, list[int]] = {}  # by process: when its attempts that have not ended were sent
+        self._died_ns: dict[NodeId, int] = {}  # the last time for each server
+        self._holds: list[Due] = []
+        self._held: list[tuple[Answered, HttpResult]] = []  # one for each entry of `_holds`
+        self._replied: set[tuple[str, int, str | None]] = set()  # the function, status and error of each `HttpReplied`
+
+    def _send_request(self, target: NodeId, request: Message) -> None:
+        assert isinstance(request, Request)
+        self._under_way.setdefault(request.command.process, []).append(self.node.monotonic_ns())
+        super()._send_request(target, request)
+
+    def end(self, slot: Slot, error: str | None, value: Value) -> None:
+        self._under_way.pop(slot.process, None)
+        super().end(slot, error, value)
+
+    def _is_silence(self, error: str | None) -> bool:
+        return error in SILENCES
+
+    def on_answered(self, answer: Answered) -> None:
+        result = answer.value
+        if answer.error is not None:  # the reply was no HTTP
+            self.on_reply(answer.server, Reply(answer.process, answer.serial, answer.error, None))
+        elif not isinstance(result, HttpResult):
+            self._on_broken(answer)
+        elif result.has_length:
+            self._on_whole(answer, result)
+        else:
+            self._held.append((answer, result))
+            self._holds.append((self.node.monotonic_ns() + HOLD_NS, answer.process, answer.serial))
+            if len(self._holds) == 1:
+                self.node.set_timer("hold", HOLD_NS)
+
+    def _on_server_died(self, server: NodeId, _: ServerDied) -> None:
+        self._died_ns[server] = self.node.monotonic_ns()
+
+    def _on_hold_over(self) -> None:
+        for process, serial in self.due(self._holds, "hold"):
+            (answer, result), slot = self._held.pop(0), self.slot_of(process, serial)
+            if slot is not None and self._died_ns.get(answer.server, -1) >= self._under_way[process][0]:
+                self._on_broken(answer)
+            else:
+                self._on_whole(answer, result)
+
+    def _on_whole(self, answer: Answered, result: HttpResult) -> None:
+        slot = self.slot_of(answer.process, answer.serial)
+        if slot and slot.open and (kind := (slot.open.function, result.status, result.error)) not in self._replied:
+            self._replied.add(kind)
+            self.node.emit(HttpReplied(slot.open.function, result.status, result.body, result.error))
+        self.on_reply(answer.server, Reply(answer.process, answer.serial, result.error, result.value))
+
+    def _on_broken(self, report: Answered | Redirected) -> None:
+        """A connection was refused, or has ended early. Another attempt that is under way may still succeed."""
+        router, slot = self._leave(report.server), self.slot_of(report.process, report.serial)
+        if slot is None:
+            return
+        self._under_way[slot.process].pop()  # reports name no attempt, so the earliest time stays
+        if self._under_way[slot.process]:
+            return
+        is_refused = isinstance(report, Redirected)
+        if router is None:
+            self.end(slot, "unreachable" if is_refused else "connection-reset", None)
+        else:
+            self._recover(router, slot, is_refused=is_refused)
+
+    handlers: ClassVar = {**RealClient.handlers, ServerDied: _on_server_died}
+    timers: ClassVar = {**RealClient.timers, "hold": _on_hold_over}
+    reports: ClassVar = {Answered: on_answered, Redirected: _on_broken}

@@ -1,0 +1,95 @@
+"""What an HTTP reply means for an operation of a `client` that is a mapping."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Mapping, Sequence
+from http import HTTPStatus
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from splitbrain.actors.errors import Failed, Refused
+from splitbrain.actors.real.agent_messages import HttpResult
+from splitbrain.actors.real.http_requests import OK, REQUEST, RESULT
+
+if TYPE_CHECKING:  # agents start without msgspec
+    from splitbrain.actors.message import Value
+
+QUOTED_CHARACTERS = 200
+CONFLICTS = (HTTPStatus.CONFLICT, HTTPStatus.PRECONDITION_FAILED)
+PATH_STEP = re.compile(r"[^.\[\]*]+")  # so `items.id`, jq's `.items[].id` and JSONPath's `items[*].id` are the same
+
+
+class HttpReply(NamedTuple):
+    """A final reply."""
+
+    status: int
+    body: bytes
+    has_length: bool = True  # else only the connection's end has ended the body, as the server's death would too
+
+
+class NoValue(Exception):
+    """A read has returned a JSON object, which a history can't hold. The text is the remedy."""
+
+
+def is_good(status: int, template: Mapping[str, Any], *, is_read: bool) -> bool:
+    """Whether a status means success. 303 says that a write was processed (RFC 9110, 9.3.3), but has no result."""
+    if OK in template:
+        return not {str(status), f"{status // 100}xx"}.isdisjoint(map(str, statuses_in(template)))
+    is_write = not is_read and template[REQUEST].split()[0] not in ("GET", "HEAD")
+    return HTTPStatus.OK <= status < HTTPStatus.MULTIPLE_CHOICES or (is_write and status == HTTPStatus.SEE_OTHER)
+
+
+def statuses_in(template: Mapping[str, Any]) -> Sequence[Any]:
+    """The items of a request's `ok`."""
+    statuses = template[OK]
+    return statuses if isinstance(statuses, list | tuple) else (statuses,)
+
+
+def result_of(reply: HttpReply, template: Mapping[str, Any], function: str, *, key: str, is_read: bool) -> HttpResult:
+    """The outcome of an operation. Only a read has a value. Raises NoValue."""
+    status, name = reply.status, f"HTTP {reply.status}"
+    result = HttpResult(status, reply.has_length, body=beginning_of(reply.body))
+    is_success = is_good(status, template, is_read=is_read)
+    if is_read and status == HTTPStatus.NOT_FOUND and (is_success or OK not in template):
+        return result
+    if not is_success:
+        return result._replace(error=(Refused if function == "cas" and status in CONFLICTS else Failed)(name).answer)
+    path = template.get(RESULT, "")
+    steps = [step.replace("{key}", key) for step in PATH_STEP.findall(path.removeprefix("$"))]
+    try:
+        return result._replace(body="", value=_value_at(_decoded(reply.body), steps, path) if is_read else None)
+    except KeyError:
+        return result._replace(error=Failed(f"{name} without {path}").answer)
+
+
+def beginning_of(body: bytes) -> str:
+    """The first characters of a body, on one line."""
+    return " ".join(body[: 20 * QUOTED_CHARACTERS].decode(errors="replace").split())[:QUOTED_CHARACTERS]
+
+
+def _decoded(body: bytes) -> Any:
+    """A body's JSON, or else its text; None if it is empty."""
+    text = body.decode("utf-8-sig", errors="replace").strip()
+    try:
+        return json.loads(text, parse_constant=str)
+    except ValueError:
+        return text or None
+
+
+def _value_at(data: Any, steps: Sequence[str], path: str) -> Value:
+    """Follow the remaining steps of a path. A name applies to each item of a list. Raises KeyError and NoValue."""
+    match data, steps:
+        case list(), [step, *rest] if step.isdecimal():
+            return _value_at(data[int(step)], rest, path) if int(step) < len(data) else None
+        case list(), _:
+            return tuple(_value_at(item, steps, path) for item in data)
+        case dict(), [step, *rest]:
+            return _value_at(data[step], rest, path)
+        case dict(), []:
+            paths = " or ".join(f"`{RESULT}: {path}{'.' if path else ''}{name}`" for name in list(data)[:5] or ["NAME"])
+            raise NoValue(f"name the value inside the object, with {paths} beside its `{REQUEST}`")
+        case _, [step, *_] if data is not None:
+            raise KeyError(step)
+    value: Value = data
+    return value

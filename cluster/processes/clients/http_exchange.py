@@ -1,0 +1,76 @@
+"""One HTTP/1.1 request and its reply, on a TCP connection of their own.
+
+A server may close an idle connection while a request is on its way. A client that kept connections could then only
+repeat the request, or report an error that no fault has caused.
+"""
+
+import socket
+import time
+
+import h11
+
+from splitbrain.actors.real.http_replies import HttpReply
+from splitbrain.actors.real.http_requests import HttpRequest
+
+CHUNK_BYTES = 1 << 16
+DEFAULT_PORT = 80
+MOST_HEADER_BYTES = 1 << 20
+METHODS_WITH_BODY = ("POST", "PUT", "PATCH")  # some servers require their length even if it is 0
+
+
+class Exchange:
+    """Connects, sends and receives within one time limit. Each step raises TimeoutError after it."""
+
+    def __init__(self, address: str, port: int, timeout_s: float) -> None:
+        self._deadline_s = time.monotonic() + timeout_s
+        self._host = address if port == DEFAULT_PORT else f"{address}:{port}"
+        self._socket = socket.create_connection((address, port), timeout_s)
+        self._socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        self._parser = h11.Connection(h11.CLIENT, MOST_HEADER_BYTES)
+        self._is_at_end = False  # whether the server has closed the connection
+
+    def send(self, request: HttpRequest) -> None:
+        headers = {"Host": self._host, "Accept-Encoding": "identity", "Connection": "close"} | request.headers
+        body = request.body or b""
+        if body or request.method in METHODS_WITH_BODY:
+            headers["Content-Length"] = str(len(body))
+        fields = [(name, value.strip()) for name, value in headers.items()]
+        head = self._parser.send(h11.Request(method=request.method, target=request.target, headers=fields))
+        self._socket.sendall(head + self._parser.send(h11.Data(data=body)) + self._parser.send(h11.EndOfMessage()))
+
+    def receive(self) -> HttpReply:
+        """The final reply; interim ones are skipped (RFC 9110, 15.2).
+
+        Raises: ConnectionError if the connection ends before the reply does; h11.RemoteProtocolError if it is no HTTP.
+        """
+        status, body = 0, bytearray()
+        while not isinstance(event := self._next_event(), h11.EndOfMessage):
+            if isinstance(event, h11.Response):
+                status = event.status_code
+            elif isinstance(event, h11.Data):
+                body += event.data
+        return HttpReply(status, bytes(body), has_length=not self._is_at_end)
+
+    def fileno(self) -> int:
+        return self._socket.fileno()
+
+    def close(self) -> None:
+        self._socket.close()
+
+    def _next_event(self) -> object:
+        try:
+            while (event := self._parser.next_event()) is h11.NEED_DATA:
+                self._read()
+        except h11.RemoteProtocolError:
+            if self._is_at_end:
+                raise ConnectionResetError("the server closed the connection before the end of its reply") from None
+            raise
+        return event
+
+    def _read(self) -> None:
+        if (left_s := self._deadline_s - time.monotonic()) <= 0:
+            raise TimeoutError("timed out")
+        self._socket.settimeout(left_s)
+        data = self._socket.recv(CHUNK_BYTES)
+        self._is_at_end = not data
+        self._parser.receive_data(data)
