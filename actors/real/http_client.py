@@ -7,7 +7,7 @@ a `retry` or a `failover`.
 
 from typing import Any, ClassVar
 
-from splitbrain.actors.caller import Due, Slot
+from splitbrain.actors.caller import Slot
 from splitbrain.actors.errors import SILENCES
 from splitbrain.actors.message import Message, NodeId, Value
 from splitbrain.actors.real.agent_messages import Answered, HttpResult, Redirected
@@ -15,10 +15,6 @@ from splitbrain.actors.real.client import RealClient
 from splitbrain.actors.real.container import ServerDied
 from splitbrain.actors.real.events import HttpReplied
 from splitbrain.actors.request import Reply, Request
-from splitbrain.actors.settings import MS
-
-HOLD_NS = 2 * MS
-"""How long a reply without a length waits for `ServerDied`: a process closes its sockets before its exit is known."""
 
 
 class HttpClient(RealClient):
@@ -28,8 +24,6 @@ class HttpClient(RealClient):
         super().__init__(node, settings)
         self._under_way: dict[int, list[int]] = {}  # by process: when its attempts that have not ended were sent
         self._died_ns: dict[NodeId, int] = {}  # the last time for each server
-        self._holds: list[Due] = []
-        self._held: list[tuple[Answered, HttpResult]] = []  # one for each entry of `_holds`
         self._replied: set[tuple[str, int, str | None]] = set()  # the function, status and error of each `HttpReplied`
 
     def _send_request(self, target: NodeId, request: Message) -> None:
@@ -48,26 +42,17 @@ class HttpClient(RealClient):
         result = answer.value
         if answer.error is not None:  # the reply was no HTTP
             self.on_reply(answer.server, Reply(answer.process, answer.serial, answer.error, None))
-        elif not isinstance(result, HttpResult):
-            self._on_broken(answer)
-        elif result.has_length:
+        elif isinstance(result, HttpResult) and (result.has_length or not self._has_died_during(answer)):
             self._on_whole(answer, result)
         else:
-            self._held.append((answer, result))
-            self._holds.append((self.node.monotonic_ns() + HOLD_NS, answer.process, answer.serial))
-            if len(self._holds) == 1:
-                self.node.set_timer("hold", HOLD_NS)
+            self._on_broken(answer)
 
     def _on_server_died(self, server: NodeId, _: ServerDied) -> None:
         self._died_ns[server] = self.node.monotonic_ns()
 
-    def _on_hold_over(self) -> None:
-        for process, serial in self.due(self._holds, "hold"):
-            (answer, result), slot = self._held.pop(0), self.slot_of(process, serial)
-            if slot is not None and self._died_ns.get(answer.server, -1) >= self._under_way[process][0]:
-                self._on_broken(answer)
-            else:
-                self._on_whole(answer, result)
+    def _has_died_during(self, answer: Answered) -> bool:
+        died_ns = self._died_ns.get(answer.server, -1)
+        return any(sent_ns <= died_ns for sent_ns in self._under_way.get(answer.process, ()))
 
     def _on_whole(self, answer: Answered, result: HttpResult) -> None:
         slot = self.slot_of(answer.process, answer.serial)
@@ -91,5 +76,4 @@ class HttpClient(RealClient):
             self._recover(router, slot, is_refused=is_refused)
 
     handlers: ClassVar = {**RealClient.handlers, ServerDied: _on_server_died}
-    timers: ClassVar = {**RealClient.timers, "hold": _on_hold_over}
     reports: ClassVar = {Answered: on_answered, Redirected: _on_broken}

@@ -24,6 +24,7 @@ from splitbrain.actors.real.container import (
     ContainerActor,
     Executed,
     Exited,
+    Packet,
     Printed,
     Probed,
     Ready,
@@ -152,6 +153,7 @@ class RealServer(ContainerActor):
         super().__init__(node, settings)
         self.settings = settings
         self.term = 0
+        self._has_http_clients = _users_connection(settings) == STRICT_HTTP_CONNECTION
         self._has_answered = self._is_ready = self._is_terminated = self._awaits_restart = False
 
     @classmethod
@@ -201,6 +203,14 @@ class RealServer(ContainerActor):
         if fault in faults.SUPPORTED:
             return faults.OTHER_REASON
         return faults.REASONS.get(fault)  # none for a user's fault: `cluster/real_primitives.py` checks its calls
+
+    def on_packets(self) -> None:
+        """HTTP clients must get `ServerDied` before the packets with which the exit closes their connections."""
+        packets = self.container.take_packets()
+        if packets and self._has_http_clients:
+            self.on_reports()
+        for target, data in packets:
+            self.node.send(target, Packet(data))
 
     def on_probed(self, probed: Probed) -> None:
         if not self._has_answered:
@@ -260,7 +270,7 @@ class RealServer(ContainerActor):
     def is_ready_after_restart(self) -> bool:
         return self._is_ready
 
-    timers: ClassVar = {**ContainerActor.timers, "restart": _on_restart_due}
+    timers: ClassVar = {**ContainerActor.timers, "packets": on_packets, "restart": _on_restart_due}
     reports: ClassVar = {
         Restarted: _on_restarted,
         Executed: on_executed,

@@ -1,6 +1,7 @@
 """A container as its host sees it. Closing it, or the host's death, ends all of its processes."""
 
 import os
+import select
 import socket
 import subprocess
 import sys
@@ -28,7 +29,7 @@ from splitbrain.actors.real.container import (
     Report,
 )
 from splitbrain.cluster.failures import ClientMistake, FabricError
-from splitbrain.cluster.processes import init, logs, terminate
+from splitbrain.cluster.processes import exits, init, logs, terminate
 from splitbrain.cluster.processes.channel import Channel
 from splitbrain.cluster.processes.init import ContainerSpec, Execute, Signal
 from splitbrain.cluster.processes.resets import Resetter
@@ -38,6 +39,7 @@ from splitbrain.cluster.user_payload import Payload
 
 DESTINATION = slice(30, 34)  # the receiver's IP address in an Ethernet frame
 PACKETS_PER_STEP = 64
+EXIT_REPORT_S = 0.2  # the longest wait for the report of an exit that is under way
 LARGEST_FRAME_BYTES = (1 << 16) + 14
 
 
@@ -93,6 +95,9 @@ class LinuxContainer:
         self.on_exit: Callable[[], bool] = lambda: False  # returns whether it has handled a command's exit
         self.executing: set[int] = set()  # the numbers of its open commands
         self._running = len(spec.run)  # the server's commands that have not exited
+        self._unreported = len(spec.run)  # the same, but exits that `on_exit` has handled count too
+        self._alive: set[int] = set()  # their ids inside, until they are seen to exit
+        self._has_sent_fin = False  # among the last packets, unless reports were taken since
         self._nodes = nodes
         self._write = write
         self._watched, self._printed = WatchedLines(log_patterns), list[Printed]()
@@ -133,6 +138,7 @@ class LinuxContainer:
         if self.device is None:
             return []
         packets = read_packets(self.device, self._nodes)
+        self._has_sent_fin = any(exits.is_fin(frame) for _, frame in packets)
         return packets if self.resetter is None else self.resetter.filter(packets)
 
     def put_packet(self, data: bytes) -> None:
@@ -144,7 +150,7 @@ class LinuxContainer:
         for output in self.outputs:
             output.copy()
         try:
-            reports = [*self._agent.receive(wait=False), *self._take_init_reports()]
+            reports = [*self._agent.receive(wait=False), *self._take_init_reports(), *self._await_exits()]
         except EOFError:
             raise FabricError(f"the container of {self.name} has ended: {self.last_output()}") from None
         for report in reports:
@@ -169,15 +175,28 @@ class LinuxContainer:
         for value in self._init.receive(wait=False):
             if isinstance(value, str):
                 self._write(self.log.with_suffix(".version"), value.encode())
+            elif isinstance(value, set):
+                self._alive = value
             elif isinstance(value, dict) and "path" in value:
                 yield ChangesOutside(**value)
             elif isinstance(value, dict):
                 self.executing.discard(value["number"])
                 yield Executed(**value)
-            elif not self.on_exit():
-                self.has_exited = True
-                self._running -= 1
-                yield Exited(value[0], value[1], self.output.excerpt())
+            else:
+                self._unreported -= 1
+                if not self.on_exit():
+                    self.has_exited = True
+                    self._running -= 1
+                    self.output.copy()
+                    yield Exited(value[0], value[1], self.output.excerpt())
+
+    def _await_exits(self) -> Iterator[Report]:
+        """If an exit has closed a connection, its report must not come later than the packet."""
+        has_sent_fin, self._has_sent_fin = self._has_sent_fin, False
+        if has_sent_fin and (exiting := {one for one in self._alive if exits.is_exiting(self.pid, one)}):
+            self._alive -= exiting
+            while self._unreported > len(self._alive) and select.select([self._init], (), (), EXIT_REPORT_S)[0]:
+                yield from self._take_init_reports()
 
     def invoke(self, invocation: Invocation) -> None:
         self._agent.send(invocation)

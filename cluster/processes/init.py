@@ -134,7 +134,7 @@ class Init:
         os.close(descriptor)
 
     def supervise(self) -> None:
-        """Set up the folder if need be, start the commands, and send (command, status) for each that exits."""
+        """Set up the folder if need be, start the commands and send their ids, then (command, status) at each exit."""
         spec = self._spec
         if spec.version:
             self._send_version()
@@ -150,7 +150,9 @@ class Init:
             _marker(spec).touch()
         if self._outside is not None:
             self._outside.is_active = True
-        self._commands |= {self._spawn(command): command for command in spec.run}
+        servers = {self._spawn(command): command for command in spec.run}
+        self._commands |= servers
+        self._channel.send(set(servers))
         threading.Thread(target=self._execute_requested, daemon=True).start()
         while self._commands:
             self._reap()
