@@ -1,16 +1,19 @@
 """Real Redis or Valkey, from the PATH: a primary and its replicas, with a Sentinel beside each.
 
-The first server starts as the primary. A server counts as the leader while it is a primary and its own Sentinel says
-so, and its term is that Sentinel's configuration epoch. Replication is asynchronous, so a failover can lose
+The first server starts as the primary. A server counts as a leader while it says that it is a primary. Its term is the
+configuration epoch in which its own Sentinel last named it. Replication is asynchronous, so a failover can lose
 acknowledged writes.
 """
 
 import shlex
 from collections.abc import Iterable, Mapping
 from hashlib import sha1
-from typing import Literal
+from typing import ClassVar, Literal
 
-from splitbrain.actors.real.container import Commands
+from splitbrain.actors.election import Role
+from splitbrain.actors.message import Event
+from splitbrain.actors.node import Node
+from splitbrain.actors.real.container import Commands, Probed
 from splitbrain.actors.real.faults import ClockFunction
 from splitbrain.actors.real.requirements import Program
 from splitbrain.actors.real.server import RealServer, RealSettings
@@ -18,6 +21,12 @@ from splitbrain.actors.settings import MS, SECOND, DurationNs
 
 PORT, SENTINEL_PORT = 6379, 26379
 GROUP = "main"  # the name under which the Sentinels monitor the primary
+UNNAMED: Role = "candidate"  # what the probe reports of a primary whose Sentinel names another server
+HELLO_NS = 2 * SECOND  # how often Sentinels tell each other which server is the primary
+
+
+class SentinelDisagrees(Event, frozen=True):
+    """The emitting server is a primary and takes writes, although its Sentinel names another."""
 
 
 class RedisSettings(RealSettings, frozen=True, kw_only=True):
@@ -35,6 +44,7 @@ class RedisSettings(RealSettings, frozen=True, kw_only=True):
     reads: Literal["primary", "any"] = "primary"  # any: replicas answer too, if the workload has read_at: near
     config: tuple[str, ...] = ()  # more lines for redis.conf
     sentinel_config: tuple[str, ...] = ()  # more lines for sentinel.conf, where the primary is called main
+    asks_role: bool = True  # false: a primary counts as a leader only while its own Sentinel names it
 
     _not_waits = ("min_replicas_max_lag_ns",)  # see `Redis.longest_wait_ns`
 
@@ -71,6 +81,33 @@ class Redis(RealServer):
     libraries = ("redis",)
     logs_roles = True
     ignored_variables = "LC_.*|LANG.*"  # it exits if the locale is not installed
+    events: ClassVar = (*RealServer.events, SentinelDisagrees)
+
+    def __init__(self, node: Node, settings: RedisSettings) -> None:
+        super().__init__(node, settings)
+        self._probed_role: Role | None = None
+
+    def on_probed(self, probed: Probed) -> None:
+        """A replaced primary keeps its role and its term. A promoted replica waits for the epoch of its failover."""
+        before, self._probed_role = self._probed_role, probed.role[0] if probed.role else None
+        if self._probed_role != UNNAMED:
+            super().on_probed(probed)
+        elif before == "leader":
+            self.node.emit(SentinelDisagrees())
+        elif before == "follower":
+            self.node.set_timer("unnamed", HELLO_NS)
+        elif before is None:
+            self._lead_without_epoch()
+        if before == UNNAMED != self._probed_role:
+            self.node.cancel_timer("unnamed")
+
+    def _lead_without_epoch(self) -> None:
+        """Its term is below all epochs, and no other server's: it has won no election that another has won too."""
+        super().on_probed(Probed(("leader", -1 - self.node.id)))
+        self.node.emit(SentinelDisagrees())
+
+    timers: ClassVar = {**RealServer.timers, "unnamed": _lead_without_epoch}
+    reports: ClassVar = {**RealServer.reports, Probed: on_probed}
 
     @classmethod
     def longest_wait_ns(cls, settings: RedisSettings) -> int:

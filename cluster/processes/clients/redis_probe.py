@@ -8,7 +8,7 @@ from typing import Any, BinaryIO
 
 from splitbrain.actors.election import Role
 from splitbrain.actors.real.connection import Connection
-from splitbrain.actors.real.redis import GROUP, PORT, SENTINEL_PORT, RedisSettings
+from splitbrain.actors.real.redis import GROUP, PORT, SENTINEL_PORT, UNNAMED, RedisSettings
 
 UNREADY = frozenset(("disconnected", "s_down", "o_down", "failover_in_progress"))  # flags of a Sentinel's peers
 PRIMARY_ADDRESS = f"SENTINEL GET-MASTER-ADDR-BY-NAME {GROUP}"
@@ -20,6 +20,7 @@ class RedisProbe(Connection):
 
     def __init__(self, address: str, settings: RedisSettings, timeout_s: float) -> None:
         self._address, self._timeout_s = address, timeout_s
+        self._unnamed_role: Role = UNNAMED if settings.asks_role else "follower"
         self._sockets: dict[int, socket.socket] = {}  # by port
 
     def role(self) -> tuple[Role, int]:
@@ -32,7 +33,9 @@ class RedisProbe(Connection):
             if (epoch := _fields(before)["config-epoch"]) == _fields(after)["config-epoch"]:
                 break
         (role,) = self._call(PORT, "ROLE")
-        return "leader" if role[0] == "master" and primary == self._address else "follower", int(epoch)
+        if role[0] != "master":
+            return "follower", int(epoch)
+        return "leader" if primary == self._address else self._unnamed_role, int(epoch)
 
     def is_ready(self) -> bool:
         """Whether replication runs, and its Sentinel reaches all peers, so that a failover could succeed."""
