@@ -61,7 +61,12 @@ def last_lines(output: bytes, count: int = END_LINES) -> str:
 
 
 def excerpt(
-    output: bytes, count: int = END_LINES, *, quotes_exceptions: bool = True, may_be_distant: bool = True
+    output: bytes,
+    count: int = END_LINES,
+    *,
+    quotes_exceptions: bool = True,
+    may_be_distant: bool = True,
+    needs_name: bool = False,
 ) -> str:
     """The last lines of a server's output; or the cause of a crash, if that is further up, and the last line."""
     end = last_lines(output, count)
@@ -71,7 +76,7 @@ def excerpt(
             return end
         cause = (line[:CAUSE_CHARACTERS] for line in lines[start : start + 2])
         return "\n".join((*cause, "...", last_lines(output, 1)))
-    quoted = _exception_lines(lines, may_be_distant) if quotes_exceptions else []
+    quoted = _exception_lines(lines, may_be_distant, needs_name) if quotes_exceptions else []
     if all(lines[index] in end for index in quoted):
         return end
     later = lines[quoted[-1] + 1 :][-END_LINES:]
@@ -79,11 +84,23 @@ def excerpt(
     return "\n".join(line[:CAUSE_CHARACTERS] for line in (*(lines[index] for index in quoted), *rest))
 
 
-def _exception_lines(lines: list[str], may_be_distant: bool) -> list[int]:
+def _exception_lines(lines: list[str], may_be_distant: bool, needs_name: bool) -> list[int]:
     from splitbrain.cluster.processes.stack_traces import fatal_exception  # imported late: only a failure needs it
 
-    chain = fatal_exception(lines, may_be_distant=may_be_distant)
+    chain = fatal_exception(lines, may_be_distant=may_be_distant, needs_name=needs_name)
     return sorted(index for raised in chain for index in raised if index is not None)
+
+
+def fatal_line(log: str) -> str:
+    """The line of an `excerpt` that most likely says why a server has ended; "" if it has none."""
+    from splitbrain.cluster.processes.stack_traces import fatal_exception  # imported late, as above
+
+    lines = [line[:CAUSE_CHARACTERS] for line in log.splitlines() if re.search(r"\w", line)]
+    for index, line in enumerate(lines):
+        if CRASH.search(line):
+            return " ".join(lines[index : index + 2]) if HEADING.search(line) else line
+    exceptions = [lines[raised.line] for raised in fatal_exception(lines)]
+    return (exceptions or [*filter(ERROR.match, lines)] or lines or [""])[-1].strip()
 
 
 def crash_cause(log: str, status: int) -> str:
@@ -150,10 +167,10 @@ class Output:
         self.copy()
         return last_lines(self._end, count)
 
-    def excerpt(self, count: int = END_LINES) -> str:
+    def excerpt(self, count: int = END_LINES, *, needs_name: bool = False) -> str:
         """The `excerpt` of what was written to this pipe."""
         self.copy()
-        return excerpt(self._end, count)
+        return excerpt(self._end, count, needs_name=needs_name)
 
     def close(self) -> None:
         self.copy()

@@ -19,6 +19,8 @@ _RUNTIME_FRAME = re.compile(
     r'|File "(<frozen |.*/lib(64)?/python[\d.]+/(?!site-packages|dist-packages)))'
 )
 _NAME = re.compile(r"[\w$](Error|Exception)\b|^(Caused by: )?(Error\b|(\w+\.){2,}[A-Z])|^Exception in thread ")
+_POSITION = re.compile(r":\d+|\S\(.*\)|\(<?\w+>?\)")  # tells a frame from a sentence that begins with "at"
+_ABOVE_SOURCE = re.compile(r"\S+\.[cm]?[jt]s:\d+|(node:\S+|\[\w+\]):\d+")  # Node.js quotes the line that has thrown
 _PYTHON_NAME = re.compile(r"[A-Za-z_][\w.<>]*(: |:?$)")
 _WITHOUT_FRAMES = re.compile(
     r"Kernel pid terminated|(init terminating in do_|Runtime terminating during )boot|escript: exception"
@@ -34,17 +36,23 @@ class Raised(NamedTuple):
     frame: int | None  # the innermost outside the language's own library, which all bugs share
 
 
-def exceptions_in(lines: Sequence[str]) -> Iterator[Raised]:
-    """All exceptions, in the order of their lines. Python prints the frames first, and the others last."""
+def exceptions_in(lines: Sequence[str], *, needs_name: bool = False) -> Iterator[Raised]:
+    """All exceptions, in the order of their lines. Python prints the frames first, and the others last.
+
+    Args:
+        needs_name: a stack counts only below a name such as `IOException`. The digests of older plans depend on it.
+    """
     python_frames: list[int] = []
     since_frame: list[int] = []  # the lines that are not indented
     for index, line in enumerate(lines):
         if frame := FRAME.match(line):
             if frame["python"]:
                 python_frames.append(index)
-            elif named := [earlier for earlier in since_frame[-MESSAGE_LINES:] if _NAME.search(lines[earlier])]:
+            elif heads := _heads(lines, since_frame[-MESSAGE_LINES:], needs_name or not _POSITION.search(line)):
                 frames = takewhile(lambda later: FRAME.match(lines[later]), range(index, len(lines)))
-                yield Raised(named[-1], _own_frame(lines, list(frames)))
+                yield Raised(heads[-1], _own_frame(lines, list(frames)))
+            since_frame.clear()
+        elif index and not needs_name and _ABOVE_SOURCE.fullmatch(lines[index - 1]):
             since_frame.clear()
         elif not line[:1].isspace():
             if python_frames and _PYTHON_NAME.match(line):
@@ -56,19 +64,28 @@ def exceptions_in(lines: Sequence[str]) -> Iterator[Raised]:
             python_frames.clear()
 
 
+def _heads(lines: Sequence[str], above: list[int], needs_name: bool) -> list[int]:
+    """The lines above a stack that may say what went wrong.
+
+    A name marks the first line of a long message. Without one any line will do, but not a heading such as `Thrown at:`.
+    """
+    named = [index for index in above if _NAME.search(lines[index])]
+    return named if named or needs_name else [index for index in above if lines[index].rstrip()[-1:] not in ("", ":")]
+
+
 def _own_frame(lines: Sequence[str], frames: list[int]) -> int:
     """The first of these frames that is not of the runtime; or else the first."""
     return next((index for index in frames if not _RUNTIME_FRAME.match(lines[index])), frames[0])
 
 
-def fatal_exception(lines: Sequence[str], *, may_be_distant: bool = True) -> list[Raised]:
+def fatal_exception(lines: Sequence[str], *, may_be_distant: bool = True, needs_name: bool = False) -> list[Raised]:
     """The exception that has most likely ended a server, and its root cause if it has one; else nothing."""
     unindented = [index for index, line in enumerate(lines) if not line[:1].isspace()]
     positions = {index: position for position, index in enumerate(unindented)}
     likely: list[Raised] = []
     unlikely: list[Raised] = []  # logged as a warning or less
     distant: list[Raised] = []
-    for chain in _chains(lines):
+    for chain in _chains(lines, needs_name):
         first, lines_after = positions[chain[0].line], len(unindented) - 1 - positions[chain[-1].line]
         nearest_first = reversed(unindented[max(0, first - 2) : first + 1])  # "Traceback" lies between
         level = next(filter(None, (_LEVEL.search(lines[index]) for index in nearest_first)), None)
@@ -83,10 +100,10 @@ def fatal_exception(lines: Sequence[str], *, may_be_distant: bool = True) -> lis
     return chain[:1] + chain[1:][-1:]
 
 
-def _chains(lines: Sequence[str]) -> list[list[Raised]]:
+def _chains(lines: Sequence[str], needs_name: bool) -> list[list[Raised]]:
     """The exceptions, each together with those that have caused it."""
     chains: list[list[Raised]] = []
-    for raised in exceptions_in(lines):
+    for raised in exceptions_in(lines, needs_name=needs_name):
         if chains and (
             lines[raised.line].startswith("Caused by") or _PYTHON_CHAIN.match(lines[chains[-1][-1].line + 1])
         ):

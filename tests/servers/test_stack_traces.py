@@ -4,8 +4,10 @@ import subprocess
 import sys
 
 import pytest
+from hypothesis import example, given
+from hypothesis import strategies as st
 
-from splitbrain.cluster.processes.logs import crash_cause, excerpt, last_lines
+from splitbrain.cluster.processes.logs import crash_cause, excerpt, fatal_line, last_lines
 from splitbrain.experiments.counterexample.log_lines import LogLine, fatal_lines
 
 STACK = "".join(f"\tat org.example.Store.load(Store.java:{depth})\n" for depth in range(12))
@@ -112,3 +114,34 @@ def test_an_uncaught_exception_is_shown_whatever_follows_it(before, after):
     assert "KeyError: gap" in cause_of(log)
     assert [line.text for line in fatal_lines(LogLine(0, 0, text) for text in log.splitlines())] == ["KeyError: gap"]
     assert ("KeyError" in excerpt(log.encode(), may_be_distant=False)) == (after < 6)
+
+
+@given(
+    st.from_regex(r"[a-z]{1,4}( \[X1\])?: [a-z ]{0,9}[a-z]", fullmatch=True),
+    st.sampled_from(["", SHUTDOWN, HARMLESS, "/app/store.js:3\nthrow new DatabaseError(text);\n^\n\n"]),
+    st.sampled_from(["", f"Emitted 'error' event on Pool instance at:\n{NODE_STACK}"]),
+    st.integers(0, 300),
+)
+@example("error: terminating connection", "", "", 250)
+def test_the_line_above_a_stack_is_the_exception_whatever_its_name(line, before, second_stack, fields):
+    log = f"{before}{line}\n{NODE_STACK}{second_stack}" + "  field: false,\n" * fields + "}\n\nNode.js v20.1.0\n"
+    assert fatal_line(excerpt(log.encode())) == line
+    assert line not in excerpt(log.encode(), needs_name=True).splitlines()
+
+
+def test_an_indented_sentence_is_no_stack():
+    assert cause_of(f"usage\n  at least one peer is needed\n{SHUTDOWN}no peers\n") == "status 1: no peers"
+
+
+@pytest.mark.parametrize(
+    ("log", "line"),
+    [
+        ("", ""),
+        ("ready\nbye", "bye"),
+        ("fatal: no disk\nbye", "fatal: no disk"),
+        ("panic: no log\nin handleError()", "panic: no log"),
+        ("thread 'main' panicked at a.rs:3:\nno log\nbye", "thread 'main' panicked at a.rs:3: no log"),
+    ],
+)
+def test_without_a_stack_the_fatal_line_is_a_crash_report_or_an_error_or_the_last(log, line):
+    assert fatal_line(log) == line
