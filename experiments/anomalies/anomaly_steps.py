@@ -15,7 +15,7 @@ from splitbrain.cluster.processes.stack_traces import fatal_exception
 from splitbrain.experiments.anomalies.anomaly import WIDTH
 from splitbrain.experiments.anomalies.anomaly_titles import SESSIONS, TOPICS, anomaly_words, key_name, title
 from splitbrain.experiments.anomalies.operation_words import LISTED, READS, in_words
-from splitbrain.experiments.anomalies.wrong_reads import ADDITIONS, ASSIGNMENTS, written, wrong_read
+from splitbrain.experiments.anomalies.wrong_reads import ADDITIONS, ASSIGNMENTS, written, wrong_read, wrong_type
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.checkers.checker import split_check_name
 from splitbrain.experiments.checkers.final_state.replacements import shown_by, value_of
@@ -58,6 +58,9 @@ def anomaly_of(check: str, verdict: Verdict, run: Recording) -> Anomaly:
             words = f"{subject}{f' of {key_name(key)}' if key else ''} {wrong.words}"
             operations, elements = [*wrong.causes, read], wrong.elements
             break
+    if len(others) < HELD and (wrong := wrong_type(operations[-1], others, elements)):
+        words = f"a read{f' of {key_name(key)}' if key else ''} {wrong.words}"
+        operations, elements = [*wrong.causes, operations[-1]], wrong.elements
     if words and operations[-1].function != "txn":
         operations = [*_writes_read(operations, others, elements), *operations]
     by_client = violation.property in SESSIONS or checker in OF_CLIENTS

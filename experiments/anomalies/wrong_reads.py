@@ -3,6 +3,7 @@
 Each finding is established from the operations on the read's key, so it holds whatever a checker's reason says.
 """
 
+import json
 from collections.abc import Sequence
 from typing import Any, NamedTuple
 
@@ -10,6 +11,7 @@ from splitbrain.actors.history import Operation
 
 ASSIGNMENTS = ("write", "cas", "delete")
 ADDITIONS = ("add", "append")
+TYPES: dict[type, str] = {str: "string", int: "number", float: "number"}
 
 
 class WrongRead(NamedTuple):
@@ -33,6 +35,25 @@ def wrong_read(read: Operation, others: Sequence[Operation], margin_ns: int) -> 
     if functions and functions <= set(ADDITIONS) and read.function == "read":
         return _of_collection(read, others, margin_ns) if isinstance(read.result, tuple | None) else None
     return _of_register(read, others, margin_ns) if functions <= set(ASSIGNMENTS) else None
+
+
+def wrong_type(read: Operation, others: Sequence[Operation], elements: Sequence[Any]) -> WrongRead | None:
+    """A read that returned a written number as a string, or the reverse. The two would look the same on a screen.
+
+    Args:
+        elements: of a collection, those that a checker has missed in it, or has not expected.
+    """
+    if (read.function, read.outcome) != ("read", "ok"):
+        return None
+    changes = (other for other in others if other.function in (*ASSIGNMENTS, *ADDITIONS))
+    writes = {written(change): change for change in changes if type(written(change)) in TYPES}
+    by_text = {str(value): value for value in writes}
+    for found in _elements(read) or (read.result,):
+        value = by_text.get(str(found)) if type(found) in TYPES and found not in writes else None
+        if value is not None and (found == read.result or found in elements or value in elements):
+            theirs, ours = (f"the {TYPES[type(one)]} {json.dumps(one)}" for one in (found, value))
+            return WrongRead(f"returned {theirs} for {ours}", (writes[value],), (value,))
+    return None
 
 
 def written(write: Operation) -> Any:

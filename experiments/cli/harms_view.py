@@ -99,8 +99,12 @@ def _of_metric(row: MetricRow) -> Row:
 
 def _without_notes(checks: Row) -> Row:
     """Why a check did not pass stands below the table, with its evidence."""
-    cells = (cell._replace(statements=tuple(one._replace(note="") for one in cell.statements)) for cell in checks.cells)
-    return checks._replace(cells=tuple(cells))
+
+    def bare(cell: Cell) -> Cell:
+        said = (one if one.aspect == "cause" else one._replace(note="") for one in cell.statements)
+        return cell._replace(statements=tuple(said))
+
+    return checks._replace(cells=tuple(map(bare, checks.cells)))
 
 
 def _worst_of_each(table: HarmTable) -> HarmTable:

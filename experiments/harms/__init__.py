@@ -10,6 +10,8 @@ Finding harms:
   causes.py         the recorded fact that held for each request (silences.py and saturation.py find two of them)
   losses.py         lost writes (items.py: what can be lost; missing_writes.py: what the last reads prove)
   deliveries.py     messages on their way to a consumer
+  replies.py        what HTTP servers answered
+  exits.py          servers that ended by themselves, and were restarted
   checks.py         failed checks
   impact.py         the harms of some evidence
   baseline.py       what users get without faults (throughput.py: in a closed loop)

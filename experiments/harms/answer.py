@@ -23,7 +23,8 @@ def answer_texts(table: HarmTable, length: int) -> list[str]:
     if texts or not has_requests(table):
         return texts
     names = " and ".join(table.designs) if count == 2 else "The designs"
-    return [f"{names} don't differ beyond chance in these runs."]
+    but = ", except in their servers' exits" * any(row.differs_in_exits for row in table.all_rows)
+    return [f"{names} don't differ beyond chance in these runs{but}."]
 
 
 def _extremes(table: HarmTable) -> Iterator[str]:

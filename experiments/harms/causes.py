@@ -122,7 +122,7 @@ def _cut_off(plan: Plan, run: Recording, region: str, workload: str) -> Iterator
     """When a service worked, but no chain of links led from a region's clients to a server that could answer."""
     services, topology = states_of(plan, run), run.topology
     clients = [node for node in topology.clients if topology.regions[node] == region]
-    called = [server for name in _called_services(plan, workload) for server in topology.services[name]]
+    called = [server for name in called_services(plan, workload) for server in topology.services[name]]
 
     @cache
     def in_reach(condition: Condition) -> Nodes:
@@ -141,13 +141,13 @@ def _cut_off(plan: Plan, run: Recording, region: str, workload: str) -> Iterator
             yield service, _Facts(periods, 1)
 
 
-def _called_services(plan: Plan, workload: str) -> set[str]:
+def called_services(plan: Plan, workload: str) -> set[str]:
     return {part.service or plan.parts[0].name for part in plan.workloads if part.called == workload}
 
 
 def _needed_services(plan: Plan, run: Recording, workload: str) -> set[str]:
     """The service that a workload calls, and those that this calls, directly or not."""
-    needed = _called_services(plan, workload)
+    needed = called_services(plan, workload)
     calls = {(caller, callee) for caller, known in run.known_of.items() for callee in known.calls}
     events = of_kinds(run.events, CallBegan) if len(plan.parts) > 1 else ()
     began = {(one.node, one.event.service) for one in events if isinstance(one.event, CallBegan)}

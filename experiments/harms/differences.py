@@ -111,7 +111,7 @@ def are_alike(one: Result, other: Result) -> bool:
     ours_ms, theirs_ms = (own.length_ms if own else 0 for own in outages)
     return (
         [(each.aspect, each.note) for each in ours] == [(each.aspect, each.note) for each in theirs]
-        and [each for each in ours if each.aspect == "cause"] == [each for each in theirs if each.aspect == "cause"]
+        and all(a == b for a, b in zip(ours, theirs, strict=True) if a.aspect in ("cause", "exit"))
         and all(a.runs == b.runs and _are_alike(a.harm, b.harm) for a, b in zip(one.shown, other.shown, strict=False))
         and _are_near(ours_ms, theirs_ms, ALIKE_MS)
         and len({(own.kind, own.service, own.is_failover) for own in outages if own}) < 2

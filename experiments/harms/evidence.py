@@ -16,10 +16,11 @@ from splitbrain.experiments.harms.losses import losses_of
 from splitbrain.experiments.harms.outages import outages_of
 from splitbrain.experiments.metrics.downtime import table_of
 from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan.real_servers import has_real_servers
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.recording.final_phase import before_final_wait
 from splitbrain.experiments.recording.span import Span
-from splitbrain.experiments.store.harms import DELIVERY, LOAD_CHANGE, Cause, Harm, Outage, OutageKind
+from splitbrain.experiments.store.harms import DELIVERY, LOAD_CHANGE, Cause, Exit, FirstReply, Harm, Outage, OutageKind
 from splitbrain.experiments.store.summary import NEVER_SENT
 from splitbrain.experiments.store.timeline import UserGroup
 from splitbrain.experiments.users.requests import FAILED, Requests
@@ -75,6 +76,8 @@ class Facts(Struct, frozen=True, kw_only=True, dict=True):
     outages: tuple[Outage, ...]
     losses: tuple[Harm, ...] | None  # None: the run's reads don't show whether writes were lost
     has_whole_table: bool = False  # no request or fault of the table of users is left out, so it can be made again
+    replies: tuple[FirstReply, ...] = ()
+    exits: tuple[Exit, ...] = ()
 
     @property
     def disturbed_ns(self) -> int | None:
@@ -146,7 +149,21 @@ def evidence_of(plan: Plan, recording: Recording, metrics: Mapping[str, float]) 
         losses=losses_of(plan, recording, metrics),
         has_whole_table=_is_kept_whole(table),
     )
+    if has_real_servers(plan):
+        facts = _with_replies_and_exits(facts, plan, recording)
     return Evidence(_with_faults_named(facts), rows.where(np.argsort(rows.due_ns, kind="stable")))
+
+
+def _with_replies_and_exits(facts: Facts, plan: Plan, run: Recording) -> Facts:
+    from splitbrain.experiments.harms.exits import exits_of  # lazy: only real servers have these
+    from splitbrain.experiments.harms.replies import first_replies, nothing_found
+
+    def fault_at(at_ns: int) -> str:
+        return facts.fault_before(at_ns + SLACK_NS) if at_ns + SLACK_NS >= (facts.disturbed_ns or 0) else ""
+
+    replies = tuple(first_replies(plan, run))
+    losses = facts.losses and tuple(replace(one, reply=nothing_found(replies, one.users)) for one in facts.losses)
+    return replace(facts, replies=replies, losses=losses, exits=tuple(exits_of(run, fault_at)))
 
 
 def _is_kept_whole(table: Table) -> bool:

@@ -48,6 +48,7 @@ def impact_of(run: Evidence, calm: Calm | None = None) -> Impact:
     waits_ms = zip(
         facts.users, (baseline.waits.median_ns / 1e6).tolist(), answers_by_group(baseline.usual), strict=True
     )
+    usual_exits = {(one.server, one.status) for one in calm.evidence.facts.exits} if calm else set()
     return Impact(
         users=facts.users,
         harms=worst_first(harms),
@@ -59,6 +60,7 @@ def impact_of(run: Evidence, calm: Calm | None = None) -> Impact:
         disturbed_from_ms=None if facts.disturbed_ns is None else facts.disturbed_ns / 1e6,
         has_all_writes=facts.losses == (),
         is_against_calm=calm is not None,
+        exits=tuple(one for one in facts.exits if (one.server, one.status) not in usual_exits),
     )
 
 

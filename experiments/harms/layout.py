@@ -12,7 +12,15 @@ from splitbrain.experiments.harms.result import Statement
 from splitbrain.experiments.harms.table import Cell, HarmTable, Row
 from splitbrain.experiments.plurals import counted
 
-STYLES = {"check": "red", "lost": "red", "failed": "red", "stale": "yellow", "slow": "yellow", "unknown": "magenta"}
+STYLES = {
+    "check": "red",
+    "lost": "red",
+    "failed": "red",
+    "stale": "yellow",
+    "slow": "yellow",
+    "exit": "yellow",
+    "unknown": "magenta",
+}
 NO_BREAK = "\N{NO-BREAK SPACE}"
 GAP = 2
 LEAST_TITLE, MOST_TITLE, TITLE_STEP = 15, 24, 3  # characters

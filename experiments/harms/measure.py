@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from splitbrain.experiments.harms.baseline import Baseline
 from splitbrain.experiments.harms.criteria import Criterion, Marked
 from splitbrain.experiments.harms.evidence import REFUSED, SLACK_NS, Evidence, Rows
+from splitbrain.experiments.harms.replies import nothing_found
 from splitbrain.experiments.harms.search import Found
 from splitbrain.experiments.harms.stretches import CLEAR, GAP_NS
 from splitbrain.experiments.harms.throughput import Throughput
@@ -63,8 +64,9 @@ class Measure:
             lasts_to_end=self._lasts_to_end(found),
         )
         if kind == "stale":
-            return harm
+            return replace(harm, reply=nothing_found(self.facts.replies, harm.users))
         if kind == "failed":
+            harm = self._with_reply(harm, harmed)
             harm = self._with_refusals(harm, rows._replace(sizes=np.minimum(counts, self._refusals[own])))
         else:
             harm = _with_waits(harm, harmed, usual_ns)
@@ -89,6 +91,15 @@ class Measure:
 
     def _commonest_error(self, rows: Rows) -> str:
         return self.facts.errors[int(np.bincount(rows.errors, rows.sizes).argmax())]
+
+    def _with_reply(self, harm: Harm, failed: Rows) -> Harm:
+        """The commonest status of these requests, with the first body that the users who got it have seen."""
+        for users, error, reply in self.facts.replies:
+            if users in harm.users and error in self.facts.errors:
+                own = failed.where(failed.errors == self.facts.errors.index(error))
+                if (count := int(own.sizes.sum())) > harm.replied and self.facts.users.index(users) in own.users:
+                    harm = replace(harm, reply=reply, replied=count)
+        return harm
 
     def _with_refusals(self, harm: Harm, refused: Rows) -> Harm:
         if not (count := int(refused.sizes.sum())):

@@ -9,7 +9,7 @@ from typing import Literal, NamedTuple, TypeAlias
 from splitbrain.experiments.harms import words
 from splitbrain.experiments.harms.runs import Run
 from splitbrain.experiments.harms.severity import GRAVE, adds_nothing, is_grave, prominence, total_severity
-from splitbrain.experiments.store.harms import Harm, Impact, Kind, Outage
+from splitbrain.experiments.store.harms import Exit, Harm, Impact, Kind, Outage
 from splitbrain.experiments.store.timeline import UserGroup
 
 Aspect: TypeAlias = Kind | Literal["outage"]
@@ -30,6 +30,7 @@ class Seed(NamedTuple):
     run: Run
     harms: tuple[Harm, ...]
     outages: tuple[Outage, ...] = ()
+    exits: tuple[Exit, ...] = ()
 
     @property
     def impact(self) -> Impact:
@@ -52,7 +53,7 @@ class Statement(NamedTuple):
     """A phrase of a cell."""
 
     text: str
-    aspect: Aspect | Literal["cause", "unknown", "fine", "waits", "throughput"]
+    aspect: Aspect | Literal["cause", "exit", "unknown", "fine", "waits", "throughput"]
     note: str = ""  # for a footnote
     is_minor: bool = False  # a screen that lacks room leaves it out
     users: tuple[UserGroup, ...] = ()  # of its harm
@@ -102,11 +103,16 @@ class Result:
         return any(harm.is_throughout or harm.lasts_to_end for harm in self.typical.of_kinds("failed", "slow"))
 
     @property
+    def exits(self) -> tuple[Exit, ...]:
+        """Those of the typical run, or else of the first that has any."""
+        return next((seed.exits for seed in (self.typical, *self.seeds) if seed.exits), ())
+
+    @property
     def gravity(self) -> tuple[float, ...]:
         """A key by which worse results sort later."""
         outage_ms = self.typical.outage.length_ms if self.typical.outage else 0
         graves = sum(is_grave(one.harm) and not one.harm.lacking for one in self.shown)
-        return graves, self.typical.severity, len(self.shown), outage_ms
+        return graves, self.typical.severity, len(self.shown) + bool(self.exits), outage_ms
 
     def statements(self, *, here: str = "", is_whole: bool = False) -> list[Statement]:
         """What a cell says; nothing if nobody was harmed. With `is_whole`, it has all harms of the typical run."""
@@ -123,9 +129,15 @@ class Result:
             said |= {words.cause_text(words.cause_of(own)) for own in outages if _explains(own, one.harm)}
             found += (each._replace(is_minor=is_minor) for each in self._statements(one, here, said))
         harms = [one.harm for one in shown if one.harm.length_ms]
+        found += self._exit_statements()
         return found + [
             Statement(words.outage_text(own), "outage", "", _is_minor(own, outages, harms)) for own in outages
         ]
+
+    def _exit_statements(self) -> Iterator[Statement]:
+        if count := sum(bool(seed.exits) for seed in self.seeds):
+            runs = f" in {count} of {len(self.seeds)} runs" * (count < len(self.seeds))
+            yield Statement(words.exits_text(self.exits) + runs, "exit", words.exits_note(self.exits))
 
     def _outages(self, shown: Sequence[Shown]) -> list[Outage]:
         """The outage that explains the first harm with a cause, and the longest if that is much longer."""
@@ -136,16 +148,20 @@ class Result:
         return [one for one in (own, longest if is_news else None) if one]
 
     def _statements(self, shown: Shown, here: str, said: set[str]) -> Iterator[Statement]:
-        """A harm, and its cause unless that was `said`."""
+        """A harm, and its cause and its reply unless they were `said`."""
         harm, seed, runs = shown
         text = words.harm_text(harm, seed.impact.users, here=here, is_usual=self.is_usual)
         text += f" in {runs} of {len(self.seeds)} runs" * bool(runs)
         # A timeout says no more than `fail`, and the error of a few requests distracts from the other harms.
         is_plain = not harm.cause or harm.cause.error == TIMED_OUT or (harm.cause.error and harm.count < words.FEW)
-        cause = words.cause_text(harm.cause) if harm.cause and not is_plain else ""
+        is_reply = harm.cause and harm.cause.error and 2 * harm.replied > harm.count
+        cause = words.cause_text(harm.cause) if harm.cause and not (is_plain or is_reply) else ""
         is_note = len(cause) > LONGEST_CAUSE
         note = harm.anomaly * (not harm.is_expected) or cause * (is_note and cause not in said)
         yield Statement(text, "unknown" if harm.is_unknown else harm.kind, note, users=harm.users)
+        if harm.reply and (reply := words.reply_text(harm, harm.reply)) not in said:
+            said.add(reply)
+            yield Statement(reply, "cause", words.reply_note(harm.reply))
         if cause and not is_note and cause not in said:
             said.add(cause)
             yield Statement(cause, "cause")
@@ -206,7 +222,7 @@ def _worst(harms: Sequence[Harm]) -> list[Harm]:
 
 def whole(runs: Sequence[Run]) -> Result:
     """All that the faults of some runs added."""
-    return _result(runs, lambda impact: (impact.harms, impact.outages))
+    return _result(runs, lambda impact: (impact.harms, impact.outages), lambda one: bool(one.fault))
 
 
 def after(runs: Sequence[Run], steps: Collection[str]) -> Result:
@@ -217,7 +233,7 @@ def after(runs: Sequence[Run], steps: Collection[str]) -> Result:
         outages = (one for one in impact.outages if one.spans_ms[-1][1] > (impact.disturbed_from_ms or 0))
         return tuple(harms), tuple(one for one in outages if one.fault in steps)
 
-    return _result(runs, part)
+    return _result(runs, part, lambda one: one.fault in steps)
 
 
 def at_the_end(runs: Sequence[Run]) -> Result:
@@ -232,18 +248,22 @@ def before_faults(runs: Sequence[Run]) -> Result:
         harms = tuple(one for one in impact.usual_harms if one.kind not in GRAVE)
         return harms, impact.outages if impact.disturbed_from_ms is None else ()
 
-    return _result(runs, part, is_usual=True)
+    return _result(runs, part, lambda one: not one.fault, is_usual=True)
 
 
 def without_faults(runs: Sequence[Run]) -> Result:
     """All that is wrong in a calm scenario."""
-    return _result(runs, lambda impact: ((*impact.usual_harms, *impact.harms), impact.outages), is_usual=True)
+    return _result(
+        runs, lambda impact: ((*impact.usual_harms, *impact.harms), impact.outages), lambda _: True, is_usual=True
+    )
 
 
 def _result(
     runs: Sequence[Run],
     part: Callable[[Impact], tuple[tuple[Harm, ...], tuple[Outage, ...]]],
+    covers: Callable[[Exit], bool] = lambda _: False,
     *,
     is_usual: bool = False,
 ) -> Result:
-    return Result(tuple(Seed(run, *part(run[1].impact or Impact())) for run in runs), is_usual)
+    impacts = ((run, run[1].impact or Impact()) for run in runs)
+    return Result(tuple(Seed(run, *part(one), tuple(filter(covers, one.exits))) for run, one in impacts), is_usual)

@@ -97,9 +97,9 @@ def _at(name: str, places: Places, failure: Failure, kept: Sequence[str]) -> Res
 
 
 def _are_same(one: Result, other: Result) -> bool:
-    """Whether two results have the same runs, or at least the same harms."""
+    """Whether two results have the same runs, or at least the same harms and exits."""
     digests = [[seed.run[1].digest or seed.run[1].run for seed in own.seeds] for own in (one, other)]
-    harms = [[seed.harms for seed in own.seeds] for own in (one, other)]
+    harms = [[(*seed.harms, *seed.exits) for seed in own.seeds] for own in (one, other)]
     return digests[0] == digests[1] or (harms[0] == harms[1] and any(harms[0]))
 
 
@@ -117,7 +117,7 @@ def _alike_places(every: Sequence[_At]) -> list[list[_At]]:
 def _differ(one: Result | None, other: Result | None) -> bool:
     if one is None or other is None:
         return one is not other
-    return bool(worse_in(one, other) or worse_in(other, one))
+    return bool(worse_in(one, other) or worse_in(other, one)) or bool(one.exits) != bool(other.exits)
 
 
 def _joined(rows: Sequence[Row]) -> list[Row]:

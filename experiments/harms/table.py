@@ -65,6 +65,11 @@ class Row(NamedTuple):
         return any(worse_in(*pair) for pair in permutations((one.result for one in self.cells if one.result), 2))
 
     @property
+    def differs_in_exits(self) -> bool:
+        """Whether servers exit in only some designs. That makes none worse: a server may be meant to."""
+        return len({bool(cell.result.exits) for cell in self.cells if cell.result}) > 1
+
+    @property
     def spares_some(self) -> bool:
         """Whether requests fail in only some designs, however few."""
         return len({bool(cell.result.typical.of_kinds("failed")) for cell in self.cells if cell.result}) > 1
@@ -72,7 +77,7 @@ class Row(NamedTuple):
     @property
     def rank(self) -> tuple[object, ...]:
         """A key by which the rows that say more about the designs sort later."""
-        return self.differs, self.differs or self.spares_some, self.gravity
+        return self.differs, self.differs or self.spares_some or self.differs_in_exits, self.gravity
 
     @property
     def gravity(self) -> tuple[float, ...]:
@@ -113,7 +118,7 @@ def cell_of(result: Result | None, usual: Result, *, here: str = "", is_whole: b
     if result is None:
         return Cell(None, (NOT_RUN,))
     statements = result.statements(here=here, is_whole=is_whole)
-    if any(one.aspect != "outage" for one in statements):
+    if any(one.aspect not in ("outage", "exit") for one in statements):
         return Cell(result, tuple(statements))
     if all(has_missed(seed.run) for seed in result.seeds):
         return Cell(result, (HIT_NOTHING, *statements))
@@ -196,7 +201,7 @@ def _cell_after(runs: Sequence[Run], usual: Result, steps: Sequence[str], is_who
 
 def _checks_cell(runs: Sequence[Run]) -> Cell:
     result, usual = at_the_end(runs), before_faults(runs).statements()
-    own = [one for one in result.statements() if one not in usual]
+    own = [one for one in result.statements() if one not in usual or one.aspect == "cause"]
     is_kept = has_all_writes(runs) and not any(is_grave(one.harm) and one.harm.kind == "lost" for one in result.shown)
     return Cell(result, (*own, *_passed([run for _, run in runs]), *[Statement("no write lost", "fine")] * is_kept))
 

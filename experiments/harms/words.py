@@ -6,7 +6,8 @@ from typing import NamedTuple
 from splitbrain.experiments.harms.user_names import requests_text, short_region
 from splitbrain.experiments.metric_titles import digits, short_value
 from splitbrain.experiments.plurals import counted
-from splitbrain.experiments.store.harms import DELIVERY, Cause, Harm, Impact, Outage
+from splitbrain.experiments.printable import one_line
+from splitbrain.experiments.store.harms import DELIVERY, Cause, Exit, Harm, Impact, Outage, Reply
 from splitbrain.experiments.store.timeline import UserGroup
 
 ALL = 0.97  # the share from which a phrase says "all"
@@ -204,6 +205,31 @@ def cause_text(cause: Cause) -> str:
             return f"{who} wait for a silent server{of_service}{timeout}; others can answer"
         case "error":
             return f"error: {cause.error}"
+
+
+def reply_text(harm: Harm, reply: Reply) -> str:
+    """`HTTP 500`, `3 of them with HTTP 502`."""
+    if harm.kind != "failed":
+        return f"every answered read got HTTP {reply.status}"
+    return f"{harm.replied:,} of them with " * (harm.replied < MOSTLY * harm.count) + f"HTTP {reply.status}"
+
+
+def reply_note(reply: Reply) -> str:
+    return f"the first HTTP {reply.status} said: {one_line(reply.body)}" if reply.body else ""
+
+
+def exits_text(exits: Sequence[Exit]) -> str:
+    """`app1 exits`, `n1 and n2 exit 5 times in all`."""
+    servers, count = list(dict.fromkeys(one.server for one in exits)), sum(one.count for one in exits)
+    times = (" twice" if count == 2 else f" {count:,} times") + " in all" * (len(servers) > 1)
+    return f"{some(servers)} {'exit' if servers[1:] else 'exits'}" + times * (count > len(servers))
+
+
+def exits_note(exits: Sequence[Exit]) -> str:
+    """Why the first of them came."""
+    first = min(exits, key=lambda one: one.at_ms)
+    how = f"signal {-first.status}" if first.status < 0 else f"status {first.status}"
+    return f"{first.server} ended with {how}" + f", after {one_line(first.line)}" * bool(first.line)
 
 
 def cause_of(outage: Outage) -> Cause:

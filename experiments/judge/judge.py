@@ -78,7 +78,8 @@ def judge_run(
     if kind_of(plan).checks_clients:
         from splitbrain.experiments.judge.real_clients import clients_verdict  # lazy: few systems need it
 
-        if (unanswered := clients_verdict(recording)) is not None:
+        over_http = [part.name for part in plan.parts if isinstance(part.system.settings.get("client"), dict)]
+        if (unanswered := clients_verdict(recording, over_http)) is not None:
             verdicts[CLIENTS] = unanswered
     with_metrics = with_metrics or any(expect.parse(line).references for line in plan.expect)
     measured, no_value = measure_with_reasons(recording, views) if with_metrics else ({}, {})

@@ -1,13 +1,16 @@
 """Whether the clients of real servers work. Any checker passes a history in which no outcome is known."""
 
 from collections import Counter, defaultdict
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
+from typing import NamedTuple
 
 from splitbrain.actors.history import Operation
+from splitbrain.actors.real.events import HttpReplied
 from splitbrain.actors.settings import SECOND
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.checkers.violation import Violation
-from splitbrain.experiments.recording import Recording
+from splitbrain.experiments.printable import one_line
+from splitbrain.experiments.recording import Recording, of_kinds
 from splitbrain.experiments.recording.final_phase import final_servers
 from splitbrain.experiments.recording.intervals import Intervals
 
@@ -16,13 +19,27 @@ RECOVERY_NS = 5 * SECOND  # errors up to this long after a heal may be due to th
 RAISED = ("failed: ", "busy: failed: ")  # the errors of an exception; the second in a transaction before its commit
 
 
-def clients_verdict(recording: Recording) -> Verdict | None:
-    """Unknown if the clients' errors leave too little to check, and no fault explains them; else None."""
-    return _never_known(recording) or _mostly_raised(recording)
+class _Problem(NamedTuple):
+    text: str
+    operations: list[Operation]
 
 
-def _never_known(recording: Recording) -> Verdict | None:
-    """Unknown if no operation has a known outcome, or none of a function that was also called before any fault."""
+def clients_verdict(recording: Recording, over_http: Collection[str] = ()) -> Verdict | None:
+    """Unknown if the clients' errors leave too little to check, and no fault explains them; else None.
+
+    Args:
+        over_http: the services whose `client` maps functions to HTTP requests.
+    """
+    if (problem := _never_known(recording) or _mostly_raised(recording, over_http)) is None:
+        return None
+    first, count = problem.operations[0], len(problem.operations)
+    reason = f"{problem.text}: the first of {count:,} ended with {first.error}{_details(first, recording, over_http)}"
+    violation = Violation(property="outcomes are known", text=reason, time_ns=first.invoke_ns)
+    return Verdict(valid="unknown", checked=count, reason=reason, violations=(violation,))
+
+
+def _never_known(recording: Recording) -> _Problem | None:
+    """A problem if no operation has a known outcome, or none of a function that was also called before any fault."""
     known: set[tuple[str, str]] = set()
     unknown: dict[tuple[str, str], list[Operation]] = defaultdict(list)
     for operation in recording.history:
@@ -34,12 +51,12 @@ def _never_known(recording: Recording) -> Verdict | None:
     for called, operations in unknown.items():
         before_faults = sum((operation.ended_ns or 0) <= first_fault_ns for operation in operations)
         if not known or (called not in known and before_faults >= ENOUGH):
-            return _unknown(f"no {called[1]} has a known outcome", operations, recording)
+            return _Problem(f"no {called[1]} has a known outcome", operations)
     return None
 
 
-def _mostly_raised(recording: Recording) -> Verdict | None:
-    """Unknown if most calls of a function that no fault can have affected raised an exception."""
+def _mostly_raised(recording: Recording, over_http: Collection[str]) -> _Problem | None:
+    """A problem if most calls of a function that no fault can have affected raised an exception."""
     faults = Intervals(recording.faults, lambda fault: (fault.earliest_ns, recording.fault_end_ns(fault) + RECOVERY_NS))
     calls = Counter[tuple[str, str]]()
     raised: dict[tuple[str, str], list[Operation]] = defaultdict(list)
@@ -50,8 +67,8 @@ def _mostly_raised(recording: Recording) -> Verdict | None:
                 raised[operation.workload, operation.function].append(operation)
     for called, operations in raised.items():
         if len(operations) >= ENOUGH and 2 * len(operations) > calls[called]:
-            problem = f"without any fault, most of the {calls[called]:,} calls of {called[1]} raised an exception"
-            return _unknown(problem, operations, recording)
+            how = "failed" if recording.topology.service_of(operations[0].node) in over_http else "raised an exception"
+            return _Problem(f"without any fault, most of the {calls[called]:,} calls of {called[1]} {how}", operations)
     return None
 
 
@@ -69,9 +86,12 @@ def _calls(recording: Recording) -> Iterator[Operation]:
     yield from last_attempts.values()
 
 
-def _unknown(problem: str, operations: list[Operation], recording: Recording) -> Verdict:
-    first = operations[0]
-    remedy = f"see the client's errors in logs/{recording.topology.name(first.node)}.log of the run's folder"
-    reason = f"{problem}: the first of {len(operations):,} ended with {first.error}; {remedy}"
-    violation = Violation(property="outcomes are known", text=reason, time_ns=first.invoke_ns)
-    return Verdict(valid="unknown", checked=len(operations), reason=reason, violations=(violation,))
+def _details(failed: Operation, recording: Recording, over_http: Collection[str]) -> str:
+    """What the server said, or where to read more. A client logs only exceptions, so it may have no log."""
+    for seen in of_kinds(recording.events, HttpReplied):
+        match seen.event:
+            case HttpReplied(function=failed.function, error=failed.error, body=body) if seen.node == failed.node:
+                return f"; the server said: {one_line(body)}" * bool(body)
+    if recording.topology.service_of(failed.node) in over_http or not (failed.error or "").startswith(RAISED):
+        return ""
+    return f"; see the client's errors in logs/{recording.topology.name(failed.node)}.log of the run's folder"

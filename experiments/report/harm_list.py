@@ -1,4 +1,4 @@
-"""All harms of one run, and the cluster's own outages, in order of time."""
+"""All harms of one run, and the cluster's own outages and exits, in order of time."""
 
 from collections.abc import Iterator, Sequence
 
@@ -27,6 +27,9 @@ def _entries(run: Run, *, with_usual: bool) -> Iterator[tuple[Sequence[SpanMs], 
             yield harm.spans_ms, said, "no fault" if is_usual else harm.fault
     for outage in impact.outages:
         yield outage.spans_ms, [Statement(outage_text(outage), "outage")], outage.fault
+    for one in impact.exits:
+        if one.fault or with_usual:
+            yield [(one.at_ms, one.at_ms)], Result((Seed(run, (), exits=(one,)),)).statements(), one.fault or "no fault"
 
 
 def _said(statement: Statement) -> Child:

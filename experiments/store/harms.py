@@ -1,6 +1,6 @@
 """A run's result as data: who was harmed, how, for how long, and why. `experiments.harms` finds and words it."""
 
-from typing import Literal, TypeAlias
+from typing import Literal, NamedTuple, TypeAlias
 
 import msgspec
 
@@ -26,6 +26,21 @@ class Cause(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     error: str = ""  # of the kind `error`: the commonest one
     timeout_ms: float | None = None  # of the kind `silent_server`: how long its clients wait
     has_retry: bool = False  # and whether they send a request again
+
+
+class Reply(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """What an HTTP server answered."""
+
+    status: int
+    body: str = ""  # the beginning of the run's first such reply
+
+
+class FirstReply(NamedTuple):
+    """The first reply with some status that a client node of some users got."""
+
+    users: UserGroup
+    error: str | None  # of its operation
+    reply: Reply
 
 
 class Harm(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -58,6 +73,8 @@ class Harm(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     item: str = "write"  # of `lost`: what is counted
     lacking: tuple[str, ...] = ()  # and the servers without them, if others have them
     is_unknown: bool = False  # the run can't tell, as when no final read succeeded or requests were too few
+    reply: Reply | None = None  # of `failed`: the commonest; of `lost` and `stale`: a 404, if every read got that
+    replied: int = 0  # of `failed`: the requests that got its status
 
 
 class Outage(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -70,6 +87,17 @@ class Outage(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     fault: str = ""  # as in `Harm`
     is_failover: bool = False  # of `no_leader`: one span, which began with a fault and ended with a new leader
     lasts_to_end: bool = False
+
+
+class Exit(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
+    """The times that a server with `restart` ended by itself with one status, after one step."""
+
+    server: str
+    status: int  # negative for a signal
+    count: int
+    at_ms: float  # of the first
+    line: str = ""  # of its output, which most likely says why
+    fault: str = ""  # as in `Harm`; empty before the first
 
 
 class Impact(msgspec.Struct, frozen=True, kw_only=True):
@@ -85,3 +113,4 @@ class Impact(msgspec.Struct, frozen=True, kw_only=True):
     disturbed_from_ms: float | None = None  # the time of the first of them
     has_all_writes: bool = False  # final reads show that no write was lost
     is_against_calm: bool = False  # or else against the time before the faults
+    exits: tuple[Exit, ...] = ()  # except those that the calm run has too

@@ -146,6 +146,7 @@ def _cell_record(cell: Outcome, gravest: Place) -> dict[str, Any]:
         "harms": _plain(_harms(gravest, cell.places)),
         "usual_harms": _plain(impact.usual_harms),
         "outages": _plain(impact.outages),
+        "exits": _plain(tuple(one for place in cell.places for one in place.result.exits)),
         "run": summary.run,
         "places": list(map(_place_record, cell.places)),
     }

@@ -152,3 +152,21 @@ def test_a_run_shows_the_same_anomaly_from_its_summary_its_record_and_its_eviden
     for older in (verdict, replace(verdict, violations=())):
         summary = replace(stored.summary, anomalies={}, verdicts={"linearizable": older})
         assert anomaly_lines(replace(stored, summary=summary), "linearizable") == shown
+
+
+@pytest.mark.parametrize(
+    ("check", "write", "result", "words"),
+    [
+        ("set", at(0, "add", 0), ("0",), 'the string "0" for the number 0'),
+        ("set-full", at(0, "add", 1), ("1",), 'the string "1" for the number 1'),
+        ("linearizable", at(0, "append", 1), ("1",), 'the string "1" for the number 1'),
+        ("linearizable", at(0, "write", "1"), 1, 'the number 1 for the string "1"'),
+    ],
+)
+def test_a_value_that_comes_back_with_another_type_is_named_with_both(check, write, result, words):
+    assert lines(check, write, at(9, "read", result))[0].endswith(f"a read of k returned {words}.")
+
+
+def test_a_loss_is_no_change_of_type_if_both_values_were_written():
+    history = at(0, "add", "1"), at(2, "add", 1), at(9, "read", ("1",))
+    assert lines("set", *history)[0] == "set failed: a write to k was lost."
