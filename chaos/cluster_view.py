@@ -9,6 +9,7 @@ from splitbrain.actors.events.groups import InGroup
 from splitbrain.actors.history import Invoke, Return
 from splitbrain.actors.load import Backlog
 from splitbrain.actors.message import Event, NodeId
+from splitbrain.actors.real.events import SentinelDisagrees
 from splitbrain.cluster.journal import NodeStarted, NodeStopped
 from splitbrain.cluster.topology import Topology
 
@@ -84,6 +85,8 @@ class ClusterView:
                 self._role(node, event)
             case InGroup():
                 self._in_group(node, event, time_ns)
+            case SentinelDisagrees():  # a fault at the leader means the primary that clients find
+                self._forget_leader(node)
             case NodeStopped():
                 self.crashes += 1
                 self._forget_leader(node)

@@ -17,6 +17,7 @@ from splitbrain.actors.events.groups import InGroup, RoleInGroup
 from splitbrain.actors.history import OF_OPERATIONS
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.programs.lines import ProgramFailed, ProgramReady, ServerReady
+from splitbrain.actors.real.events import SentinelDisagrees
 from splitbrain.actors.settings import MS, targets_in
 from splitbrain.chaos.agenda import Agenda, At, Done, Ended, TaskSteps, Until, Wait
 from splitbrain.chaos.cluster_view import ClusterView
@@ -119,7 +120,8 @@ class Controller(Director):
         named = (*(self._events[name] for name in sorted(waited)), *(self._final.watches if self._final else ()))
         programs = (ProgramReady, ProgramFailed, RunStopped) if ProgramFailed.__name__ in self._events else ()
         writes = self._rotation.watches if self._rotation else ()
-        return (RoleChanged, RoleInGroup, NodeStarted, NodeStopped, *drains.OBSERVED, *named, *programs, *writes)
+        roles = RoleChanged, RoleInGroup, SentinelDisagrees
+        return (*roles, NodeStarted, NodeStopped, *drains.OBSERVED, *named, *programs, *writes)
 
     @property
     def extra_drain_ns(self) -> int:

@@ -33,11 +33,13 @@ from splitbrain.actors.real.events import (
     FailedBlocksLost,
     FailpointReached,
     FsyncFaultMissed,
+    HttpReplied,
     Logged,
     PowerLost,
     ProcessExited,
     ProcessRestarted,
     RestartScheduled,
+    SentinelDisagrees,
     ServerNotReady,
     ServerReady,
     ShellEnded,
@@ -370,10 +372,11 @@ OF_SERVERS = (
     ProcessRestarted,
     RestartScheduled,
     ServerReady,
+    SentinelDisagrees,
 )
 OF_SHELLS = (ShellStarted, ShellEnded, StopAllowed, Answering)
 OF_DISKS = (FsyncFaultMissed, PowerLost, FailedBlocksLost, UnsyncedNames, WroteOutside)
-OF_CLIENTS = (Invoke, Return, Abandoned, Backlog, Retried, ProcessBound, AnswerIgnored, ProbeMessages)
+OF_CLIENTS = (Invoke, Return, Abandoned, Backlog, Retried, ProcessBound, AnswerIgnored, ProbeMessages, HttpReplied)
 
 KEPT: dict[str, frozenset[type[Event]] | None] = {
     "history": frozenset((*OF_CLIENTS, *OF_SERVERS, *OF_SHELLS, *OF_DISKS, *OF_COMMANDS, *FABRIC_EVENTS)),

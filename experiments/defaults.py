@@ -359,6 +359,24 @@ CHANGES: tuple[Change, ...] = (
         "a real server's `strict_http` is true instead of false: an HTTP operation is one attempt at one server, and "
         "only a whole, final reply is its result",
     ),
+    Change(
+        5,
+        "actors.real.redis:RedisSettings.asks_role",
+        False,
+        "`asks_role` of `redis` is true instead of false: a primary is a leader also if its Sentinel names another",
+    ),
+    Change(
+        5,
+        "actors.real.server:RealSettings.unnamed_exceptions",
+        False,
+        "a real server's `unnamed_exceptions` is true instead of false: a crash is shown by the line above its stack",
+    ),
+    Change(
+        5,
+        "actors.programs.program:ProgramSettings.unnamed_exceptions",
+        False,
+        "a program's `unnamed_exceptions` is true instead of false, with the same effect",
+    ),
 )
 CURRENT = max((change.number for change in CHANGES), default=FIRST)
 

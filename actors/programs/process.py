@@ -34,7 +34,7 @@ class Process(Protocol):
     def step(self, monotonic_ns: int, wall_ns: int, data: bytes) -> Output:
         """Write `data` to its standard input. In virtual time, set its clocks first, and run it until it waits."""
 
-    def last_errors(self, *, with_exception: bool = False) -> str:
+    def last_errors(self, *, with_exception: bool = False, needs_name: bool = False) -> str:
         """The last lines of its standard error; if requested, the exception above them."""
 
     def kill(self) -> None:

@@ -61,6 +61,7 @@ class ProgramSettings(Settings, frozen=True):
     strict_messages: bool = True  # refuse, as Maelstrom does, an unknown src, extra keys beside body, and a bad msg_id
     shuffle_threads: bool = True  # the seed chooses which thread runs next in virtual time; otherwise they take turns
     distant_exceptions: bool = True  # false: a failure quotes only the last lines of its standard error
+    unnamed_exceptions: bool = True  # false: a failure quotes a stack only below a name like IOError
 
     def problems(self) -> list[tuple[str, str]]:
         problems = [
@@ -291,7 +292,9 @@ class Program(ProcessActor):
         """Report the program's first failure, and end its process."""
         if not self.has_failed:
             self.has_failed = True
-            errors = self.process.last_errors(with_exception=self.settings.distant_exceptions)
+            errors = self.process.last_errors(
+                with_exception=self.settings.distant_exceptions, needs_name=not self.settings.unnamed_exceptions
+            )
             self.node.emit(ProgramFailed(self.node.id, what, errors, is_proven))
             self.process.kill()
 

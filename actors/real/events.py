@@ -117,3 +117,7 @@ class HttpReplied(Event, frozen=True):
     status: int
     body: str  # its beginning, on one line; "" for a good status
     error: str | None  # of the operation; None also for a 404 that a read takes for no value
+
+
+class SentinelDisagrees(Event, frozen=True):
+    """The emitting server is a primary and takes writes, although its Sentinel names another."""

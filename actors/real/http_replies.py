@@ -84,10 +84,11 @@ def _value_at(data: Any, steps: Sequence[str], path: str) -> Value:
             return _value_at(data[int(step)], rest, path) if int(step) < len(data) else None
         case list(), _:
             return tuple(_value_at(item, steps, path) for item in data)
-        case dict(), [step, *rest]:
-            return _value_at(data[step], rest, path)
-        case dict(), []:
-            paths = " or ".join(f"`{RESULT}: {path}{'.' if path else ''}{name}`" for name in list(data)[:5] or ["NAME"])
+        case dict() as fields, [step, *rest]:
+            return _value_at(fields[step], rest, path)
+        case dict() as fields, []:
+            names = list(fields)[:5] or ["NAME"]
+            paths = " or ".join(f"`{RESULT}: {path}{'.' if path else ''}{name}`" for name in names)
             raise NoValue(f"name the value inside the object, with {paths} beside its `{REQUEST}`")
         case _, [step, *_] if data is not None:
             raise KeyError(step)

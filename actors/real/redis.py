@@ -11,9 +11,9 @@ from hashlib import sha1
 from typing import ClassVar, Literal
 
 from splitbrain.actors.election import Role
-from splitbrain.actors.message import Event
 from splitbrain.actors.node import Node
 from splitbrain.actors.real.container import Commands, Probed
+from splitbrain.actors.real.events import SentinelDisagrees
 from splitbrain.actors.real.faults import ClockFunction
 from splitbrain.actors.real.requirements import Program
 from splitbrain.actors.real.server import RealServer, RealSettings
@@ -23,10 +23,6 @@ PORT, SENTINEL_PORT = 6379, 26379
 GROUP = "main"  # the name under which the Sentinels monitor the primary
 UNNAMED: Role = "candidate"  # what the probe reports of a primary whose Sentinel names another server
 HELLO_NS = 2 * SECOND  # how often Sentinels tell each other which server is the primary
-
-
-class SentinelDisagrees(Event, frozen=True):
-    """The emitting server is a primary and takes writes, although its Sentinel names another."""
 
 
 class RedisSettings(RealSettings, frozen=True, kw_only=True):

@@ -2,8 +2,8 @@
 
 Commands run under `sh -e` in the node's folder, with $NAME, $ADDRESS, $FIRST (the address of the service's first
 server), $SERVERS (the names of all of them), $SERVERS_DB (those of a service `db`), $CLIENT_DIR (the folder of the
-client's file, or else of the experiment), $PYTHON and, if the settings mention it, $REGION. Each node has its own
-address, so default ports work. A container is no security boundary: it sees the user's files.
+client's file, or else of the experiment), $PYTHON and, if the settings mention it, $SPLITBRAIN_REGION. Each node has
+its own address, so default ports work. A container is no security boundary: it sees the user's files.
 """
 
 import re
@@ -86,6 +86,7 @@ class RealSettings(Settings, frozen=True, kw_only=True):
     error_texts: bool = True  # false: the history has only the type of an exception that a client raised
     service_names: bool = True  # false: only the names of servers resolve, such as db1, and not those of services
     distant_exceptions: bool = True  # false: in virtual time, a failure quotes no exception that many lines follow
+    unnamed_exceptions: bool = True  # false: in virtual time, a failure quotes a stack only below a name like IOError
     pause_spares_kernel: bool = True  # false: a paused node completes no TCP handshake, and acknowledges nothing
     pause_interrupts_waits: bool = True  # false: in virtual time, no wait ends with EINTR after a pause
     strict_http: bool = True  # false: an HTTP client leaves a server that fails, and may take a cut reply for a result

@@ -16,7 +16,7 @@ from splitbrain.cluster.topology import ALONE, Topology
 from splitbrain.cluster.user_class import local_path
 
 OF_THE_MACHINE = re.compile(r"RAY_.*|TMPDIR|XDG_RUNTIME_DIR|NOTIFY_SOCKET|(?i:(https?|all)_proxy)")
-USES_REGION = re.compile(r"\$\{?REGION\b")
+USES_REGION = re.compile(r"\$\{?SPLITBRAIN_REGION\b")
 TOOLS_WITH_CACHES = ("go-build", "pip", "uv", "deno", "node", "JNA", "fontconfig")
 CACHES = (  # not all of ~/.cache, where a server may keep its data
     *(f"{folder}/{tool}" for folder in ("$HOME/.cache", "$XDG_CACHE_HOME") for tool in TOOLS_WITH_CACHES),
@@ -47,7 +47,7 @@ def variables_of(node: NodeId, topology: Topology, kind: type[RealServer], setti
         "PYTHON": sys.executable,
     }
     if USES_REGION.search(repr(settings)):  # one more variable would change the stored runs of virtual time
-        variables["REGION"] = topology.regions[node]
+        variables["SPLITBRAIN_REGION"] = topology.regions[node]
     for service, servers in topology.services.items():
         variables[f"SERVERS_{re.sub(r'[^A-Z0-9]', '_', service.upper())}"] = " ".join(map(topology.name, servers))
     if settings.service_names and ALONE not in topology.services:

@@ -103,8 +103,10 @@ class Child:
         """Whether `kill` has not been called."""
         return self._end.alive
 
-    def last_errors(self, *, with_exception: bool = False) -> str:
-        return self.errors.excerpt(LAST_LINES) if with_exception else self.errors.last_lines(LAST_LINES)
+    def last_errors(self, *, with_exception: bool = False, needs_name: bool = False) -> str:
+        if with_exception:
+            return self.errors.excerpt(LAST_LINES, needs_name=needs_name)
+        return self.errors.last_lines(LAST_LINES)
 
     def keep_folder(self) -> KeptFolder:
         """Make its working folder outlive it."""

@@ -9,7 +9,7 @@ cluster: {nodes: 3}
 system:
   server:
     variables: {REPLICAS: 3, READ_LEVEL: quorum, WRITE_LEVEL: quorum} # also one, all, local-one, local-quorum, ...
-    setup: '"$PYTHON" "$CLIENT_DIR/cassandra_server.py" setup "$REGION"'
+    setup: '"$PYTHON" "$CLIENT_DIR/cassandra_server.py" setup "$SPLITBRAIN_REGION"'
     run: exec "$PYTHON" "$CLIENT_DIR/cassandra_server.py" run
     version: '"$PYTHON" "$CLIENT_DIR/cassandra_server.py" version'
     bootstrap: '"$PYTHON" "$CLIENT_DIR/cassandra_client.py"'

@@ -154,7 +154,8 @@ class Result:
         text += f" in {runs} of {len(self.seeds)} runs" * bool(runs)
         # A timeout says no more than `fail`, and the error of a few requests distracts from the other harms.
         is_plain = not harm.cause or harm.cause.error == TIMED_OUT or (harm.cause.error and harm.count < words.FEW)
-        is_reply = harm.cause and harm.cause.error and 2 * harm.replied > harm.count
+        has_bad_status = harm.reply and harm.reply.status // 100 != 2  # else only the error says what was wrong
+        is_reply = harm.cause and harm.cause.error and has_bad_status and 2 * harm.replied > harm.count
         cause = words.cause_text(harm.cause) if harm.cause and not (is_plain or is_reply) else ""
         is_note = len(cause) > LONGEST_CAUSE
         note = harm.anomaly * (not harm.is_expected) or cause * (is_note and cause not in said)

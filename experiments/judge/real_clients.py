@@ -43,7 +43,7 @@ def _never_known(recording: Recording) -> _Problem | None:
     known: set[tuple[str, str]] = set()
     unknown: dict[tuple[str, str], list[Operation]] = defaultdict(list)
     for operation in recording.history:
-        if operation.outcome != "info":
+        if operation.outcome != "info" and operation.error != "connection-refused":
             known.add((operation.workload, operation.function))
         elif operation.ended_ns is not None:
             unknown[operation.workload, operation.function].append(operation)
@@ -60,12 +60,18 @@ def _mostly_raised(recording: Recording, over_http: Collection[str]) -> _Problem
     faults = Intervals(recording.faults, lambda fault: (fault.earliest_ns, recording.fault_end_ns(fault) + RECOVERY_NS))
     calls = Counter[tuple[str, str]]()
     raised: dict[tuple[str, str], list[Operation]] = defaultdict(list)
+    answering: dict[tuple[str, str], set[int | None]] = defaultdict(set)
     for operation in _calls(recording):
         if operation.ended_ns is not None and not faults.overlap(operation.invoke_ns, operation.ended_ns):
             calls[operation.workload, operation.function] += 1
             if (operation.error or "").startswith(RAISED):
                 raised[operation.workload, operation.function].append(operation)
+            elif operation.outcome == "ok":
+                answering[operation.workload, operation.function].add(operation.server)
     for called, operations in raised.items():
+        failing = {operation.server for operation in operations}
+        if None not in failing and answering[called] - failing:
+            continue  # the client works with another server, so the error replies are a result
         if len(operations) >= ENOUGH and 2 * len(operations) > calls[called]:
             how = "failed" if recording.topology.service_of(operations[0].node) in over_http else "raised an exception"
             return _Problem(f"without any fault, most of the {calls[called]:,} calls of {called[1]} {how}", operations)

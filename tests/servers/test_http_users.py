@@ -31,7 +31,7 @@ def run(folder, style, *, nodes, workload, chaos=(), **settings):
     }
     (folder / "web.yaml").write_text(yaml.safe_dump(document))
     said = run_unprivileged("run", "web.yaml", "--json", folder=folder)
-    assert said.code in (0, 1), said.out + said.err
+    assert said.code == 0, said.out + said.err
 
     def rows(query):
         with duckdb.connect() as database:
@@ -70,8 +70,8 @@ def test_the_file_can_hide_a_dead_server(tmp_path, nodes, keys):
 
 @pytest.mark.parametrize("keys", [{}, {"routing": {"failover": "anywhere"}, "retry": {"attempts": 3}}])
 def test_a_status_moves_no_user_and_its_first_body_is_kept(tmp_path, keys):
-    rows = run(tmp_path, "failing", nodes=2, workload={"rate": "150/s"} | keys)
-    assert shares_during_kill(rows)["failed: HTTP 500"] == pytest.approx(0.5, abs=0.09)
+    rows = run(tmp_path, "failing", nodes=3, workload={"rate": "150/s"} | keys)
+    assert shares_during_kill(rows)["failed: HTTP 500"] == pytest.approx(2 / 3, abs=0.09)
     assert rows("SELECT fields->>'body' FROM events WHERE kind = 'HttpReplied' ORDER BY 1") == [("",), ("no table",)]
 
 

@@ -4,12 +4,14 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 from support.fabrics.fake_node import FakeNode
+from support.histories.made import recording
 from support.requirements import skip_without
 
 import splitbrain
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.real.container import Probed
 from splitbrain.actors.real.redis import UNNAMED, Redis, RedisSettings
+from splitbrain.chaos.cluster_view import ClusterView
 
 SERVERS = 3
 
@@ -59,3 +61,12 @@ def test_a_primary_that_wakes_after_a_failover_is_a_second_leader(tmp_path, asks
         "expect": [f"leader_overlap_ms {overlap}"],
     }
     assert splitbrain.run(experiment, store=tmp_path).ok
+
+
+def test_a_fault_at_the_leader_spares_an_old_primary_that_has_restarted():
+    view = ClusterView(recording([]).topology)
+    for number, role, epoch in ((1, "leader", 1), (0, UNNAMED, 1)):
+        probe(Redis(node := FakeNode(number), RedisSettings()), role, epoch)
+        for event in node.emitted():
+            view.observe(number, event, 0)
+    assert view.leader == 1

@@ -15,7 +15,7 @@ def printed(command, cluster=None, **settings):
 
 def test_a_command_gets_its_region():
     cluster = {"regions": {"north": 1, "south": 1}, "latency": {"north": {"south": "2ms"}}}
-    assert printed("${REGION}", cluster) == {"n1": ["north"], "n2": ["south"]}
+    assert printed("${SPLITBRAIN_REGION}", cluster) == {"n1": ["north"], "n2": ["south"]}
 
 
 def test_only_the_named_variables_are_inherited(monkeypatch, tmp_path):
@@ -23,5 +23,5 @@ def test_only_the_named_variables_are_inherited(monkeypatch, tmp_path):
     for name, value in {"FOLDER": tmp_path, "OTHER": "shell", "BOTH": "shell"}.items():
         monkeypatch.setenv(name, str(value))
     settings = {"inherited_variables": ["FOLDER", "BOTH", "UNSET"], "variables": {"BOTH": "file"}}
-    command = '$(cat "$FOLDER/file") ${OTHER-none} $BOTH ${UNSET-none} $(env | grep -c ^REGION=)'
+    command = '$(cat "$FOLDER/file") ${OTHER-none} $BOTH ${UNSET-none} $(env | grep -c ^SPLITBRAIN_REGION=)'
     assert printed(command, **settings) == {"n1": ["content", "none", "file", "none", "0"]}

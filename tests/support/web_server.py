@@ -1,4 +1,4 @@
-"""A web server whose replies have no length. Its argument says how n1 misbehaves; the other nodes are healthy."""
+"""A web server whose replies have no length. Its argument says how the nodes misbehave, except for n2."""
 
 import os
 import signal
@@ -33,4 +33,4 @@ def serve(style):
 
 
 if __name__ == "__main__":
-    serve(sys.argv[1] if os.environ["NAME"] == "n1" else "healthy")
+    serve(sys.argv[1] if os.environ["NAME"] != "n2" else "healthy")

@@ -76,7 +76,10 @@ class Transcript:
     def last_lines(self, node: NodeId, settings: RealSettings) -> str:
         """The end of the output of a server's present incarnation."""
         return logs.excerpt(
-            self._ends[node], quotes_exceptions=settings.quote_exceptions, may_be_distant=settings.distant_exceptions
+            self._ends[node],
+            quotes_exceptions=settings.quote_exceptions,
+            may_be_distant=settings.distant_exceptions,
+            needs_name=not settings.unnamed_exceptions,
         )
 
     def last_agent_line(self, node: NodeId) -> str:
