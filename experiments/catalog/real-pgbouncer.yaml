@@ -33,7 +33,7 @@ services:
       bootstrap: psql -h db1 -U postgres -c 'CREATE TABLE items (cart text, item bigint)'
 workload:
   set: {rate: 5/s, timeout: 2s}
-duration: 24s
+duration: 35s
 chaos:
   - {at: 3s, rolling_restart: {nodes: db, down: 1s}} # a clean stop and start, as for an upgrade
 final: {wait: 1s}
