@@ -62,7 +62,9 @@ def _mostly_raised(recording: Recording, over_http: Collection[str]) -> _Problem
     raised: dict[tuple[str, str], list[Operation]] = defaultdict(list)
     answering: dict[tuple[str, str], set[int | None]] = defaultdict(set)
     for operation in _calls(recording):
-        if operation.ended_ns is not None and not faults.overlap(operation.invoke_ns, operation.ended_ns):
+        # An HTTP client has no state that a fault could spoil, so errors after one are the application's.
+        since_ns = 0 if recording.topology.service_of(operation.node) in over_http else operation.invoke_ns
+        if operation.ended_ns is not None and not faults.overlap(since_ns, operation.ended_ns):
             calls[operation.workload, operation.function] += 1
             if (operation.error or "").startswith(RAISED):
                 raised[operation.workload, operation.function].append(operation)

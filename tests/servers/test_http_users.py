@@ -16,7 +16,7 @@ DEPLOY = {"at": "1s", "rolling_restart": {"nodes": "n1", "down": "500ms"}}
 CLOCKS = ["virtual", pytest.param("real", marks=[pytest.mark.ray, pytest.mark.long, pytest.mark.timeout(300)])]
 
 
-def run(folder, style, *, nodes, workload, chaos=(), **settings):
+def run(folder, style, *, nodes, workload, chaos=(), duration="3s", **settings):
     """Returns a function from SQL over `history` and `events` to its rows."""
     shutil.copy(web_server.__file__, folder)
     command = f'exec "$PYTHON" -S "$CLIENT_DIR/web_server.py" {style}'
@@ -26,7 +26,7 @@ def run(folder, style, *, nodes, workload, chaos=(), **settings):
         "cluster": {"nodes": nodes},
         "system": {"server": server | settings},
         "workload": {"register": {"mix": {"read": "100%"}} | workload},
-        "duration": "3s",
+        "duration": duration,
         "chaos": list(chaos),
     }
     (folder / "web.yaml").write_text(yaml.safe_dump(document))
@@ -84,3 +84,9 @@ def test_a_body_without_a_length_is_unknown_if_its_server_died(tmp_path, clock, 
     rows = run(tmp_path, style, nodes=1, workload={"clients": 1}, chaos=chaos, clock=clock)
     assert rows("SELECT DISTINCT result::INT FROM history WHERE outcome = 'ok'") == [(1234,)]
     assert bool(rows("SELECT 1 FROM history WHERE error = 'connection-reset' AND outcome = 'info'")) == is_cut
+
+
+def test_errors_that_outlast_a_fault_are_no_mistake_of_the_client(tmp_path):
+    style = "$(mkdir started && echo healthy || echo failing)"
+    rows = run(tmp_path, style, nodes=1, workload={"rate": "5/s"}, chaos=[KILL], duration="15s")
+    assert rows("SELECT DISTINCT error FROM history WHERE invoke_ns > 4e9") == [("failed: HTTP 500",)]
