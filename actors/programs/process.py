@@ -18,6 +18,7 @@ class Launch(NamedTuple):
     environment: Mapping[str, str] = {}  # in addition to the few variables that it inherits
     date_ns: int | None = None  # its virtual wall clock at the start of the run; None: as that of emulated nodes
     shuffles_threads: bool = False  # the seed also chooses the order of its threads
+    pause_interrupts_waits: bool = False  # in virtual time too, a pause is SIGSTOP, which ends some waits with EINTR
 
 
 class Output(NamedTuple):

@@ -25,6 +25,7 @@ from splitbrain.cluster.user_class import local_path
 LOCKSTEP = Path(__file__).with_name("lockstep")
 HEADER = struct.Struct("qqq")  # of `struct request` and `struct response` in stepper/caller.h
 ENDED, CANNOT_STEP = 1, 2
+PAUSE_REQUEST = -2  # in place of a request's length
 NEVER = (1 << 63) - 1
 KEPT_VARIABLES = ("PATH", "HOME", "LANG")  # any other moves Go's garbage collections, and so changes the run
 UPTIME_NS = 1_000_000_000_000  # Go fails on a monotonic clock that begins at 0
@@ -150,7 +151,7 @@ class SteppedProcess(Child):
     """Runs only within `step`, and sees only the clocks that it is given there."""
 
     def __init__(self, launch: Launch, errors: logs.Output, kept: KeptFolder | None) -> None:
-        flags = ["-s"] if launch.shuffles_threads else []
+        flags = ["-s"] * launch.shuffles_threads + ["-i"] * launch.pause_interrupts_waits
         super().__init__([str(LOCKSTEP), *flags, str(launch.seed), *shlex.split(launch.command)], launch, errors, kept)
         self._ahead_ns = 0 if launch.date_ns is None else launch.date_ns - WALL_CLOCK_AT_START_NS
         self._answers = select.poll()
@@ -158,6 +159,12 @@ class SteppedProcess(Child):
         self._logged = select.poll()  # cheaper than a read that fails
         self._logged.register(errors, select.POLLIN)
         self._is_waiting = True  # the stepper waits for the next step
+
+    def pause(self, monotonic_ns: int) -> None:
+        """Give its processes SIGSTOP at this time, and SIGCONT at the next step."""
+        if self.is_alive:
+            with suppress(BrokenPipeError):  # the next step says why
+                os.write(self._input, HEADER.pack(monotonic_ns + UPTIME_NS, 0, PAUSE_REQUEST))
 
     def step(self, monotonic_ns: int, wall_ns: int, data: bytes) -> Output:
         """Raises CannotStep."""

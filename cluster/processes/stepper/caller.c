@@ -10,6 +10,7 @@
 #define FRAME_HEADER_BYTES offsetof(struct frame, bytes)
 
 struct request request;
+int64_t paused_since_ns;
 struct buffer step_input, step_output;
 static pid_t caller;
 
@@ -44,7 +45,12 @@ static void transfer(int fd, void *bytes, size_t length) {
 }
 
 void read_request(void) {
-    transfer(STDIN_FILENO, &request, sizeof request);
+    paused_since_ns = NEVER;
+    for (;;) {
+        transfer(STDIN_FILENO, &request, sizeof request);
+        if (request.length != PAUSE_REQUEST) break;
+        paused_since_ns = MIN(paused_since_ns, request.monotonic_ns);
+    }
     if (request.length < 0) exit(0);
     if (request.length > INT32_MAX) exit(2);
     transfer(STDIN_FILENO, buffer_reserve(&step_input, request.length), request.length);

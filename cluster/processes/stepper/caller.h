@@ -9,6 +9,9 @@
 /* All but the first and the last come with a text in place of the output. */
 enum outcome { WAITS, ENDED, CANNOT_STEP, WRITES_OUTSIDE, EXCEEDS_DISK, MAY_HALT };
 
+/* In place of a request's length: all processes are stopped from its time until the next step. It gets no response. */
+#define PAUSE_REQUEST (-2)
+
 struct request {
     int64_t monotonic_ns, wall_ns, length;
 };
@@ -26,6 +29,7 @@ struct frame {
 };
 
 extern struct request request;
+extern int64_t paused_since_ns; /* if a pause ends with this request, and else NEVER */
 extern struct buffer step_input, step_output;
 
 void connect_to_caller(void);

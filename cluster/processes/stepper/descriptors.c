@@ -218,6 +218,7 @@ long block(struct thread *thread, int fd, short events) {
     if (wait->woken_by == BY_SIGNAL) return wait->until_ns == NEVER ? INTERRUPTED : -EINTR;
     int option = events & POLLOUT ? SO_SNDTIMEO : SO_RCVTIMEO;
     if (!wait->woken_by) wait->until_ns = deadline_after(socket_timeout_ns(copy_of(thread, fd), option));
+    if (wait->until_ns != NEVER || wait->progress) wait->stop_effect = ENDS_WAIT;
     thread->empty_polls = 0;
     watch(thread, fd, events);
     return park(thread, wait->until_ns);

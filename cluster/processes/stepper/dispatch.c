@@ -50,6 +50,8 @@ static void trace(struct thread *thread, long result) {
 
 void continue_call(struct thread *thread) {
     long result = call_handlers(thread);
+    /* A stop has ended its wait. By SIGCONT, another process may have taken what is ready now. */
+    if (result == KERNEL && thread->process->is_stopped) result = execute_call(thread);
     if (options.traces) trace(thread, result);
     if (result == PARKED) return;
     thread->handler = NULL;

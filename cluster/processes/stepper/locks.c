@@ -114,6 +114,7 @@ static long on_semop(struct thread *thread) {
     if (result != -EAGAIN && result != -EINTR) return result;
     if (wait->woken_by == BY_SIGNAL) return -EINTR;
     if (wait->woken_by == BY_TIMEOUT || refuses_to_wait(thread, operations_address, count)) return -EAGAIN;
+    wait->stop_effect = ENDS_WAIT;
     return wait_for_lock(thread, wait->woken_by ? wait->until_ns : deadline_after(timeout_ns));
 }
 

@@ -18,6 +18,7 @@ static long begin_wait(struct thread *thread, int64_t timeout_ns) {
 /* Only the kernel can deliver a signal under the call's own mask. */
 static long end_wait(struct thread *thread) {
     if (thread->wait.woken_by == BY_TIMEOUT) return 0;
+    if (thread->process->is_stopped) return -EINTR;
     return thread->wait.woken_by == BY_SIGNAL && !thread->wait.mask_address ? -EINTR : KERNEL;
 }
 
@@ -76,6 +77,7 @@ static long wait_and_update(struct thread *thread, long (*wait)(struct thread *,
     bool has_timeval = thread->call == SYS_select;
     int64_t left_ns = has_timeval ? peek_timeval(thread, timeout_address) : peek_timespec(thread, timeout_address);
     left_ns = restart_if_file_is_lost(thread, left_ns);
+    thread->wait.stop_effect = KEEPS_TIME_LEFT; /* Linux restarts the call with the replaced timeout */
     long result = wait(thread, left_ns);
     if (result == PARKED || left_ns <= 0 || left_ns == NEVER) return result;
     if (result == KERNEL) result = execute_call(thread);
@@ -113,6 +115,7 @@ static long wait_for_epoll(struct thread *thread, int64_t timeout_ns) {
     int epoll = thread->arguments[0];
     int most_events = thread->arguments[2];
     if (thread->wait.woken_by) return end_wait(thread);
+    if (timeout_ns) thread->wait.stop_effect = ENDS_WAIT;
     return most_events > 0 && watch(thread, epoll, POLLIN) ? begin_wait(thread, timeout_ns) : KERNEL;
 }
 

@@ -5,6 +5,7 @@
 #include "failpoints.h"
 #include "family.h"
 #include "image.h"
+#include "signals/stops.h"
 #include "spins.h"
 #include "watchdog.h"
 
@@ -54,7 +55,7 @@ int next_status(struct thread *running) {
             remove_thread(thread); /* a thread that executes a program takes the place of the first */
             running->tid = tid;
         }
-        if (tid == running->tid) return status;
+        if (tid == running->tid || running->is_dead) return status; /* a hook for another's exit may have reaped it */
     }
 }
 
@@ -223,12 +224,17 @@ static struct timeout first_timeout(void) {
 }
 
 int64_t step(void) {
+    reset_watchdog();
+    if (paused_since_ns != NEVER) {
+        advance_clock(paused_since_ns);
+        stop_all();
+    }
     advance_clock(request.monotonic_ns);
     int64_t end_ns = now_ns() + SLACK_NS;
     set_wall_offset(request.wall_ns - request.monotonic_ns);
     SHARED->trap_after_ns = end_ns + CLOCK_WATCH_NS;
     if (options.is_node) end_ns = MIN(end_ns, request.monotonic_ns + MOST_LEAD_NS);
-    reset_watchdog();
+    if (paused_since_ns != NEVER) continue_all();
     FOR_EACH_THREAD(thread) thread->process->free_reads = 0;
     for (struct frame frame; options.is_node && take_frame(&frame);) CALL_HOOKS(on_frame, &frame);
     for (;;) {

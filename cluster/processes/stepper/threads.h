@@ -19,6 +19,7 @@ struct process {
     int thread_count;     /* with the dead ones that are not freed yet */
     int64_t cpu_ns;       /* its CPU-time clock */
     int64_t free_reads;   /* of the clock, left in this step */
+    int64_t stopped_ns;   /* when it was last stopped */
     bool has_had_threads; /* besides its first */
     bool is_stopped;      /* none of its threads runs meanwhile */
     bool expects_kill;    /* we have sent it SIGKILL, or it has asked for that at its parent's death */
@@ -28,9 +29,13 @@ struct process {
 enum state { READY, INTERRUPTIBLE, UNINTERRUPTIBLE };
 enum wake_reason { NOT_WOKEN, BY_EVENT, BY_TIMEOUT, BY_SIGNAL };
 
+/* What SIGSTOP does to a wait. One that it ends has its handler called at once, with BY_SIGNAL. */
+enum stop_effect { KEEPS_DEADLINE, KEEPS_TIME_LEFT, ENDS_WAIT };
+
 /* What a handler keeps while its thread is parked. Each handler of each call begins with zeros. */
 struct wait_state {
     enum wake_reason woken_by;
+    enum stop_effect stop_effect;
     int64_t until_ns;        /* as last given to `park` */
     bool is_on_wall_clock;   /* so `until_ns` moves when that clock jumps */
     const void *channel;     /* for `wake_all`: any address that stands for what it waits for */

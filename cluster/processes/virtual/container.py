@@ -109,8 +109,12 @@ class VirtualContainer:
         return interrupted
 
     def set_paused(self, *, is_paused: bool) -> None:
-        if self.settings.pause_spares_kernel:  # else the mailbox of its actor holds back all of its work
+        settings = self.settings
+        if is_paused and settings.pause_interrupts_waits:
+            self.stepper.pause(self.monotonic_ns())
+        if settings.pause_spares_kernel:  # else the mailbox of its actor holds back all of its work
             self.runs_only_network = is_paused
+        if settings.pause_spares_kernel or settings.pause_interrupts_waits:
             self.on_change()
 
     def clear_run(self) -> None:
@@ -273,6 +277,7 @@ def new_stepper(setup: Setup, node: NodeId, environment: Environment, *, seed: i
         environment=environment.variables,
         mounts=environment.mounts,
         shared_paths=environment.shared_paths,
+        stops_end_waits=system_of(setup, node)[1].pause_interrupts_waits,
     )
     try:
         environment.install(stepper.root)

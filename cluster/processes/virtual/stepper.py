@@ -11,7 +11,7 @@ from typing import NamedTuple
 
 from splitbrain.cluster.failures import CannotStep, FabricError, OutsideWrite
 from splitbrain.cluster.processes import disk_size
-from splitbrain.cluster.processes.program import HEADER, LOCKSTEP, NEVER, PIPE_BYTES, UPTIME_NS
+from splitbrain.cluster.processes.program import HEADER, LOCKSTEP, NEVER, PAUSE_REQUEST, PIPE_BYTES, UPTIME_NS
 
 SPAWN, CHANNEL, OUTPUT, EXITED, KILL_ALL, SIGNAL, KILL = range(7)
 FRAME_HEADER = struct.Struct("QII")  # key, kind, length
@@ -35,7 +35,7 @@ def exit_code(data: bytes) -> int:
 
 
 class NodeStepper:
-    """Its processes run only within `step`. All other methods but `close` queue a frame for the next step."""
+    """Its processes run only within `step`. All other methods but `close` take effect in the next step."""
 
     def __init__(
         self,
@@ -47,6 +47,7 @@ class NodeStepper:
         environment: Mapping[str, str],
         mounts: Mapping[str, str] | None = None,
         shared_paths: Sequence[str] | None = None,
+        stops_end_waits: bool = True,
         binary: Path = LOCKSTEP,
     ) -> None:
         """Create the node, with an empty disk and no process. Raises CannotStep and OSError.
@@ -59,9 +60,11 @@ class NodeStepper:
             environment: all variables of its commands.
             mounts: a path in the node -> the file or folder of the machine that it shows.
             shared_paths: what guarded commands may change on the machine; None: as without `strict_files`.
+            stops_end_waits: whether SIGSTOP affects waits as on Linux; otherwise all go on after SIGCONT.
             binary: the stepper's executable.
         """
         flags = "-st" if os.environ.get("SPLITBRAIN_TRACE_CALLS") else "-s"
+        flags += "i" * stops_end_waits
         paths = [path for pair in (mounts or {}).items() for path in pair]
         strict = [] if shared_paths is None else ["-f", *(f"-w{path}" for path in shared_paths)]
         command = [str(binary), flags, *strict, "-n", name, "-a", address, "-h", hosts, str(seed), *paths]
@@ -76,6 +79,7 @@ class NodeStepper:
         self.mounts = tuple(mounts or ())
         self._queued: list[bytes] = []
         self._settings = b""  # frames that call for no step
+        self._pauses = b""  # requests that precede the next step
         self._is_in_step = False
         self.on_call: Callable[[int, bytes], bool] = lambda *_: False  # gets CALL_BEGINS; returns whether to halt
         self.root = Path(f"/proc/{self._process.pid}/root")  # its `/`, as this process reaches it
@@ -123,14 +127,21 @@ class NodeStepper:
 
     def kill_all(self) -> None:
         """End all processes as a crash does, without EXITED frames. Files stay, and shared memory is lost."""
+        self._pauses = b""  # they never get SIGCONT
         self.send(KILL_ALL, 0)
+
+    def pause(self, monotonic_ns: int) -> None:
+        """Give all processes SIGSTOP at this time, and SIGCONT at the next step, which is due from now on."""
+        self._pauses += HEADER.pack(monotonic_ns + UPTIME_NS, 0, PAUSE_REQUEST)
+        self.wake_ns = min(self.wake_ns, monotonic_ns)
 
     def step(self, monotonic_ns: int, wall_ns: int) -> list[Frame]:
         """Deliver the queued frames, and run until all threads wait. Raises CannotStep and OutsideWrite."""
         data, self._settings = self._settings + b"".join(self._queued), b""
         self._queued.clear()
         self._is_in_step = True
-        self._write(HEADER.pack(monotonic_ns + UPTIME_NS, wall_ns, len(data)) + data)
+        self._write(self._pauses + HEADER.pack(monotonic_ns + UPTIME_NS, wall_ns, len(data)) + data)
+        self._pauses = b""
         frames: list[Frame] = []
         while True:
             wake_ns, outcome, response = self._read_response()

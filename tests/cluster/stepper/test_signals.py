@@ -61,6 +61,17 @@ os.close(writer); os.read(reader, 1); print(round(time.monotonic() - began_s, 2)
     assert run_in_node(code) == "1.0\n"
 
 
+def test_a_tree_of_processes_can_die_with_its_root():
+    code = """import ctypes, os, time, _signal as s
+PR_SET_PDEATHSIG, (reader, writer) = 1, os.pipe()
+if not os.fork():
+    root = os.getpid()
+    for _ in range(4): os.fork() or ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, s.SIGKILL)
+    time.sleep(1) if os.getpid() == root else s.pause(); os._exit(0)
+os.close(writer); print(os.read(reader, 1))"""
+    assert run_in_node(code) == "b''\n"
+
+
 def test_the_shell_can_trap_signals_and_limit_a_command():
     script = "timeout 0.01 sleep 60; echo $?; trap 'echo trapped' USR1; (kill -USR1 $$); echo done"
     assert assert_conforms(f"import os; os.system({script!r})") == "124\ntrapped\ndone\n"

@@ -140,6 +140,7 @@ static long on_io_getevents(struct thread *thread) {
     enum wake_reason woken_by = thread->wait.woken_by;
     thread->wait.channel = context;
     if (count < least && timeout_ns) {
+        thread->wait.stop_effect = ENDS_WAIT;
         if (!woken_by) return park(thread, deadline_after(timeout_ns));
         if (woken_by == BY_EVENT) return park(thread, thread->wait.until_ns);
     } else if (!count && !woken_by && is_busy_polling(thread)) {

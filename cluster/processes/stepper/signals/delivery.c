@@ -112,6 +112,7 @@ static long on_rt_sigtimedwait(struct thread *thread) {
     }
     if (wait->woken_by) return wait->woken_by == BY_SIGNAL ? -EINTR : -EAGAIN;
     if (timeout_ns == 0) return is_busy_polling(thread) ? park(thread, deadline_after(BUSY_WAIT_NS)) : -EAGAIN;
+    wait->stop_effect = ENDS_WAIT;
     return park(thread, deadline_after(timeout_ns));
 }
 

@@ -1,7 +1,7 @@
 /* Sending signals. SIGKILL, SIGSTOP and SIGCONT have had their whole effect when the call returns. */
 #include "delivery.h"
 
-#include "../scheduler.h"
+#include "stops.h"
 
 #include <sys/prctl.h>
 
@@ -31,38 +31,6 @@ static long kill_targets(struct thread *sender, pid_t target) {
         result = 0;
     }
     return result;
-}
-
-/* The kernel reports a stop to the parent once each thread has looked for signals. This runs none of the thread's own
- * code, and its wait goes on after SIGCONT. */
-static void join_stop(struct thread *thread) {
-    if (thread->handler) {
-        MAKE_CALL(thread, getpid, 0); /* it looks for signals between two calls */
-        MAKE_CALL(thread, getpid, 0);
-        return;
-    }
-    if (thread->wait.channel) return; /* it is in vfork */
-    siginfo_t info;
-    do {
-        ptrace(PTRACE_CONT, thread->tid, 0, (long)thread->signal);
-        thread->signal = WSTOPSIG(next_status(thread));
-    } while (ptrace(PTRACE_GETSIGINFO, thread->tid, 0, &info) == 0); /* which fails once it has stopped */
-    thread->signal = 0;
-}
-
-/* Only `receiver` is sure to find the signal, so it stops first. */
-static void set_stopped(struct thread *receiver, bool is_stopped) {
-    struct process *process = receiver->process;
-    if (process->is_stopped == is_stopped) return;
-    process->is_stopped = is_stopped;
-    if (is_stopped) join_stop(receiver);
-    FOR_EACH_THREAD(thread) {
-        if (is_stopped && thread->process == process && thread != receiver) join_stop(thread);
-        bool waits_for_child =
-            thread->state == INTERRUPTIBLE && (thread->call == SYS_wait4 || thread->call == SYS_waitid);
-        if (waits_for_child && thread->process->pid == process->parent) wake(thread, BY_EVENT);
-    }
-    note_signal(process->parent, 0);
 }
 
 /* With a `tid` other than 0, the signal is for that thread of the target. */

@@ -56,6 +56,7 @@ static long retry_until_room(struct thread *thread, int fd) {
     if (result != -EAGAIN) return result;
     int64_t timeout_ns = socket_timeout_ns(copy_of(thread, fd), SO_SNDTIMEO);
     if (thread->wait.woken_by == BY_SIGNAL) return timeout_ns == NEVER ? INTERRUPTED : -EINTR;
+    if (timeout_ns != NEVER) thread->wait.stop_effect = ENDS_WAIT;
     int64_t retries = thread->wait.progress++;
     return retries * RETRY_NS < timeout_ns ? park(thread, deadline_after(RETRY_NS)) : -EAGAIN;
 }

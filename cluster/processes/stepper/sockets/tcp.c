@@ -97,6 +97,7 @@ long wait_for_socket(struct thread *thread, struct tcp_socket *socket, int timeo
     if (wait->woken_by == BY_SIGNAL) return wait->until_ns == NEVER ? INTERRUPTED : -EINTR;
     if (wait->woken_by == BY_TIMEOUT) return -EAGAIN;
     if (!wait->woken_by) wait->until_ns = deadline_after(timeout_ns(socket, timeout_option));
+    if (wait->until_ns != NEVER || wait->progress) wait->stop_effect = ENDS_WAIT;
     thread->empty_polls = 0;
     wait->channel = socket;
     return park(thread, wait->until_ns);
