@@ -81,7 +81,7 @@ class LiveControl(Control):
             for node in nodes:
                 real_primitives.check_message(self._setup, node, cut)
             # The nodes are down, so the fault has begun: don't wait while their writes are undone, which may take
-            # seconds. A host runs its calls in order, so a restart or another fault still comes after it.
+            # seconds. The host makes a node's restart and its other faults wait for that.
             for node in nodes:
                 self._fleet.slot_of[node].call("deliver", (node,), cut)
         return restart

@@ -5,7 +5,7 @@ import select
 import socket
 import time
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from functools import partial
 from typing import Any, TypeAlias
 
@@ -57,6 +57,9 @@ class ContainerLoop(HostLoop):
     def _up_nodes(self) -> list[HostedNode]:
         return [node for node in self._hosted.values() if node.is_up()]
 
+    def command_node(self, node_id: NodeId, call: Callable[[], None]) -> None:
+        self.command(lambda: self._hosted[node_id].after_undo(call) if node_id in self._hosted else call())
+
     # the run's beginning and end
 
     def boot(self, stage: tuple[NodeId, ...]) -> BootState:
@@ -105,6 +108,10 @@ class ContainerLoop(HostLoop):
         for node in self._hosted.values():
             node.wait()
         os.close(self._data_lock)
+
+    def _after_failure(self) -> None:
+        for node in self._hosted.values():
+            node.await_undo()  # the files of a failed run are kept too
 
     def _record_unready(self, node: HostedNode) -> None:
         event = self._boot.progress.not_ready(
@@ -258,9 +265,9 @@ class ContainerLoop(HostLoop):
             node.run_while_down()
             if (before := node.delayed_start) is not None and node.state is not State.IDLE:
                 node.delayed_start = None
-                self.restart(node.id, before)
+                node.after_undo(partial(self.restart, node.id, before))
                 if node.is_pause_active:
-                    self.pause(node.id)
+                    node.after_undo(partial(self.pause, node.id))
 
     def _wait(self, timeout_s: float | None) -> bool:
         while_down = (number for node in self._hosted.values() for number in node.descriptors_while_down())

@@ -201,12 +201,12 @@ class Host:
     def crash_nodes(self, nodes: tuple[NodeId, ...]) -> None:
         """Crash some nodes; the others keep running."""
         for node in nodes:
-            self._loop.command(partial(self._loop.crash, node))
+            self._loop.command_node(node, partial(self._loop.crash, node))
 
     def start_nodes(self, starts: dict[NodeId, int]) -> None:
         """Restart crashed nodes. `starts`: how often each has been started before."""
         for node, before in starts.items():
-            self._loop.command(partial(self._loop.restart, node, before))
+            self._loop.command_node(node, partial(self._loop.restart, node, before))
 
     def close_connections(self, nodes: tuple[NodeId, ...]) -> None:
         for node in nodes:
@@ -214,23 +214,24 @@ class Host:
 
     def pause(self, nodes: tuple[NodeId, ...]) -> None:
         for node in nodes:
-            self._loop.command(partial(self._loop.pause, node))
+            self._loop.command_node(node, partial(self._loop.pause, node))
 
     def resume(self, nodes: tuple[NodeId, ...]) -> None:
         for node in nodes:
-            self._loop.command(partial(self._loop.resume, node))
+            self._loop.command_node(node, partial(self._loop.resume, node))
 
     def change_impairments(self, impairments: dict[NodeId, NodeImpairments]) -> None:
         self._loop.command(partial(self._loop.change_impairments, impairments))
 
     def damage(self, damages: dict[NodeId, Damage]) -> None:
         """Damage disks before their nodes start the next time."""
-        self._loop.command(partial(self._loop.damages.update, damages))
+        for node, damage in damages.items():
+            self._loop.command_node(node, partial(self._loop.damages.update, {node: damage}))
 
     def deliver(self, nodes: tuple[NodeId, ...], message: Message) -> None:
         """Deliver a message without a sender to those of the nodes that are on this host."""
         for node in nodes:
-            self._loop.command(partial(self._loop.hand_if_here, node, message))
+            self._loop.command_node(node, partial(self._loop.hand_if_here, node, message))
 
     def is_syncing(self, node: NodeId) -> bool:
         return self._begun and self._loop.is_syncing(node)

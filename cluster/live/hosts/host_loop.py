@@ -117,6 +117,10 @@ class HostLoop(DurableLoop):
         self._commands.put(call)
         self._waker.wake()
 
+    def command_node(self, node_id: NodeId, call: Callable[[], None]) -> None:
+        """`command` for a change to one node. Those of a node keep their order."""
+        self.command(call)
+
     def connect(self, addresses: dict[str, str], host_of: dict[NodeId, str], observer: str) -> None:
         """Set the addresses of the other hosts; a host that is not listed is gone."""
         for host in [host for host in self._outboxes if host not in addresses]:
@@ -169,10 +173,14 @@ class HostLoop(DurableLoop):
             self._end()
         except BaseException as error:
             self.failure = error
+            self._after_failure()
         finally:
             self.over.set()
 
     # called by the loop itself
+
+    def _after_failure(self) -> None:
+        """Called instead of `_end`, or after an error in it."""
 
     def _begin(self, origin_ns: int) -> None:
         self.origin_ns = origin_ns

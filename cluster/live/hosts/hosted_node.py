@@ -8,7 +8,9 @@ import os
 import signal
 import sys
 import time
-from collections.abc import Iterable
+from collections import deque
+from collections.abc import Callable, Iterable
+from concurrent import futures
 from enum import Enum, auto
 from pathlib import Path
 
@@ -65,6 +67,8 @@ class HostedNode:
         self._killed_device: int | None = None  # until its next incarnation has a device
         self._delayed_cut: PowerCut | None = None  # until the idle container has ended
         self._with_network: set[int] = set()  # the numbers of the commands that may use the network while it is idle
+        self._undo: futures.Future[list[Event]] | None = None  # while a thread undoes its unsynced writes
+        self._waiting_changes: deque[Callable[[], None]] = deque()
 
     def is_up(self) -> bool:
         """Whether it has its processes, paused or not."""
@@ -119,12 +123,40 @@ class HostedNode:
         if self.state is State.IDLE:
             self._delayed_cut = cut
         elif self.state is State.OFF and self._has_run:
-            self.container.wait()
-            boot_request(self.folder).touch()
-            self._publish(cut_power(Disk(self.folder), cut, node=self.id, name=self.name))
+            thread = futures.ThreadPoolExecutor(1, "undo")  # it may take seconds, and the host has other nodes
+            self._undo = thread.submit(self._undo_writes, cut)
+            self._undo.add_done_callback(lambda _: self._loop.command(self._end_undo))
+            thread.shutdown(wait=False)
+
+    def after_undo(self, change: Callable[[], None]) -> None:
+        """Make a change to it now; or if its writes are being undone, after that and after the earlier changes."""
+        if self._undo is None:
+            change()
+        else:
+            self._waiting_changes.append(change)
+
+    def await_undo(self) -> None:
+        """Wait until no thread changes its files."""
+        if self._undo is not None:
+            futures.wait([self._undo])
+
+    def _undo_writes(self, cut: PowerCut) -> list[Event]:
+        self.container.wait()
+        boot_request(self.folder).touch()
+        return cut_power(Disk(self.folder), cut, node=self.id, name=self.name)
+
+    def _end_undo(self) -> None:
+        """Record what was lost, and make the changes that have waited. Raises FabricError."""
+        undo, self._undo = self._undo, None
+        if undo is not None:
+            self._publish(undo.result())
+        while self._waiting_changes and self._undo is None:  # a change may be another loss of power
+            self._waiting_changes.popleft()()
 
     def close(self) -> None:
-        """Kill all that it has, without waiting."""
+        """Kill all that it has, without waiting for its processes. An undo is completed. Raises FabricError."""
+        self._waiting_changes.clear()
+        self._end_undo()
         self.close_killed_device()
         if self.state is not State.OFF:
             self._close_container()
