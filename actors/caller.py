@@ -92,6 +92,7 @@ class Caller(Actor):
 
     _may_send_unseen: ClassVar[bool] = False  # whether a command may have requests that only a subclass knows of
     _router: Router | None = None  # of a caller of one service
+    _read_only_functions: tuple[str, ...] = ("read",)
 
     def __init__(self, node: Node, settings: Settings, patience: RetrySettings) -> None:
         super().__init__(node, settings)
@@ -426,7 +427,8 @@ class Caller(Actor):
         state = self._state_of(slot)
         state.in_doubt |= is_refused and slot.in_doubt
         others = router.after_refusal((*state.servers, slot.target)) if self._may_move(slot) else []
-        send = FailedSend(slot.target, slot.open.function == "read", is_pinned=slot.to != NOBODY, can_move=bool(others))
+        is_read = slot.open.function in self._read_only_functions
+        send = FailedSend(slot.target, is_read, is_pinned=slot.to != NOBODY, can_move=bool(others))
         match state.refused(send) if is_refused else state.reset(send):
             case "move":
                 server = one_of(self.choices, others)

@@ -23,6 +23,7 @@ from splitbrain.actors.layout import compiled
 from splitbrain.actors.load import Backlog, Load
 from splitbrain.actors.message import Event, Message, NodeId, Value
 from splitbrain.actors.node import Actor, Node
+from splitbrain.actors.overdue_arrivals import admit, catch_up
 from splitbrain.actors.request import Command, Redirect, Reply, Request, TimedRequest
 from splitbrain.actors.retry_budget import RetryBudget
 from splitbrain.actors.router import Router
@@ -53,7 +54,7 @@ class ClientSettings(Settings, frozen=True):
     first_fresh: int  # numbers from here on replace processes whose operation ended with `info`
     pool: int  # 0..pools-1, counted over all workloads
     pools: int
-    stop_after_ns: int  # no operation starts later than this after the start
+    stop_after_ns: int  # no operation is due later than this after the start
     prefix: str = ""  # of this workload's keys, where several workloads share a system
     any_server: bool = False  # `Actor.any_server` of the service that it calls
     follows_order: bool = False  # whether only `StartOperation` starts operations
@@ -61,6 +62,8 @@ class ClientSettings(Settings, frozen=True):
     by_distance: tuple[tuple[NodeId, ...], ...] = ()  # the servers that it calls, by region, the nearest first
     choice: Choice | None = None  # what `choose: auto` means; None: nearest with `any_server`, else leader
     system: dict[str, Any] = {}  # the settings of the service that it calls, as in the plan
+    read_only_functions: tuple[str, ...] = ("read",)  # those that go to another server after a reset
+    catches_up: bool = False  # whether it keeps all arrivals that were due while it was held up
 
 
 class StartOperation(Message, frozen=True):
@@ -114,7 +117,7 @@ class Client(Caller):
 
     def __init__(self, node: Node, settings: ClientSettings) -> None:
         super().__init__(node, settings, settings.workload)
-        self.settings = settings
+        self.settings, self._read_only_functions = settings, settings.read_only_functions
         self.slots = [Slot(process) for process in settings.processes]
         self.places = {process: index for index, process in enumerate(settings.processes)}  # process -> slot index
         self.routes[""] = self.route_to(node.peers)
@@ -188,7 +191,8 @@ class Client(Caller):
     def on_phase(self) -> None:
         """Draw the next arrival at the rate of the phase that begins now."""
         now_ns = self.node.monotonic_ns()
-        self.plan_arrival(min(self.phase_end_ns, now_ns), now_ns)
+        if not catch_up(self):
+            self.plan_arrival(min(self.phase_end_ns, now_ns), now_ns)
 
     def look_at_phase(self, now_ns: int) -> None:
         """Look up this pool's current rate, and when it ends."""
@@ -205,14 +209,13 @@ class Client(Caller):
 
         On a busy machine the timer fires late and several are due. The rate must not depend on how often it fires.
         """
+        if catch_up(self):
+            return
         now = self.node.monotonic_ns()
         while now < self.stop_ns:
             arrived_ns = min(self.arrival_ns, now)
             self.plan_arrival(arrived_ns, now)
-            if self.idle:
-                self.begin(self.take_idle(), arrived_ns)
-            else:
-                self.wait_for_process(arrived_ns)
+            admit(self, arrived_ns)
             if self.arrival_ns > now:
                 return
 
@@ -235,6 +238,7 @@ class Client(Caller):
 
     def on_stop(self) -> None:
         """Start nothing more. Arrivals that still wait for a free process are abandoned, and count as not answered."""
+        catch_up(self)
         self.abandon(self.stop_ns)
 
     def begin(self, number: int, intended_ns: int) -> None:
@@ -473,8 +477,10 @@ class Client(Caller):
         """Apply this load until the next `Load`."""
         if self.settings.workload.is_manual:
             return
-        self.load, self.phase_end_ns = load, 0
-        if self.settings.workload.is_open and self.node.monotonic_ns() < self.stop_ns:
+        catch_up(self)
+        has_ended = self.node.monotonic_ns() >= self.stop_ns
+        self.load, self.phase_end_ns = load, (self.phase_end_ns if has_ended and self.settings.catches_up else 0)
+        if self.settings.workload.is_open and not has_ended:
             self.schedule_arrival()  # arrivals are memoryless, so the next one is drawn again
         if load.reconnect:
             self.routes[""].leader = None

@@ -41,7 +41,7 @@ OF_OPERATIONS = (Invoke, Return)
 
 
 class Abandoned(Event, frozen=True):
-    """An arrival of an open loop that found no free client process within the workload's time-out.
+    """An arrival of an open loop that no client process took within the workload's time-out, or before its end.
 
     Nothing was sent, so it is not an operation in the history; it counts as unanswered.
     """

@@ -67,6 +67,7 @@ class Workload(ClientModel, frozen=True):
     """The base class of workloads, which add their fields and `call`."""
 
     functions: ClassVar[tuple[str, ...]] = ()  # the functions that it may call
+    read_only_functions: ClassVar[tuple[str, ...]] = ("read",)  # those that clients may resend after a reset
     model: ClassVar[str] = "kv"  # the model of these functions; checkers list it in `Checker.models`
     is_manual: ClassVar[bool] = False  # whether its clients start an operation only on `StartOperation`
 
@@ -136,3 +137,11 @@ class Workload(ClientModel, frozen=True):
         rate = self.phases[-1].rate if self.phases else self.rate
         assert rate is not None
         return rate, None
+
+
+def declared_reads(workload: Workload) -> tuple[str, ...]:
+    """A workload's `read_only_functions`; the default if its class uses that name for something other than names."""
+    names: object = workload.read_only_functions
+    if isinstance(names, tuple | list | set | frozenset) and all(isinstance(name, str) for name in names):
+        return tuple(sorted(names))
+    return Workload.read_only_functions

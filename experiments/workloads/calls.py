@@ -1,5 +1,8 @@
 """Calls to arbitrary functions of a service, with uniformly drawn keys. Every value is unique in the run."""
 
+# A field replaces a class variable, and the comment on its line is its description.
+# mypy: disable-error-code="misc"
+
 import random
 from collections.abc import Mapping
 from typing import Annotated
@@ -12,7 +15,13 @@ from splitbrain.actors.workload import Call, Workload
 from splitbrain.experiments.workloads.register import pick
 
 
-class Calls(Workload, frozen=True):
+class _KeywordSettings(Workload, frozen=True, kw_only=True):
+    """Keyword-only, so that a subclass's fields keep their positions."""
+
+    read_only_functions: tuple[str, ...] = ("read",)  # those of the mix that clients may resend after a reset
+
+
+class Calls(_KeywordSettings, frozen=True):
     """Call functions of a service by name, each with a key and a unique number."""
 
     model = ""  # the meaning of these functions is unknown, so checkers of operations need a model to be named

@@ -16,6 +16,7 @@ class Ledger(Workload, frozen=True):
     """Deposits and withdraws money, and queries balances; `look` queries a read model."""
 
     functions: ClassVar = ("move", "balance", "past", "look")
+    read_only_functions: ClassVar = ("balance", "past", "look")
     model: ClassVar = "ledger"
 
     accounts: int = 20  # number of accounts; fewer give more conflicts

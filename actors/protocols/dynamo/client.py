@@ -47,6 +47,7 @@ class ContextWorkload(SettlingWorkload, frozen=True):
     """A workload for stores with causal contexts. Its last phase, `settle`, only reads: all keys in turn."""
 
     model: ClassVar[str] = "siblings"
+    read_only_functions: ClassVar = (*READS, "scan")
 
     r: int | Named | None = None  # the replies that a read needs; by default the system's `r`
     w: int | Named | None = None
