@@ -354,6 +354,12 @@ CHANGES: tuple[Change, ...] = (
     ),
     Change(
         5,
+        "actors.programs.program:ProgramSettings.pause_interrupts_waits",
+        False,
+        "a program's `pause_interrupts_waits` is true instead of false",
+    ),
+    Change(
+        5,
         "actors.real.server:RealSettings.strict_http",
         False,
         "a real server's `strict_http` is true instead of false: an HTTP operation is one attempt at one server, and "

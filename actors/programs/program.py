@@ -62,6 +62,7 @@ class ProgramSettings(Settings, frozen=True):
     shuffle_threads: bool = True  # the seed chooses which thread runs next in virtual time; otherwise they take turns
     distant_exceptions: bool = True  # false: a failure quotes only the last lines of its standard error
     unnamed_exceptions: bool = True  # false: a failure quotes a stack only below a name like IOError
+    pause_interrupts_waits: bool = True  # false: in virtual time, no wait ends with EINTR after a pause
 
     def problems(self) -> list[tuple[str, str]]:
         problems = [
@@ -130,7 +131,15 @@ class Program(ProcessActor):
     def launch(self) -> Launch:
         seed = self.node.random("process").getrandbits(63)
         settings, date_ns = self.settings, _date_ns(self.settings.date)
-        return Launch(settings.command, settings.clock, seed, settings.env, date_ns, settings.shuffle_threads)
+        return Launch(
+            settings.command,
+            settings.clock,
+            seed,
+            settings.env,
+            date_ns,
+            settings.shuffle_threads,
+            settings.pause_interrupts_waits,
+        )
 
     def start(self) -> None:
         names = list(self.servers)

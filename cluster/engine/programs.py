@@ -7,17 +7,17 @@ from typing import TYPE_CHECKING
 
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.programs.process import ProcessActor
-from splitbrain.cluster.engine.drive import DrivenNode
+from splitbrain.cluster.engine.drive import NEVER, DrivenNode
 from splitbrain.cluster.fabric import Setup
 
 if TYPE_CHECKING:
     from splitbrain.cluster.processes.failpoints import Failpoint, Hits
     from splitbrain.cluster.processes.logs import Append
-    from splitbrain.cluster.processes.program import Child, FreeProcess, KeptFolder
+    from splitbrain.cluster.processes.program import Child, FreeProcess, KeptFolder, SteppedProcess
 
 
 class Programs:
-    """Starts, pauses and ends the processes. In virtual time a pause needs no signal: it only withholds steps."""
+    """Starts, pauses and ends the processes."""
 
     def __init__(self, setup: Setup) -> None:
         self.logs: Path | None = None  # the folder for their standard error; None: it is not kept
@@ -32,6 +32,7 @@ class Programs:
         self._latest: dict[NodeId, Child] = {}
         self._kept: dict[NodeId, KeptFolder] = {}  # of nodes that are down after a kill
         self._free: dict[NodeId, FreeProcess] = {}  # those that run in real time
+        self._stepped: dict[NodeId, tuple[DrivenNode, SteppedProcess]] = {}  # the others, if a pause signals them
         self._paused: set[NodeId] = set()
 
     def start(self, node: DrivenNode, actor: ProcessActor, now_ns: int) -> None:
@@ -42,12 +43,15 @@ class Programs:
         log = None if self.logs is None else self.logs / f"{topology.name(node.id)}.log"
         if log is not None and node.incarnation:
             append(log, logs.restart_line(now_ns))
-        process = program.start_process(actor.launch(), log, append, kept=self._kept.pop(node.id, None))
+        launch = actor.launch()
+        process = program.start_process(launch, log, append, kept=self._kept.pop(node.id, None))
         actor.process = self._latest[node.id] = process
         actor.client_settings = tuple(self._setup.actors[client].settings for client in topology.clients)
         if isinstance(process, program.FreeProcess):
             self._free[node.id] = process
-            self._paused.discard(node.id)
+        elif launch.pause_interrupts_waits:
+            self._stepped[node.id] = node, process
+        self._paused.discard(node.id)
 
     def keep_files(self, node: NodeId) -> None:
         """Let the next process of a node have the working folder of its present one, if it has one."""
@@ -58,11 +62,21 @@ class Programs:
         if node in self._free:
             self._paused.add(node)
             self._free[node].signal(signal.SIGSTOP)
+        elif node in self._stepped:
+            self._paused.add(node)
+            driven, process = self._stepped[node]
+            process.pause(driven.monotonic_ns())
 
     def resume(self, node: NodeId) -> None:
         if node in self._free:
             self._paused.discard(node)
             self._free[node].signal(signal.SIGCONT)
+        elif node in self._paused:
+            self._paused.discard(node)
+            driven, process = self._stepped[node]
+            # SIGCONT needs a step. It follows the mailbox, or overdue timers would always precede the messages.
+            if process.is_alive and driven.timer_deadlines.get("wake", NEVER) > driven.world.now_ns:
+                driven.set_timer("wake", 1)
 
     def pipes(self) -> dict[int, NodeId]:
         """The descriptors to poll, with their nodes: the output of each process that is running in real time."""
