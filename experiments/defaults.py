@@ -383,6 +383,18 @@ CHANGES: tuple[Change, ...] = (
         False,
         "a program's `unnamed_exceptions` is true instead of false, with the same effect",
     ),
+    Change(
+        5,
+        "actors.workload:Workload.read_only_functions",
+        False,
+        "after a reset, clients resend all `read_only_functions` of a workload's class, such as `get`, not only `read`",
+    ),
+    Change(
+        5,
+        "actors.client:ClientSettings.catches_up",
+        False,
+        "clients that are held up across the end of a run or a phase, or a change of the load, lose no due request",
+    ),
 )
 CURRENT = max((change.number for change in CHANGES), default=FIRST)
 

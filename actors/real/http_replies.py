@@ -1,19 +1,14 @@
 """What an HTTP reply means for an operation of a `client` that is a mapping."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Mapping, Sequence
 from http import HTTPStatus
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
 from splitbrain.actors.errors import Failed, Refused
 from splitbrain.actors.real.agent_messages import HttpResult
 from splitbrain.actors.real.http_requests import OK, REQUEST, RESULT
-
-if TYPE_CHECKING:  # agents start without msgspec
-    from splitbrain.actors.message import Value
 
 QUOTED_CHARACTERS = 200
 CONFLICTS = (HTTPStatus.CONFLICT, HTTPStatus.PRECONDITION_FAILED)
@@ -77,7 +72,7 @@ def _decoded(body: bytes) -> Any:
         return text or None
 
 
-def _value_at(data: Any, steps: Sequence[str], path: str) -> Value:
+def _value_at(data: Any, steps: Sequence[str], path: str) -> Any:
     """Follow the remaining steps of a path. A name applies to each item of a list. Raises KeyError and NoValue."""
     match data, steps:
         case list(), [step, *rest] if step.isdecimal():
@@ -92,5 +87,4 @@ def _value_at(data: Any, steps: Sequence[str], path: str) -> Value:
             raise NoValue(f"name the value inside the object, with {paths} beside its `{REQUEST}`")
         case _, [step, *_] if data is not None:
             raise KeyError(step)
-    value: Value = data
-    return value
+    return data

@@ -23,7 +23,7 @@ from splitbrain.actors.real.container import has_http_clients
 from splitbrain.actors.routing import CallModel, late_margin_of, routing_of
 from splitbrain.actors.settings import settings_from
 from splitbrain.actors.systems import SYSTEMS
-from splitbrain.actors.workload import Workload
+from splitbrain.actors.workload import Workload, declared_reads
 from splitbrain.chaos.tolerance import declares_any_timing
 from splitbrain.cluster.checked_values import with_checked_values
 from splitbrain.cluster.fabric import ActorSpec
@@ -33,7 +33,7 @@ from splitbrain.cluster.models.latency import profile_of
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments import expect
 from splitbrain.experiments.checkers.functions import ONLY_READS, ONLY_WRITES
-from splitbrain.experiments.defaults import values_at
+from splitbrain.experiments.defaults import is_on, values_at
 from splitbrain.experiments.plan.abilities import kind_of
 from splitbrain.experiments.plan.fault_traits import with_traits
 from splitbrain.experiments.plan.plan import PartPlan, Plan, ServicePlan, WorkloadPlan
@@ -47,6 +47,8 @@ from splitbrain.experiments.workloads import WORKLOADS
 from splitbrain.experiments.workloads.named import workload_named
 
 DECLARES_WAITS = "actors.node:Actor.longest_wait_ns"  # its row in `defaults.CHANGES`
+DECLARES_READS = "actors.workload:Workload.read_only_functions"  # likewise
+CATCHES_UP = "actors.client:ClientSettings.catches_up"  # likewise
 
 
 def system_class(plan: Plan) -> type[Actor]:
@@ -418,6 +420,7 @@ def client_pools(plan: Plan) -> tuple[ActorSpec, ...]:
     for part, workload, target, prefix in zip(plan.workloads, workloads, targets, prefixes, strict=True):
         kind, servers = kinds[target], _servers_by_region(plan, target)
         of_workload = getattr(workload, "client_type", None) if has_programs(plan) or part.name in WORKLOADS else None
+        declares_reads = is_on(DECLARES_READS, plan.defaults) or part.name == "calls"  # whose file names them
         for region, share, processes in divided_pools(plan, workload, first):
             client = ClientSettings(
                 name=part.called,
@@ -434,6 +437,8 @@ def client_pools(plan: Plan) -> tuple[ActorSpec, ...]:
                 choice=usual_choice(kind),
                 system=next(other.system.settings for other in plan.parts if other.name == target),
                 by_distance=tuple(tuple(servers[other]) for other in _nearest_first(plan, region, servers)),
+                read_only_functions=declared_reads(workload) if declares_reads else Workload.read_only_functions,
+                catches_up=is_on(CATCHES_UP, plan.defaults),
             )
             specs.append(ActorSpec(_on_fabric(of_workload or _client_type(kind, client), plan), client))
         first += workload.clients

@@ -10,6 +10,7 @@ from splitbrain.actors.programs.workload import ProgramWorkload
 from splitbrain.actors.service import Service
 from splitbrain.actors.settling import SettlingWorkload
 from splitbrain.actors.systems import SYSTEMS
+from splitbrain.actors.workload import declared_reads
 from splitbrain.cluster.topology import ALONE
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.spec.models import ExperimentFile
@@ -42,6 +43,19 @@ def check_workloads(file: ExperimentFile) -> Iterator[Finding]:
             if function not in functions:
                 there_are = did_you_mean(function, functions)
                 yield (*workload.path, "mix", function), f"{workload.name} has no function {function!r}; {there_are}"
+        yield from _unknown_reads(workload)
+
+
+def _unknown_reads(workload: NamedWorkload) -> Iterator[Finding]:
+    """A subclass may drop functions, so a class's `read_only_functions` are compared with its own `functions`."""
+    key, settings = "read_only_functions", workload.settings
+    owner = next(base for base in workload.kind.__mro__ if key in vars(base))
+    functions, path = getattr(owner, "functions", ()), workload.path
+    if key in workload.kind.__struct_fields__:
+        functions, path = workload.kind.functions or tuple(mix_of(workload)), (*path, key)
+    for function in declared_reads(settings) if functions else ():
+        if function not in (*functions, "read"):
+            yield path, f"{workload.name} has no function {function!r} for {key}; {did_you_mean(function, functions)}"
 
 
 def check_called(file: ExperimentFile) -> Iterator[Finding]:
