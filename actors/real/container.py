@@ -119,12 +119,6 @@ class ContainerActor(Actor):
     container: Container
     restart_container: Callable[[], bool]  # kills its processes and starts them; False while it executes a command
     _announce_death: Callable[[], None] = staticmethod(lambda: None)  # the fabric's sends `ServerDied` to the clients
-    _has_exited = False
-
-    def _on_killed(self) -> None:
-        """Called when a fault ends its processes, but not its machine."""
-        if not self._has_exited:
-            self._announce_death()
 
     def on_packets(self) -> None:
         """Send the container's packets."""

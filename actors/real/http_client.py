@@ -5,6 +5,7 @@ it says. A refused or broken connection follows the rules of `Caller`, and so en
 a `retry` or a `failover`.
 """
 
+from http import HTTPStatus
 from typing import Any, ClassVar
 
 from splitbrain.actors.caller import Slot
@@ -15,6 +16,8 @@ from splitbrain.actors.real.client import RealClient
 from splitbrain.actors.real.container import ServerDied
 from splitbrain.actors.real.events import HttpReplied
 from splitbrain.actors.request import Reply, Request
+from splitbrain.actors.router import Router
+from splitbrain.actors.routing import Routing
 
 
 class HttpClient(RealClient):
@@ -42,7 +45,7 @@ class HttpClient(RealClient):
         result = answer.value
         if answer.error is not None:  # the reply was no HTTP
             self.on_reply(answer.server, Reply(answer.process, answer.serial, answer.error, None))
-        elif isinstance(result, HttpResult) and (result.has_length or not self._has_died_during(answer)):
+        elif isinstance(result, HttpResult) and not self._may_be_cut(answer, result):
             self._on_whole(answer, result)
         else:
             self._on_broken(answer)
@@ -50,7 +53,10 @@ class HttpClient(RealClient):
     def _on_server_died(self, server: NodeId, _: ServerDied) -> None:
         self._died_ns[server] = self.node.monotonic_ns()
 
-    def _has_died_during(self, answer: Answered) -> bool:
+    def _may_be_cut(self, answer: Answered, result: HttpResult) -> bool:
+        """An error's status stands, even if its body is not whole."""
+        if result.has_length or (result.error and result.status >= HTTPStatus.MULTIPLE_CHOICES):
+            return False
         died_ns = self._died_ns.get(answer.server, -1)
         return any(sent_ns <= died_ns for sent_ns in self._under_way.get(answer.process, ()))
 
@@ -69,11 +75,8 @@ class HttpClient(RealClient):
         self._under_way[slot.process].pop()  # reports name no attempt, so the earliest time stays
         if self._under_way[slot.process]:
             return
-        is_refused = isinstance(report, Redirected)
-        if router is None:
-            self.end(slot, "unreachable" if is_refused else "connection-reset", None)
-        else:
-            self._recover(router, slot, is_refused=is_refused)
+        router = router or Router.of(Routing(failover="never"), "nearest", [[report.server]], self.patience.timeout_ns)
+        self._recover(router, slot, is_refused=isinstance(report, Redirected))
 
     handlers: ClassVar = {**RealClient.handlers, ServerDied: _on_server_died}
     reports: ClassVar = {Answered: on_answered, Redirected: _on_broken}

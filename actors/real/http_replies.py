@@ -51,9 +51,8 @@ def result_of(reply: HttpReply, template: Mapping[str, Any], function: str, *, k
     if not is_success:
         return result._replace(error=(Refused if function == "cas" and status in CONFLICTS else Failed)(name).answer)
     path = template.get(RESULT, "")
-    steps = [step.replace("{key}", key) for step in PATH_STEP.findall(path.removeprefix("$"))]
     try:
-        return result._replace(body="", value=_value_at(_decoded(reply.body), steps, path) if is_read else None)
+        return result._replace(body="", value=_value_at(_decoded(reply.body), path, key) if is_read else None)
     except KeyError:
         return result._replace(error=Failed(f"{name} without {path}").answer)
 
@@ -72,19 +71,22 @@ def _decoded(body: bytes) -> Any:
         return text or None
 
 
-def _value_at(data: Any, steps: Sequence[str], path: str) -> Any:
-    """Follow the remaining steps of a path. A name applies to each item of a list. Raises KeyError and NoValue."""
-    match data, steps:
-        case list(), [step, *rest] if step.isdecimal():
-            return _value_at(data[int(step)], rest, path) if int(step) < len(data) else None
-        case list(), _:
-            return tuple(_value_at(item, steps, path) for item in data)
-        case dict() as fields, [step, *rest]:
-            return _value_at(fields[step], rest, path)
-        case dict() as fields, []:
-            names = list(fields)[:5] or ["NAME"]
-            paths = " or ".join(f"`{RESULT}: {path}{'.' if path else ''}{name}`" for name in names)
-            raise NoValue(f"name the value inside the object, with {paths} beside its `{REQUEST}`")
-        case _, [step, *_] if data is not None:
-            raise KeyError(step)
-    return data
+def _value_at(document: Any, path: str, key: str) -> Any:
+    """Follow a path. A name applies to each item of a list. Raises KeyError and NoValue."""
+
+    def follow(data: Any, steps: list[str]) -> Any:
+        if isinstance(data, list):
+            if not (steps and steps[0].isdecimal()):
+                return tuple(follow(item, steps) for item in data)
+            return follow(data[int(steps[0])], steps[1:]) if int(steps[0]) < len(data) else None
+        if isinstance(data, dict) and steps:
+            name = steps[0].replace("{key}", key)  # a key may have no value yet, but a fixed name must be there
+            return follow(data[name] if name == steps[0] else data.get(name), steps[1:])
+        if isinstance(data, dict):
+            paths = (f"`{RESULT}: {path}{'.' if path else ''}{name}`" for name in list(data)[:5] or ["NAME"])
+            raise NoValue(f"name the value inside the object, with {' or '.join(paths)} beside its `{REQUEST}`")
+        if steps and data is not None:
+            raise KeyError(steps[0])
+        return data
+
+    return follow(document, PATH_STEP.findall(path.removeprefix("$")))

@@ -222,9 +222,7 @@ class RealServer(ContainerActor):
             self.node.emit(RoleChanged(role, self.term))
 
     def on_exited(self, exited: Exited) -> None:
-        self._has_exited = True
-        if exited.status or not self._is_terminated:  # else it has finished its replies
-            self._announce_death()
+        self._announce_death()
         if not (self._is_terminated and exited.status in CLEAN_STATUSES):
             self.node.emit(ProcessExited(exited.command, exited.status, exited.log))
         if self.settings.restart_ns is not None and not self._is_terminated:
@@ -243,7 +241,7 @@ class RealServer(ContainerActor):
             self.node.set_timer("restart", self.settings.restart_ns)
 
     def _on_restarted(self, _: Restarted) -> None:
-        self._awaits_restart = self._has_answered = self._has_exited = False
+        self._awaits_restart = self._has_answered = False
         self.node.emit(ProcessRestarted())
 
     def on_executed(self, executed: Executed) -> None:

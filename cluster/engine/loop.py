@@ -161,7 +161,7 @@ class Loop(Mailboxes):
             self._disks[node_id] = node.disk.kill()
             self.programs.keep_files(node_id)
             if isinstance(node.actor, ContainerActor):
-                node.actor._on_killed()
+                self.refuser.on_death(node_id)
         elif node.disk.asked == node.disk.durable:  # nothing to draw, and a new stream is slow
             self._disks[node_id] = node.disk.kill()
         else:

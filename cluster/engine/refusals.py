@@ -32,10 +32,12 @@ class Refuser:
             self._notify_callers(server, ConnectionReset())
 
     def on_death(self, server: NodeId) -> None:
-        """Notify the clients of a real server, whose kernel closes its connections as if it had finished."""
+        """Notify the clients of a real server. The notice is no packet, so no fault of a link delays or drops it."""
+        loop = self._loop
         for client in self._topology.clients:
-            if server in self._topology.peers(client):
-                self._transmit(server, client, ServerDied())
+            if server in self._topology.peers(client) and ServerDied in loop.setup.actors[client].kind.handlers:
+                loop.sent += 1
+                loop.forward_all((loop.now_ns,), server, client, ServerDied())
 
     def on_start(self, server: NodeId) -> None:
         """Over TCP, the requests that are under way belong to connections that the new process doesn't know."""
@@ -88,12 +90,9 @@ class Refuser:
                 self._send(server, node, message)
 
     def _send(self, server: NodeId, target: NodeId, message: Message) -> None:
-        if self._loop.sends_refusals() and not self._loop.is_silent(server):
-            self._transmit(server, target, message)
-
-    def _transmit(self, server: NodeId, target: NodeId, message: Message) -> None:
         loop = self._loop
-        if type(message) not in loop.setup.actors[target].kind.handlers:
+        is_handled = type(message) in loop.setup.actors[target].kind.handlers
+        if not is_handled or not loop.sends_refusals() or loop.is_silent(server):
             return
         link = loop.network.link(server, target)
         dues_ns = link.pass_(loop.now_ns, message)[:1]

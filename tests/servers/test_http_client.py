@@ -163,6 +163,7 @@ def test_a_path_finds_the_values_inside_objects(server, ids):
     reply = reply_of(200, json.dumps({"data": {"k": [{"id": one, "more": {}} for one in ids]}}).encode())
     values = [call(server, function, "k", None, reply)[1].value for function in ("rows", "jq", "first")]
     assert values == [tuple(ids), tuple(ids), ids[0] if ids else None]
+    assert call(server, "rows", "unwritten", None, reply)[1] == HttpResult(200, has_length=True, body="")
 
 
 @strict

@@ -13,6 +13,7 @@ pytestmark = needs("virtual-servers")
 
 KILL = {"at": "1s", "kill": {"nodes": "n1"}, "for": "2s"}
 DEPLOY = {"at": "1s", "rolling_restart": {"nodes": "n1", "down": "500ms"}}
+OPEN, CLOSED = {"rate": "150/s"}, {"clients": 4}
 CLOCKS = ["virtual", pytest.param("real", marks=[pytest.mark.ray, pytest.mark.long, pytest.mark.timeout(300)])]
 
 
@@ -31,7 +32,7 @@ def run(folder, style, *, nodes, workload, chaos=(), duration="3s", **settings):
     }
     (folder / "web.yaml").write_text(yaml.safe_dump(document))
     said = run_unprivileged("run", "web.yaml", "--json", folder=folder)
-    assert said.code == 0, said.out + said.err
+    assert said.code == (style == "exiting"), said.out + said.err  # an exit without a fault fails `servers-up`
 
     def rows(query):
         with duckdb.connect() as database:
@@ -47,9 +48,17 @@ def shares_during_kill(rows):
     return {error: count / errors.total() for error, count in errors.items()}
 
 
-@pytest.mark.parametrize("nodes", [1, 2, 3])
-def test_a_dead_server_costs_its_share_of_the_requests(tmp_path, nodes):
-    shares = shares_during_kill(run(tmp_path, "healthy", nodes=nodes, workload={"rate": "150/s"}, chaos=[KILL]))
+@pytest.mark.parametrize(("nodes", "load"), [(1, OPEN), (2, OPEN), (3, OPEN), (2, CLOSED)])
+def test_a_dead_server_costs_its_share_of_the_requests(tmp_path, nodes, load):
+    shares = shares_during_kill(
+        run(
+            tmp_path,
+            "healthy",
+            nodes=nodes,
+            workload=load,
+            chaos=[KILL | {"at": "0s", "for": "3s"}] if load is CLOSED else [KILL],
+        )
+    )
     assert shares["connection-refused"] == pytest.approx(1 / nodes, abs=0.09)  # three standard deviations
     assert shares.keys() <= {None, "connection-refused"}
 
@@ -57,7 +66,7 @@ def test_a_dead_server_costs_its_share_of_the_requests(tmp_path, nodes):
 @pytest.mark.parametrize(
     ("nodes", "keys"),
     [
-        (2, {"routing": {"choose": "nearest", "failover": "anywhere"}}),
+        (2, {"routing": {"failover": "anywhere"}}),
         (2, {"retry": {"attempts": 2, "after": "100ms"}}),
         (1, {"retry": {"attempts": 4, "after": "500ms"}, "timeout": "5s"}),
     ],
@@ -77,13 +86,13 @@ def test_a_status_moves_no_user_and_its_first_body_is_kept(tmp_path, keys):
 
 @pytest.mark.parametrize("clock", CLOCKS)
 @pytest.mark.parametrize(
-    ("style", "chaos", "is_cut"),
-    [("slow", [KILL], True), ("slow", [DEPLOY], True), ("exiting", [], True), ("graceful", [DEPLOY], False)],
+    ("style", "chaos"),
+    [("slow", [KILL]), ("slow", [DEPLOY]), ("exiting", []), ("quitting", [DEPLOY])],
 )
-def test_a_body_without_a_length_is_unknown_if_its_server_died(tmp_path, clock, style, chaos, is_cut):
+def test_a_body_without_a_length_is_unknown_if_its_server_died(tmp_path, clock, style, chaos):
     rows = run(tmp_path, style, nodes=1, workload={"clients": 1}, chaos=chaos, clock=clock)
     assert rows("SELECT DISTINCT result::INT FROM history WHERE outcome = 'ok'") == [(1234,)]
-    assert bool(rows("SELECT 1 FROM history WHERE error = 'connection-reset' AND outcome = 'info'")) == is_cut
+    assert rows("SELECT 1 FROM history WHERE error = 'connection-reset' AND outcome = 'info'")
 
 
 def test_errors_that_outlast_a_fault_are_no_mistake_of_the_client(tmp_path):

@@ -12,10 +12,10 @@ DEATH_AT_REQUEST = 5
 
 def serve(style):
     listener = socket.create_server(("", 8000))  # in the node's own network
-    if style == "graceful":
-        signal.signal(signal.SIGTERM, lambda *_: listener.close())
+    if style == "quitting":
+        signal.signal(signal.SIGTERM, lambda *_: os._exit(0))
     requests = 0
-    while listener.fileno() >= 0:
+    while True:
         with listener.accept()[0] as connection:
             if not connection.recv(4096):
                 continue
@@ -28,8 +28,6 @@ def serve(style):
                 os._exit(1)
             time.sleep(0 if style == "healthy" else 0.3)
             connection.sendall(b"34")
-        if listener.fileno() < 0:
-            os._exit(0)
 
 
 if __name__ == "__main__":
