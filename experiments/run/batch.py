@@ -1,7 +1,7 @@
 """Runs the plans of one command: in a process pool or as Ray tasks on the simulator, in turn on the Ray fabric.
 
 Starting Ray takes seconds and a simulated run often less than one, so a single machine uses a process pool. Runs
-on Ray go side by side if a cluster has separate machines for them.
+on Ray go side by side if a cluster has separate machines for them, or if the user gives a number of jobs.
 """
 
 import contextlib
@@ -41,7 +41,7 @@ class Batch(msgspec.Struct, frozen=True, kw_only=True):
     group: str
     source: bytes | None = None  # the bytes of the experiment file
     address: str | None = None  # of a running Ray cluster; simulator runs become its tasks
-    workers: int | None = None  # processes for simulator runs; None: one per core
+    workers: int | None = None  # runs at a time; None: one per core, and on a local Ray one
     metered: bool = False  # pass the metrics to `watch` too
     keep_going: bool = False  # continue after a run that failed
     second_core: bool = False  # as in `execute`, for simulator runs that have the machine to themselves
@@ -130,8 +130,9 @@ def _run_each(batch: Batch, watch: Callable[[int, Progress], None]) -> Iterator[
         return _as_tasks(batch)
     if simulated and workers > 1:
         return _in_pools(batch, workers)
-    on_cluster = joins_cluster(batch.address) and all(plan.fabric == RAY for plan in batch.plans)
-    if on_cluster and len(batch.plans) > 1 and not batch.metered:  # `watch` gets the metrics of one run at a time
+    has_room = joins_cluster(batch.address) or (batch.workers or 1) > 1
+    at_once = has_room and all(plan.fabric == RAY for plan in batch.plans)
+    if at_once and len(batch.plans) > 1 and not batch.metered:  # `watch` gets the metrics of one run at a time
         return _side_by_side(batch, watch)
     return _one_by_one(batch, watch)
 
@@ -140,12 +141,12 @@ def _side_by_side(batch: Batch, watch: Callable[[int, Progress], None]) -> Itera
     from splitbrain.experiments.run.side_by_side import side_by_side  # imported here: it is rarely used
 
     def run(
-        plan: Plan, watch_this: Callable[[Progress], None], machines: Collection[str] | None
+        queued_ns: int, plan: Plan, watch_this: Callable[[Progress], None], machines: Collection[str] | None
     ) -> Finished | Exception:
-        return _outcome(batch, lambda: _run_one(batch, plan, watch_this, machines=machines))
+        return _outcome(batch, lambda: _run_one(batch, plan, watch_this, queued_ns, machines=machines))
 
     with fabric_session(RAY, batch.address):
-        runs = ((plan, run) for plan in batch.plans)
+        runs = ((plan, partial(run, queued_ns)) for plan, queued_ns in batch.dated_plans())
         yield from side_by_side(runs, address=batch.address, most=batch.workers, watch=watch)
 
 
