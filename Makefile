@@ -13,13 +13,29 @@ FOUND_PYTHON = $(or $(call first_python,$(CANDIDATES),$(IS_COMPLETE)),$(call fir
 BASE_PYTHON := $(if $(PYTHON),$(call first_python,"$(PYTHON)",pass),$(or $(VENV_PYTHON),$(FOUND_PYTHON)))
 UNSUPPORTED = splitbrain needs Python $(firstword $(PYTHONS)) to $(lastword $(PYTHONS)), and $(if $(PYTHON),$(PYTHON) is none of them,there is none on the PATH); name one with: make PYTHON=/path/to/python
 VENV = .venv/pyvenv.cfg
+# The steps of the installation, in order. Each file exists once its step is complete.
+FIRST_PACKAGES = .venv/.first-packages
+DEPENDENCIES = .venv/.dependencies
+BUILT = .venv/.built
 INSTALLED = .venv/.installed
 TOOLS = .venv/.tools
+BUILD = .venv/build
 PIP = $(BIN)/pip install --quiet --disable-pip-version-check --no-compile --constraint constraints.txt
+# pip may take a package that it has half unpacked for installed, so after an interruption it writes all anew.
+install_packages = again=$$(test ! -e $@.begun || echo --ignore-installed); touch $@.begun && $(PIP) $$again $(1) && rm $@.begun
+PRINT_DEPENDENCIES = import configparser as c, tomllib as t; f = c.ConfigParser(); f.read("setup.cfg"); print(f["options"]["install_requires"], *t.load(open("pyproject.toml", "rb"))["build-system"]["requires"], sep="\n")
+FROM_SOURCE = PYTHONPATH="$(CURDIR)" $(BIN)/python -m splitbrain
 PRINT_DEV_PACKAGES = import configparser as c; f = c.ConfigParser(); f.read("setup.cfg"); print(*map(f["options.extras_require"].get, ("dev", "docs", "servers")))
 LINT = .ci/lint
 NICE = nice -n 19
-SIDE_BY_SIDE = $(MAKE) --no-print-directory --jobs=3 --keep-going
+SUBMAKE = $(MAKE) --no-print-directory
+SIDE_BY_SIDE = $(SUBMAKE) --jobs=3 --keep-going
+# Each worker of pytest collects all tests, so more than eight gain little.
+JOBS = $$($(BIN)/python -c 'from splitbrain.cluster.available_cores import cores; print(min(cores(), 8))')
+LINTS = lint-python lint-js-and-c lint-imports lint-types
+TEST_PARTS = test-ray test-sim $(LINTS)
+PASSED = .venv/passed
+FAILED_PARTS = $(filter-out $(shell ls $(PASSED)),$(TEST_PARTS))
 # For pytest, as in `make test OPTIONS=--random-order`.
 OPTIONS =
 SELECT = not long
@@ -28,12 +44,14 @@ SLICE = $(shell git rev-parse --short=8 HEAD 2>/dev/null || echo 0)
 CATALOG = experiments/catalog
 PACKAGES = actors cluster chaos experiments benchmarks
 COMPILED = $(shell find actors cluster experiments -name '*.py[xd]' -o -name '*.pxi')
+GENERATED_C = $(patsubst %.pyx,%.c,$(filter %.pyx,$(COMPILED)))
 STEPPER = cluster/processes/lockstep.c cluster/processes/preload.c $(shell find cluster/processes/stepper -name '*.[ch]')
 
 # Where this is set, as in many containers, each process that a test starts would compile all modules anew.
 unexport PYTHONDONTWRITEBYTECODE
 
 .PHONY: help install setup demo quick test test-rest test-sim test-ray test-slice test-long test-versions costs lint format docs site claims release layouts clean
+.PHONY: demo-on-ray test-parts clang-tidy $(LINTS)
 help: ## this list
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed 's/:[^#]*## /\t/' | expand -t 15
 
@@ -50,63 +68,112 @@ $(VENV):
 	@echo "making .venv with $(BASE_PYTHON)"
 	@"$(BASE_PYTHON)" -m venv --clear .venv
 
-# Bytecode is written here, by all cores: where Python may write none, each command would compile all that it imports.
-$(INSTALLED): $(VENV) setup.cfg setup.py constraints.txt $(COMPILED) $(STEPPER)
-	@echo "installing into .venv and compiling the simulator: a minute or two"
+# Enough for a simulated run.
+$(FIRST_PACKAGES): $(VENV)
 	@test -x $(BIN)/pip || "$(BASE_PYTHON)" -m venv .venv
+	@$(call install_packages,click msgspec numpy PyYAML rich)
+	@touch $@
+
+$(DEPENDENCIES): $(FIRST_PACKAGES) setup.cfg pyproject.toml constraints.txt
+	@echo "installing Ray and the other dependencies into .venv"
+	@$(BIN)/python -c '$(PRINT_DEPENDENCIES)' >$@.txt
+	@$(call install_packages,--requirement $@.txt)
+	@touch $@
+
+# This step changes no module that a run could import, so the demo runs beside it.
+# Bytecode is written here, by all cores: where Python may write none, each command would compile all that it imports.
+$(BUILT): $(DEPENDENCIES) setup.py $(COMPILED) $(STEPPER)
+	@echo "compiling the simulator: about a minute"
+	@rm -rf $(BUILD) $(GENERATED_C) && mkdir -p $(BUILD)/lib
+	@SPLITBRAIN_WERROR=1 $(NICE) $(BIN)/python setup.py build_ext --build-lib $(BUILD)/lib --build-temp $(BUILD)/temp \
+		>$(BUILD)/log 2>&1 || { cat $(BUILD)/log; exit 1; }
+	@$(NICE) $(BIN)/python -W ignore -m compileall -qq -j0 $(PACKAGES) splitbrain/*.py .venv/lib || true
+	@touch $@
+
+# Each compiled file appears whole, and the command comes last.
+$(INSTALLED): $(BUILT)
 	@rm -f cluster/processes/lockstep cluster/processes/preload
-	@SPLITBRAIN_WERROR=1 $(PIP) --editable .
-	@$(BIN)/python -W ignore -m compileall -qq -j0 $(PACKAGES) splitbrain/*.py .venv/lib || true
+	@for file in $$(cd $(BUILD)/lib && find . -type f); do \
+		cp $(BUILD)/lib/$$file $$file.new && mv $$file.new $$file || exit; \
+	done
+	@export SPLITBRAIN_PURE=1; $(call install_packages,--no-deps --no-build-isolation --editable .)
 	@touch $@
 
 # OpenTelemetry's types get a folder of their own: Ray's agent takes any package of that name for the whole of it, and dies.
 # Node.js is optional. Without it, `make lint` says what it skips.
 $(TOOLS): $(VENV) setup.cfg constraints.txt $(wildcard $(LINT)/package*.json) | $(INSTALLED)
 	@echo "installing what the tests need"
-	@$(BIN)/python -c '$(PRINT_DEV_PACKAGES)' | $(PIP) --requirement /dev/stdin
+	@$(BIN)/python -c '$(PRINT_DEV_PACKAGES)' >$@.txt
+	@$(call install_packages,--requirement $@.txt)
 	@$(PIP) --no-deps --target .venv/opentelemetry --upgrade opentelemetry-proto
 	@command -v npm >/dev/null && npm ci --prefix $(LINT) >/dev/null || echo "going on without ESLint and Prettier"
 	@touch $@
 
-# On a busy machine the runs on Ray can't check their times, and exit 1. Their output says so, and the demo goes on.
-demo: install ## Raft and Dynamo over three regions, on the simulator and on Ray: three minutes
-	$(BIN)/splitbrain run raft-vs-dynamo --quiet
-	@echo $(BIN)/splitbrain run raft-vs-dynamo --fabric ray
-	@$(BIN)/splitbrain run raft-vs-dynamo --fabric ray $$([ -t 2 ] || echo --quiet) || \
-		{ [ $$? = 1 ] && $(BIN)/splitbrain show @last-group --json | grep -c '"machine too small:' >/dev/null; }
-	$(BIN)/splitbrain report @last-group~1
+# The demo needs nothing compiled. But it would import the modules of an earlier build, so those are renewed first.
+demo: $(if $(shell find actors cluster experiments -name '*.so'),install,$(FIRST_PACKAGES)) ## Raft and Dynamo over three regions, on the simulator and on Ray
+	@echo splitbrain run raft-vs-dynamo
+	@$(FROM_SOURCE) run raft-vs-dynamo --quiet
+	@$(SUBMAKE) --silent --jobs=2 $(BUILT) demo-on-ray
+	@$(SUBMAKE) --silent install
+	@echo splitbrain report @last-group~1
+	@$(BIN)/splitbrain report @last-group~1
+	@echo "for the command splitbrain, run: source $(BIN)/activate"
 
-# mypy would take types from the user's PYTHONPATH instead of .venv.
-lint: setup ## linters and formats of Python, JavaScript and C, import contracts, types
+# On a busy machine the runs on Ray can't check their times, and exit 1. Their output says so, and the demo goes on.
+demo-on-ray: $(DEPENDENCIES)
+	@echo splitbrain run raft-vs-dynamo --fabric ray --jobs 2
+	@$(FROM_SOURCE) run raft-vs-dynamo --fabric ray --jobs 2 $$([ -t 2 ] || echo --quiet) || \
+		{ [ $$? = 1 ] && $(FROM_SOURCE) show @last-group --json | grep -c '"machine too small:' >/dev/null; }
+
+lint: $(LINTS) clang-tidy ## linters and formats of Python, JavaScript and C, import contracts, types
+
+lint-python: setup
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
+
+lint-js-and-c: setup
 	$(NICE) $(BIN)/python $(LINT)/check.py
-	$(BIN)/lint-imports
+
+lint-imports: setup
+	$(NICE) $(BIN)/lint-imports
+
+# mypy would take types from the user's PYTHONPATH instead of .venv.
+lint-types: setup
 	PYTHONPATH= $(NICE) $(BIN)/mypy
+
+clang-tidy: setup
+	$(NICE) $(BIN)/python $(LINT)/check.py --tidy
 
 format: setup ## format Python, JavaScript and C as `make lint` expects
 	$(BIN)/ruff format .
 	$(BIN)/python $(LINT)/check.py --format
 
-# Runs on Ray mostly wait. They are in real time, so all else is nice to them.
-test: setup ## lint, the cheap tests and the smoke tests: 5 to 10 minutes
-	@SPLITBRAIN_EXAMPLES=few $(SIDE_BY_SIDE) test-ray lint test-sim SELECT="not long and not costly" RAY_JOBS=0
+# A failed command would leave the last line to make, hence `error`.
+test: test-parts ## lint, types, the cheap tests and the smoke tests
+	$(if $(FAILED_PARTS),$(error FAILED: $(FAILED_PARTS); the errors are above))
+	@echo "all passed: $(TEST_PARTS)"
 
-test-rest: setup ## the costly tests, and all properties with more examples
-	@$(SIDE_BY_SIDE) test-ray test-sim SELECT="not long and (costly or hypothesis)"
+# Runs on Ray mostly wait. They are in real time, so all else is nice to them.
+test-parts: setup
+	@rm -rf $(PASSED) && mkdir $(PASSED)
+	@SPLITBRAIN_EXAMPLES=few $(SIDE_BY_SIDE) $(TEST_PARTS:%=$(PASSED)/%) SELECT="not long and not costly" RAY_JOBS=0 || true
+
+$(TEST_PARTS:%=$(PASSED)/%): $(PASSED)/%: %
+	@touch $@
+
+test-rest: setup ## clang-tidy, the costly tests, and all properties with more examples
+	@$(SIDE_BY_SIDE) test-ray test-sim clang-tidy SELECT="not long and (costly or hypothesis)"
 
 test-sim: setup ## the tests that start no Ray, except the long ones
-	@$(NICE) $(BIN)/pytest -n 2 --dist worksteal -m "not ray and $(SELECT)" $(OPTIONS)
+	@$(NICE) $(BIN)/pytest -n $(JOBS) --dist worksteal -m "not ray and $(SELECT)" $(OPTIONS)
 
 test-ray: setup ## the tests on Ray, except the long ones; their output comes at the end
 	@output=$$(mktemp); \
 	$(BIN)/pytest -n $(RAY_JOBS) --dist loadfile -m "ray and $(SELECT)" $(OPTIONS) >$$output 2>&1; failed=$$?; \
 	cat $$output; rm $$output; exit $$failed
 
-quick: setup ## ruff, and the cheap tests of protocols, faults and checkers: a minute
-	$(BIN)/ruff check .
-	$(BIN)/ruff format --check .
-	SPLITBRAIN_EXAMPLES=few $(BIN)/pytest -q -n 2 -m "not long and not ray and not costly" tests/actors tests/chaos tests/experiments/checkers
+quick: lint-python ## ruff, and the cheap tests of protocols, faults and checkers
+	SPLITBRAIN_EXAMPLES=few $(BIN)/pytest -q -n $(JOBS) -m "not long and not ray and not costly" tests/actors tests/chaos tests/experiments/checkers
 
 test-slice: setup ## some minutes of the long tests, drawn with SLICE, by default the commit
 	@echo "to repeat this slice: make test-slice SLICE=$(SLICE)"
@@ -141,4 +208,4 @@ clean: ## remove .venv and caches; runs stay
 	rm -rf .venv $(LINT)/node_modules build dist *.egg-info .pytest_cache .mypy_cache .ruff_cache .import_linter_cache .hypothesis
 	find . -name __pycache__ -type d -prune -exec rm -rf {} +
 	find actors cluster experiments \( -name '*.so' -o -name lockstep -o -name preload \) -delete
-	rm -f $(patsubst %.pyx,%.c,$(filter %.pyx,$(COMPILED)))
+	rm -f $(GENERATED_C)

@@ -45,7 +45,7 @@ def check(tmp_path):
     ids=["eslint", "prettier", "clang-tidy", "clang-format"],
 )
 def test_a_bad_new_file_fails(check, path, text, errors):
-    code, output = check(path, text)
+    code, output = check(path, text, *["--tidy"] * errors[0].startswith("bugprone"))
     assert code == 1
     assert all(error in output for error in (path, *errors)), output
 
@@ -58,7 +58,8 @@ def test_a_bad_new_file_fails(check, path, text, errors):
 def test_a_formatted_file_that_uses_older_names_passes(check, tmp_path, path, text):
     check(path, text, "--format")
     assert {name: (tmp_path / name).read_text() for name in OLD_FILES} == OLD_FILES
-    assert check(path, (tmp_path / path).read_text()) == (0, "")
+    for options in ([], ["--tidy"]):
+        assert check(path, (tmp_path / path).read_text(), *options) == (0, "")
 
 
 @pytest.mark.parametrize(("required", "expected"), [("", 0), ("1", 1)])

@@ -55,8 +55,7 @@ def check_c(files: list[str], *, only_format: bool) -> bool:
     clang_format = (PYTHON_TOOLS / "clang-format", f"--style=file:{HERE / 'clang-format.yaml'}", *files)
     if only_format:
         return passes(*clang_format, "-i")
-    is_formatted = passes(*clang_format, "--dry-run", "--Werror")
-    return lint_c(files) and is_formatted
+    return passes(*clang_format, "--dry-run", "--Werror")
 
 
 def lint_c(files: list[str]) -> bool:
@@ -72,12 +71,15 @@ def lint_c(files: list[str]) -> bool:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--format", action="store_true", help="format the files instead of checking them")
-    only_format = parser.parse_args().format
+    parser.add_argument("--tidy", action="store_true", help="run only clang-tidy, which is slow and else left out")
+    options = parser.parse_args()
+    if options.tidy:
+        return 0 if lint_c([file for file in sources(".c", ".h") if file not in EXEMPT]) else 1
     results = []
     for check, suffixes in ((check_javascript, (".js", ".mjs", ".cjs")), (check_c, (".c", ".h"))):
         files = [file for file in sources(*suffixes) if file not in EXEMPT]
         if files:
-            results.append(check(files, only_format=only_format))
+            results.append(check(files, only_format=options.format))
     return 0 if all(results) else 1
 
 

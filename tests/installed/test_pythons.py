@@ -28,7 +28,7 @@ def output(*command, **options):
 def make(tmp_path):
     """Calls make in a folder with the files that it reads."""
     require("make")
-    for name in ("Makefile", "setup.cfg", "setup.py", "constraints.txt"):
+    for name in ("Makefile", "setup.cfg", "setup.py", "pyproject.toml", "constraints.txt"):
         shutil.copy(ROOT / name, tmp_path)
     for name in ("actors", "cluster", "experiments"):
         (tmp_path / name).symlink_to(ROOT / name)
