@@ -43,12 +43,12 @@ def main() -> None:
 
 
 def report(browser: "Browser", folder: Path) -> None:
-    """Take a picture of the first screen of the README's comparison."""
+    """Take a picture of the strips and the map in the demo's report."""
     splitbrain(folder, "run", "raft-vs-dynamo")
     splitbrain(folder, "report", "@last-group", "--out", str(folder / "page.html"))
-    page = browser.new_page(viewport={"width": 1360, "height": 860})
+    page = browser.new_page(viewport={"width": WIDTH, "height": 860}, device_scale_factor=2)
     page.goto((folder / "page.html").as_uri())
-    page.screenshot(path=PICTURES / "report.png")
+    page.locator(".stage").screenshot(path=PICTURES / "report.png", style=f".stage {{ padding: {MARGIN}px }}")
 
 
 def _debugger(browser: "Browser", folder: Path) -> None:
