@@ -360,6 +360,13 @@ CHANGES: tuple[Change, ...] = (
     ),
     Change(
         5,
+        "actors.real.server:RealSettings.limits_backlog",
+        False,
+        "a real server's `limits_backlog` is true instead of false: in virtual time too, a full accept queue drops "
+        "the SYNs of other nodes",
+    ),
+    Change(
+        5,
         "actors.real.server:RealSettings.strict_http",
         False,
         "a real server's `strict_http` is true instead of false: an HTTP operation is one attempt at one server, and "

@@ -89,6 +89,7 @@ class RealSettings(Settings, frozen=True, kw_only=True):
     unnamed_exceptions: bool = True  # false: in virtual time, a failure quotes a stack only below a name like IOError
     pause_spares_kernel: bool = True  # false: a paused node completes no TCP handshake, and acknowledges nothing
     pause_interrupts_waits: bool = True  # false: in virtual time, no wait ends with EINTR after a pause
+    limits_backlog: bool = True  # false: in virtual time, any number of connections can wait for `accept`
     strict_http: bool = True  # false: an HTTP client leaves a server that fails, and may take a cut reply for a result
 
     _not_waits: ClassVar[tuple[str, ...]] = ("ready_within_ns", "restart_within_ns", "restart_ns")

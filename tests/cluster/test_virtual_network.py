@@ -23,6 +23,7 @@ from splitbrain.cluster.processes.virtual.socket_frames import (
     OPTION_VALUES,
     OPTIONS,
     RESET,
+    ROOM,
     Flow,
     Options,
 )
@@ -39,7 +40,11 @@ class Pair:
         self.link = lambda data: [(MS, data)]
         self.nodes = [NodeNetwork(node, partial(self.take_frame, node), on_change=self.note) for node in (0, 1)]
         self.nodes[SERVER].on_frame(LISTEN, PORT, NUMBER.pack(1), 0)
+        self.set_room(128)
         self.tell(CLIENT, OPEN)
+
+    def set_room(self, room):
+        self.nodes[SERVER].on_frame(ROOM, PORT, NUMBER.pack(room), self.now_ns)
 
     def take_frame(self, node, kind, key, data):
         assert key == KEYS[node]
@@ -113,6 +118,20 @@ def test_a_short_exchange_survives_any_fates_of_its_first_packets():
         pair.tell(CLIENT, FIN)
         pair.run(100 * SECOND)
         assert pair.frames[SERVER] == [(OPEN, b""), (DATA, b"x"), (FIN, b"")], fates
+
+
+@pytest.mark.parametrize("sent", [[], [(DATA, b"x"), (FIN, b"")]])
+def test_a_handshake_during_which_the_accept_queue_fills_ends_once_there_is_room(sent):
+    pair = Pair()
+    pair.run(2 * MS)
+    pair.set_room(0)
+    for frame in sent:
+        pair.tell(CLIENT, *frame)
+    pair.run(2 * SECOND)
+    assert pair.frames == ([(CONNECTED, b"")], [])
+    pair.set_room(1)
+    pair.run(5 * SECOND)
+    assert pair.frames[SERVER] == [(OPEN, b""), *sent]
 
 
 def test_replies_carry_the_acknowledgements_which_need_no_frames(pair):

@@ -1,5 +1,6 @@
 """The peer of a paused server sees what it would see after SIGSTOP on Linux, with both clocks."""
 
+import shlex
 import signal
 import subprocess
 import sys
@@ -77,6 +78,30 @@ def test_a_server_that_restarts_during_its_pause_refuses_connections(fault):
 @virtual
 def test_with_earlier_defaults_no_connection_opens():
     assert seen_in_virtual_time(PAUSE, defaults=3)[0][2].startswith("TimeoutError")
+
+
+@virtual
+@pytest.mark.parametrize(("defaults", "opened"), [(4, "9"), (5, "6")])
+def test_a_paused_server_queues_one_connection_more_than_its_backlog(defaults, opened):
+    program = """
+import os, socket, time
+listener, address = socket.create_server(("", 9123), backlog=5), (os.environ["FIRST"], 9123)
+while os.environ["NAME"] == "n1":
+    listener.accept()[0].close()
+socket.setdefaulttimeout(0.1)
+while True:
+    time.sleep(0.1)
+    try:
+        socket.create_connection(address).recv(1)
+    except ConnectionRefusedError:
+        pass
+    except TimeoutError:
+        print("saw", 1 + sum(socket.socket().connect_ex(address) == 0 for _ in range(8)), flush=True)
+        time.sleep(99)
+"""
+    system = server(run=[SERVE, f'exec "$PYTHON" -Sc {shlex.quote(program)}'])
+    run = witness(nodes=2, system=system, chaos=[PAUSE], duration="5s", defaults=defaults)
+    assert [line.words for line in run.logged("n2", "saw")] == [["saw", opened]]
 
 
 @needs()

@@ -92,6 +92,10 @@ class SocketConnection(TcpSender):
                 self._send_waiting(now_ns)
                 self._abort("reset")
 
+    def joins_accept_queue(self, packet: Transmission) -> bool:
+        """Whether this packet would complete the handshake at the listener's end."""
+        return not (self._is_established or self._is_outgoing) and packet.ack.packet > self._acknowledged_packet
+
     def on_packet(self, packet: Transmission, now_ns: int) -> None:
         """Take a packet that has this connection's tags."""
         if self.ends.target_tag == NO_TAG:

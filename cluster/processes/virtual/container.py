@@ -69,7 +69,9 @@ class VirtualContainer:
         connection = load_connection(kind.local_connection(settings) if is_server else kind.client_connection(settings))
         self.environment = environment_of(node, topology, kind, settings)
         self.stepper = stepper = new_stepper(setup, node, self.environment, seed=rng.getrandbits(63))
-        self.network = network.NodeNetwork(node, stepper.send, mtu=settings.mtu, on_change=self._on_connection)
+        self.network = network.NodeNetwork(
+            node, stepper.send, mtu=settings.mtu, limits_backlog=settings.limits_backlog, on_change=self._on_connection
+        )
         self.disk = NodeDisk(
             stepper.root, stepper.send, fsync_ns=setup.disk.fsync_ns, seed=rng.getrandbits(63), settings=settings
         )

@@ -18,7 +18,7 @@ from splitbrain.cluster.processes.virtual.packets import (
     decode,
     encode,
 )
-from splitbrain.cluster.processes.virtual.socket_frames import DATAGRAM, KINDS, LISTEN, NUMBER, OPEN, Flow
+from splitbrain.cluster.processes.virtual.socket_frames import DATAGRAM, KINDS, LISTEN, NUMBER, OPEN, ROOM, Flow
 
 __all__ = ["KINDS", "ConnectionChange", "NodeNetwork"]
 
@@ -34,10 +34,12 @@ class NodeNetwork:
         send: Callable[[int, int, bytes], None],
         *,
         mtu: int = 1500,
+        limits_backlog: bool = True,
         on_change: Callable[[ConnectionChange], None] | None = None,
     ) -> None:
         """`send(kind, key, data)` queues a frame for the stepper."""
         self._node, self._mss_bytes = node, mtu - HEADER_BYTES
+        self._limits_backlog = limits_backlog
         self._outputs = Outputs(send, self._send_packet, on_change or (lambda _: None))
         self._now_ns, self._last_tag = 0, NO_TAG
         self._reset_peers: Mapping[NodeId, int] = {}
@@ -47,6 +49,7 @@ class NodeNetwork:
     def power_off(self) -> None:
         """Forget all sockets, without telling their peers."""
         self._listening: set[int] = set()
+        self._accept_room: Counter[int] = Counter()  # by port
         self._connections: dict[Flow, SocketConnection] = {}
         self._changed: dict[Flow, SocketConnection] = {}  # since their last `advance`
         self._dues_ns: dict[Flow, int] = {}
@@ -76,6 +79,8 @@ class NodeNetwork:
             self._send_packet(flow.peer, Datagram(data))
         elif kind == LISTEN:
             (self._listening.add if NUMBER.unpack(data)[0] else self._listening.discard)(flow.port)
+        elif kind == ROOM:
+            self._accept_room[flow.port] = NUMBER.unpack(data)[0]
         elif kind == OPEN:
             self._apply_resets(self._add(flow, NO_TAG))
         elif connection := self._connections.get(flow):
@@ -122,6 +127,10 @@ class NodeNetwork:
             if isinstance(packet, Reset):
                 connection.on_reset()
             else:
+                if connection.joins_accept_queue(packet):
+                    if self._is_full(flow.port):
+                        return
+                    self._accept_room[flow.port] -= 1  # a paused stepper sends no ROOM
                 connection.on_packet(packet, self._now_ns)
             self._note_change(connection)
         elif isinstance(packet, Transmission):
@@ -131,8 +140,14 @@ class NodeNetwork:
                 answer = Ends(self._node, flow.port, flow.peer_port, ends.target_tag, ends.source_tag)
                 self._send_packet(flow.peer, Reset(answer))
 
+    def _is_full(self, port: int) -> bool:
+        """Whether its accept queue is full. Linux then drops SYNs, and packets that would complete a handshake."""
+        return self._limits_backlog and port in self._listening and self._accept_room[port] <= 0
+
     def _accept(self, flow: Flow, syn: Transmission) -> None:
         """Answer a SYN. Of two connections between the same ports, the peer has forgotten the earlier one."""
+        if self._is_full(flow.port):
+            return
         if existing := self._connections.get(flow):
             if syn.ends.source_tag < existing.ends.target_tag:
                 return

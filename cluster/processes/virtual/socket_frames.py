@@ -21,6 +21,7 @@ CONNECTED = 38
 CLOSE = 39  # like FIN, and nothing more is read
 OPTIONS = 40
 LISTEN = 41  # the key is a port, and a NUMBER says whether it accepts connections
+ROOM = 42  # the key is a port, and a NUMBER says how many more connections its accept queue holds
 
 NUMBER = struct.Struct("i")
 OPTION_VALUES = struct.Struct("7i")

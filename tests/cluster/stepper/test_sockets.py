@@ -22,6 +22,16 @@ def test_sockets_conform(commands):
     assert stepped(commands)[0].splitlines() == on_linux(commands).splitlines()
 
 
+def test_accept_queues_conform():
+    require("virtual-servers")
+    require("unshare")
+    program = shlex.join(command_for((Path(__file__).parent / "programs" / "backlogs.py").read_text()))
+    commands = [f"exec {program} 10.77.0.2", f"exec {program} serve"]
+    seen = on_linux(commands).splitlines()
+    assert "backlog 5: 6 fit" in seen
+    assert stepped(commands)[0].splitlines() == seen
+
+
 def test_all_packets_repeat():
     require("virtual-servers")
     assert stepped(TWO_NODES) == stepped(TWO_NODES)

@@ -69,7 +69,7 @@ static long on_bind(struct thread *thread) {
 }
 
 static long on_listen(struct thread *thread) {
-    int fd = thread->arguments[0];
+    int fd = thread->arguments[0], backlog = thread->arguments[1];
     struct tcp_socket *socket = socket_of(thread, fd);
     if (!socket) return NEXT;
     if (socket->peer.ip) return -EINVAL;
@@ -77,7 +77,7 @@ static long on_listen(struct thread *thread) {
     if (!result) result = bind_port(socket, socket->own);
     if (result) return result;
     show_full(&socket->handle, copy_of(thread, fd));
-    start_listening(socket);
+    start_listening(socket, backlog);
     return 0;
 }
 
@@ -92,7 +92,7 @@ static long on_accept(struct thread *thread) {
     long result = address ? poke_endpoint(thread, address, length_address, socket->domain, socket->peer) : 0;
     if (!result) result = open_handle(&socket->handle, thread, flags);
     if (result < 0) return result;
-    socket->listener = NULL;
+    leave_accept_queue(socket);
     clear_input(&listener->handle, copy_of(thread, fd), first_to_accept(listener) != NULL);
     if (buffer_length(&socket->input)) show_input(&socket->handle);
     show_state(socket);

@@ -14,6 +14,7 @@ enum socket_frame {
     SOCKET_CLOSE,
     SOCKET_OPTIONS,
     SOCKET_LISTEN,
+    SOCKET_ROOM,
 };
 
 #define CREDIT_BYTES (16 << 10) /* smaller amounts are saved up */

@@ -62,11 +62,22 @@ static bool is_preferred(const struct tcp_socket *listener, const struct tcp_soc
     return listener->connection_count < other->connection_count;
 }
 
+static bool listens_at(const struct tcp_socket *socket, struct endpoint target) {
+    return socket->state == LISTENING && socket->own.port == target.port && covers(socket, socket->own.ip, target.ip);
+}
+
 struct tcp_socket *find_listener(struct endpoint target) {
     struct tcp_socket *best = NULL;
     FOR_EACH_SOCKET(socket) {
-        if (socket->state != LISTENING || socket->own.port != target.port) continue;
-        if (covers(socket, socket->own.ip, target.ip) && (!best || is_preferred(socket, best))) best = socket;
+        if (listens_at(socket, target) && (!best || is_preferred(socket, best))) best = socket;
     }
     return best;
+}
+
+int accept_room(struct endpoint target) {
+    int room = 0;
+    FOR_EACH_SOCKET(socket) {
+        if (listens_at(socket, target)) room += socket->backlog + 1 - socket->queued_count; /* as on Linux */
+    }
+    return room;
 }

@@ -11,3 +11,6 @@ bool are_connected(struct endpoint own, struct endpoint peer);
 
 /* Or NULL. Listeners that share a port take turns. */
 struct tcp_socket *find_listener(struct endpoint target);
+
+/* How many more connections to `target` fit into the accept queues of its listeners. It may be negative. */
+int accept_room(struct endpoint target);

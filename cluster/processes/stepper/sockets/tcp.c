@@ -2,7 +2,8 @@
 #include "ports.h"
 #include "socket_options.h"
 
-#define SWEEP_EVERY 64 /* new sockets */
+#define SWEEP_EVERY 64   /* new sockets */
+#define MAX_BACKLOG 4096 /* net.core.somaxconn, as files/proc.c shows it */
 
 struct tcp_socket *tcp_sockets;
 
@@ -152,17 +153,25 @@ void consume_input(struct tcp_socket *socket, size_t length) {
 
 /* Opening */
 
+static void announce_room(uint16_t port) {
+    int32_t room = accept_room((struct endpoint){options.address, port});
+    emit_frame(SOCKET_ROOM, port, &room, sizeof room);
+}
+
 static void announce_port(uint16_t port) {
     int32_t is_open = find_listener((struct endpoint){options.address, port}) != NULL;
     emit_frame(SOCKET_LISTEN, port, &is_open, sizeof is_open);
+    announce_room(port);
 }
 
-void start_listening(struct tcp_socket *socket) {
+void start_listening(struct tcp_socket *socket, unsigned backlog) {
+    socket->backlog = backlog < MAX_BACKLOG ? backlog : MAX_BACKLOG;
     socket->state = LISTENING;
     announce_port(socket->own.port);
 }
 
-/* Returns the listener's end of a new connection, or NULL if nothing listens. The backlog has no limit. */
+/* Returns the listener's end of a new connection, or NULL if nothing listens. virtual/network.py applies the backlog.
+ */
 static struct tcp_socket *add_incoming(struct endpoint own, struct endpoint peer) {
     struct tcp_socket *listener = find_listener(own);
     if (!listener) return NULL;
@@ -173,6 +182,8 @@ static struct tcp_socket *add_incoming(struct endpoint own, struct endpoint peer
     socket->listener = listener;
     inherit_options(socket, listener);
     listener->connection_count++;
+    listener->queued_count++;
+    announce_room(own.port);
     show_input(&listener->handle);
     wake_all(listener);
     return socket;
@@ -183,6 +194,12 @@ struct tcp_socket *first_to_accept(const struct tcp_socket *listener) {
         if (socket->listener == listener) return socket;
     }
     return NULL;
+}
+
+void leave_accept_queue(struct tcp_socket *socket) {
+    socket->listener->queued_count--;
+    socket->listener = NULL;
+    announce_room(socket->own.port);
 }
 
 void start_connecting(struct tcp_socket *socket) {

@@ -28,6 +28,7 @@ struct tcp_socket {
     struct tcp_socket *local_peer; /* while both are connected */
     struct tcp_socket *listener;   /* until it is accepted */
     unsigned connection_count;     /* of a listener, ever */
+    int backlog, queued_count;     /* of a listener */
     struct buffer options;         /* see socket_options.c */
 
     struct buffer input;
@@ -50,9 +51,10 @@ void notice_closures(void); /* removes the sockets that programs have closed */
 /* NULL if the descriptor is no TCP socket. Otherwise, all sockets that were closed before this call are gone. */
 struct tcp_socket *socket_of(struct thread *thread, int fd);
 
-void start_listening(struct tcp_socket *socket);
+void start_listening(struct tcp_socket *socket, unsigned backlog);
 void start_connecting(struct tcp_socket *socket);
 struct tcp_socket *first_to_accept(const struct tcp_socket *listener);
+void leave_accept_queue(struct tcp_socket *socket);
 void shut_down(struct tcp_socket *socket, int how);
 void abort_socket(struct tcp_socket *socket);
 
