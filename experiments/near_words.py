@@ -2,21 +2,99 @@
 
 import re
 from collections.abc import Collection, Iterable
-from difflib import get_close_matches
 
 MAX_PARTIAL_MATCHES = 3  # at most this many suggestions contain the word
 SHORTEST_BEGINNING = 4  # characters that a word needs to count as an abbreviation, such as avail
 LISTED = 9  # names listed in a message if none is similar
+LONG_WORD = 9  # characters from which a word may have two typing errors
+
+_NO_LOSS = "durability durable no_lost_writes no_write_lost no_writes_lost no_data_loss lost_writes"
+_CONVERGES = "eventual eventual_consistency eventually_consistent converged convergence"
+MEANINGS = {
+    "system": "protocol algorithm",
+    "chaos": "schedule failures events",
+    "check": "checkers verify",
+    "expect": "expectations",
+    "repeat": "seeds runs repetitions trials iterations",
+    "matrix": "sweep",
+    "for": "heal_after recover_after restart_after",
+    "nodes": "size node_count",
+    "fsync": "disk_latency",
+    "n": "replicas replication replication_factor rf",
+    "r": "read_quorum",
+    "w": "write_quorum",
+    "conflicts": "conflict_resolution resolution",
+    "register": "kv key_value read_write rw",
+    "rate": "qps rps ops_per_second",
+    "retry": "retries max_retries",
+    "client_regions": "region regions from",
+    "read": "get reads",
+    "write": "put set update writes",
+    "add": "put write writes insert increment",
+    "linearizable": "linearizability",
+    "serializable": "serializability",
+    "election-safety": "single_leader one_leader no_split_brain",
+    "set": _NO_LOSS,
+    "writes-kept": _NO_LOSS,
+    "replicas-agree": _CONVERGES,
+    "final-reads": f"{_NO_LOSS} {_CONVERGES}",
+    "staleness": "stale_reads no_stale_reads",
+    "writes_lost": "lost_writes write_lost data_loss",
+    "stale_reads_share": "stale_reads",
+    "elections": "leader_changes",
+    "ok_fraction": "success_rate",
+    "ms": "msec millis",
+    "s": "sec secs seconds",
+    "us-east-1": "virginia",
+    "us-west-2": "oregon",
+    "eu-west-1": "europe ireland",
+    "eu-west-2": "london",
+    "eu-central-1": "frankfurt",
+    "ap-southeast-1": "asia singapore",
+    "ap-northeast-1": "tokyo",
+}
+"""Our names, each with other words for it. A name is suggested only where it is allowed."""
+
+
+def parts_of(word: str) -> list[str]:
+    """The words in a name, in lower case."""
+    return re.findall(r"[^\W_]+", word.lower())
+
+
+def meanings(word: str, names: Collection[str]) -> list[str]:
+    """The names for which this is another word."""
+    joined = "_".join(parts_of(word))
+    return [name for name, words in MEANINGS.items() if name in names and joined in words.split()]
+
+
+def same_or_mistyped(word: str, names: Collection[str]) -> list[str]:
+    """The names that the fewest typing errors turn into the word. Case and separators don't count."""
+    typed = "".join(parts_of(word))
+    letters = {name: "".join(parts_of(name)) for name in names}
+    for errors in range(1 + (len(typed) > 2) + (len(typed) >= LONG_WORD)):
+        if near := [name for name in names if _is_within(typed, letters[name], errors)]:
+            return near[:MAX_PARTIAL_MATCHES]
+    return []
+
+
+def _is_within(first: str, second: str, errors: int) -> bool:
+    """Whether so many added, missing, wrong or swapped letters turn one text into the other."""
+    if first == second or not errors or abs(len(first) - len(second)) > errors:
+        return first == second
+    while first[:1] == second[:1]:
+        first, second = first[1:], second[1:]
+    rests = [(first[1:], second), (first, second[1:]), (first[1:], second[1:]), (first[1::-1] + first[2:], second)]
+    return any(_is_within(*rest, errors - 1) for rest in rests)
 
 
 def comes_near(word: str, names: Collection[str]) -> list[str]:
-    """The names that may have been meant: those that have the word as a part, and those that are spelt alike."""
-    lower = [name.lower() for name in names]
-    near = [name for name in names if word.lower() in re.split(r"[-_ ]", name.lower())][:MAX_PARTIAL_MATCHES]
-    near += [name for low in get_close_matches(word.lower(), lower, n=2) for name in names if name.lower() == low]
+    """The names that may have been meant: by meaning, by a typing error, or else those that the word is a part of."""
+    parts = set(parts_of(word))
+    near = meanings(word, names) or same_or_mistyped(word, names)
+    near = near or [name for name in names if parts and parts <= set(parts_of(name))]
     if not near and len(word) >= SHORTEST_BEGINNING:
-        near = [name for name in names if name.lower().startswith(word.lower())][:MAX_PARTIAL_MATCHES]
-    return list(dict.fromkeys(near))
+        near = [name for name in names if name.lower().startswith(word.lower())]
+    return list(dict.fromkeys(near))[:MAX_PARTIAL_MATCHES]
 
 
 def did_you_mean(word: str, known: Iterable[str], all_of_them: str = "") -> str:
@@ -28,6 +106,11 @@ def did_you_mean(word: str, known: Iterable[str], all_of_them: str = "") -> str:
     names = list(known)
     if near := comes_near(word, names):
         return f"did you mean {' or '.join(near)}?"
+    return there_are(names, all_of_them)
+
+
+def there_are(names: list[str], all_of_them: str = "") -> str:
+    """The first few names, for the end of an error message."""
     if not names:
         return "there is none"
     more = f" and {len(names) - LISTED} more" if len(names) > LISTED else ""

@@ -14,6 +14,8 @@ from splitbrain.experiments.cli.output import Answer, answering, is_json_output,
 from splitbrain.experiments.folding import screen_width
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.reference import glossary
+from splitbrain.experiments.spec.hints.samples import sample_step
+from splitbrain.experiments.spec.hints.values import flow
 from splitbrain.experiments.spec.messages import SIMILAR_SYSTEMS
 
 MOST_SHOWN = 3  # experiments that use a name
@@ -58,6 +60,8 @@ def explain(term: str) -> Answer:
             out.print(f"{entry.name} ({entry.kind})", style="bold")
             out.print()
             _print_text(out, entry.paragraph)
+            if entry.kind == "fault":
+                out.print(f"\nchaos:\n  - {flow(sample_step(entry.name))}", soft_wrap=True, markup=False)
             if rows := entry.rows():
                 out.print()
                 table = plain_table("setting", "default", "what it is")
@@ -107,4 +111,6 @@ def document(term: glossary.Term) -> dict[str, Any]:
     fields: dict[str, Any] = {"kind": term.kind, "name": term.name, "line": term.line, "paragraph": term.paragraph}
     if term.settings is not None or term.keys:
         fields["settings"] = [row._asdict() for row in term.rows()]
+    if term.kind == "fault":
+        fields["step"] = sample_step(term.name)
     return fields

@@ -17,7 +17,7 @@ from splitbrain.experiments.checkers.checker import split_check_name
 from splitbrain.experiments.checkers.linearizable.models import MODELS, UnusableModel, model_named
 from splitbrain.experiments.expect.grammar import Number, Own
 from splitbrain.experiments.metrics import METRICS, metric_definition
-from splitbrain.experiments.near_words import did_you_mean
+from splitbrain.experiments.near_words import comes_near, did_you_mean
 from splitbrain.experiments.recording.services import caller
 from splitbrain.experiments.spec.condition_checks import never_logged
 from splitbrain.experiments.spec.final_checks import check_final
@@ -176,6 +176,15 @@ def _check_understands(path: Path, checker: str, file: ExperimentFile) -> Iterat
         yield path, f"{checker} does not understand the operations of {' and '.join(map(short_name, kinds))}; {others}"
 
 
+def _checker_hint(word: str, own: list[str], file: ExperimentFile) -> str:
+    """Suggest only checkers that understand the file's workloads."""
+    refusals = {name: why for name in CHECKERS for _, why in _check_understands((), name, file)}
+    fitting = [*own, *sorted((name for name in CHECKERS if name not in refusals), key=lambda n: not CHECKERS[n].models)]
+    if not comes_near(word, fitting) and (near := comes_near(word, refusals)):
+        return f"the checker {refusals[near[0]]}"
+    return did_you_mean(word, fitting, "`splitbrain list checkers`")
+
+
 def _known_checker(path: Path, name: str, file: ExperimentFile) -> Iterator[Finding]:
     """Check that a checker exists, and so does the service in `CHECKER of SERVICE`."""
     checker, service = split_check_name(name)
@@ -183,7 +192,7 @@ def _known_checker(path: Path, name: str, file: ExperimentFile) -> Iterator[Find
     if checker in own and service is not None:
         yield path, f"{checker} sees all services; leave out `of {service}`"
     elif checker not in (*own, *CHECKERS):
-        yield path, f"there is no checker {checker!r}; {did_you_mean(checker, (*own, *CHECKERS))}"
+        yield path, f"there is no checker {checker!r}; {_checker_hint(checker, own, file)}"
     if service is not None and service not in placed(file):
         yield path, f"there is no service {service!r}; {did_you_mean(service, placed(file))}"
 

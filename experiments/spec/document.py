@@ -106,7 +106,7 @@ def read_tree(path: Path) -> Tree:
     return parse(text_of(path), str(path))
 
 
-def parse(text: str, file: str) -> Tree:
+def parse(text: str, file: str, *, may_be_list: bool = False) -> Tree:
     """Parse a text. Raises InvalidFile with every duplicate key, or with the position of a syntax error."""
     reader = _Reader(file)
     try:
@@ -130,7 +130,7 @@ def parse(text: str, file: str) -> Tree:
         raise InvalidFile([Problem(file, 0, "", f"this is not valid YAML: {reason}")]) from error
     if tree is None:
         raise InvalidFile([Problem(file, 0, "", "the file is empty; `splitbrain new NAME` writes one to start from")])
-    if not isinstance(tree.value, dict):
+    if not isinstance(tree.value, dict | list if may_be_list else dict):
         reader.problems.append(
             Problem(file, tree.mark.line, "", "the file must be a mapping: name, cluster, system, ...")
         )

@@ -156,7 +156,8 @@ class FileModel:
                 wrong.append(Mistake((*path, name), f"the key {name!r} is missing"))
         if len(values) < len(value):
             unknown = (name for name in value if name not in keys.by_name)
-            mistakes = (Mistake((*path, name), unknown_key(str(name), keys.by_name, path)) for name in unknown)
+            known = {name: kind for name, (_, kind) in keys.by_name.items()}
+            mistakes = (Mistake((*path, name), unknown_key(str(name), known, path), known=known) for name in unknown)
             wrong += islice(mistakes, max(0, MAX_MISTAKES - len(wrong)))
         return cls(**values)
 
@@ -167,13 +168,12 @@ class FileModel:
 
     @classmethod
     def _as_mappings(cls, value: Any) -> tuple[dict[str, Any], ...]:
-        """Guesses for a scalar in place of a mapping, as in `crash: n1`: the value of a required or the first key."""
+        """Guesses for a scalar in place of a mapping, as in `cluster: 5`: the value of a required or the first key."""
         keys = _keys_of(cls)
         if isinstance(value, list) or value is None:
             return ()
         names = [name for name in keys.required or islice(keys.by_name, 1) if name != "name"]
-        targets = {"nodes": "all"} if "nodes" in keys.required else {}
-        return tuple(targets | {name: value} for name in names)
+        return tuple({name: value} for name in names)
 
     def model_copy(self, update: Mapping[str, Any]) -> Self:
         """A copy with some values replaced."""

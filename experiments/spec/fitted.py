@@ -13,7 +13,6 @@ from splitbrain.chaos.targets import is_known
 from splitbrain.chaos.tolerance import Tolerance
 from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
 from splitbrain.cluster.topology import Topology
-from splitbrain.experiments.spec import mixes
 from splitbrain.experiments.spec.file_model import FileModel
 from splitbrain.experiments.spec.models import ExperimentFile
 from splitbrain.experiments.spec.parts import ChosenSystem, chosen, model_of, settings_of, systems_of, topology_of
@@ -102,6 +101,8 @@ def schedule_of(file: ExperimentFile, fabric: str = SIMULATOR) -> Schedule:
     schedule = Schedule(steps, file.chaos.steady_state, file.chaos.stop_when, [], [])
     topology = topology_of(file) if file.chaos.mixes else None
     for name in file.chaos.mixes:
+        from splitbrain.experiments.spec import mixes  # lazy: few files name one
+
         for index, step in enumerate(mixes.load(name)):
             fitted = fit(step.with_defaults(file.defaults), systems, beyond=beyond)
             if fitted.step is None or any(map(FABRIC_TABLE[fabric].why_unsupported, chosen(step, FAULTS))):

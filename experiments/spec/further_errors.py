@@ -24,6 +24,10 @@ def check_remainder(plain: dict[str, Any], wrong: Sequence[Path], variants: tupl
     """
     if any(path[:1] and path[0] in RELIED_ON and len(path) <= 2 for path in wrong):
         return
+    if isinstance(steps := plain.get("chaos"), list):  # without a value, a step may lack a required key
+        lacking = {path[:2] for path in wrong if path[:1] == ("chaos",) and (len(path) == 2 or len(path) > 3)}
+        plain["chaos"] = [_idle(step) if ("chaos", index) in lacking else step for index, step in enumerate(steps)]
+        wrong = [path for path in wrong if path[:2] not in lacking]
     if not all(_remove_value(plain, path) for path in wrong):
         return
     if any(path[0] == "cluster" for path in wrong) and not _has_servers(plain):
@@ -35,6 +39,11 @@ def check_remainder(plain: dict[str, Any], wrong: Sequence[Path], variants: tupl
     for path, message in check_file(file, variants):
         if not any(_overlaps(path, other) for other in wrong):
             yield path, message
+
+
+def _idle(step: Any) -> dict[str, Any]:
+    """A step that does nothing, under the name by which others may refer to it."""
+    return {"at": "0s", "wait": "1ms", "name": step.get("name") if isinstance(step, dict) else None}
 
 
 def _remove_value(plain: Any, path: Path) -> bool:

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from decimal import Decimal
 from typing import Any, NamedTuple, TypeAlias
 
+from splitbrain.experiments.near_words import same_or_mistyped
 from splitbrain.experiments.spec.messages import cut, not_of, shown
 from splitbrain.experiments.spec.problem import Path
 
@@ -23,6 +24,7 @@ class Mistake(NamedTuple):
     path: Path
     message: str
     guesses: tuple[Any, ...] = ()  # values that may have been meant, the likeliest first
+    known: "Mapping[str, Kind]" = {}  # for an unknown key: those of its mapping
 
 
 class WrongKey(ValueError):
@@ -83,8 +85,13 @@ class Words(Kind):
     def read(self, value: Any, path: Path, wrong: list[Mistake]) -> Any:
         if not any(type(value) is type(word) and value == word for word in self.words):  # 1 is neither 1.0 nor true
             listed = ", ".join(word if isinstance(word, str) else shown(word) for word in self.words)
-            wrong.append(Mistake(path, f"{shown(value)} is not one of {listed}"))
+            wrong.append(Mistake(path, f"{shown(value)} is not one of {listed}", self._guesses(value)))
         return value
+
+    def _guesses(self, value: Any) -> tuple[str | int, ...]:
+        if isinstance(value, bool) and "none" in self.words:
+            return tuple(word for word in self.words if (word != "none") is value)
+        return tuple(same_or_mistyped(value, list(map(str, self.words)))) if isinstance(value, str) else ()
 
     def schema(self, parts: Parts) -> Schema:
         types = {Plain.SCHEMAS[type(word)] for word in self.words}

@@ -1,8 +1,10 @@
 """Loads an experiment file: parses it, applies `extends`, overrides and variants, and reports all errors at once."""
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+import re
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from functools import cache, reduce
-from itertools import islice
+from itertools import islice, starmap
 from pathlib import Path
 from typing import Any
 
@@ -15,12 +17,13 @@ from splitbrain.experiments.selection import Selection, selected, selects
 from splitbrain.experiments.spec import overrides
 from splitbrain.experiments.spec.checks import check_file
 from splitbrain.experiments.spec.client_dirs import with_client_dirs
-from splitbrain.experiments.spec.document import Tree
+from splitbrain.experiments.spec.document import Tree, text_of, tree_of
 from splitbrain.experiments.spec.fault_support import check_support
 from splitbrain.experiments.spec.file_model import MAX_MISTAKES, Unreadable
 from splitbrain.experiments.spec.fitted import every_step, schedule_of
 from splitbrain.experiments.spec.idle_settings import idle_settings
 from splitbrain.experiments.spec.implied_defaults import read_experiment
+from splitbrain.experiments.spec.kinds import Mistake
 from splitbrain.experiments.spec.limits import check_limits
 from splitbrain.experiments.spec.misleading_setups import misleading_setups
 from splitbrain.experiments.spec.models import ExperimentFile, file_model
@@ -39,10 +42,12 @@ from splitbrain.experiments.spec.problem import Finding, InvalidFile, Problem, p
 from splitbrain.experiments.spec.products import Like, origin_of, problem_at, resolved
 from splitbrain.experiments.spec.real_checks import fabric_for
 from splitbrain.experiments.spec.relative_paths import experiment_folders, file_in, resolve_paths
+from splitbrain.experiments.spec.short_forms import expanded
 from splitbrain.experiments.spec.warning_checks import named_warnings, warnings_for_code
 from splitbrain.experiments.spec.warning_table import Named, Warn
 
 MAX_EXTENDED = 8  # the longest chain of `extends`
+MAX_HINTED = 20  # points with different errors
 MAX_RUNS = 100_000
 MAX_PROBLEMS = MAX_MISTAKES
 MISPLACED = f"{overrides.REPLACE} must be the only key of a mapping in variants, matrix, --set or a file with extends"
@@ -90,6 +95,7 @@ def load_spec(
 
 def with_overrides(tree: Tree, sets: Mapping[str, str]) -> Tree:
     """A file's tree with the values of `--set`: dotted path -> value as the file would write it."""
+    tree = expanded(tree)  # a mapping from Python comes from no file
     if not sets:
         return tree
     from splitbrain.experiments.spec.earlier_workloads import base_for  # lazy: only for overrides
@@ -187,8 +193,9 @@ def _valid_points(
     trees: list[Tree] = []
     problems: list[Problem] = []
     assigned = cache(overrides.assigned)
+    validated = _validator(variants, fabric)
     for point in grid:
-        file, errors = validate(with_client_dirs(point.tree, folder), variants, fabric)  # overrides may add services
+        file, errors = validated(with_client_dirs(point.tree, folder))  # overrides may add services
         if file is not None:
             params = dict(sets) | point.params
             given = {
@@ -258,7 +265,8 @@ def grid_of(
         return designs
     from splitbrain.experiments.spec.scenarios.grid import under_scenarios  # lazy: only with scenarios
 
-    return under_scenarios(tree, list(designs), fabric, lambda each: validate(each, variant_names(tree), fabric)[1])
+    validated = _validator(variant_names(tree), fabric)
+    return under_scenarios(tree, list(designs), fabric, lambda each: validated(each)[1])
 
 
 def _at_sweep_point(design: Combination, swept: Swept) -> Combination:
@@ -306,20 +314,39 @@ def _as_written(tree: Tree, path: tuple[str | int, ...]) -> tuple[str | int, ...
 
 
 def validate(
-    tree: Tree, variants: tuple[str, ...], fabric: str = SIMULATOR, *, is_guess: bool = False
+    tree: Tree, variants: tuple[str, ...], fabric: str = SIMULATOR
 ) -> tuple[ExperimentFile | None, list[Problem]]:
     """Validate a tree. Returns the parsed file, or None if it has errors, and the errors."""
+    file, mistakes = _read(tree, variants, fabric)
+    return file, _problems(tree, [(mistake.path, mistake.message) for mistake in mistakes])
+
+
+def _validator(variants: tuple[str, ...], fabric: str) -> Callable[[Tree], tuple[ExperimentFile | None, list[Problem]]]:
+    """As `validate`, with the lines to write. Points that have the same errors share the search for those."""
+    hinted: dict[tuple[Problem, ...], list[Problem]] = {}
+
+    def validated(tree: Tree) -> tuple[ExperimentFile | None, list[Problem]]:
+        file, errors = validate(tree, variants, fabric)
+        if errors and tuple(errors) not in hinted and len(hinted) < MAX_HINTED:
+            from splitbrain.experiments.spec.hints.trial import with_hints  # lazy: only for invalid files
+
+            with suppress(InvalidFile):  # an edit may nest too deep, or name a schedule that is missing
+                found = with_hints(tree.plain(), lambda plain: _read(expanded(tree_of(plain, "")), variants, fabric)[1])
+                hinted[tuple(errors)] = _problems(tree, list(found))
+        return file, hinted.get(tuple(errors)) or errors
+
+    return validated
+
+
+def _read(tree: Tree, variants: tuple[str, ...], fabric: str) -> tuple[ExperimentFile | None, list[Mistake]]:
     try:
         file = file_model().model_validate(tree.plain())
     except Unreadable as error:
         from splitbrain.experiments.spec.further_errors import check_remainder  # lazy: only for invalid files
-        from splitbrain.experiments.spec.guesses import messages_of  # lazy, as above
 
-        mistakes = [mistake._replace(guesses=()) if is_guess else mistake for mistake in error.mistakes]
-        unreadable = messages_of(mistakes, tree, lambda guess: validate(guess, variants, fabric, is_guess=True)[1])
-        findings = list(islice(unreadable.items(), MAX_PROBLEMS))
-        rest = islice(check_remainder(tree.plain(), list(unreadable), variants), MAX_PROBLEMS - len(findings))
-        return None, sorted(_problems(tree, [*findings, *rest]), key=lambda problem: problem.line)
+        unreadable = {mistake.path: mistake for mistake in error.mistakes}
+        rest = starmap(Mistake, check_remainder(tree.plain(), list(unreadable), variants))
+        return None, [*unreadable.values(), *islice(rest, max(0, MAX_PROBLEMS - len(unreadable)))][:MAX_PROBLEMS]
     errors = list(islice(check_file(file, variants), MAX_PROBLEMS))
     if not errors and tree.has_blanks():
         from splitbrain.experiments.spec.blank_keys import blank_errors  # lazy: few files have any
@@ -329,7 +356,7 @@ def validate(
     errors = errors or list(check_order_fabric(file, fabric))
     errors = errors or list(islice(check_support(file, fabric), MAX_PROBLEMS))
     errors = errors or list(islice(check_limits(file, fabric), MAX_PROBLEMS))
-    return (None if errors else file), _problems(tree, errors)
+    return (None if errors else file), list(starmap(Mistake, errors))
 
 
 def _problems(tree: Tree, errors: Sequence[Finding]) -> list[Problem]:
@@ -345,6 +372,7 @@ def read_extended(path: Path, above: tuple[Path, ...] = (), *, folder: Path | No
     """
     folder = folder or path.parent
     tree = resolve_paths(read_experiment(path), folder)
+    tree = expanded(tree, is_override=overrides.EXTENDS in tree.keys)
     experiment_folders.add(folder.resolve())
     assert isinstance(tree.value, dict)
     extends = tree.value.get("extends")
@@ -364,6 +392,16 @@ def read_extended(path: Path, above: tuple[Path, ...] = (), *, folder: Path | No
 
     tree = overrides.merged(base_for(read_extended(base, chain), [tree]), overrides.without(tree, ("extends",)))
     return with_client_dirs(tree, folder)
+
+
+def source_of(path: Path) -> bytes:
+    """A valid file as its runs keep it: as given, but with the steps of the schedules that it names."""
+    source = path.read_bytes()
+    if b"chaos" not in source or not re.search(rb"(?im)^[^#\n]*\.ya?ml", source):
+        return source
+    from splitbrain.experiments.spec.schedule_files import with_schedules  # lazy: few files name one
+
+    return with_schedules(text_of(path), path.parent).encode()
 
 
 def set_again(place: Combination, sets: Mapping[str, str]) -> Combination:

@@ -94,7 +94,9 @@ class ClusterFile(FileModel):
     """The keys of `cluster:` that files write differently from the fields of `ClusterSettings`."""
 
     nodes: int | None = key(default=None, ge=1, le=MAX_NODES, description="servers, all in one region")
-    regions: dict[str, _Servers] | None = key(default=None, description="servers in each region; instead of nodes")
+    regions: dict[str, _Servers] | None = key(
+        default=None, description="servers in each region, or a list for one each; instead of nodes"
+    )
     latency: Latency | None = key(
         default=None, description="how long messages travel; else lan, or aws-2025 with regions"
     )

@@ -14,6 +14,8 @@ from splitbrain.experiments.spec.distributions import form_of
 from splitbrain.experiments.spec.document import MAX_DEPTH, Mark, Tree, composed, parse
 from splitbrain.experiments.spec.problem import InvalidFile, Path, Problem, path_text
 from splitbrain.experiments.spec.quantities import share
+from splitbrain.experiments.spec.short_forms import REPLACE as REPLACE
+from splitbrain.experiments.spec.short_forms import expanded
 from splitbrain.experiments.spec.warning_table import Warn
 
 CHOICES = ("system",)  # keys whose mapping names one thing
@@ -25,7 +27,6 @@ TIMES = ("latency", "one_way", "fsync", "time")  # keys that may have a distribu
 VARIABLES = "variables"  # a mapping also merges into a list of NAME=value
 COMMAND_LINE = "--set"
 VARIANTS, SCENARIOS, EXTENDS = "variants", "scenarios", "extends"
-REPLACE = "$replace"  # no setting, service or variant can have this name
 LAYOUTS = ("regions", "n")  # servers or replicas by region
 SHARES = ("client_regions", "mix")
 ENTRIES = (*LAYOUTS, *SHARES, "services", "latency", "env", "metrics", "matrix", "vary", "given", "sums")
@@ -88,7 +89,7 @@ def _merged_mappings(base: Tree, over: Tree, path: Keys) -> Tree:
     if absent := [key for key in removed if key not in base.keys]:  # `keys` also has those that were removed earlier
         hint = did_you_mean(absent[0], list(value)) if value else "write the whole mapping"
         result.warning = over.mark, f"there is no {absent[0]!r} to remove; {hint}"
-    elif _has_entries(path) and not removed:
+    elif (_has_entries(path) or _has_percentiles(path, over)) and not removed:
         result.warning = base.warning if over.is_dotted else _leftovers(over, result, path)
     return result
 
@@ -111,9 +112,14 @@ def _has_entries(path: Keys) -> bool:
     return path[-1] in ENTRIES or path[:-1] == ("cluster", "latency")
 
 
+def _has_percentiles(path: Keys, tree: Tree) -> bool:
+    is_time = bool(path) and path[-1] in TIMES and not _is_in_variant(path)
+    return is_time and form_of(tree.plain()) == "percentiles"
+
+
 def _leftovers(over: Tree, result: Tree, path: Keys) -> tuple[Mark, str] | None:
-    """A warning if a layout that reads as complete has kept entries of the one before."""
-    if path[-1] not in LAYOUTS and (path[-1] not in SHARES or _adds_up(result)):
+    """A warning if a layout or a distribution that reads as complete has kept entries of the one before."""
+    if path[-1] not in LAYOUTS and not _has_percentiles(path, over) and (path[-1] not in SHARES or _adds_up(result)):
         return None
     kept = [key for key, tree in _children(result).items() if key not in _children(over) and tree.value != 0]
     if not kept:
@@ -204,7 +210,7 @@ def at_path(path: str, value: Tree, mark: Mark) -> Tree:
 def assigned(path: str, text: str) -> Tree:
     """The tree for `--set path=text`. Raises InvalidFile if the text is not a YAML value."""
     value = value_of(path, text)
-    return at_path(composed(path), value, value.mark)
+    return expanded(at_path(composed(path), value, value.mark), is_override=True)
 
 
 def value_of(path: str, text: str) -> Tree:

@@ -11,9 +11,11 @@ from splitbrain.experiments.spec.document import Tree
 from splitbrain.experiments.spec.latency import FILE, names_a_file
 from splitbrain.experiments.spec.overrides import EXTENDS, REPLACE, SCENARIOS
 from splitbrain.experiments.spec.program_command import with_absolute_paths
+from splitbrain.experiments.spec.short_forms import names_a_schedule
 
 NAMING = (
     "capacity",
+    "chaos",
     "check",
     "client",
     "fault",
@@ -27,7 +29,7 @@ NAMING = (
     "use",
 )
 """Keys whose values may name a file, or a class or function in a file: path/to/file.py:ClassName."""
-WHOLE = ("capacity", "latency", "model", "prices", SCENARIOS)
+WHOLE = ("capacity", "chaos", "latency", "model", "prices", SCENARIOS)
 """Keys that name a whole file. Under the other keys a plain word such as raft is never taken for a file."""
 COMMAND = "program.command"
 FOLDER = "client_dir"
@@ -47,6 +49,8 @@ def resolve_paths(tree: Tree, folder: Path, key: str = "") -> Tree:
     if key == FOLDER and isinstance(tree.value, str) and os.path.isdir(folder / tree.value):
         return Tree(tree.mark, str((folder / tree.value).resolve()))
     if key not in NAMING or not isinstance(tree.value, str) or (key == "latency" and not names_a_file(tree.value)):
+        return tree
+    if key == "chaos" and not names_a_schedule(tree.value):
         return tree
     path, colon, name = tree.value.rpartition(":") if ".py:" in tree.value else (tree.value, "", "")
     resolved = file_in(folder, path) if name or key in WHOLE else None

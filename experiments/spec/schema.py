@@ -6,9 +6,11 @@ from copy import deepcopy
 from typing import Any
 
 from splitbrain.actors.systems import SYSTEMS
+from splitbrain.chaos.faults import FAULTS
 from splitbrain.experiments.spec import mixes
 from splitbrain.experiments.spec.models import file_model
 from splitbrain.experiments.spec.overrides import REPLACE
+from splitbrain.experiments.spec.short_forms import bare_key, has_two_ends
 from splitbrain.experiments.workloads import WORKLOADS
 
 DIALECT = "https://json-schema.org/draft/2020-12/schema"
@@ -48,6 +50,7 @@ def json_schema() -> dict[str, Any]:
     properties["workload"]["oneOf"].append({"enum": list(WORKLOADS)})
     if mixes.names():
         properties["chaos"]["oneOf"].append({"enum": mixes.names()})
+    _allow_short_forms(schema)
     for part in (*properties.values(), *schema["$defs"].values()):
         _allow_overrides(part)
     schema["title"] = "A splitbrain experiment"
@@ -56,6 +59,25 @@ def json_schema() -> dict[str, Any]:
     del schema["required"]
     schema["anyOf"] = [{"required": ["name"]}, {"required": ["extends"]}]
     return schema
+
+
+def _allow_short_forms(schema: dict[str, Any]) -> None:
+    """Add what `short_forms` expands."""
+    parts = schema["$defs"]
+    schema["properties"]["chaos"]["oneOf"].append({"type": "string", "pattern": r"\.ya?ml$"})
+    for name in ("ClusterFile", "Service"):
+        parts[name]["properties"]["regions"]["anyOf"].append({"type": "array", "items": {"type": "string"}})
+    for fault in FAULTS:
+        written = parts["Step"]["properties"][fault]
+        forms = written.get("oneOf", [written])[-1]["anyOf"]
+        settings = parts[forms[0]["$ref"].rpartition("/")[2]]
+        keys = settings["properties"]
+        if key := bare_key(fault):
+            forms += [keys[name] for name in (key, "between") if name in keys]
+        if has_two_ends(fault):
+            keys["between"] = {"type": "array", "items": keys["nodes"], "minItems": 2, "maxItems": 2}
+            settings["required"].remove("nodes")
+            settings["oneOf"] = [{"required": ["nodes"]}, {"required": ["between"]}]
 
 
 def _allow_overrides(schema: Any) -> None:

@@ -199,10 +199,10 @@ def test_an_election_timeout_must_exceed_the_round_trip_to_a_majority():
         ("crash: {nodes: n1}, every: 2s", "start instead of at"),
         ("crash: {nodes: n1}, end: 2s", "end goes with every or random"),
         ("partition: {between: [n1, n2, n3], direction: out}", "two sides"),
-        ("partition: {groups: [n1, n2, n3]}", "did you mean between"),
-        ("heal: all", "did you mean for"),
-        ("latency: {}", "did you mean delay"),
-        ("clock_skew: {}", "did you mean clock_jump"),
+        ("partition: {groups: [n1, n2, n3]}", "partition: {between: "),
+        ("heal: all", "no step heals another"),
+        ("latency: {}", "delay: {nodes: all"),
+        ("clock_skew: {}", "clock_jump: {nodes: n1"),
     ],
 )
 def test_a_near_miss_is_refused_with_what_to_write(keys, advice):

@@ -13,6 +13,7 @@ from splitbrain.experiments.spec.points import BUILT_IN, has_scenarios, override
 from splitbrain.experiments.spec.problem import InvalidFile, Problem
 from splitbrain.experiments.spec.quantities import duration_ns
 from splitbrain.experiments.spec.relative_paths import file_in, resolve_paths
+from splitbrain.experiments.spec.short_forms import expanded
 
 WAIT = "longest_wait"
 FORMS = "write common, thorough, a file, or names with their steps, such as down: [{at: 5s, crash: {nodes: random}}]"
@@ -88,7 +89,7 @@ def _base(name: Tree, above: tuple[Path, ...]) -> dict[str, Tree]:
     elif path.resolve() in above:
         message = f"the scenarios of {path.name} extend themselves"
     elif has_scenarios(base := resolve_paths(read_tree(path), path.parent)):
-        return _extended(base, (*above, path.resolve()))
+        return _extended(expanded(base), (*above, path.resolve()))
     else:
         message = f"{path.name} has no key `scenarios`; write its scenarios under that key"
     raise InvalidFile([Problem(name.mark.file, name.mark.line, SCENARIOS, message)])

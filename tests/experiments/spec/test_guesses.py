@@ -1,35 +1,175 @@
-"""A value that an error suggests is accepted."""
+"""Pasting the lines that the errors of one round suggest gives the experiment that was meant."""
 
+import json
 import re
+from functools import reduce
+from operator import getitem
+from pathlib import Path
 
 import pytest
 import yaml
+from click.testing import CliRunner
+from hypothesis import given
+from hypothesis import strategies as st
 
 from splitbrain.chaos.faults import FAULTS
+from splitbrain.experiments.cli.explain import explain
+from splitbrain.experiments.near_words import comes_near
+from splitbrain.experiments.spec import InvalidFile
 from splitbrain.experiments.spec.document import tree_of
-from splitbrain.experiments.spec.load import validate
+from splitbrain.experiments.spec.hints.samples import sample_step
+from splitbrain.experiments.spec.load import spec_of
+from splitbrain.experiments.spec.models import file_model
+from splitbrain.experiments.spec.parts import topology_of
+from splitbrain.experiments.spec.schedule_checks import check_step
 
-BASE = {"name": "s", "cluster": {"nodes": 3}, "system": "raft", "workload": "register", "duration": "9s"}
+CLUSTER = {"regions": {"us-east-1": 2, "eu-west-1": 1}}
+BASE = {"name": "s", "cluster": CLUSTER, "system": "raft", "workload": "register", "duration": "20s"}
+STEPS = {
+    "packet_loss: {rate: 10%}": "loss: {nodes: all, share: 10%}",
+    "drop: {probability: 0.1, node: n2}": "loss: {nodes: n2, share: 10%}",
+    "loss: 20%": "loss: {nodes: all, share: 20%}",
+    "latency: {between: [n1, n3], add: 200ms}": "delay: {nodes: n1, peers: n3, time: 200ms}",
+    "slow_disk: {nodes: leader, latency_ms: 20}": "slow_fsync: {nodes: leader, time: 20ms}",
+    "clock_skew: {node: n1, offset: -5s}": "clock_jump: {nodes: n1, by: 5s, direction: back}",
+    "clock_drift: {nodes: n1, rate: 1%}": "clock_drift: {nodes: n1, ppm: 10000}",
+    "partition: {region: eu-west-1}": "region_cut: {region: eu-west-1}",
+    "link_cut: {from: n1, to: n2}": "partition: {between: [n1, n2]}",
+    "isolate: [n1, n2]": "partition: {isolate: [n1, n2]}",
+    "action: crash, target: random": "crash: {nodes: random}",
+    "disk_loss: node2": "wipe: {nodes: n2}",
+}
+LINES = {
+    "seeds: 5": "repeat: 5",
+    "final: true": "final: {}",
+    "warm_up: 2": "warm_up: 2s",
+    "system: {dynamo: {replicas: 3, sloppy_quorum: false}}": "system: {dynamo: {n: 3, quorum: strict}}",
+    "workload: {kv: {mix: {get: 4, put: 1}}}": "workload: {register: {mix: {read: 80%, write: 20%}}}",
+    "cluster: {nodes: 3, regions: [us-east-1, eu-west-1]}": f"cluster: {CLUSTER}",
+    "expect: [p99 < 1s, linearizable passes]": "expect: [latency_p99_ms < 1s, linearizable is valid]",
+    "check: linearizability": "check: [linearizable]",
+}
 
 
-def errors(change):
-    return "\n".join(problem.message for problem in validate(tree_of(BASE | change, "s"), ())[1])
+def mapping(*lines):
+    return yaml.safe_load("{" + ", ".join(lines) + "}")
 
 
-def in_step(fault):
-    return lambda value: {"chaos": [{"at": "1s", fault: value}]}
+def problems(file):
+    try:
+        spec_of(tree_of(file, "s"), Path("s"), {})
+    except InvalidFile as error:
+        return error.problems
+    return ()
 
 
-@pytest.mark.parametrize("value", ["20%", "n1", "1s", 3, "ok[op=read] > 0"])
-def test_a_suggested_value_is_accepted(value):
-    at_top = [lambda value, key=key: {key: value} for key in ("cluster", "check", "expect", "final", "claim", "hunt")]
-    suggested = 0
-    for change in (*map(in_step, FAULTS), *at_top):
-        if hint := re.search(r"; write ([\[{].*)", errors(change(value))):
-            suggested += 1
-            assert not errors(change(yaml.safe_load(hint[1]))), change(value)
-    assert suggested
+def pasted(file):
+    """The file after a reader has followed each error's last advice."""
+    file = json.loads(json.dumps(file))
+    for problem in problems(file):
+        path = [int(part) if part.isdecimal() else part for part in re.findall(r"[\w-]+", problem.path)]
+        if step := re.search(r"rite the step as (\{.*?\})(?: \(.*\))?$", problem.message):
+            file["chaos"][path[1]] = yaml.safe_load(step[1])
+            continue
+        holder, line = reduce(getitem, path[:-1], file), yaml.safe_load(re.split("[;?] [Ww]rite ", problem.message)[-1])
+        if isinstance(holder, list):
+            holder[path[-1]] = line
+        else:
+            del holder[path[-1]]
+            holder |= line
+    return file
 
 
-def test_a_share_is_not_taken_for_the_nodes():
-    assert errors(in_step("loss")("20%")).endswith("share: 20%}")
+@given(
+    st.lists(st.sampled_from(list(LINES)), unique=True, max_size=4), st.lists(st.sampled_from(list(STEPS)), max_size=3)
+)
+def test_one_round_of_pasting_gives_what_was_meant(lines, steps):
+    steps = [step for step in steps if "leader" not in step or "dynamo" not in str(lines)]
+    base = BASE | {"workload": "set"}
+    guess = base | mapping(*lines) | {"chaos": [mapping("at: 3s, duration: 2s", step) for step in steps]}
+    meant = base | mapping(*map(LINES.get, lines)) | {"chaos": [mapping("at: 3s, for: 2s", STEPS[s]) for s in steps]}
+    assert pasted(guess) == meant
+    assert not problems(meant)
+
+
+WORDS = st.sampled_from(
+    [
+        "nodes",
+        "node",
+        "regions",
+        "region",
+        "between",
+        "from",
+        "to",
+        "type",
+        "rate",
+        "time",
+        "count",
+        "mix",
+        "read",
+        "raft",
+        "set",
+        "kv",
+        "loss",
+        "delay",
+        "seeds",
+        "latency",
+        "nodes_per_region",
+        "read_ratio",
+        "chaos",
+        "steps",
+        "sequence",
+        "system",
+        "cluster",
+        "expect",
+        "check",
+        "0",
+    ]
+)
+VALUES = st.recursive(
+    st.sampled_from(["n1", "leader", "eu-west-1", "20%", "1s", "-1s", "", 0, 3, 0.5, True, None]) | WORDS,
+    lambda inner: st.lists(inner, max_size=2) | st.dictionaries(WORDS, inner, max_size=3),
+    max_leaves=5,
+)
+
+
+@given(st.sampled_from([*FAULTS, "slow_link", "netsplit", "type"]), VALUES)
+def test_a_suggested_step_is_accepted(fault, value):
+    file = BASE | {"chaos": [{"at": "1s", fault: value}]}
+    for problem in problems(file):
+        if step := re.search(r"rite the step as (\{.*?\})(?: \(.*\))?$", problem.message):
+            assert not problems(BASE | {"chaos": [yaml.safe_load(step[1])]})
+
+
+@given(st.dictionaries(WORDS | st.sampled_from(list(BASE)), VALUES, min_size=1, max_size=3))
+def test_any_guess_is_accepted_or_refused_with_a_reason(change):
+    assert all(problem.message for problem in problems(BASE | change))
+
+
+def test_a_misplaced_key_names_its_place():
+    (problem,) = problems({key: BASE[key] for key in BASE if key != "cluster"} | {"nodes": 3})
+    assert problem.message == "unknown key 'nodes'; move it to cluster: {nodes: 3}"
+
+
+@pytest.mark.parametrize(("word", "name"), [("packet_loss", "power_loss"), ("nodes", "order"), ("action", "partition")])
+def test_another_word_is_no_typing_error(word, name):
+    assert comes_near(word, [name]) == []
+
+
+@given(st.sampled_from(list(FAULTS)), st.integers(0, 2))
+def test_a_typing_error_is_recognised(name, at):
+    head, (first, second), tail = name[:at], name[at : at + 2], name[at + 2 :]
+    for middle in (second + first, first, f"{first}q{second}", f"q{second}"):
+        assert name in comes_near(head + middle + tail, FAULTS)
+
+
+@pytest.mark.parametrize("fault", FAULTS)
+def test_the_sample_of_a_fault_is_a_valid_step(fault):
+    """Whether a system supports the fault is another matter."""
+    file = file_model().model_validate(BASE | {"chaos": [sample_step(fault)]})
+    assert list(check_step((), file.chaos[0], file.duration, topology_of(file), ())) == []
+
+
+def test_explain_shows_the_sample():
+    shown = re.search(r"chaos:\n.*", CliRunner().invoke(explain, ["delay"]).output)
+    assert yaml.safe_load(shown[0]) == {"chaos": [sample_step("delay")]}

@@ -66,9 +66,9 @@ WRONG = [
     Wrong("workload", "{register: {client: 5}}", 4, "workload.register.client", "did you mean clients?"),
     Wrong("workload", "[{regster: {}}]", 4, "workload[0].regster", "did you mean register"),
     Wrong("chaos", "[{at: 1s, crahs: {nodes: n1}}]", 6, "chaos[0].crahs", "did you mean crash?"),
-    Wrong("chaos", "[{At: 1s, crash: {nodes: n1}}]", 6, "chaos[0].At", "did you mean at or"),
-    Wrong("chaos", "[{at: 1s, stop: {nodes: n1}}]", 6, "chaos[0].stop", "did you mean crash?"),
-    Wrong("chaos", "[{at: 1s, crash: {nodes: n1}, duration: 1s}]", 6, "chaos[0].duration", "did you mean for?"),
+    Wrong("chaos", "[{At: 1s, crash: {nodes: n1}}]", 6, "chaos[0].At", "did you mean at?"),
+    Wrong("chaos", "[{at: 1s, stop: {nodes: n1}}]", 6, "chaos[0].stop", "as {at: 1s, crash: {nodes: n1}}"),
+    Wrong("chaos", "[{at: 1s, crash: {nodes: n1}, duration: 1s}]", 6, "chaos[0].duration", "for: 1s}"),
     Wrong("chaos", "{crash: {nodes: n1}}", 6, "chaos.crash", "go in a list, as in - {at: 5s"),
     Wrong("nemesis", "[]", 9, "nemesis", "did you mean chaos?"),
     Wrong("system", "{mysql: {}}", 3, "system.mysql", "the most similar built-in system is log-shipping"),
@@ -88,14 +88,13 @@ WRONG = [
     # kinds
     Wrong("name", "5", 1, "name", "5 is not a text"),
     Wrong("name", "a b", 1, "name", "'a b' is not a name; use letters, digits, dots and dashes"),
-    Wrong("cluster", "5", 2, "cluster", "5 is not a mapping; write {nodes: 5}"),
-    Wrong("chaos", "[{at: 1s, crash: leader}]", 6, "chaos[0].crash", "write {nodes: leader}"),
-    Wrong("chaos", "[{at: 1s, partition: n1}]", 6, "chaos[0].partition", "write {isolate: n1}"),
+    Wrong("cluster", "5", 2, "cluster", "5 is not a mapping; write cluster: {nodes: 5}"),
+    Wrong("chaos", "[{at: 1s, partition: [n1, n2]}]", 6, "chaos[0].partition", "{between: [n1, n2]}"),
     Wrong("cluster", "", 2, "cluster", "nothing is not a mapping"),
     Wrong("cluster", "{nodes: 2.5}", 2, "cluster.nodes", "2.5 is not a whole number"),
     Wrong("cluster", "{nodes: 3.0}", 2, "cluster.nodes", "3.0 is not a whole number; write 3"),
     Wrong("cluster", "{nodes: true}", 2, "cluster.nodes", "true is not a whole number"),
-    Wrong("check", "linearizable", 7, "check", "'linearizable' is not a list; write [linearizable]"),
+    Wrong("check", "linearizable", 7, "check", "'linearizable' is not a list; write check: [linearizable]"),
     Wrong("expect", "[5]", 8, "expect[0]", "5 is not a text"),
     Wrong("chaos", "[crash]", 6, "chaos[0]", "'crash' is not a mapping"),
     Wrong("record", "everything", 9, "record", "'everything' is not one of history, events"),
@@ -131,7 +130,7 @@ WRONG = [
     Wrong("cluster", f"{{nodes: 3, regions: {REGIONS}}}", 2, "cluster", "leave one out"),
     Wrong("cluster", "{nodes: 0}", 2, "cluster.nodes", "too small; the limit is 1"),
     Wrong("cluster", "{nodes: 99999999999}", 2, "cluster.nodes", f"the limit is {MAX_NODES:,}"),
-    Wrong("cluster", "{regions: {us-east-l: 2}}", 2, "cluster.regions.us-east-l", "us-east-1?"),
+    Wrong("cluster", "{regions: {us-east-l: 2}}", 2, "cluster.regions.us-east-l", "did you mean us-east-1"),
     Wrong("cluster", "{regions: {us-east-1: 0}}", 2, "cluster.regions.us-east-1", "0 servers; a region has from 1"),
     Wrong("cluster", "{nodes: 3, latency: aws-2026}", 2, "cluster.latency", "did you mean aws-2025"),
     Wrong("cluster", "{nodes: 3, latency: aws-2025}", 2, "cluster.nodes", "say where the nodes are"),
@@ -217,7 +216,7 @@ def test_shares_that_a_plain_number_can_bound_are_compared_with_it(tmp_path: Pat
 
 
 def test_all_mistakes_are_told_at_once_in_the_order_of_their_lines(tmp_path: Path) -> None:
-    found = problems(tmp_path, file_with(name="5", cluster="{node: 5}", duration="10", check="x", seed="-1"))
+    found = problems(tmp_path, file_with(name="5", cluster="{node: 5}", duration="10", check="linearizable", seed="-1"))
     assert [(one.line, one.path) for one in found] == [
         (1, "name"), (2, "cluster.node"), (5, "duration"), (7, "check"), (9, "seed")
     ]  # fmt: skip
@@ -305,7 +304,7 @@ def test_no_message_is_longer_than_a_person_reads_or_holds_what_a_terminal_obeys
 
 def test_an_unknown_word_near_no_known_one_is_told_what_there_is(tmp_path: Path) -> None:
     (problem,) = problems(tmp_path, file_with(check="[zzz]"))
-    assert "there are bank, " in problem.message
+    assert "there are causal, " in problem.message
 
 
 def test_paths_are_written_as_people_write_them() -> None:

@@ -1,0 +1,182 @@
+"""Rewrites a guessed step: finds its fault by name, and gives each of its values to the setting that can take it."""
+
+import re
+from typing import Any
+
+from splitbrain.chaos.faults import FAULTS
+from splitbrain.experiments.near_words import meanings, parts_of, same_or_mistyped
+from splitbrain.experiments.spec.file_model import Field, fields_of
+from splitbrain.experiments.spec.hints.samples import keys_of_fault, sample_step
+from splitbrain.experiments.spec.hints.values import flow, spellings
+from splitbrain.experiments.spec.kinds import Mistake
+from splitbrain.experiments.spec.messages import STEP_SYNONYMS
+from splitbrain.experiments.spec.schedule import BLOCKS, step_model
+from splitbrain.experiments.spec.schedule_checks import STARTS
+from splitbrain.experiments.spec.short_forms import has_two_ends
+
+NAMING = ("type", "kind", "action", "fault", "event", "do", "inject")  # keys whose value other tools take as a name
+_ONE_END = {"node", "server", "target", "region", "role", "host", "replica", "who", "on", "from", "src", "source", "a"}
+_OTHER_END = {"to", "dst", "destination", "peer", "b"}
+_BOTH_ENDS = {"between", "link", "group", "side", "partition", "split"}
+_SLOW = "slow slowdown latency delay lag stall degrade degraded"
+_DOWN = "down outage fail failure crash kill loss lost"
+_BY_WORDS = (
+    ("slow_fsync", "disk fsync io storage", _SLOW),
+    ("slow_cpu", "cpu"),
+    ("wipe", "disk data", "loss lost lose wipe fail failure"),
+    ("clock_drift", "drift"),
+    ("clock_jump", "clock skew"),
+    ("region_cut", "region zone dc datacenter", "cut partition isolate isolation"),
+    ("region_outage", "region zone dc datacenter", _DOWN),
+    ("restart_loop", "loop crashloop"),
+    ("power_loss", "power"),
+    ("loss", "packet packets message messages network link net", "loss drop lossy flaky"),
+    ("partition", "partition isolate split netsplit cut disconnect blackhole"),
+    ("partition", "link network", _DOWN),
+    ("delay", _SLOW),
+    ("surge", "spike load traffic overload"),
+    ("pause", "freeze hang gc suspend"),
+    ("restart", "reboot"),
+    ("bandwidth", "throttle"),
+    ("crash", "down stop shutdown"),
+)
+"""A guessed name means the first fault for which it has a word of each group."""
+
+
+def fault_meant(word: str) -> str | None:
+    """The fault that a word names, if there is just one."""
+    parts = set(parts_of(word))
+    described = [fault for fault, *groups in _BY_WORDS if all(parts.intersection(each.split()) for each in groups)]
+    found = same_or_mistyped(word, FAULTS) or described[:1] or [name for name in FAULTS if parts >= {*parts_of(name)}]
+    return found[0] if len(found) == 1 else None
+
+
+def rewritten(written: dict[str, Any], *, needs_start: bool) -> tuple[dict[str, Any], list[str]] | None:
+    """A step as it was probably meant, and notes on what it drops or adds; None if it names no single fault."""
+    own = {field.name: field for field in fields_of(step_model()).values() if field.name not in FAULTS}
+    rest = dict(written)
+    if rest.keys() & {*BLOCKS, "with"} or (named := _take_fault(rest, own)) is None:
+        return None
+    fault, given = named
+    step: dict[str, Any] = {}
+    for key, value in rest.items():
+        name = _step_key(key, rest, own)
+        if name in own and name not in step:
+            step[name] = next(iter(_accepted(own[name], value, name)), value)
+        elif key == "jitter" and "every" in rest:
+            step[key] = value
+        else:
+            given[key] = value
+    for key, name in (("at", "at"), ("for", "for"), ("duration", "for"), ("until", "until")):
+        if key in given and name not in step:
+            step[name] = given.pop(key)
+    if fault == "drop" and "message" not in given:
+        fault = "loss"
+    if fault == "partition" and list(given) == ["region"]:
+        fault = "region_cut"
+    settings, notes = _settings(fault, given)
+    start = {key: step.pop(key) for key in STARTS if key in step} or ({"at": "5s"} if needs_start else {})
+    return start | {fault: settings} | step, notes
+
+
+def _take_fault(step: dict[str, Any], own: dict[str, Field]) -> tuple[str, dict[str, Any]] | None:
+    """Remove the key that names a step's fault. Returns the fault and its values; a bare one has the key ""."""
+    words = {key: step[key] for key in NAMING if isinstance(step.get(key), str) and ".py" not in step[key]}
+    words = words or {key: key for key in step if key in FAULTS and (key != "jitter" or "every" not in step)}
+    words = words or {key: key for key in step if key not in own and fault_meant(key)}
+    if len(words) != 1:
+        return None
+    ((key, word),) = words.items()
+    value = step.pop(key)
+    given = dict(value) if isinstance(value, dict) else {} if key != word or value in (None, True) else {"": value}
+    if "leader" in parts_of(word):
+        given = {"nodes": "leader"} | given
+    if word == "isolate" and "" in given:
+        given = {"isolate": value}
+    return (fault, given) if (fault := fault_meant(word)) else None
+
+
+def _step_key(key: str, step: dict[str, Any], own: dict[str, Field]) -> str:
+    if key in ("time", "start", "from") and step.keys().isdisjoint({*STARTS, "interval"}):
+        return "at"
+    if key in ("from", "to") and not str(step[key])[:1].isdigit():
+        return key
+    if key in ("end", "to", "heal_at") and step.keys().isdisjoint({"every", "random", "interval"}):
+        return "until"
+    return next(iter(same_or_mistyped(key, own) or meanings(key, own)), STEP_SYNONYMS.get(key, key))
+
+
+def _settings(fault: str, given: dict[str, Any]) -> tuple[dict[str, Any], list[str]]:
+    fields, sample = keys_of_fault(fault), sample_step(fault)[fault]
+    settings: dict[str, Any] = {}
+    notes = []
+    if type(given.get("count")) is int and given.get("nodes", "random") == "random":
+        given["nodes"] = given.pop("count")
+    for key, value in sorted(given.items(), key=lambda item: item[0] not in fields):
+        found = _targets(fault, key, value) or _setting(fault, key, value, settings)
+        if found and settings.keys().isdisjoint(found):
+            settings |= found
+        else:
+            notes.append(f"{fault} takes no {key}: {flow(value)}" if key else f"{fault} takes no {flow(value)}")
+    if fault == "partition" and "peers" in settings:
+        settings["between"] = [settings.pop("isolate", "rest"), settings.pop("peers")]
+    if has_two_ends(fault):
+        settings.setdefault("nodes", "all")
+    for key in [key for key in sample if key not in settings and (fields[key].key.is_required or not settings)]:
+        settings[key] = sample[key]
+        notes.append(f"{key}: {flow(sample[key])} is an example")
+    return {key: settings[key] for key in fields if key in settings}, notes
+
+
+def _targets(fault: str, key: str, value: Any) -> dict[str, Any]:
+    """The settings for a value that selects nodes; none for any other value."""
+    fields, word = keys_of_fault(fault), key.removesuffix("s")
+    main = next((name for name in ("nodes", "region", "isolate") if name in fields), None)
+    if main is None or (key in fields and key not in (main, "peers", "between")):
+        return {}
+    nodes = f"random {value}" if type(value) is int and key == "nodes" else _server_names(value)
+    is_pair = isinstance(nodes, list) and len(nodes) == 2
+    if fault == "partition" and (word in _BOTH_ENDS or (is_pair and key in ("", "regions"))):
+        return {"between": nodes}
+    if has_two_ends(fault) and is_pair and word in _BOTH_ENDS:
+        return {"nodes": nodes[0], "peers": nodes[1]}
+    if word in _OTHER_END and (has_two_ends(fault) or fault == "partition"):
+        return {"peers": nodes}
+    is_bare = not key and not re.match(r"[-+.\d]", str(value))
+    return {main: nodes} if key == main or word in _ONE_END or is_bare else {}
+
+
+def _server_names(value: Any) -> Any:
+    if isinstance(value, list):
+        return [_server_names(item) for item in value]
+    numbered = re.fullmatch(r"(?:node|server)?[-_ ]?(\d+)", str(value))
+    return f"n{numbered[1]}" if numbered else value
+
+
+def _setting(fault: str, key: str, value: Any, taken: dict[str, Any]) -> dict[str, Any]:
+    """The setting of this name, or else the first required one that is still free and accepts the value."""
+    fields = keys_of_fault(fault)
+    if fault in ("clock_jump", "clock_sync") and isinstance(value, str) and value.startswith("-"):
+        return {"by": value[1:], "direction": "back"}
+    if "ppm" in fields and (percent := re.fullmatch(r"(-?\d{1,3}(?:\.\d+)?)%", str(value))):
+        return {"ppm": round(float(percent[1]) * 10_000)}
+    if named := same_or_mistyped(key, fields):
+        return {named[0]: next(iter(_accepted(fields[named[0]], value, key)), value)}
+    if key in ("factor", "multiplier", "slowdown") and "factor" not in fields:  # no unit makes it a time
+        return {}
+    for name, field in fields.items():
+        is_free = field.key.is_required and name not in (*taken, "nodes", "region")
+        if is_free and (name != "ppm" or "ppm" in f"{key}{value}") and (accepted := _accepted(field, value, key)):
+            return {name: accepted[0]}
+    return {}
+
+
+def _accepted(field: Field, value: Any, key: str) -> list[Any]:
+    """The spellings of a value that a key accepts."""
+    accepted = []
+    for spelling in spellings(value, key):
+        mistakes: list[Mistake] = []
+        field.kind.read(spelling, (), mistakes)
+        if not mistakes:
+            accepted.append(spelling)
+    return accepted

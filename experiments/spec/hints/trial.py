@@ -1,0 +1,130 @@
+"""Corrects a copy of an invalid file, edit by edit.
+
+So an error suggests only a line that is accepted, and the errors that it has hidden are reported in the same round.
+"""
+
+from collections.abc import Callable, Iterator
+from copy import deepcopy
+from typing import Any, NamedTuple, TypeAlias
+
+from splitbrain.experiments.near_words import same_or_mistyped
+from splitbrain.experiments.spec.hints.edits import ABSENT, Edit, edits_for, step_of, value_at
+from splitbrain.experiments.spec.hints.values import flow
+from splitbrain.experiments.spec.kinds import Mistake
+from splitbrain.experiments.spec.problem import Finding, Path
+
+MOST_TRIED = 40  # mistakes; each edit for one validates the whole file
+MOST_CHARACTERS = 20_000  # of a file that gets hints
+
+File: TypeAlias = dict[str, Any]
+MistakesOf: TypeAlias = Callable[[File], list[Mistake]]
+
+
+class Correction(NamedTuple):
+    """An edit that has removed a mistake."""
+
+    mistake: Mistake
+    edit: Edit
+    before: Any  # the value that it replaced
+
+    def covers(self, path: Path) -> bool:
+        """Whether its line shows the value at a path. A list under a wrong key is too long to repeat."""
+        return _is_inside(path, self.edit.new) and not (isinstance(self.before, list) and self.mistake.known)
+
+
+def with_hints(file: File, mistakes_of: MistakesOf) -> Iterator[Finding]:
+    """The errors of a file, each with the line to write if one is found."""
+    file, corrections, left = corrected(file, mistakes_of)
+    for index, correction in enumerate(corrections):
+        earlier = corrections[:index]
+        if not any(each.covers(correction.edit.old) and each.covers(correction.edit.new) for each in earlier):
+            is_valid = not any(correction.covers(mistake.path) for mistake in left)
+            yield _as_written(correction.mistake.path, earlier), _message(correction, file, is_valid=is_valid)
+    yield from ((_as_written(mistake.path, corrections), mistake.message) for mistake in left)
+
+
+def corrected(file: File, mistakes_of: MistakesOf) -> tuple[File, list[Correction], list[Mistake]]:
+    """A file after all the edits that help, those edits, and the mistakes that are left."""
+    mistakes = mistakes_of(file)
+    corrections: list[Correction] = []
+    tried: set[Path] = set()
+    for _ in range(MOST_TRIED if len(repr(file)) <= MOST_CHARACTERS else 0):
+        # Unknown keys come first, since they may be the keys that are missing.
+        mistake = min((each for each in mistakes if each.path not in tried), key=lambda m: not m.known, default=None)
+        if mistake is None:
+            break
+        tried.add(mistake.path)
+        for edit in edits_for(mistake, file):
+            changed = _applied(edit, file)
+            if changed is not None and changed != file and _helps(edit, mistake, left := mistakes_of(changed)):
+                corrections.append(Correction(mistake, edit, value_at(file, edit.old)))
+                file, mistakes = changed, left
+                break
+    return file, corrections, mistakes
+
+
+def _helps(edit: Edit, mistake: Mistake, left: list[Mistake]) -> bool:
+    """Whether the new value is accepted. Mistakes inside it may remain if they were written, and not guessed."""
+    may_remain = bool(mistake.known) or edit.new in (("expect",), ("check",)) or edit.new[-1] == "mix"
+    return not any(
+        each.path in (edit.new, mistake.path) or (not may_remain and _is_inside(each.path, edit.new)) for each in left
+    )
+
+
+def _applied(edit: Edit, file: File) -> File | None:
+    """A copy of a file with an edit; None if it has no place for the new value."""
+    holder: Any = (file := deepcopy(file))
+    if edit.old != edit.new:
+        del value_at(file, edit.old[:-1])[edit.old[-1]]
+    for part, following in zip(edit.new, edit.new[1:], strict=False):
+        inner, kind = value_at(holder, (part,)), list if isinstance(following, int) else dict
+        if inner in (ABSENT, None, following):  # the last is a choice without settings: system: raft
+            inner = holder[part] = kind()
+        if not isinstance(inner, kind):
+            return None
+        holder = inner
+    if edit.new[-1] == len(holder):
+        holder.append(None)
+    holder[edit.new[-1]] = edit.value
+    return file
+
+
+def _message(correction: Correction, file: File, *, is_valid: bool) -> str:
+    mistake, edit, before = correction
+    key, value = str(mistake.path[-1]), value_at(file, edit.new)
+    value = edit.value if value is ABSENT else value
+    message = f"unknown key {key!r}" if mistake.known else mistake.message
+    if edit.old != edit.new and edit.old[:-1] == edit.new[:-1] and mistake.known:
+        is_same = value == before and (same_or_mistyped(key, [str(edit.new[-1])]) or isinstance(value, dict))
+        if is_same or not is_valid or isinstance(before, list):
+            return f"{message}; did you mean {edit.new[-1]}?"
+    elif mistake.known and step_of(edit.old) and (near := same_or_mistyped(key, mistake.known)):
+        message += f"; did you mean {near[0]}?" if value_at(file, (*mistake.path[:-1], near[0])) is not ABSENT else ""
+    if not is_valid and step_of(edit.new):  # the step's other errors follow
+        return f"{message}; this step may be meant, but has another error: {flow(value)}"
+    notes = edit.note if is_valid else "it has another error"
+    advice = _advice(edit, value) + (f" ({notes})" if notes else "")
+    return f"{message} {advice[0].upper()}{advice[1:]}" if message.endswith("?") else f"{message}; {advice}"
+
+
+def _advice(edit: Edit, value: Any) -> str:
+    is_moved = edit.old[:-1] != edit.new[:-1]
+    if step_of(edit.new):
+        return f"{'move it to chaos, as the step' if is_moved else 'write the step as'} {flow(value)}"
+    if not is_moved:
+        return f"write {flow(value)}" if isinstance(edit.new[-1], int) else f"write {edit.new[-1]}: {flow(value)}"
+    for part in reversed(edit.new[1:]):
+        value = {part: value}
+    return f"move it to {'' if edit.new[1:] else 'the top level: '}{edit.new[0]}: {flow(value)}"
+
+
+def _as_written(path: Path, corrections: list[Correction]) -> Path:
+    """The path that a value had before some corrections."""
+    for _, edit, _ in reversed(corrections):
+        if _is_inside(path, edit.new):
+            path = (*edit.old, *path[len(edit.new) :])
+    return path
+
+
+def _is_inside(path: Path, outer: Path) -> bool:
+    return path[: len(outer)] == outer

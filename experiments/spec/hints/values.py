@@ -1,0 +1,49 @@
+"""Other ways to write a value, and values as one line of YAML."""
+
+import json
+import re
+from collections.abc import Iterator
+from typing import Any
+
+from splitbrain.experiments.spec.document import scalar
+from splitbrain.experiments.spec.quantities import LEAST_MS
+
+IN_SECONDS = ("duration", "warm_up", "at", "for", "every", "until", "start", "end")
+_UNITS = {
+    r" ?(secs?|seconds?)$": "s",
+    r" ?(mins|minutes?)$": "min",
+    r" ?(rps|qps|ops|req/s)$": "/s",
+    r" ?[kK](bps|bit)$": "kbit/s",
+    r" ?[mM](bps|bit)$": "Mbit/s",
+    r" ?[gG](bps|bit)$": "Gbit/s",
+    r" ?(x|ppm)$|^\+": "",
+    r"(?<=s) ?- ?(?=\d)": "..",
+}
+
+
+def spellings(value: Any, key: str = "") -> Iterator[Any]:
+    """A value, and then what it may have meant under a key that refuses it."""
+    yield value
+    if type(value) in (int, float):
+        if unit := re.search(r"_(ms|s)$", key):
+            yield f"{value}{unit[1]}"
+            return
+        yield f"{value}s" if key in IN_SECONDS or value < LEAST_MS else f"{value}ms"
+        yield f"{value}/s"
+        yield f"{value * 100:g}%" if 0 <= value < 1 and "percent" not in key else f"{value}%"
+    elif isinstance(value, str) and re.match(r"\+?\d", value):
+        yield from (scalar(re.sub(old, new, value)) for old, new in _UNITS.items() if re.search(old, value))
+        if ends := re.fullmatch(r"(\d{1,2})\.\.(\d{1,2})", value):
+            yield list(range(int(ends[1]), int(ends[2]) + 1))
+    elif isinstance(value, list) and len(value) == 2 and "timeout" in key:
+        yield f"{value[0]}..{value[1]}"
+
+
+def flow(value: Any) -> str:
+    """A value in YAML's flow style."""
+    if isinstance(value, dict):
+        return "{" + ", ".join(f"{flow(key)}: {flow(inner)}" for key, inner in value.items()) + "}"
+    if isinstance(value, list):
+        return f"[{', '.join(map(flow, value))}]"
+    is_plain = isinstance(value, str) and re.fullmatch(r"\w[\w ./%<>=-]*(?<! )", value) and scalar(value) == value
+    return str(value) if is_plain else json.dumps(value, ensure_ascii=False)

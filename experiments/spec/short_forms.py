@@ -1,0 +1,99 @@
+"""Expands the short forms of a file, such as `kill: leader`, before overrides are merged. No other code sees them."""
+
+from collections import Counter
+from collections.abc import Callable
+from dataclasses import replace
+from functools import cache
+from typing import TypeAlias
+
+import msgspec
+
+from splitbrain.actors.settings import file_key
+from splitbrain.chaos.faults import FAULTS
+from splitbrain.experiments.spec.document import Tree
+
+REPLACE = "$replace"  # no setting, service or variant can have this name
+NESTING = ("sequence", "together", "one_of")
+_USUAL_KEYS = {"crash": "nodes", "partition": "isolate"}  # of the faults that take one of several keys
+
+Keys: TypeAlias = tuple[str, ...]
+
+
+def names_a_schedule(value: object) -> bool:
+    """Whether the value of `chaos` is a file rather than a mix."""
+    return isinstance(value, str) and value.lower().endswith((".yaml", ".yml"))
+
+
+@cache
+def bare_key(fault: str) -> str | None:
+    """The key that a fault's bare value stands for: its only required one."""
+    required = [file_key(field.name) for field in msgspec.structs.fields(FAULTS[fault]) if field.required]
+    return required[0] if len(required) == 1 else _USUAL_KEYS.get(fault)
+
+
+def has_two_ends(fault: str) -> bool:
+    """Whether `between: [a, b]` stands for a fault's `nodes` and `peers`."""
+    return "peers" in FAULTS[fault].__struct_fields__
+
+
+def expanded(tree: Tree, path: Keys = (), *, is_override: bool = False) -> Tree:
+    """The value at a path of a file, in long forms. Raises InvalidFile for a schedule's file that can't be read."""
+    match path:
+        case ("variants" | "scenarios", _, *inner) if inner:
+            return expanded(tree, tuple(inner), is_override=True)
+        case ("scenarios", _) if isinstance(tree.value, list):
+            return expanded(tree, ("chaos",))
+        case ("matrix", *inner) if inner and isinstance(tree.value, list):
+            return _each(tree, lambda _, value: expanded(value, tuple(inner), is_override=True))
+        case ("cluster", "regions") | ("services", _, "regions"):
+            return _regions(tree, is_override=is_override)
+        case ("chaos",) if names_a_schedule(tree.value):
+            from splitbrain.experiments.spec.schedule_files import read_schedule  # lazy: few files name one
+
+            return expanded(read_schedule(tree), path)
+        case ("chaos", *_, index, key) | ("hunt", "outside", *_, index, key) if (
+            index.isdecimal() and key not in NESTING
+        ):
+            return _settings(key, tree) if key in FAULTS else tree
+        case ("hunt", "vary", *inner):
+            return expanded(tree, ("matrix", *inner))
+        case () | ("variants" | "scenarios" | "matrix" | "cluster" | "services" | "chaos" | "hunt", *_):
+            return _each(tree, lambda keys, value: expanded(value, (*path, *keys), is_override=is_override))
+    return tree
+
+
+def _each(tree: Tree, change: Callable[[list[str], Tree], Tree]) -> Tree:
+    """A collection with each value changed, given the keys that lead to it."""
+    if isinstance(tree.value, list):
+        return replace(tree, value=[change([str(index)], item) for index, item in enumerate(tree.value)])
+    if isinstance(tree.value, dict):
+        inner = {key: change([] if key == REPLACE else key.split("."), item) for key, item in tree.value.items()}
+        return replace(tree, value=inner)
+    return tree
+
+
+def _regions(tree: Tree, *, is_override: bool) -> Tree:
+    """A server for each region of a list. In an override it replaces the regions before, as any list does."""
+    if not isinstance(tree.value, list) or not all(isinstance(item.value, str) for item in tree.value):
+        return tree
+    counts = Counter(str(item.value) for item in tree.value)
+    regions = _mapping(tree, {region: Tree(tree.mark, count) for region, count in counts.items()})
+    return _mapping(tree, {REPLACE: regions}) if is_override else regions
+
+
+def _settings(fault: str, tree: Tree) -> Tree:
+    value = tree.value
+    if isinstance(value, dict):
+        ends = value["between"].value if "between" in value and has_two_ends(fault) else None
+        if not isinstance(ends, list) or len(ends) != 2 or value.keys() & {"nodes", "peers"}:
+            return tree
+        rest = {key: inner for key, inner in value.items() if key != "between"}
+        return _mapping(tree, {"nodes": ends[0], "peers": ends[1]} | rest)
+    key = bare_key(fault)
+    if fault == "partition" and isinstance(value, list):  # [n1, n2] may be one side or two
+        key = "between" if any(isinstance(side.value, list) for side in value) else None
+    return tree if key is None or value is None else _mapping(tree, {key: tree})
+
+
+def _mapping(written: Tree, value: dict[str, Tree]) -> Tree:
+    return Tree(written.mark, value, {key: written.keys.get(key, inner.mark) for key, inner in value.items()})
