@@ -8,7 +8,7 @@ from importlib import import_module
 from inspect import cleandoc, getsource
 from typing import NamedTuple
 
-from splitbrain.experiments.reference.markup import fill_page, prose
+from splitbrain.experiments.reference.markup import fill_page, link, prose
 from splitbrain.experiments.reference.protocol_notes import errors_section, protocol_notes
 
 MODULES = ("splitbrain", *(f"splitbrain.{name}" for name in ("nodes", "faults", "checks", "servers", "strategies")))
@@ -165,10 +165,13 @@ def api_md() -> str:
         for title, names in topics(module).items():
             parts += [f"### {title}\n"] if names else []
             parts += [protocol_notes()] if title == "Protocols" else []
+            repeated = []
             for defined in (definition(module, name) for name in names):
-                home = first_in.setdefault(defined.node, module)
-                body = "\n".join(("```python", *_stub(defined), "```")) if home == module else f"As in `{home}`."
-                parts += [f"#### `{defined.name}`\n", f"{body}\n"]
+                if first_in.setdefault(defined.node, module) == module:
+                    parts += [f"#### `{defined.name}`\n", "\n".join(("```python", *_stub(defined), "```"))]
+                else:
+                    repeated.append(link(defined.name))
+            parts += [f"`{module}` also has {', '.join(repeated)}."] if repeated else []
     return fill_page("api", modules=parts, errors=errors_section())
 
 

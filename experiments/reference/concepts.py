@@ -10,9 +10,15 @@ CONCEPTS: dict[str, dict[str, str]] = {
             "One execution of an experiment, with one variant and one seed. Its folder holds the plan, the record and "
             "the verdicts."
         ),
-        "group": "All runs that one command started together. `@last-group` names the latest.",
+        "group": (
+            "All runs that one command started together; `@last-group` names the latest. A group of users is the "
+            "clients of one region and workload that call one function."
+        ),
         "design": "A variant at one point of the matrix: a column in the table of scenarios.",
-        "scenario": "What happens to each design: a named schedule, or overrides, under `scenarios`.",
+        "scenario": (
+            "What happens to each design: a named schedule, or overrides, under `scenarios`. Screens call a scenario "
+            "with faults a failure."
+        ),
         "place": "Where a scenario's fault is injected, such as the leader, a region or a link.",
         "harm": (
             "One way in which some users fared worse than without a fault: a failed check, lost writes, or failed, "
@@ -36,6 +42,7 @@ CONCEPTS: dict[str, dict[str, str]] = {
         "SPLITBRAIN_STORE; Python functions such as `run` and `simulate` only from their argument `store`.",
         "tag": "A name that you give to runs, to find them again: `splitbrain tag RUN NAME`.",
         "sweep": "Runs of one experiment over a grid of settings and seeds, started by `splitbrain sweep`.",
+        "side": "One of the sets of runs in a comparison, such as those of a variant, a group or a tag.",
         "baseline": (
             "In a comparison, the side that all others are compared with: the first, unless `--baseline` is given."
         ),
@@ -84,7 +91,10 @@ CONCEPTS: dict[str, dict[str, str]] = {
         ),
         "target": "The nodes that a fault hits: a name such as n1, a region, or a word such as leader or minority.",
         "heal": "To end a fault, by its step's `for` or `until`: a partition is removed, a crashed server restarts.",
-        "mix": "A built-in schedule of random faults, such as `chaos: standard`.",
+        "mix": (
+            "A built-in schedule of random faults, such as `chaos: standard`. In a workload, the key `mix` gives each "
+            "function's share of the operations."
+        ),
         "fault-model": "The faults that a system claims to survive. A mix stays within it unless the file allows more.",
         "unsynced-write": "A write that no fsync has made durable yet. `power_loss` can lose it, and `kill` keeps it.",
         "final-reads": "Reads of the final state, made after all faults are healed if the file has the key `final`.",
@@ -98,6 +108,20 @@ CONCEPTS: dict[str, dict[str, str]] = {
             "The result of a check: passed, failed, or unknown if the run can't decide it. Files and JSON say `valid` "
             "and `invalid` for the first two."
         ),
+        "answered": (
+            "A request is answered if it gets a valid reply before its timeout, even a failed compare-and-set. The "
+            "metric `availability` is the share of such requests."
+        ),
+        "served": "A request is served if it is answered at most `late_margin` (1 s by default) later than usual.",
+        "downtime": (
+            "How long the worst-hit group of users was not served, weighted by the share of its requests. If a third "
+            "of them fail for 9 s, `downtime_ms` is 3 s."
+        ),
+        "wait": (
+            "The time until a request is answered. Percentiles of waits count unanswered requests as the slowest, "
+            "whereas the latency metrics leave them out."
+        ),
+        "strip": "A line of blocks that shows when some users were served during a run.",
         "anomaly": "A named kind of violation, such as a stale read or a lost update.",
         "invariant": "A condition on the state of nodes that their own code asserts after every handler.",
         "metric": "A value measured in a run, such as latency_p99_ms. `splitbrain list metrics` shows them all.",
@@ -109,6 +133,7 @@ CONCEPTS: dict[str, dict[str, str]] = {
     "Searching for bugs": {
         "hunt": "A search through seeds, fault schedules, orders and settings for a run in which a check fails.",
         "adversary": "A part of a hunt that times its faults by what the system does, such as just after an election.",
+        "pattern": "A short sequence of faults, such as a failover, from which a hunt of real servers builds its runs.",
         "theme": "A set of adversaries that a hunt uses together in one run.",
         "calm": "The last phase of a hunt's run, in which no new fault starts, so that the system can recover.",
         "order": (
@@ -124,8 +149,8 @@ CONCEPTS: dict[str, dict[str, str]] = {
     },
     "Replication": {
         "quorum": (
-            "The number of servers that must agree before something counts. Any two quorums share a server, so that no "
-            "decision is forgotten; for example any three of five servers."
+            "The number of servers that must answer before an operation counts. Any two majorities share a server, but "
+            "Dynamo's quorums need not: with R + W <= N, or with a sloppy quorum, a read can miss a write."
         ),
         "leader": (
             "The server that currently decides for all. In Raft every write goes through it; when it falls silent, the "

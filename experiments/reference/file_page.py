@@ -2,10 +2,13 @@
 
 from collections.abc import Iterator
 
+from splitbrain.actors.programs.workload import ProgramWorkload
+from splitbrain.actors.protocols.raft.settings import RaftSettings
+from splitbrain.actors.real.server import RealSettings
 from splitbrain.actors.service import ServiceSettings
 from splitbrain.actors.services.overload.service import ProtectedSettings
 from splitbrain.actors.settings import Settings
-from splitbrain.actors.workload import Phase, Retry
+from splitbrain.actors.workload import Phase, Retry, Workload
 from splitbrain.experiments import defaults
 from splitbrain.experiments.reference import glossary
 from splitbrain.experiments.reference.key_tables import allowed_values, default_of
@@ -70,8 +73,16 @@ CHOICES = {
 SHARED: dict[str, type[Settings]] = {
     "Settings against overload": ProtectedSettings,
     "Settings of every service": ServiceSettings,
+    "Settings of every real server": RealSettings,
 }
-"""Settings that many systems have, the longest list first."""
+"""Settings that many systems have, subclasses first."""
+
+_LINKS: dict[type[Settings], str] = {
+    **{kind: f"[{title.lower()}](#{title.lower().replace(' ', '-')})" for title, kind in SHARED.items()},
+    RaftSettings: "[settings of `raft`](#raft)",
+    ProgramWorkload: "[settings of Maelstrom's workloads](#settings-of-maelstroms-workloads)",
+}
+"""Classes whose rows the page lists only once, subclasses first -> the link to those rows."""
 
 
 _KEY_COLUMNS = ("key", "meaning", "allowed values", "default", "example")
@@ -135,31 +146,44 @@ def _words(list_name: str, heading: str) -> str:
 
 
 def _workloads() -> Iterator[str]:
-    for term in glossary.workloads():
-        yield from (f"### {term.name}", prose(term.paragraph), _settings(term.settings))
-    yield "## Settings of every workload"
+    """The shared settings, then each workload with its own."""
+    yield "### Settings of every workload"
+    yield "A workload's own table repeats one of these only if its meaning or default differs."
+    yield _settings(Workload)
     for name, kind in (("retry", Retry), ("phases", Phase)):
-        yield from (f"### {name}", prose((kind.__doc__ or "").split("\n\n")[0]), _settings(kind))
+        yield from (f"#### {name}", prose((kind.__doc__ or "").split("\n\n")[0]), _settings(kind))
+    yield from ("### Settings of Maelstrom's workloads", _settings(ProgramWorkload))
+    for term in glossary.workloads():
+        yield from _section(term)
 
 
 def _systems() -> Iterator[str]:
     """The shared settings, then each system with its own."""
+    with_mutants = code_list(term.name for term in glossary.systems() if "mutant" in (row.key for row in term.rows()))
+    yield (
+        "The key `mutant` runs a version with a known mistake, to see whether checkers find it. It takes "
+        f"[a mutant's name](mutants.md) or `path/to/file.py:ClassName`. These systems have it: {with_mutants}."
+    )
     for title, kind in reversed(SHARED.items()):
         yield from (f"### {title}", _settings(kind))
     for term in glossary.systems():
-        titles = [title.lower() for title in reversed(SHARED) if issubclass(term.settings or Settings, SHARED[title])]
-        links = " and ".join(f"[{title}](#{title.replace(' ', '-')})" for title in titles)
-        yield from (
-            f"### {term.name}",
-            prose(term.paragraph),
-            links and f"It has the {links}.",
-            _settings(term.settings),
-        )
+        yield from _section(term)
 
 
-def _settings(kind: type[Settings] | None) -> str:
-    """The table of a class's settings, without the rows that it inherits unchanged from a class in SHARED."""
-    assert kind is not None
-    base = next((other for other in SHARED.values() if other is not kind and issubclass(kind, other)), None)
+def _section(term: glossary.Term) -> Iterator[str]:
+    """A workload or a system, with links to the settings that it shares."""
+    kind = term.settings or Settings
+    links = [link for base, link in reversed(_LINKS.items()) if issubclass(kind, base)]
+    yield from (f"### {term.name}", prose(term.paragraph))
+    if links and kind is not RaftSettings:  # whose link leads to this section
+        yield f"It has the {' and '.join(links)}."
+    if kind not in SHARED.values():
+        yield _settings(kind)
+
+
+def _settings(kind: type[Settings]) -> str:
+    """The table of a class's settings, without the rows that it inherits unchanged from a class with a table."""
+    base = next((other for other in (*_LINKS, Workload) if other is not kind and issubclass(kind, other)), None)
     inherited = set(glossary.settings_rows(base)) if base else set()
-    return settings_table(glossary.brief(row) for row in glossary.settings_rows(kind) if row not in inherited)
+    rows = (row for row in glossary.settings_rows(kind) if row.key != "mutant")  # `_systems` explains that key
+    return settings_table(glossary.brief(row) for row in rows if row not in inherited)

@@ -38,7 +38,7 @@ def _checker_facts(checker: Checker) -> str:
     workloads = code_list(name for name, kind in WORKLOADS.items() if checker.understands(kind))
     bound = duration_text(checker.within_ns) if checker.within_ns else ""
     facts = {
-        "Workloads": (workloads or "none that is built in") if checker.models else "any",
+        "Workloads": (workloads or "none that is built in") if checker.models else "",
         "Models": code_list(checker.models),
         "Needs one of the events": code_list(event.__name__ for event in checker.events),
         "Default of `within`": bound and f"`{bound}`{', or more if the run needs it' if checker.fits_bound else ''}",

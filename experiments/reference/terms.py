@@ -90,7 +90,6 @@ TERMS: dict[str, str] = {
     "requests": "Operations that the service was asked for. Each ends as ok, failed or unknown.",
     # comparisons
     "a": "In a comparison's JSON, the first side: the baseline that the others are compared with.",
-    "side": "A run, a group or a variant in a comparison.",
     "change": "By how much a side differs from the baseline. `pt` are percentage points, `x2` is twice as much.",
     "95%-interval": (
         "Where the true change lies, as far as these runs can show. If the experiment were repeated many times, 95 of "

@@ -37,6 +37,28 @@ def test_every_option_is_in_the_section_of_its_command(pages):
         assert [flag for flag in flags if flag not in sections[name]] == [], name
 
 
+def test_a_section_and_the_settings_that_it_links_to_have_exactly_the_rows_of_its_class(pages):
+    workloads, _, systems = pages["reference/file.md"].partition("\n## Workloads\n")[2].partition("\n## Systems\n")
+    for text, terms, of_all in (
+        (workloads, glossary.workloads(), ["settings-of-every-workload"]),
+        (systems, glossary.systems(), []),
+    ):
+        titled = (section.split("\n", 1) for section in re.split(r"\n###+ ", text)[1:])
+        sections = {title.lower().replace(" ", "-").replace("'", ""): body for title, body in titled}
+        for term in terms:
+            linked = re.findall(r"\[settings [^]]*\]\(#(.*?)\)", sections[term.name])
+            shown = {}
+            for anchor in (*of_all, *linked, term.name):
+                shown |= rows_by_key(sections[anchor])
+            whole = rows_by_key(markup.settings_table(map(glossary.brief, glossary.settings_rows(term.settings))))
+            assert bool(whole.pop("mutant", "")) == bool(re.search(f"These systems have it:.*`{term.name}`", text))
+            assert shown == whole, term.name
+
+
+def rows_by_key(text):
+    return dict(re.findall(r"^\| `(\w+)` (.*)", text.partition("| key | meaning |")[2], re.M))
+
+
 def test_explain_prints_the_definitions_of_the_glossary():
     terms = {term.name: term.paragraph for term in glossary.terms()}
     for concepts in CONCEPTS.values():
