@@ -85,9 +85,9 @@ $(DEPENDENCIES): $(FIRST_PACKAGES) setup.cfg pyproject.toml constraints.txt
 $(BUILT): $(DEPENDENCIES) setup.py $(COMPILED) $(STEPPER)
 	@echo "compiling the simulator: about a minute"
 	@rm -rf $(BUILD) $(GENERATED_C) && mkdir -p $(BUILD)/lib
-	@SPLITBRAIN_WERROR=1 $(NICE) $(BIN)/python setup.py build_ext --build-lib $(BUILD)/lib --build-temp $(BUILD)/temp \
+	@SPLITBRAIN_WERROR=1 $(BUILD_PRIORITY) $(BIN)/python setup.py build_ext --build-lib $(BUILD)/lib --build-temp $(BUILD)/temp \
 		>$(BUILD)/log 2>&1 || { cat $(BUILD)/log; exit 1; }
-	@$(NICE) $(BIN)/python -W ignore -m compileall -qq -j0 $(PACKAGES) splitbrain/*.py .venv/lib || true
+	@$(BUILD_PRIORITY) $(BIN)/python -W ignore -m compileall -qq -j0 $(PACKAGES) splitbrain/*.py .venv/lib || true
 	@touch $@
 
 # Each compiled file appears whole, and the command comes last.
@@ -113,7 +113,7 @@ $(TOOLS): $(VENV) setup.cfg constraints.txt $(wildcard $(LINT)/package*.json) | 
 demo: $(if $(shell find actors cluster experiments -name '*.so'),install,$(FIRST_PACKAGES)) ## Raft and Dynamo over three regions, on the simulator and on Ray
 	@echo splitbrain run raft-vs-dynamo
 	@$(FROM_SOURCE) run raft-vs-dynamo --quiet
-	@$(SUBMAKE) --silent --jobs=2 $(BUILT) demo-on-ray
+	@$(SUBMAKE) --silent --jobs=2 $(BUILT) demo-on-ray BUILD_PRIORITY="$(NICE)"
 	@$(SUBMAKE) --silent install
 	@echo splitbrain report @last-group~1
 	@$(BIN)/splitbrain report @last-group~1
