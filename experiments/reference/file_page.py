@@ -183,7 +183,8 @@ def _section(term: glossary.Term) -> Iterator[str]:
 
 def _settings(kind: type[Settings]) -> str:
     """The table of a class's settings, without the rows that it inherits unchanged from a class with a table."""
-    base = next((other for other in (*_LINKS, Workload) if other is not kind and issubclass(kind, other)), None)
+    bases: list[type[Settings]] = [*_LINKS, Workload]
+    base = next((other for other in bases if other is not kind and issubclass(kind, other)), None)
     inherited = set(glossary.settings_rows(base)) if base else set()
     rows = (row for row in glossary.settings_rows(kind) if row.key != "mutant")  # `_systems` explains that key
     return settings_table(glossary.brief(row) for row in rows if row not in inherited)
