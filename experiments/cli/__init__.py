@@ -175,7 +175,7 @@ def cli() -> None:
 
     \b
       splitbrain run raft-vs-dynamo
-      splitbrain report @last-group --open
+      splitbrain report --open
       splitbrain new mine --from raft-vs-dynamo
     """
 

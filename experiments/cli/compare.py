@@ -8,6 +8,7 @@ import click
 from rich.console import Console
 
 from splitbrain.cluster.whole_files import write_output
+from splitbrain.experiments.cli.last_group import last_group, nothing_to_compare
 from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, store_option
 from splitbrain.experiments.compare import compare_sides
 from splitbrain.experiments.compare.answer import in_words
@@ -22,7 +23,7 @@ FAIL_ON = ("worse", "change")
 
 
 @click.command
-@click.argument("names", metavar="A B [C...]", nargs=-1)
+@click.argument("names", metavar="[A] [B...]", nargs=-1)
 @click.option(
     "--group-by", metavar="PATH", help="Split the runs by a setting, such as system.raft.pre_vote, or variant."
 )
@@ -57,18 +58,21 @@ def compare(
 ) -> Answer:
     """Compare runs or groups with the first one: which is better, in what, and for which users.
 
-    A name is a run (a folder, an id, a unique prefix, @last, @last~1), a group (@last-group), a tag or an experiment
-    (its last group). A group alone is split by its variants and its matrix. If an experiment's last group has nothing
-    to split, it is compared with the previous one, NAME~1. Groups with the same variants get a table for each. Under
-    scenarios, designs are compared within each scenario, and groups cell by cell.
+    A name is a run (a folder, an id, a unique prefix, @last, @last~1), a group (@last-group, the default), a tag or an
+    experiment (its last group). A group alone is split by its variants and its matrix. If an experiment's last group
+    has nothing to split, it is compared with the previous one, NAME~1. Groups with the same variants get a table for
+    each. Under scenarios, variants are compared within each scenario, and groups cell by cell.
 
     \b
     splitbrain compare @last~1 @last
     splitbrain tag @last-group~1 main
     splitbrain compare --baseline main @last-group --fail-on worse --junit compare.xml
-    splitbrain compare @last-group --group-by variant
+    splitbrain compare --group-by variant
     """
+    is_bare, names = not names and group_by is None, names or [last_group(store)]
     sides = sides_named(store, names, group_by=group_by, baseline=baseline)
+    if is_bare and len(sides) == 1:
+        raise nothing_to_compare(store, sides[0].runs[0])
     full, requested = shown.get("full", False), bool(shown["metrics"] or shown["every"] or shown["labels"])
     comparison = compare_sides(
         sides,

@@ -9,7 +9,7 @@ from rich.text import Text
 from splitbrain.experiments.harms import answer, layout
 from splitbrain.experiments.harms.result import Statement
 from splitbrain.experiments.harms.runs import Run
-from splitbrain.experiments.harms.table import NO_HARM, Cell, HarmTable, Row, table_by_fault
+from splitbrain.experiments.harms.table import Cell, HarmTable, Row, table_by_fault
 from splitbrain.experiments.harms.words import some
 from splitbrain.experiments.overview.cell import Row as MetricRow
 from splitbrain.experiments.overview.fitting import COLUMNS, print_lines
@@ -108,20 +108,5 @@ def _without_notes(checks: Row) -> Row:
 
 
 def _worst_of_each(table: HarmTable) -> HarmTable:
-    """One row, with each design's checks that did not pass, its lost writes, and the first phrase of its worst cell."""
-
-    def cell(column: int) -> Cell:
-        graves = [one for one in table.checks.cells[column].statements if one.aspect != "fine"] if table.checks else []
-        harmful = [
-            (own.result.typical.severity, row.title, first)
-            for row in (table.usual, *table.rows)
-            if (own := row.cells[column]).result
-            and (first := next((one for one in own.statements if one.aspect in layout.STYLES), None))
-        ]
-        if not harmful:
-            return Cell(None, tuple(graves) or (NO_HARM,))
-        _, title, first = max(harmful)
-        where = f"{title}: " * (len(table.rows) > 1 or (title == table.usual.title and bool(table.rows)))
-        return Cell(None, (*graves, first._replace(text=where + first.text)))
-
-    return HarmTable(table.designs, Row((WORST,), tuple(map(cell, range(len(table.designs))))), ())
+    cells = tuple(answer.worst_cell(table, column) for column in range(len(table.designs)))
+    return HarmTable(table.designs, Row((WORST,), cells), ())

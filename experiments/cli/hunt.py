@@ -43,7 +43,8 @@ from splitbrain.experiments.cli.output import (
 from splitbrain.experiments.cli.whole_number import WholeNumber
 from splitbrain.experiments.counterexample.shrink import Progress as Shrinking
 from splitbrain.experiments.counterexample.shrink.shrinking import BUDGET_RUNS, PROGRAM_BUDGET_RUNS, SERVER_BUDGET_RUNS
-from splitbrain.experiments.folding import print_to_stderr
+from splitbrain.experiments.counterexample.story_layout import narrowed
+from splitbrain.experiments.folding import print_to_stderr, screen_width
 from splitbrain.experiments.hunt import saved_progress
 from splitbrain.experiments.hunt.attempt import FABRIC, RERUNS, Effort
 from splitbrain.experiments.hunt.findings import STEPS, Finding
@@ -289,7 +290,7 @@ def _view(out: Console, outcome: HuntResult, tell: Tell) -> None:
     runs, faults = counted(outcome.runs, "run"), counted(outcome.faults, "fault")
     orders = f", {counted(outcome.orders.orders, 'order')}" if outcome.orders.orders else ""
     out.print(f"{runs}, {_rate(outcome.runs_s)}, {faults}{orders}: {status}")
-    for line in (*_found_lines(outcome, tell=tell), *accused_lines(outcome)):
+    for line in (*_found_lines(outcome, tell=tell, width=screen_width(out.file)), *accused_lines(outcome)):
         out.print(line, soft_wrap=True)
     if outcome.cut_off:
         cut_off = counted(len(outcome.cut_off), "run")
@@ -340,7 +341,7 @@ def _tried_lines(report: OrderReport) -> Iterator[str]:
     yield from (f"note: {note}" for note in report.notes)
 
 
-def _found_lines(outcome: HuntResult, *, tell: Tell) -> Iterator[str]:
+def _found_lines(outcome: HuntResult, *, tell: Tell, width: int | None = None) -> Iterator[str]:
     """The first finding of each kind, or the first few of the only kind, each after an empty line."""
     kinds: dict[tuple[str, str], list[Finding]] = {}
     for finding in outcome.found:
@@ -348,19 +349,19 @@ def _found_lines(outcome: HuntResult, *, tell: Tell) -> Iterator[str]:
     if len(kinds) > 1:
         for first, *others in kinds.values():
             yield ""
-            yield from _finding_lines(first, tell=tell)
+            yield from _finding_lines(first, tell=tell, width=width)
             if seeds := [other.seed for other in others]:
                 noun = "seeds" if len(seeds) > 1 else "seed"
                 yield f"  and {counted(len(seeds), 'run')} like it ({noun} {_first_seeds(seeds)})"
         return
     for finding in outcome.found[:SHOWN]:
         yield ""
-        yield from _finding_lines(finding, tell=tell)
+        yield from _finding_lines(finding, tell=tell, width=width)
     if len(outcome.found) > SHOWN:
         yield f"and {len(outcome.found) - SHOWN} more, in {near(Path(outcome.found[0].file).parent)}"
 
 
-def _finding_lines(finding: Finding, *, tell: Tell) -> Iterator[str]:
+def _finding_lines(finding: Finding, *, tell: Tell, width: int | None) -> Iterator[str]:
     file, variant = Path(finding.file), f", variant {finding.variant}" if finding.variant else ""
     yield f"seed {finding.seed}, run {finding.runs:,}{variant}: {title_of(finding.violation, finding.reason)}"
     anomaly = anomaly_lines(Path(finding.run), finding.violation) if finding.run else []
@@ -379,7 +380,8 @@ def _finding_lines(finding: Finding, *, tell: Tell) -> Iterator[str]:
     if finding.shrink_runs:
         if header := header_of(file.read_text("utf-8")):
             is_whole = 0 < finding.steps_after <= WHOLE_ORDER  # each step of a shrunk order is part of the cause
-            yield from (f"  {row}" for row in (header.story if is_whole else tell(header.story)))
+            rows = header.story if is_whole else tell(header.story)
+            yield from (f"  {row}" for row in (narrowed(rows, width - 2) if width else rows))
         yield f"  explained at the top of {near(file)}"
     if finding.run:
         yield f"  look:   splitbrain report {shlex.quote(near(Path(finding.run)))} --open"

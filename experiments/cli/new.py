@@ -25,7 +25,7 @@ TEMPLATE = """\
 # Check it:    splitbrain validate {file} --plan
 # Look it up:  splitbrain list faults | systems | workloads | checkers | metrics; splitbrain explain partition
 name: {name}
-description: A leader is cut off from the others; they elect a new one, and no acknowledged write is lost.
+description: A leader is cut off from the others. Do they elect a new one, and is any acknowledged write lost?
 
 cluster:
   regions: {{us-east-1: 2, eu-west-1: 2, ap-southeast-1: 1}} # servers by region; or nodes: 5
@@ -60,7 +60,7 @@ expect: # what else must hold, in every run
   - leaders_per_term_max == 1
   - recovery_max_ms <= 10s in 90% of runs
 
-# variants: # the same experiment in several ways, side by side; then: splitbrain compare @last-group
+# variants: # the same experiment in several ways, side by side; then: splitbrain compare
 #   log: {{}}
 #   lease: {{system.raft.reads: lease}}
 # matrix: {{cluster.fsync: [0ms, 5ms]}} # every combination of these values
@@ -131,12 +131,18 @@ def _copy_of(experiment: str, path: Path) -> dict[Path, str]:
     if experiment not in known:
         hint = did_you_mean(experiment, known, "splitbrain list experiments")
         raise BadRequest(f"--from {experiment}: no built-in experiment has this name; {hint}")
-    text = (CATALOG / f"{experiment}.yaml").read_text("utf-8")
+    text = _copied(CATALOG / f"{experiment}.yaml")
     renamed = re.sub(r"^name: .*$", f"name: {_yaml_string(path.stem)}", text, count=1, flags=re.MULTILINE)
-    texts = {path.with_name(file.name): file.read_text("utf-8") for file in _named_in(text)}
+    texts = {path.with_name(file.name): _copied(file) for file in _named_in(text)}
     if path in texts:
         raise BadRequest(f"{experiment} builds on a file {path.name}; choose another name")
     return {path: renamed} | texts
+
+
+def _copied(file: Path) -> str:
+    """A file of the catalogue. An experiment loses its description, which states results that an edit may refute."""
+    text = file.read_text("utf-8")
+    return re.sub(r"^description:.*\n(?: .*\n)*", "", text, flags=re.MULTILINE) if file.suffix == ".yaml" else text
 
 
 def _named_in(text: str) -> Iterator[Path]:

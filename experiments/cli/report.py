@@ -11,6 +11,7 @@ from rich.console import Console
 
 from splitbrain.cluster.whole_files import write_atomically, write_output
 from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.cli.last_group import last_group
 from splitbrain.experiments.cli.output import Answer, answering, store_option
 from splitbrain.experiments.compare import Runs
 from splitbrain.experiments.compare.tagged import newest
@@ -32,7 +33,7 @@ LINKED = bundle.MOST_RUNS  # the released name
 
 
 @click.command
-@click.argument("names", metavar="RUN|GROUP|FILE [OTHER...]", nargs=-1, required=True)
+@click.argument("names", metavar="[RUN|GROUP|FILE] [OTHER...]", nargs=-1)
 @click.option("-o", "--out", type=click.Path(path_type=Path, dir_okay=False), help="Write the page there.")
 @click.option("--open", "show", is_flag=True, help="Open it in the browser.")
 @click.option("--steps", is_flag=True, help="Add the steps of one simulated run. This executes the run's own code.")
@@ -41,18 +42,19 @@ LINKED = bundle.MOST_RUNS  # the released name
 def report(names: Sequence[str], *, out: Path | None, show: bool, steps: bool, store: Path) -> Answer:
     """Make one HTML page of a run, of a group, or of a comparison with the first.
 
-    A name is a run (a folder, an id, a unique prefix, @last, @last~1) or a group (@last-group). The page needs no other
-    files. Without -o it goes into the run's folder, or beside the runs in the store. A group is compared by its
-    variants. A comparison holds the pages of its runs, so it can be mailed as one file.
+    A name is a run (a folder, an id, a unique prefix, @last, @last~1) or a group (@last-group, the default). The page
+    needs no other files. Without -o it goes into the run's folder, or beside the runs in the store. A group is
+    compared by its variants. A comparison holds the pages of its runs, so it can be mailed as one file.
 
     A counterexample or another experiment file is run, and gets a page beside it to step through. A short run of
     built-in systems that fails a check gets its steps without --steps.
 
     \b
     splitbrain report @last --open
-    splitbrain report @last-group -o group.html
+    splitbrain report -o group.html
     splitbrain report @last-group~1 @last-group
     """
+    names = names or [last_group(store)]
     if len(names) == 1 and Path(names[0]).suffix in (".yaml", ".yml"):
         path = out or Path(names[0]).with_suffix(".html")
         return _written(_file_page(names[0], store), path, is_named=out is not None, show=show)

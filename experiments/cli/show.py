@@ -9,6 +9,7 @@ from rich.console import Console
 
 from splitbrain.actors.service_engine import FlowFailed
 from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.cli.last_group import last_group
 from splitbrain.experiments.cli.output import Answer, answering, is_json_output, store_option
 from splitbrain.experiments.cli.run_view import print_metrics, run_view
 from splitbrain.experiments.folding import print_to_stderr
@@ -24,9 +25,9 @@ from splitbrain.experiments.survival.calm_runs import measured_in_group
 
 
 @click.command
-@click.argument("run", metavar="RUN|GROUP")
+@click.argument("run", metavar="[RUN|GROUP]", required=False)
 @click.option("--labels", is_flag=True, help="Show metrics by region and function too.")
-@click.option("--variant", multiple=True, help="With --scenario: the design of the cell.")
+@click.option("--variant", multiple=True, help="With --scenario: the variant of the cell.")
 @click.option(
     "--scenario", multiple=True, metavar="NAME[@PLACE]", help="Show this cell and its run; default: at its worst place."
 )
@@ -34,7 +35,7 @@ from splitbrain.experiments.survival.calm_runs import measured_in_group
 @store_option
 @answering
 def show(
-    run: str,
+    run: str | None,
     *,
     labels: bool,
     store: Path,
@@ -44,14 +45,15 @@ def show(
 ) -> Answer:
     """Show all tables and metrics of a run, or the runs of a group side by side.
 
-    A name is a run (a folder, an id, a unique prefix, @last, @last~1), a group (@last-group), a tag or an experiment,
-    which means its last group. In a table of scenarios, `--variant raft --scenario "machine down"` opens a cell.
+    A name is a run (a folder, an id, a unique prefix, @last, @last~1), a group (@last-group, the default), a tag or an
+    experiment (its last group). In a table of scenarios, `--variant raft --scenario "machine down"` opens a cell.
 
     \b
+    splitbrain show
     splitbrain show @last
-    splitbrain show @last-group
     """
     variant, scenario = only_name("--variant", variant), only_name("--scenario", scenario)
+    run = last_group(store) if run is None else run
     group = find_runs(store, run)
     is_cell = variant is not None or scenario is not None
     if len(group) == 1 and not (lacks_others(group[0], run) or is_cell or markdown):

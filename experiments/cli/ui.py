@@ -54,7 +54,7 @@ def ui(target: str | None, *, trust: bool, port: int | None, no_open: bool, stor
         click.echo(to_text(refused.document) if as_json else "", nl=False)
         sys.exit(refused.code)
     with closing(server), suppress(KeyboardInterrupt):
-        url = server.url() if path is None else _debugger_url(server, path, trust=trust)
+        url = server.url(by="group") if path is None else _debugger_url(server, path, trust=trust)
         if as_json:
             click.echo(to_text({"url": url, "store": str(server.store)}), nl=False)
         else:

@@ -28,7 +28,7 @@ from splitbrain.experiments.spec.catalogue import experiment_file
 
 @click.command(name="why")
 @click.argument("target", metavar="RUN")
-@click.option("--variant", multiple=True, help="The design of the cell, or of a file's run.")
+@click.option("--variant", multiple=True, help="The variant of the cell, or of a file's run.")
 @click.option("--scenario", multiple=True, metavar="NAME[@PLACE]", help="The cell; default: at its worst place.")
 @click.option("--set", "sets", multiple=True, metavar="PATH=VALUE", help="Change a value of the file, as in `run`.")
 @click.option("--jobs", type=WholeNumber(1), help="Runs at a time; by default one per core.")

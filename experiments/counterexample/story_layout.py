@@ -4,10 +4,12 @@ import textwrap
 from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
+from splitbrain.experiments.counterexample.short_story import TIME
 from splitbrain.experiments.counterexample.steps import StoryLine
 
 WIDTH = 108  # columns
 NARROWEST = 40  # columns; the time and the indent take over half of them
+CONTINUED = " " * 22  # begins the later rows of a step's cause or effects
 
 
 class TimedLine(NamedTuple):
@@ -26,7 +28,7 @@ class TimedLine(NamedTuple):
             row
             for part, first in zip(parts, (head, indent), strict=False)
             for row in textwrap.wrap(
-                part, width, initial_indent=first, subsequent_indent=f"{indent}   ", break_on_hyphens=False
+                part, width, initial_indent=first, subsequent_indent=CONTINUED, break_on_hyphens=False
             )
         ]
 
@@ -52,6 +54,19 @@ def rows_of(parts: Iterable[Part], width: int | None = None) -> list[str]:
     """The parts in rows for a screen of `width` columns, or for a file if that is None."""
     width = max(NARROWEST, min(width or WIDTH, WIDTH))
     return [row for part in parts for row in ([part] if isinstance(part, str) else part.rows(width))]
+
+
+def narrowed(rows: Iterable[str], width: int) -> list[str]:
+    """The rows of a saved story, with its steps broken anew for a screen. Breaking each row would leave stray words."""
+    if width >= WIDTH:
+        return list(rows)
+    wrapper = textwrap.TextWrapper(max(NARROWEST, width), subsequent_indent=CONTINUED, break_on_hyphens=False)
+    lines = "\n".join(rows).replace(f"\n{CONTINUED}", " ").splitlines()
+    return [row for line in lines for row in (wrapper.wrap(line) if _is_of_step(line) else [line])]
+
+
+def _is_of_step(row: str) -> bool:
+    return bool(TIME.match(row)) or row.lstrip().startswith("=> ")
 
 
 class Story(NamedTuple):

@@ -4,6 +4,8 @@ from collections.abc import Iterator
 from itertools import permutations
 
 from splitbrain.experiments.harms.differences import worse_in
+from splitbrain.experiments.harms.layout import STYLES
+from splitbrain.experiments.harms.severity import GRAVE
 from splitbrain.experiments.harms.table import NO_HARM, Cell, HarmTable, Row
 from splitbrain.experiments.harms.verdict import WORDS, Topic, verdict_lines, worse_than
 from splitbrain.experiments.harms.words import some
@@ -22,7 +24,7 @@ def answer_texts(table: HarmTable, length: int) -> list[str]:
     texts = verdict_lines(table, 1, 0, length) if count == 2 else list(_extremes(table))
     if texts or not has_requests(table):
         return texts
-    names = " and ".join(table.designs) if count == 2 else "The designs"
+    names = " and ".join(table.designs) if count == 2 else "The variants"
     but = ", except in their servers' exits" * any(row.differs_in_exits for row in table.all_rows)
     return [f"{names} don't differ beyond chance in these runs{but}."]
 
@@ -47,6 +49,26 @@ def _extremes(table: HarmTable) -> Iterator[str]:
                 topics.setdefault(tuple(table.designs[column] for column in columns), []).append(name)
         if topics:
             yield f"{word} " + "; ".join(f"in {', '.join(names)}: {some(own)}" for own, names in topics.items())
+
+
+def worst_cell(table: HarmTable, column: int, *, names_row: bool = False) -> Cell:
+    """A design's checks that did not pass, its lost writes, and the first phrase of its worst cell.
+
+    Args:
+        names_row: name that cell's row even if the table has only one failure.
+    """
+    graves = [one for one in table.checks.cells[column].statements if one.aspect != "fine"] if table.checks else []
+    harmful = [
+        (not graves and first.aspect in GRAVE, own.result.typical.severity, row.title, first)
+        for row in (table.usual, *table.rows)
+        if (own := row.cells[column]).result
+        and (first := next((one for one in own.statements if one.aspect in STYLES), None))
+    ]
+    if not harmful:
+        return Cell(None, tuple(graves) or (NO_HARM,))
+    *_, title, first = max(harmful)
+    where = f"{title}: " * (names_row or len(table.rows) > 1 or (title == table.usual.title and bool(table.rows)))
+    return Cell(None, (*graves, first._replace(text=where + first.text)))
 
 
 def without_users(table: HarmTable) -> HarmTable | None:

@@ -32,6 +32,7 @@ Gaps: TypeAlias = dict[str, dict[str, bool]]
 """A clause -> the name of a server or function for its `{}`, or "" -> whether the clause is true."""
 
 IDLE = "{} answered no request"
+ONLY_ERRORS = "{} replied only with errors"
 EARLY = "{} answered nothing after the first write"
 SILENT = "{} answered nothing after restarting"
 ALL_SILENT = "no request was answered after {} restarted"
@@ -56,7 +57,7 @@ class _Answers(NamedTuple):
 def gaps_of(plan: Plan, run: Recording) -> Gaps:
     """The gaps that a run has or rules out."""
     groups = list(_grouped(run.history))
-    answers = [group for group in groups if group.last_ns >= 0 and _is_answer(group.error)]
+    answers = _answers_among(groups)
     parts = coverages(run.history, run.models)
     essential = [list(part.essential_gaps()) for part in parts]
     unmet = [part for part, gaps in zip(parts, essential, strict=True) if any(gap.is_true for gap in gaps)]
@@ -68,7 +69,7 @@ def gaps_of(plan: Plan, run: Recording) -> Gaps:
         *essential,
         (Gap(NO_SUCCESS, function, function not in succeeded) for function in sorted(called - {"cas"})),
         *(part.other_gaps(succeeded) for part in seen),
-        _of_servers(plan, run, answers, seen) if run.history else (),
+        _of_servers(plan, run, groups, seen) if run.history else (),
         _of_compares(answers, is_called="cas" in called),
     ):
         gaps.setdefault(clause, {})[name] = is_true or gaps.get(clause, {}).get(name, False)
@@ -131,8 +132,9 @@ def _of_compares(answers: Sequence[_Answers], *, is_called: bool) -> Iterator[Ga
         yield Gap("no compare succeeded", "", not any(succeeded))
 
 
-def _of_servers(plan: Plan, run: Recording, answers: Sequence[_Answers], seen: Sequence[Coverage]) -> Iterator[Gap]:
+def _of_servers(plan: Plan, run: Recording, groups: Sequence[_Answers], seen: Sequence[Coverage]) -> Iterator[Gap]:
     """Each clause that applies to a server. `seen` has the parts of the history in which reads saw effects."""
+    answers, replied = _answers_among(groups), {group.server for group in groups}
     last_ns = {group.server: group.last_ns for group in sorted(answers, key=lambda group: group.last_ns)}
     latest_ns, restarts_ns = max(last_ns.values(), default=-1), _restarts_ns(run)
     written_ns = _first_write_ns(run.history) if any(group.function == "write" for group in answers) else 0
@@ -148,7 +150,9 @@ def _of_servers(plan: Plan, run: Recording, answers: Sequence[_Answers], seen: S
         for server in servers:
             name, restart_ns = run.topology.name(server), restarts_ns.get(server)
             if each_answers:
-                yield Gap(IDLE, name, server not in last_ns)
+                yield Gap(IDLE, name, server not in replied)
+            if each_answers and server in replied:
+                yield Gap(ONLY_ERRORS, name, server not in last_ns)
             if each_answers and server in last_ns:
                 yield Gap(EARLY, name, last_ns[server] < written_ns)
                 if server in readers and last_ns[server] >= written_ns:
@@ -222,6 +226,10 @@ def _grouped(history: Sequence[Operation]) -> Iterator[_Answers]:
         elif at_ns > last_ns.get(key, -1):
             last_ns[key] = at_ns
     return (_Answers(*key, at_ns) for key, at_ns in last_ns.items())
+
+
+def _answers_among(groups: Iterable[_Answers]) -> list[_Answers]:
+    return [group for group in groups if group.last_ns >= 0 and _is_answer(group.error)]
 
 
 def _is_answer(error: str | None) -> bool:

@@ -5,6 +5,7 @@ from splitbrain.experiments.expect.grammar import UNITS, Arithmetic, Expression,
 from splitbrain.experiments.metric_titles import labels_text, title_of
 
 _RELATIONS = {">=": "is at least", "<=": "is at most", ">": "is above", "<": "is below", "==": "is", "!=": "is not"}
+_SUBJECTS = {"unknown_outcomes": "the number of unknown outcomes"}  # its title alone would read as a verdict
 
 
 def expectation_words(text: str) -> str:
@@ -31,7 +32,8 @@ def _words(expression: Expression) -> str:
         return f"{expression.value / UNITS[unit][0]:,.12g}{' ' * unit[:1].isalpha()}{unit}"
     if isinstance(expression, Reference):
         labels = f" ({labels_text(expression.labels[1:-1])})" if expression.labels else ""
-        return title_of(expression.name) + labels + (f" of {expression.variant}" if expression.variant else "")
+        subject = _SUBJECTS.get(expression.name) or title_of(expression.name)
+        return subject + labels + (f" of {expression.variant}" if expression.variant else "")
     sides = (expression.left, expression.right)
     return f" {expression.operator} ".join(
         f"({_words(one)})" if isinstance(one, Arithmetic) else _words(one) for one in sides

@@ -68,7 +68,7 @@ def _cell(waits: Sequence[Wait | None], *, is_wide: bool) -> Cell:
     if not (values := _over_seeds(waits)):
         return Cell("")
     others_ms = [one.answered_ms for one in waits if one and one.answered_ms is not None]
-    note = f"(others {_text(median(others_ms))})" if is_wide and values.low == inf and others_ms else ""
+    note = f"({_text(median(others_ms))} if answered)" if is_wide and values.low == inf and others_ms else ""
     return Cell(values.median_text(_text), values.short_spread_text(_text), note=note)
 
 

@@ -76,4 +76,4 @@ def _rows(section: Section) -> Iterator[Markup]:
 def _cell(cell: Cell) -> Markup:
     word = "better" if cell.mark in ("better", "probably better") else "worse"
     value = h("span", h("span", cell.value, cls="still"), [" ", h("small", f"({cell.range})")] if cell.range else None)
-    return h("td", value, " ", h("em", word + "?" * (cell.mark != word)), cls=word) if cell.mark else h("td", value)
+    return h("td", value, " ", h("em", cell.mark), cls=word) if cell.mark else h("td", value)

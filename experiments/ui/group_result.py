@@ -16,10 +16,9 @@ _by_folders: dict[tuple[str, ...], Child] = {}
 
 def group_result(group: Row) -> Child:
     """A badge if a complete group did not meet such an expectation or claim."""
-    entries = group.current
-    if len(entries) < group.first.group_size or any(entry.state != "complete" for entry in entries):
+    if not group.is_complete:
         return None
-    folders = tuple(entry.folder for entry in entries)
+    folders = tuple(entry.folder for entry in group.current)
     try:
         if folders not in _by_folders and ((plan := open_run(store() / folders[0]).plan).group_expect or plan.claims):
             if (opened := g.get("opened", 0) + len(folders)) > MOST_OPENED:

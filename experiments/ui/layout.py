@@ -11,7 +11,8 @@ from splitbrain.experiments.report.markup import Child, Markup, data_block, h, w
 from splitbrain.experiments.report.page import FILES, bar, document, policy_for
 
 STATIC = Path(__file__).with_name("static")
-TABS = {"Runs": "/", "Activity": "/activity", "Findings": "/findings"}
+HOME = "/?by=group"  # an address without `by` lists runs, as saved addresses expect
+TABS = {"Runs": HOME, "Activity": "/activity", "Findings": "/findings"}
 
 
 def shell(
@@ -35,7 +36,7 @@ def shell(
     content = h(
         "div",
         h("a", "Skip to the content", href="#content", cls="skip"),
-        bar(h("a", "splitbrain", href="/", cls="brand"), links, "Main"),
+        bar(h("a", "splitbrain", href=HOME, cls="brand"), links, "Main"),
         h("main", body, id="content", cls="full" if wide else None),
         [data_block(name, value) for name, value in (data or {}).items()],
         id="page",

@@ -49,6 +49,12 @@ class Row(NamedTuple):
         return [one for one in self.entries if one.state == "complete" or (variant_key(one), one.seed) not in done]
 
     @property
+    def is_complete(self) -> bool:
+        """Whether it has all runs of its group, and each is complete."""
+        entries = self.current
+        return len(entries) >= self.first.group_size and all(entry.state == "complete" for entry in entries)
+
+    @property
     def name(self) -> str:
         """Its name in addresses."""
         if self.tag:

@@ -1,4 +1,16 @@
-"""Downtime: the share of some users that was not served, times the time."""
+"""Downtime: for how long a group of users was not served.
+
+A second in which none of their requests is served counts in full. A second in which a quarter of them is not served
+counts as 0.25 s. `requests.py` decides which requests were served.
+
+Requests only sample the time, so the share between them is estimated:
+
+- In an open loop, requests are due at their own rate. Each stands for the time around it (`of_open_loop`).
+- In a closed loop, a client that waits sends nothing, so counting requests would hide an outage. The time that clients
+  spend on unserved requests counts instead (`of_closed_loop`).
+
+If the run ends before the users recover, their downtime is only a lower bound (`lasts_to_end`).
+"""
 
 from typing import NamedTuple
 
@@ -11,6 +23,8 @@ from splitbrain.experiments.users.requests import Requests
 REACH_NS = 1_000_000_000  # the most time before and after a series of unserved requests that counts with it
 REACH_GAPS = 5  # or this many median gaps between requests, if that is more
 WINDOW = 50  # requests in a row, among which the share that was not served counts
+
+# These four decide only whether users had recovered by the end.
 RECOVERED_NS = 1_000_000_000  # a series of served requests that lasts so long shows a recovery, as on the strips
 LAST_REQUESTS = 20  # up to the last unserved one; they give the share that was not served at that time
 STILL_DOWN = 0.1  # a smaller share is no outage that could last

@@ -4,6 +4,7 @@ import re
 from pathlib import Path
 
 import pytest
+import yaml
 from support.command import TWO, refused, splitbrain, write
 
 from splitbrain.experiments.cli import COMMANDS
@@ -56,13 +57,15 @@ def test_the_expectations_of_raft_vs_dynamo_hold(seeds):
     assert (result.code, len(result.document["runs"])) == (0, 2 * seeds)
 
 
-def test_a_copy_of_a_built_in_experiment_differs_only_in_its_name(tmp_path):
+def test_a_copy_of_a_built_in_experiment_differs_only_in_its_name_and_has_no_description(tmp_path):
     for name in names_of_experiments():
         assert splitbrain("new", "123", "--from", name, "--force").code == 0
         original = (CATALOG / f"{name}.yaml").read_text()
-        assert (
-            (tmp_path / "123.yaml").read_text() == original.replace(f"name: {name}\n", 'name: "123"\n', 1) != original
-        )
+        copy = (tmp_path / "123.yaml").read_text()
+        expected = yaml.load(original, yaml.CBaseLoader) | {"name": "123"}
+        assert expected.pop("description")  # its own, also if it extends another file
+        assert yaml.load(copy, yaml.CBaseLoader) == expected
+        assert copy.count("# ") == original.count("# ")
     assert splitbrain("validate", "123.yaml").code == 0
 
 
@@ -70,6 +73,7 @@ def test_a_copy_comes_with_the_files_that_it_builds_on(tmp_path):
     assert splitbrain("new", "mine", "--from", "dynamo-vs-cassandra").code == 0
     written = {path.name for path in tmp_path.iterdir() if path.is_file()}
     assert written == {"mine.yaml", "real-cassandra.yaml", "cassandra_client.py", "cassandra_server.py"}
+    assert "description:" not in (tmp_path / "real-cassandra.yaml").read_text()
     assert splitbrain("validate", "mine.yaml").code == 0
 
 

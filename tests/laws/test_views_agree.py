@@ -148,7 +148,7 @@ def test_the_waits_of_the_page_agree_with_sql(tmp_path_factory, experiment):
         for function, wait_ms, answered_ms in rows:
             text = "no answer" if wait_ms == math.inf else short_value("latency_p50_ms", wait_ms)
             if wait_ms == math.inf and answered_ms:
-                text += f" (others {short_value('latency_p50_ms', answered_ms)})"
+                text += f" ({short_value('latency_p50_ms', answered_ms)} if answered)"
             assert f"wait p{percent}, {function} {text}" in " ".join(words_of(page))
 
 

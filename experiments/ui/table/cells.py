@@ -17,13 +17,15 @@ from splitbrain.experiments.ui.results import RESULTS, badge, result_of
 from splitbrain.experiments.ui.rows import Row
 from splitbrain.experiments.ui.run_settings import short_names
 from splitbrain.experiments.ui.table.listing import PAGE_ROWS, Listing
+from splitbrain.experiments.ui.table.outcome import outcome_of
 from splitbrain.experiments.ui.table.ranking import best_value
 
 STAR = "★ marks the best value among the rows without a remark on their result."
 ABOUT = {
     "run": "",
     "variant": "Values are medians over the seeds, with their range below. ",
-    "group": "Values are ranges over the runs of one command. ",
+    "group": "A group is the runs of one command. Its outcome is the verdict, and the worst harm of each variant. "
+    "Values are ranges over its runs. ",
 }
 
 
@@ -54,6 +56,7 @@ def _headings(listing: Listing) -> Markup:
         h("th", h("input", type="checkbox", id="pick-all", aria_label="Choose all rows of this page"), cls="pick"),
         heading("name", listing.kind),
         heading("result", "result"),
+        h("th", "outcome", scope="col") if listing.kind == "group" else None,
         [heading(path, name, about=path) for path, name in short_names(listing.settings).items()],
         heading("seed", "seed", "figure") if listing.kind == "run" else None,
         [heading(name, title_of(name), "figure", _meaning(name)) for name in listing.metrics],
@@ -82,6 +85,7 @@ def _row(listing: Listing, row: Row, best: dict[str, float | None]) -> Markup:
             _shortage(row),
             cls="result",
         ),
+        h("td", outcome_of(row), cls="group-outcome") if row.kind == "group" else None,
         [h("td", text, cls="setting", title=text, data_name=name) for name, text in settings],
         h("td", seed, cls="figure", data_name="seed") if row.kind == "run" else None,
         [_metric(row, metric, None if doubt else value) for metric, value in best.items()],

@@ -27,7 +27,7 @@ def heading(listing: Listing) -> Markup:
             aria_current="true" if kind == listing.kind else None,
             data_view=True,
         )
-        for kind in KINDS
+        for kind in reversed(KINDS)
     ]
     total, runs = len(served_entries()), sum(len(row.entries) for row in listing.rows)
     count = counted(total, "run") if runs == total else f"{runs:,} of {counted(total, 'run')}"

@@ -6,9 +6,9 @@ from typing import Any, NamedTuple
 
 from flask import request
 
-from splitbrain.experiments.metrics import CONSISTENCY_METRICS, KEY_METRICS, own_among
+from splitbrain.experiments.metrics import CONSISTENCY_METRICS, own_among
 from splitbrain.experiments.metrics.client_waits import shortage_metrics
-from splitbrain.experiments.overview.readings import OUTAGE, WORST_OUTAGE
+from splitbrain.experiments.overview.readings import OUTAGE, WORST_OUTAGE, key_metrics
 from splitbrain.experiments.store.index import Entry
 from splitbrain.experiments.ui.results import RESULTS, result_of
 from splitbrain.experiments.ui.rows import KINDS, Row, rows_named, rows_of
@@ -20,6 +20,7 @@ from splitbrain.experiments.ui.table.ranking import doubts_about
 PAGE_ROWS = 100
 FACETS = ("experiment", "result", "tag")
 USUAL_METRICS = ("availability", "downtime_ms", "throughput_ops_s", "latency_p50_ms", "latency_p99_ms")
+GROUP_METRICS = ("downtime_ms", "latency_p50_ms")  # few, to leave room for the outcome
 OWN_METRICS, SETTINGS = 3, 4  # the most columns of each kind, until the user chooses
 SORT_KEYS: dict[str, Callable[[Row], Any]] = {
     "started": lambda row: row.first.created_ns,
@@ -72,8 +73,10 @@ def listing_of(rows: Sequence[Row]) -> Listing:
     is_small = len({entry.settings for entry in entries}) <= PAGE_ROWS
     on_page = [entry for row in rows[offset : offset + PAGE_ROWS] for entry in row.entries]
     all_settings = differing(entries if is_small else on_page)
-    metrics = _chosen("metric", _usual_metrics(entries, all_metrics))
-    is_ranked = _kind() != "group" and (sort in all_metrics or len(experiments_of(rows)) == 1)
+    has_groups = _kind() == "group"
+    usual = [one for one in GROUP_METRICS if one in all_metrics] if has_groups else _usual_metrics(entries, all_metrics)
+    metrics = _chosen("metric", usual)
+    is_ranked = not has_groups and (sort in all_metrics or len(experiments_of(rows)) == 1)
     return Listing(
         kind=_kind(),
         rows=rows,
@@ -81,7 +84,7 @@ def listing_of(rows: Sequence[Row]) -> Listing:
         sort=sort,
         descending=descending,
         metrics=[*metrics, sort] if sort in all_metrics and sort not in metrics else metrics,
-        settings=_chosen("setting", all_settings[:SETTINGS]),
+        settings=_chosen("setting", [] if has_groups else all_settings[:SETTINGS]),
         all_metrics=all_metrics,
         all_settings=all_settings,
         doubts=doubts_about(rows, served_entries(), are_rivals=is_ranked),
@@ -108,7 +111,7 @@ def _usual_metrics(entries: Sequence[Entry], names: Sequence[str]) -> list[str]:
 def metrics_among(entries: Sequence[Entry]) -> list[str]:
     """The metrics that some run has: the user's own, the key ones, then the others."""
     names = sorted(set[str]().union(*(entry.metrics for entry in entries)))
-    key = [name for name in KEY_METRICS if name in names]
+    key = [name for name in key_metrics(()) if name in names]
     if any(entry.worst_outage and entry.worst_outage[0] for entry in entries):
         names = sorted((*names, WORST_OUTAGE))
     return list(dict.fromkeys((*own_among(names), *key, *names)))

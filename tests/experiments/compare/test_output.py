@@ -315,7 +315,6 @@ class TestCommand:
     @pytest.mark.parametrize(
         ("args", "says"),
         [
-            ([], "name two runs or groups"),
             (["@last"], "takes two sides"),
             (["@last", "@last~1", "--metric", "nope"], "--metric nope"),
             (["@last", "@last~1", "--fail-on", "x"], "'x' is not one of"),

@@ -7,6 +7,7 @@ from msgspec.structs import replace
 from support.command import splitbrain, write
 
 from splitbrain import run
+from splitbrain.actors.errors import outcome_of
 from splitbrain.experiments.judge.models import models_kept
 from splitbrain.experiments.judge.untested import IDLE, add_gaps, clauses_of, gaps_of
 from splitbrain.experiments.recording.long_history import LongHistory
@@ -61,6 +62,17 @@ def test_a_pass_names_its_gaps_also_from_the_stored_history(file, sets, untested
     recording = result.recording()
     on_disk = LongHistory(result.stored.path / "history.parquet", len(recording.history))
     assert tuple(clauses_of(gaps_of(result.stored.plan, replace(recording, history=on_disk)))) == untested
+
+
+@pytest.mark.parametrize("error", ["busy: overloaded", "failed: HTTP 500"])
+def test_a_server_that_sent_only_errors_is_not_called_idle(file, error):
+    (result,) = run(file).runs
+    recording = result.recording()
+    refused = replace(
+        recording.history[0], server=recording.topology.servers[1], error=error, outcome=outcome_of(error)
+    )
+    gaps = gaps_of(result.stored.plan, replace(recording, history=[refused, *recording.history]))
+    assert list(clauses_of(gaps)) == ["n3 answered no request", "n2 replied only with errors"]
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,53 @@
+"""The first page lists groups, with what the terminal says about them."""
+
+import html
+import re
+
+import pytest
+from support.command import splitbrain, write
+
+from splitbrain.experiments.store.index import entries
+from splitbrain.experiments.ui.layout import HOME
+from splitbrain.experiments.ui.table import outcome
+from splitbrain.experiments.ui.table.listing import metrics_among
+
+FILE = """
+name: sizes
+cluster: {nodes: 1}
+system: raft
+workload: {register: {rate: 30/s, timeout: 200ms}}
+duration: 5s
+warm_up: 1s
+"""
+VARIANTS = "variants: {one: {}, three: {cluster.nodes: 3}}\n"
+CRASH = "[{at: 2s, crash: {nodes: n1}, for: 2s}]"
+
+
+def outcomes(client):
+    """The lines of each group's outcome."""
+    cells = re.findall(r'<td class="group-outcome">(.*?)</td>', client.get(HOME).text)
+    return [[" ".join(html.unescape(line).split()) for line in re.findall("<p.*?>(.*?)</p>", cell)] for cell in cells]
+
+
+@pytest.mark.parametrize("faults", [f"chaos: {CRASH}", f"scenarios: {{calm: [], crash: {CRASH}}}"])
+def test_an_outcome_has_the_verdict_and_the_harms_of_the_terminal(client_of, tmp_path, faults):
+    screen = " ".join(splitbrain("run", write(tmp_path, FILE + VARIANTS + faults), store=tmp_path).out.split())
+    ((*verdict, of_one, of_three),) = outcomes(client_of(tmp_path))
+    assert verdict[0].startswith("three is better")
+    assert re.match("worst for one: .*crash.*: all fail", of_one)
+    for text in (*verdict, *of_one.split(": ")[1:], *of_three.split(": ")[1:]):
+        assert text in screen
+
+
+def test_each_request_adds_the_outcomes_of_some_more_groups(client_of, tmp_path, monkeypatch):
+    monkeypatch.setattr(outcome, "ENOUGH_RUNS", 1)
+    for _ in range(2):
+        splitbrain("run", write(tmp_path, FILE), store=tmp_path)
+    assert outcomes(client_of(tmp_path)) == [["no harm"], []]
+    assert outcomes(client_of(tmp_path)) == [["no harm"], ["no harm"]]
+
+
+def test_the_menu_of_metrics_leads_with_downtime_and_keeps_those_that_it_replaced(swept):
+    names = metrics_among(entries(swept))
+    assert names[:2] == ["availability", "downtime_ms"]
+    assert min(map(names.index, ("uptime", "longest_outage_ms"))) > names.index("latency_p99_ms")
