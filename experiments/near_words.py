@@ -20,6 +20,10 @@ MEANINGS = {
     "for": "heal_after recover_after restart_after",
     "nodes": "size node_count",
     "fsync": "disk_latency",
+    "latency": "profile latency_profile rtt",
+    "first_leader": "leader leader_region initial_leader",
+    "election_timeout": "timeout election",
+    "reads": "read_mode",
     "n": "replicas replication replication_factor rf",
     "r": "read_quorum",
     "w": "write_quorum",
@@ -70,6 +74,7 @@ def meanings(word: str, names: Collection[str]) -> list[str]:
 def same_or_mistyped(word: str, names: Collection[str]) -> list[str]:
     """The names that the fewest typing errors turn into the word. Case and separators don't count."""
     typed = "".join(parts_of(word))
+    names = [name for name in names if typed not in parts_of(name)[1:]]  # a counter is no mistyped g-counter
     letters = {name: "".join(parts_of(name)) for name in names}
     for errors in range(1 + (len(typed) > 2) + (len(typed) >= LONG_WORD)):
         if near := [name for name in names if _is_within(typed, letters[name], errors)]:

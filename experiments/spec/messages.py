@@ -4,7 +4,7 @@ from collections.abc import Iterable, Sequence
 from typing import Any
 
 from splitbrain.actors.settings import file_key
-from splitbrain.experiments.near_words import meanings, same_or_mistyped, there_are
+from splitbrain.experiments.near_words import meanings, parts_of, same_or_mistyped, there_are
 from splitbrain.experiments.spec.problem import Path
 
 TYPE_NAMES: dict[type, str] = {
@@ -46,22 +46,14 @@ STEP_SYNONYMS = {
     "to": "end",
 }
 """The same for the keys of steps; elsewhere these words mean other things."""
+HEALING = frozenset(("heal", "recover", "restore", "resume", "rejoin", "unpause"))
 UNFOLDED = {"variants": "{large: {cluster.nodes: 5}}", "matrix": "{cluster.nodes: [3, 5]}", "scenarios": "common"}
 """Keys that are gone when the file's model reads it, each with an example."""
 USUAL = (
-    "raft",
-    "dynamo",
-    "register",
-    "set",
-    "crash",
-    "pause",
-    "partition",
-    "delay",
-    "loss",
-    "slow_fsync",
-    "clock_jump",
+    *("raft", "dynamo", "log-shipping", "register", "set", "n", "r", "w", "quorum", "conflicts"),
+    *("crash", "kill", "pause", "partition", "region_cut", "delay", "loss", "slow_fsync", "clock_jump"),
 )
-"""The systems, workloads and faults that a message lists first."""
+"""The keys that a message lists first."""
 LISTS = {"system": "systems", "workload": "workloads", "chaos": "faults", "check": "checkers"}
 """Keys whose values are names from a table -> the table's name in `splitbrain list`."""
 _PRODUCTS = {
@@ -69,7 +61,7 @@ _PRODUCTS = {
     "dynamo": "cassandra riak scylla scylladb dynamodb voldemort",
     "raft": "zookeeper consul paxos multi-paxos zab",
     "multi-raft": "cockroach cockroachdb tikv tidb spanner yugabyte yugabytedb",
-    "log-shipping": "mysql mariadb mongo mongodb",
+    "log-shipping": "mysql mariadb mongo mongodb primary-backup primary_backup",
     "postgres": "postgresql pg",
     "redis": "valkey",
     "cache": "memcached memcache",
@@ -109,7 +101,7 @@ def unknown_key(key: str, known: Iterable[str], parent: Path = ()) -> str:
     above, known = [*map(str, parent)], [*known]
     if key.isdecimal():  # from a path such as chaos.3.at, if the list is shorter
         return f"there is no entry {key}; entries count from 0"
-    if key.partition("_")[0] in ("heal", "recover", "restore", "resume") and "until" in known:
+    if HEALING.intersection(parts_of(key)) and "until" in known:
         return f"unknown key {key!r}; no step heals another: remove it, and give the fault's step for: 5s or until: 20s"
     meant = (SYNONYMS | STEP_SYNONYMS).get(key.lower())
     if meant in known:
@@ -132,13 +124,10 @@ def unknown_key(key: str, known: Iterable[str], parent: Path = ()) -> str:
         return f"unknown key {key!r}; it is a setting of {' and '.join(others)}, not of {above[1]}"
     if not above and (near := meanings(key, UNFOLDED) or same_or_mistyped(key, UNFOLDED)) and key not in near:
         return f"unknown key {key!r}; did you mean {near[0]}? It is written as {near[0]}: {UNFOLDED[near[0]]}"
-    usual = (
-        [name for name in USUAL if name in known]
-        if above[-1:] in (["system"], ["workload"]) or "until" in known
-        else []
-    )
-    remedy = "" if usual else "leave it out, or use another: "
-    return f"unknown key {key!r}; {remedy}{there_are(list(dict.fromkeys(usual + known)), _shown_by(above))}"
+    is_choice = above[-1:] in (["system"], ["workload"]) or "until" in known
+    remedy = "" if is_choice else "leave it out, or use another: "
+    listed = sorted(known, key=lambda name: name not in USUAL)
+    return f"unknown key {key!r}; {remedy}{there_are(listed, _shown_by(above))}"
 
 
 def _systems_with(key: str) -> list[str]:

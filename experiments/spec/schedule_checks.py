@@ -298,7 +298,7 @@ def _leader_targets(path: Path, fault: Fault, systems: tuple[ChosenSystem, ...])
         if word.removeprefix("not ").partition(" in ")[0] in LEADER_WORDS:
             system = short_name(systems[0].name)
             nobody = f"{system} has no leader, so {word!r} means no server"
-            remedy = "choose other servers, or set allow_empty: true"
+            remedy = "choose other servers, such as random, or beside the fault set allow_empty: true"
             if any(chosen_system.name not in SYSTEMS for chosen_system in systems):
                 remedy = f"if it elects one, emit RoleChanged and list that class in its `events`; otherwise {remedy}"
             yield (*path, file_key(field)), f"{nobody}; {remedy}"

@@ -37,7 +37,7 @@ def with_schedules(text: str, folder: Path) -> str:
     return text
 
 
-def _schedule_names(node: yaml.Node, key: str = "") -> Iterator[yaml.Node]:
+def _schedule_names(node: yaml.Node | None, key: str = "") -> Iterator[yaml.Node]:
     if isinstance(node, yaml.MappingNode):
         for name, inner in node.value:
             if name.value not in ("system", "services", "workload", "with"):  # a user's class may have this setting
@@ -45,5 +45,5 @@ def _schedule_names(node: yaml.Node, key: str = "") -> Iterator[yaml.Node]:
     elif isinstance(node, yaml.SequenceNode):
         for inner in node.value:
             yield from _schedule_names(inner, key)
-    elif key == "chaos" and names_a_schedule(node.value):
+    elif node and key == "chaos" and names_a_schedule(node.value):
         yield node

@@ -106,4 +106,6 @@ def _understood(service: str, system: ChosenSystem, workload: NamedWorkload) -> 
             if own := is_real(system) and getattr(system.settings, "client", None):
                 addition = f"it to {short_name(own)}.functions" if isinstance(own, str) else "its request to `client`"
                 message += f"; change the workload, or add {addition}"
+            elif system.name in SET_STORES and set(called).isdisjoint(offered):
+                message += "; use the workload register or set"
             yield workload.path, message

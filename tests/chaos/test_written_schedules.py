@@ -200,6 +200,7 @@ def test_an_election_timeout_must_exceed_the_round_trip_to_a_majority():
         ("crash: {nodes: n1}, end: 2s", "end goes with every or random"),
         ("partition: {between: [n1, n2, n3], direction: out}", "two sides"),
         ("partition: {groups: [n1, n2, n3]}", "partition: {between: "),
+        ("heal_partition: n1", "no step heals another"),
         ("heal: all", "no step heals another"),
         ("latency: {}", "delay: {nodes: all"),
         ("clock_skew: {}", "clock_jump: {nodes: n1"),

@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Iterator
-from itertools import permutations
+from itertools import permutations, product
 from typing import Any, NamedTuple
 
 from splitbrain.actors.systems import SYSTEMS
@@ -19,6 +19,9 @@ from splitbrain.experiments.spec.short_forms import NESTING
 from splitbrain.experiments.workloads import WORKLOADS
 
 ABSENT: Any = object()
+ATTEMPTS = 3
+SECTIONS = {"client": "workload", "clients": "workload", "network": "cluster", "disk": "cluster"}
+"""Guessed parts of a file, each with the part that has their settings."""
 NEEDED = {
     "name": "my-experiment",
     "duration": "60s",
@@ -64,6 +67,8 @@ def edits_for(mistake: Mistake, file: dict[str, Any]) -> Iterator[Edit]:
             yield Edit(path, path, NEEDED[str(path[0])])
         elif len(path) == 2 and value_at(file, path[:1]) == path[1]:  # a choice without settings
             yield from (Edit(path[:1], path[:1], name) for name in _names(str(path[1]), list(mistake.known)))
+    elif len(path) == 2 and path[0] in SECTIONS:
+        yield from (edit for edit in _moved(path, value, file) if value_at(file, edit.new) is ABSENT)
     elif mistake.known:
         yield from _reshaped(path, file)
         for edit in (*_renamed(mistake, value), *_moved(path, value, file)):
@@ -84,9 +89,8 @@ def _renamed(mistake: Mistake, value: Any) -> Iterator[Edit]:
     """Keys of the same mapping: with the same meaning, with the key as a value, or with a part of its name."""
     path, known = mistake.path, mistake.known
     key, parts = str(path[-1]), set(parts_of(str(path[-1])))
-    for name in _names(key, list(known)):
-        values = [{"attempts": value + 1}] if name == "retry" and type(value) is int else spellings(value, key)
-        yield from (Edit(path, (*path[:-1], name), each) for each in values)
+    for name in _names(key.replace("_interval", "_every"), list(known)):
+        yield from (Edit(path, (*path[:-1], name), each) for each in _under(name, key, value))
     if parts & {"no", "disable", "without", "per"} or isinstance(value, dict) or len(path) == 1:
         return
     for name, kind in known.items() if len(path) > 2 else ():
@@ -98,6 +102,13 @@ def _renamed(mistake: Mistake, value: Any) -> Iterator[Edit]:
         if parts > set(parts_of(name)) or (parts.intersection(parts_of(name)) and value in _words(kind)):
             values = spellings(value, key) if parts & {"ms", "s"} else [value]
             yield from (Edit(path, (*path[:-1], name), each) for each in values)
+
+
+def _under(name: str, key: str, value: Any) -> Iterator[Any]:
+    """The value of a guessed key, as one of our keys may take it."""
+    if name == "retry" and isinstance(value, int) and value:
+        yield {"attempts": ATTEMPTS if value is True else value + 1}
+    yield from spellings(value, key)
 
 
 def _words(kind: Kind) -> list[Any]:
@@ -114,12 +125,19 @@ def _moved(path: Path, value: Any, file: dict[str, Any]) -> Iterator[Edit]:
         given = file.get(part, {})
         names = list(given) if isinstance(given, dict) else [str(given)]
         places += [(part, name) for name in names if name in table] if names else [(part,)]
-    for name in dict.fromkeys((key, SYNONYMS.get(key, key), *meanings(key, ("fsync", "system")))):
-        yield from (Edit(path, (*place, name), value) for place in places if place != path[:-1])
-    if isinstance(value, dict) and len(value) == 1:  # in a section that doesn't exist, as network: {latency: 5ms}
+    names = [key, SYNONYMS.get(key, key), *meanings(key, ("fsync", "system", "retry"))]
+    if section := SECTIONS.get(str(path[0])) if len(path) == 2 else None:
+        places = [place for place in places if place[:1] == (section,)]
+        names = ["fsync"] if path == ("disk", "latency") else ["clients"] if key == "count" else names
+        names += meanings(key, ("client_regions", "latency"))
+    for name, place in product(dict.fromkeys(names), places):
+        if place != path[:-1]:
+            trips = _round_trips(value, value_at(file, ("cluster", "regions"))) if name == "latency" else ()
+            yield from (Edit(path, (*place, name), each) for each in (*_under(name, key, value), *trips))
+    if isinstance(value, dict) and len(value) == 1:  # in a section that doesn't exist, as storage: {fsync: 5ms}
         yield from (Edit(path, ("cluster", name), inner) for name, inner in value.items())
     steps = file.get("chaos", [])
-    is_fault = path[:-1] in ((), ("cluster",)) and isinstance(steps, list) and fault_meant(key)
+    is_fault = path[:-1] in ((), ("cluster",), ("network",)) and isinstance(steps, list) and fault_meant(key)
     if is_fault and (meant := rewritten({"at": "0s", key: value}, needs_start=True)):
         yield Edit(path, ("chaos", len(steps)), meant[0], "; ".join(meant[1]))
 
@@ -164,8 +182,10 @@ def _values(path: Path, value: Any, file: dict[str, Any]) -> Iterator[Any]:
             yield from _round_trips(value, value_at(file, ("cluster", "regions")))
         case (*_, "mix"), dict() if all(type(part) in (int, float) and part > 0 for part in value.values()):
             yield {name: f"{100 * part / sum(value.values()):g}%" for name, part in value.items()}
+        case ("workload", "register"), {"mix": {"cas": _}}:
+            yield value | {"mix": {"read": "50%", "write": "50%"}}
         case (*_, "retry"), True:
-            yield {"attempts": 3}
+            yield {"attempts": ATTEMPTS}
         case _, True:
             yield {}
         case _:

@@ -9,7 +9,7 @@ from splitbrain.experiments.spec.file_model import Field, fields_of
 from splitbrain.experiments.spec.hints.samples import keys_of_fault, sample_step
 from splitbrain.experiments.spec.hints.values import flow, spellings
 from splitbrain.experiments.spec.kinds import Mistake
-from splitbrain.experiments.spec.messages import STEP_SYNONYMS
+from splitbrain.experiments.spec.messages import HEALING, STEP_SYNONYMS
 from splitbrain.experiments.spec.schedule import BLOCKS, step_model
 from splitbrain.experiments.spec.schedule_checks import STARTS
 from splitbrain.experiments.spec.short_forms import has_two_ends
@@ -18,6 +18,7 @@ NAMING = ("type", "kind", "action", "fault", "event", "do", "inject")  # keys wh
 _ONE_END = {"node", "server", "target", "region", "role", "host", "replica", "who", "on", "from", "src", "source", "a"}
 _OTHER_END = {"to", "dst", "destination", "peer", "b"}
 _BOTH_ENDS = {"between", "link", "group", "side", "partition", "split"}
+_ONE_WAY = re.compile("one.?way|asymmetric")
 _SLOW = "slow slowdown latency delay lag stall degrade degraded"
 _DOWN = "down outage fail failure crash kill loss lost"
 _BY_WORDS = (
@@ -31,6 +32,7 @@ _BY_WORDS = (
     ("restart_loop", "loop crashloop"),
     ("power_loss", "power"),
     ("loss", "packet packets message messages network link net", "loss drop lossy flaky"),
+    ("flapping", "flap"),
     ("partition", "partition isolate split netsplit cut disconnect blackhole"),
     ("partition", "link network", _DOWN),
     ("delay", _SLOW),
@@ -48,7 +50,7 @@ def fault_meant(word: str) -> str | None:
     parts = set(parts_of(word))
     described = [fault for fault, *groups in _BY_WORDS if all(parts.intersection(each.split()) for each in groups)]
     found = same_or_mistyped(word, FAULTS) or described[:1] or [name for name in FAULTS if parts >= {*parts_of(name)}]
-    return found[0] if len(found) == 1 else None
+    return found[0] if len(found) == 1 and HEALING.isdisjoint(parts) else None
 
 
 def rewritten(written: dict[str, Any], *, needs_start: bool) -> tuple[dict[str, Any], list[str]] | None:
@@ -70,11 +72,13 @@ def rewritten(written: dict[str, Any], *, needs_start: bool) -> tuple[dict[str, 
     for key, name in (("at", "at"), ("for", "for"), ("duration", "for"), ("until", "until")):
         if key in given and name not in step:
             step[name] = given.pop(key)
-    if fault == "drop" and "message" not in given:
+    if fault == "drop" and given.keys().isdisjoint(("message", "sender")):
         fault = "loss"
     if fault == "partition" and list(given) == ["region"]:
         fault = "region_cut"
     settings, notes = _settings(fault, given)
+    if "at" in step and "every" in step:
+        step["start"] = step.pop("at")
     start = {key: step.pop(key) for key in STARTS if key in step} or ({"at": "5s"} if needs_start else {})
     return start | {fault: settings} | step, notes
 
@@ -93,7 +97,15 @@ def _take_fault(step: dict[str, Any], own: dict[str, Field]) -> tuple[str, dict[
         given = {"nodes": "leader"} | given
     if word == "isolate" and "" in given:
         given = {"isolate": value}
-    return (fault, given) if (fault := fault_meant(word)) else None
+    if (fault := fault_meant(word)) is None:
+        return None
+    # A key may tell more than the name, as in slow: {disk: 5ms}.
+    stated = "_".join([word, *(name for name in given if given[name] and name not in keys_of_fault(fault))])
+    if (exact := fault_meant(stated)) in ("slow_fsync", "slow_cpu", "wipe", "clock_drift"):
+        return exact, {name: inner for name, inner in given.items() if inner is not True}
+    if _ONE_WAY.search(stated) and fault == "partition":
+        given = {"direction": "out"} | {name: inner for name, inner in given.items() if not _ONE_WAY.search(name)}
+    return fault, given
 
 
 def _step_key(key: str, step: dict[str, Any], own: dict[str, Field]) -> str:
@@ -112,12 +124,17 @@ def _settings(fault: str, given: dict[str, Any]) -> tuple[dict[str, Any], list[s
     notes = []
     if type(given.get("count")) is int and given.get("nodes", "random") == "random":
         given["nodes"] = given.pop("count")
+    if "nodes" in given and "region" in given:
+        some = f"random {given['nodes']}" if type(given["nodes"]) is int else given["nodes"]
+        given["nodes"] = f"{some} in {given.pop('region')}"
+    if fault == "partition" and len(given) > 1 and all(isinstance(side, list) for side in given.values()):
+        given = {"between": list(given.values())}
     for key, value in sorted(given.items(), key=lambda item: item[0] not in fields):
         found = _targets(fault, key, value) or _setting(fault, key, value, settings)
         if found and settings.keys().isdisjoint(found):
             settings |= found
         else:
-            notes.append(f"{fault} takes no {key}: {flow(value)}" if key else f"{fault} takes no {flow(value)}")
+            notes.append(f"without your {key}: {flow(value)}" if key else f"without your {flow(value)}")
     if fault == "partition" and "peers" in settings:
         settings["between"] = [settings.pop("isolate", "rest"), settings.pop("peers")]
     if has_two_ends(fault):
@@ -135,6 +152,8 @@ def _targets(fault: str, key: str, value: Any) -> dict[str, Any]:
     if main is None or (key in fields and key not in (main, "peers", "between")):
         return {}
     nodes = f"random {value}" if type(value) is int and key == "nodes" else _server_names(value)
+    if fault == "partition" and value in ("halves", "half"):
+        return {"halves": "random"}
     is_pair = isinstance(nodes, list) and len(nodes) == 2
     if fault == "partition" and (word in _BOTH_ENDS or (is_pair and key in ("", "regions"))):
         return {"between": nodes}
@@ -149,6 +168,8 @@ def _targets(fault: str, key: str, value: Any) -> dict[str, Any]:
 def _server_names(value: Any) -> Any:
     if isinstance(value, list):
         return [_server_names(item) for item in value]
+    if value == "followers":
+        return "not leader"
     numbered = re.fullmatch(r"(?:node|server)?[-_ ]?(\d+)", str(value))
     return f"n{numbered[1]}" if numbered else value
 

@@ -8,7 +8,7 @@ from copy import deepcopy
 from typing import Any, NamedTuple, TypeAlias
 
 from splitbrain.experiments.near_words import same_or_mistyped
-from splitbrain.experiments.spec.hints.edits import ABSENT, Edit, edits_for, step_of, value_at
+from splitbrain.experiments.spec.hints.edits import ABSENT, SECTIONS, Edit, edits_for, step_of, value_at
 from splitbrain.experiments.spec.hints.values import flow
 from splitbrain.experiments.spec.kinds import Mistake
 from splitbrain.experiments.spec.problem import Finding, Path
@@ -34,7 +34,7 @@ class Correction(NamedTuple):
 
 def with_hints(file: File, mistakes_of: MistakesOf) -> Iterator[Finding]:
     """The errors of a file, each with the line to write if one is found."""
-    file, corrections, left = corrected(file, mistakes_of)
+    file, corrections, left = corrected(file, lambda each: list(_by_setting(mistakes_of(each), each)))
     for index, correction in enumerate(corrections):
         earlier = corrections[:index]
         if not any(each.covers(correction.edit.old) and each.covers(correction.edit.new) for each in earlier):
@@ -43,12 +43,25 @@ def with_hints(file: File, mistakes_of: MistakesOf) -> Iterator[Finding]:
     yield from ((_as_written(mistake.path, corrections), mistake.message) for mistake in left)
 
 
+def _by_setting(mistakes: list[Mistake], file: File) -> Iterator[Mistake]:
+    """A mistake for each setting of a part that doesn't exist, since they may go to different places."""
+    for mistake in mistakes:
+        part = str(mistake.path[0]) if len(mistake.path) == 1 else ""
+        if part in SECTIONS and isinstance(file[part], dict) and file[part]:
+            yield from (
+                Mistake((part, key), f"a file has no part {part!r}, so this setting can't stay here")
+                for key in file[part]
+            )
+        else:
+            yield mistake
+
+
 def corrected(file: File, mistakes_of: MistakesOf) -> tuple[File, list[Correction], list[Mistake]]:
     """A file after all the edits that help, those edits, and the mistakes that are left."""
     mistakes = mistakes_of(file)
     corrections: list[Correction] = []
     tried: set[Path] = set()
-    for _ in range(MOST_TRIED if len(repr(file)) <= MOST_CHARACTERS else 0):
+    for _ in range(MOST_TRIED if _is_small(file) else 0):
         # Unknown keys come first, since they may be the keys that are missing.
         mistake = min((each for each in mistakes if each.path not in tried), key=lambda m: not m.known, default=None)
         if mistake is None:
@@ -61,6 +74,13 @@ def corrected(file: File, mistakes_of: MistakesOf) -> tuple[File, list[Correctio
                 file, mistakes = changed, left
                 break
     return file, corrections, mistakes
+
+
+def _is_small(file: File) -> bool:
+    try:
+        return len(repr(file)) <= MOST_CHARACTERS
+    except ValueError:  # Python refuses to print very long integers
+        return False
 
 
 def _helps(edit: Edit, mistake: Mistake, left: list[Mistake]) -> bool:
@@ -76,6 +96,8 @@ def _applied(edit: Edit, file: File) -> File | None:
     holder: Any = (file := deepcopy(file))
     if edit.old != edit.new:
         del value_at(file, edit.old[:-1])[edit.old[-1]]
+        if len(edit.old) == 2 and edit.old[0] in SECTIONS and not file[str(edit.old[0])]:
+            del file[str(edit.old[0])]
     for part, following in zip(edit.new, edit.new[1:], strict=False):
         inner, kind = value_at(holder, (part,)), list if isinstance(following, int) else dict
         if inner in (ABSENT, None, following):  # the last is a choice without settings: system: raft

@@ -17,6 +17,7 @@ _UNITS = {
     r" ?[mM](bps|bit)$": "Mbit/s",
     r" ?[gG](bps|bit)$": "Gbit/s",
     r" ?(x|ppm)$|^\+": "",
+    r"^(\d+)(?:-|\.\.)(\d+)(m?s)$": r"\1\3..\2\3",
     r"(?<=s) ?- ?(?=\d)": "..",
 }
 
@@ -33,6 +34,8 @@ def spellings(value: Any, key: str = "") -> Iterator[Any]:
         yield f"{value * 100:g}%" if 0 <= value < 1 and "percent" not in key else f"{value}%"
     elif isinstance(value, str) and re.match(r"\+?\d", value):
         yield from (scalar(re.sub(old, new, value)) for old, new in _UNITS.items() if re.search(old, value))
+        if times := re.fullmatch(r"(\d+m?s)\.\.(\d+m?s)", value):
+            yield {"distribution": "uniform", "min": times[1], "max": times[2]}
         if ends := re.fullmatch(r"(\d{1,2})\.\.(\d{1,2})", value):
             yield list(range(int(ends[1]), int(ends[2]) + 1))
     elif isinstance(value, list) and len(value) == 2 and "timeout" in key:

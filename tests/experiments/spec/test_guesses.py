@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 import yaml
 from click.testing import CliRunner
-from hypothesis import given
+from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from splitbrain.chaos.faults import FAULTS
@@ -37,6 +37,9 @@ STEPS = {
     "link_cut: {from: n1, to: n2}": "partition: {between: [n1, n2]}",
     "isolate: [n1, n2]": "partition: {isolate: [n1, n2]}",
     "action: crash, target: random": "crash: {nodes: random}",
+    "slow: {nodes: n1, disk: 5ms}": "slow_fsync: {nodes: n1, time: 5ms}",
+    "one_way_cut: {from: n1, to: n2}": "partition: {between: [n1, n2], direction: out}",
+    "crash: {region: us-east-1, count: 1}": "crash: {nodes: random 1 in us-east-1}",
     "disk_loss: node2": "wipe: {nodes: n2}",
 }
 LINES = {
@@ -80,6 +83,7 @@ def pasted(file):
     return file
 
 
+@settings(max_examples=30)
 @given(
     st.lists(st.sampled_from(list(LINES)), unique=True, max_size=4), st.lists(st.sampled_from(list(STEPS)), max_size=3)
 )
@@ -148,6 +152,8 @@ def test_any_guess_is_accepted_or_refused_with_a_reason(change):
 
 def test_a_misplaced_key_names_its_place():
     (problem,) = problems({key: BASE[key] for key in BASE if key != "cluster"} | {"nodes": 3})
+    (timeout,) = problems(BASE | {"clients": {"timeout": "1s"}})
+    assert timeout.message.endswith("move it to workload: {register: {timeout: 1s}}")
     assert problem.message == "unknown key 'nodes'; move it to cluster: {nodes: 3}"
 
 

@@ -23,6 +23,7 @@ from splitbrain.experiments.spec.load import spec_of
 from splitbrain.experiments.spec.parts import WrongSettings, own_settings
 from splitbrain.experiments.spec.problem import InvalidFile, Problem, path_text
 from splitbrain.experiments.spec.schema import json_schema
+from splitbrain.experiments.spec.short_forms import bare_key
 
 SCHEMA = json_schema()
 BASE = {"name": "t", "cluster": {"nodes": 3}, "system": "raft", "workload": "register", "duration": "2s"}
@@ -116,7 +117,8 @@ def test_each_numeric_key_is_refused_beyond_its_limit_with_its_line() -> None:
     assert len(found) > 500
     for path, beyond, limit in found:
         text = yaml.dump(nested(path, beyond), Dumper=yaml.CSafeDumper)
-        (problem,) = (one for one in refused(text) if one.path == path_text(path))
+        long = (*path, bare_key(path[-1])) if path[-1] in FAULTS and path[0] == "chaos" and bare_key(path[-1]) else path
+        (problem,) = (one for one in refused(text) if one.path == path_text(long))
         assert (problem.file, problem.line) == ("f.yaml", text.count("\n"))
         assert limit in problem.message, path
 
