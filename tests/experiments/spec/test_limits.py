@@ -117,7 +117,7 @@ def test_each_numeric_key_is_refused_beyond_its_limit_with_its_line() -> None:
     assert len(found) > 500
     for path, beyond, limit in found:
         text = yaml.dump(nested(path, beyond), Dumper=yaml.CSafeDumper)
-        long = (*path, bare_key(path[-1])) if path[-1] in FAULTS and path[0] == "chaos" and bare_key(path[-1]) else path
+        long = (*path, bare_key(path[-1])) if path[-1] in FAULTS and path[-2] == 0 and bare_key(path[-1]) else path
         (problem,) = (one for one in refused(text) if one.path == path_text(long))
         assert (problem.file, problem.line) == ("f.yaml", text.count("\n"))
         assert limit in problem.message, path
