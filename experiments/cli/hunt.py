@@ -318,7 +318,7 @@ def _first_seeds(seeds: list[int]) -> str:
 def _reached_lines(report: ReachReport) -> Iterator[str]:
     """What a hunt of servers in virtual time has covered."""
     if report.scenarios:
-        yield f"runs by scenario: {', '.join(f'{name} {runs:,}' for name, runs in report.scenarios.items())}"
+        yield f"runs by pattern: {', '.join(f'{name} {runs:,}' for name, runs in report.scenarios.items())}"
     distinct = {"log line": report.log_lines, "role change": report.role_changes, "failpoint": report.failpoints}
     counts = (counted(count, f"distinct {noun}") for noun, count in distinct.items())
     yield f"reached: {counted(report.elections, 'election')}, {', '.join(counts)}"

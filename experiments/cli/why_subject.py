@@ -73,9 +73,7 @@ def _of_file(file: Path, changes: Changes, reruns: Reruns) -> Subject:
     """Run a scenario at each of its places, and take the worst, as the table does."""
     _, chosen = load_changed(file, changes)
     if len(designs := dict.fromkeys(map(design_of, chosen))) > 1:
-        raise BadRequest(
-            f"{file} has several variants: {some(designs)}; choose one with --variant, or --set its matrix"
-        )
+        raise BadRequest(f"{file} has several designs: {some(designs)}; choose one with --variant, or --set its matrix")
     require(chosen[0], "repeat", "why", "run the file, and give `why` the group")
     _, every = load_changed(file, replace(changes, scenario=None))
     plans = [one for one in every if one in chosen or is_calm_for(one, chosen[-1])]

@@ -24,7 +24,7 @@ def answer_texts(table: HarmTable, length: int) -> list[str]:
     texts = verdict_lines(table, 1, 0, length) if count == 2 else list(_extremes(table))
     if texts or not has_requests(table):
         return texts
-    names = " and ".join(table.designs) if count == 2 else "The variants"
+    names = " and ".join(table.designs) if count == 2 else "The designs"
     but = ", except in their servers' exits" * any(row.differs_in_exits for row in table.all_rows)
     return [f"{names} don't differ beyond chance in these runs{but}."]
 

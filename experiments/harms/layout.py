@@ -157,7 +157,7 @@ def _listed(row: Row, designs: Sequence[str], width: int, notes: Notes) -> Itera
     yield from (Text(line, "bold") for line in wrapped(row.title, width))
     names_width = min(MOST_NAMES, max(*(cell_len(f"{name},") for name in designs), LEAST_TITLE - GAP))
     for cell, names in sets:
-        title = wrapped("every variant" if len(names) == len(designs) else ", ".join(names), names_width, "")
+        title = wrapped("every design" if len(names) == len(designs) else ", ".join(names), names_width, "")
         cells = _cell_lines(cell, width - names_width - 2 * GAP, notes)
         yield from _side_by_side(([], list(map(Text, title)), cells), (0, names_width, width))
 

@@ -23,7 +23,7 @@ from splitbrain.experiments.selection import Selection, selected, selects
 from splitbrain.experiments.spec import InvalidFile, Problem, Spec, load_spec
 from splitbrain.experiments.spec.catalogue import CATALOG, experiment_file
 from splitbrain.experiments.spec.document import read_tree, tree_of
-from splitbrain.experiments.spec.load import spec_of
+from splitbrain.experiments.spec.load import source_of, spec_of
 from splitbrain.experiments.spec.models import MAX_REPEATS
 from splitbrain.experiments.spec.relative_paths import locate
 from splitbrain.experiments.spec.warning_table import Warn
@@ -162,7 +162,7 @@ def _from_experiment(path: Path, changes: Changes) -> RunRequest:
     warnings = spec.warnings + _edited(path)
     if any(point.file.hunt.calm for point in spec.points):
         warnings += (Problem(str(path), 0, "hunt.calm", WITHOUT_CALM, Warn.IDLE_SETTING.label),)
-    return RunRequest(found, path.read_bytes(), warnings, path)
+    return RunRequest(found, source_of(path), warnings, path)
 
 
 def load_changed(path: Path, changes: Changes) -> tuple[Spec, list[Plan]]:

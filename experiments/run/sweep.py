@@ -31,6 +31,7 @@ from splitbrain.experiments.spec.load import (
     Spec,
     overridden_sets,
     read_extended,
+    source_of,
     spec_of,
     why_overridden,
     with_overrides,
@@ -169,7 +170,7 @@ def _planned(path: Path, axes: Sequence[Axis], sets: Mapping[str, str], fabric: 
     # Release 0.9.5 named its sweeps without this key, and they can still be resumed.
     identity = b"".join(map(encode, plans)).replace(b'\n  "defaults": 1,', b"")
     digest = blake2b(identity, digest_size=4).hexdigest()
-    return Sweep(name=f"s{digest}", plans=tuple(plans), source=path.read_bytes(), warnings=warnings)
+    return Sweep(name=f"s{digest}", plans=tuple(plans), source=source_of(path), warnings=warnings)
 
 
 def _by_file(grid: Sequence[Swept]) -> list[list[Swept]]:

@@ -390,7 +390,9 @@ def read_extended(path: Path, above: tuple[Path, ...] = (), *, folder: Path | No
         raise InvalidFile([tree.problem(("extends",), f"files extend one another without an end: {cycle}")])
     from splitbrain.experiments.spec.earlier_workloads import base_for  # lazy: only for overrides
 
-    tree = overrides.merged(base_for(read_extended(base, chain), [tree]), overrides.without(tree, ("extends",)))
+    # A description may state results, which this file's changes may refute.
+    inherited = overrides.without(read_extended(base, chain), ("description",))
+    tree = overrides.merged(base_for(inherited, [tree]), overrides.without(tree, ("extends",)))
     return with_client_dirs(tree, folder)
 
 

@@ -226,7 +226,7 @@ def test_a_hunt_goes_on_while_it_finds_new_kinds(servers, hunt, monkeypatch, opt
 def test_the_summary_says_what_was_reached(servers, hunt, last_new, growth):
     servers(lambda seed, steps: msgspec.structs.replace(endless(min(seed, last_new - 1), steps), seed=seed))
     said = hunt("--runs", 22)
-    assert "runs by scenario: single 22\n" in said.out
+    assert "runs by pattern: single 22\n" in said.out
     assert f"{last_new} distinct log lines" in said.out
     assert growth in said.out
     reached = hunt("--runs", 22, "--resume", "--json").document["reached"]
