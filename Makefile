@@ -45,6 +45,7 @@ CATALOG = experiments/catalog
 PACKAGES = actors cluster chaos experiments benchmarks
 COMPILED = $(shell find actors cluster experiments -name '*.py[xd]' -o -name '*.pxi')
 GENERATED_C = $(patsubst %.pyx,%.c,$(filter %.pyx,$(COMPILED)))
+FIND_BINARIES = find actors cluster experiments \( -name '*.so' -o -name lockstep -o -name preload \)
 STEPPER = cluster/processes/lockstep.c cluster/processes/preload.c $(shell find cluster/processes/stepper -name '*.[ch]')
 
 # Where this is set, as in many containers, each process that a test starts would compile all modules anew.
@@ -69,12 +70,12 @@ $(VENV):
 	@"$(BASE_PYTHON)" -m venv --clear .venv
 
 # Enough for a simulated run.
-$(FIRST_PACKAGES): $(VENV)
+$(FIRST_PACKAGES): $(VENV) constraints.txt
 	@test -x $(BIN)/pip || "$(BASE_PYTHON)" -m venv .venv
 	@$(call install_packages,click msgspec numpy PyYAML rich)
 	@touch $@
 
-$(DEPENDENCIES): $(FIRST_PACKAGES) setup.cfg pyproject.toml constraints.txt
+$(DEPENDENCIES): $(FIRST_PACKAGES) setup.cfg pyproject.toml
 	@echo "installing Ray and the other dependencies into .venv"
 	@$(BIN)/python -c '$(PRINT_DEPENDENCIES)' >$@.txt
 	@$(call install_packages,--requirement $@.txt)
@@ -84,15 +85,16 @@ $(DEPENDENCIES): $(FIRST_PACKAGES) setup.cfg pyproject.toml constraints.txt
 # Bytecode is written here, by all cores: where Python may write none, each command would compile all that it imports.
 $(BUILT): $(DEPENDENCIES) setup.py $(COMPILED) $(STEPPER)
 	@echo "compiling the simulator: about a minute"
-	@rm -rf $(BUILD) $(GENERATED_C) && mkdir -p $(BUILD)/lib
+	@rm -rf $@ $(BUILD) $(GENERATED_C) && mkdir -p $(BUILD)/lib
 	@SPLITBRAIN_WERROR=1 $(BUILD_PRIORITY) $(BIN)/python setup.py build_ext --build-lib $(BUILD)/lib --build-temp $(BUILD)/temp \
 		>$(BUILD)/log 2>&1 || { cat $(BUILD)/log; exit 1; }
+	@! grep -q 'building extension .* failed' $(BUILD)/log || echo "some parts could not be compiled; see $(BUILD)/log"
 	@$(BUILD_PRIORITY) $(BIN)/python -W ignore -m compileall -qq -j0 $(PACKAGES) splitbrain/*.py .venv/lib || true
 	@touch $@
 
 # Each compiled file appears whole, and the command comes last.
 $(INSTALLED): $(BUILT)
-	@rm -f cluster/processes/lockstep cluster/processes/preload
+	@$(FIND_BINARIES) -delete
 	@for file in $$(cd $(BUILD)/lib && find . -type f); do \
 		cp $(BUILD)/lib/$$file $$file.new && mv $$file.new $$file || exit; \
 	done
@@ -109,8 +111,10 @@ $(TOOLS): $(VENV) setup.cfg constraints.txt $(wildcard $(LINT)/package*.json) | 
 	@command -v npm >/dev/null && npm ci --prefix $(LINT) >/dev/null || echo "going on without ESLint and Prettier"
 	@touch $@
 
-# The demo needs nothing compiled. But it would import the modules of an earlier build, so those are renewed first.
-demo: $(if $(shell find actors cluster experiments -name '*.so'),install,$(FIRST_PACKAGES)) ## Raft and Dynamo over three regions, on the simulator and on Ray
+# The demo needs nothing compiled. But it waits for the installation if it would import what an earlier one has left,
+# or if another goal may install at the same time.
+INSTALLS_FIRST = $(strip $(shell $(FIND_BINARIES)) $(wildcard .venv/.*.begun) $(word 2,$(MAKECMDGOALS)))
+demo: $(if $(INSTALLS_FIRST),install,$(FIRST_PACKAGES)) ## Raft and Dynamo over three regions, on the simulator and on Ray
 	@echo splitbrain run raft-vs-dynamo
 	@$(FROM_SOURCE) run raft-vs-dynamo --quiet
 	@$(SUBMAKE) --silent --jobs=2 $(BUILT) demo-on-ray BUILD_PRIORITY="$(NICE)"
@@ -207,5 +211,5 @@ layouts: ## tell the compiled parts which fields the classes have that they read
 clean: ## remove .venv and caches; runs stay
 	rm -rf .venv $(LINT)/node_modules build dist *.egg-info .pytest_cache .mypy_cache .ruff_cache .import_linter_cache .hypothesis
 	find . -name __pycache__ -type d -prune -exec rm -rf {} +
-	find actors cluster experiments \( -name '*.so' -o -name lockstep -o -name preload \) -delete
+	$(FIND_BINARIES) -delete
 	rm -f $(GENERATED_C)

@@ -46,8 +46,9 @@ def test_the_demo_answers_first_and_installs_nothing_during_a_run(make):
     assert (code, sorted(steps, key=calls.index)) == (0, steps)
 
 
-def test_the_demo_imports_no_module_of_an_earlier_build(make, tmp_path):
-    (tmp_path / "actors/turn.so").touch()
+@pytest.mark.parametrize("left", ["actors/turn.so", ".venv/.dependencies.begun"])
+def test_the_demo_imports_nothing_of_an_earlier_installation(make, tmp_path, left):
+    (tmp_path / left).touch()
     calls = make("demo")[2]
     assert calls.index("--editable") < calls.index("raft-vs-dynamo")
 
