@@ -60,20 +60,13 @@ def _mostly_raised(recording: Recording, over_http: Collection[str]) -> _Problem
     faults = Intervals(recording.faults, lambda fault: (fault.earliest_ns, recording.fault_end_ns(fault) + RECOVERY_NS))
     calls = Counter[tuple[str, str]]()
     raised: dict[tuple[str, str], list[Operation]] = defaultdict(list)
-    answering: dict[tuple[str, str], set[int | None]] = defaultdict(set)
     for operation in _calls(recording):
-        # An HTTP client has no state that a fault could spoil, so errors after one are the application's.
-        since_ns = 0 if recording.topology.service_of(operation.node) in over_http else operation.invoke_ns
-        if operation.ended_ns is not None and not faults.overlap(since_ns, operation.ended_ns):
+        if operation.ended_ns is not None and not faults.overlap(operation.invoke_ns, operation.ended_ns):
             calls[operation.workload, operation.function] += 1
-            if (operation.error or "").startswith(RAISED):
+            is_status = operation.server is not None and recording.topology.service_of(operation.node) in over_http
+            if (operation.error or "").startswith(RAISED) and not is_status:
                 raised[operation.workload, operation.function].append(operation)
-            elif operation.outcome == "ok":
-                answering[operation.workload, operation.function].add(operation.server)
     for called, operations in raised.items():
-        failing = {operation.server for operation in operations}
-        if None not in failing and answering[called] - failing:
-            continue  # the client works with another server, so the error replies are a result
         if len(operations) >= ENOUGH and 2 * len(operations) > calls[called]:
             how = "failed" if recording.topology.service_of(operations[0].node) in over_http else "raised an exception"
             return _Problem(f"without any fault, most of the {calls[called]:,} calls of {called[1]} {how}", operations)
