@@ -1,6 +1,7 @@
 """Suggestions for an unknown word: the known names that are similar to it."""
 
 import re
+from collections import Counter
 from collections.abc import Collection, Iterable
 
 MAX_PARTIAL_MATCHES = 3  # at most this many suggestions contain the word
@@ -45,6 +46,8 @@ MEANINGS = {
     "staleness": "stale_reads no_stale_reads",
     "writes_lost": "lost_writes write_lost data_loss",
     "stale_reads_share": "stale_reads",
+    "latency_p50_ms": "p50 p50_latency latency_p50",
+    "latency_p99_ms": "p99 p99_latency latency_p99",
     "elections": "leader_changes",
     "ok_fraction": "success_rate",
     "ms": "msec millis",
@@ -76,6 +79,8 @@ def same_or_mistyped(word: str, names: Collection[str]) -> list[str]:
     typed = "".join(parts_of(word))
     names = [name for name in names if typed not in parts_of(name)[1:]]  # a counter is no mistyped g-counter
     letters = {name: "".join(parts_of(name)) for name in names}
+    opposites = {each for no in ("un", "in", "no") for each in (no + typed, typed.removeprefix(no))} - {typed}
+    names = [name for name in names if letters[name] not in opposites]
     for errors in range(1 + (len(typed) > 2) + (len(typed) >= LONG_WORD)):
         if near := [name for name in names if _is_within(typed, letters[name], errors)]:
             return near[:MAX_PARTIAL_MATCHES]
@@ -111,11 +116,19 @@ def did_you_mean(word: str, known: Iterable[str], all_of_them: str = "") -> str:
     names = list(known)
     if near := comes_near(word, names):
         return f"did you mean {' or '.join(near)}?"
-    return there_are(names, all_of_them)
+    return there_are(names, all_of_them, word)
 
 
-def there_are(names: list[str], all_of_them: str = "") -> str:
-    """The first few names, for the end of an error message."""
+def _related_first(word: str, names: list[str]) -> list[str]:
+    """The names by the stems that they share with a word. A rare stem counts for more."""
+    stems = {name: {part[:SHORTEST_BEGINNING] for part in parts_of(name)} for name in (word, *names)}
+    shared = Counter(stem for name in names for stem in stems[name] & stems[word])
+    return sorted(names, key=lambda name: -sum(1 / shared[stem] for stem in sorted(stems[name] & stems[word])))
+
+
+def there_are(names: list[str], all_of_them: str = "", word: str = "") -> str:
+    """A few names, for the end of an error message about a word."""
+    names = _related_first(word, names) if len(names) > LISTED else names
     if not names:
         return "there is none"
     more = f" and {len(names) - LISTED} more" if len(names) > LISTED else ""

@@ -289,7 +289,8 @@ def _number(digits: str, unit: str) -> Number:
 def _reference(name: str, labels: str, own: Own) -> Reference:
     variant, _, metric = name.rpartition(".")
     if metric not in METRICS and own is not None and metric not in own:
-        raise MalformedExpectation(f"there is no metric {metric!r}; {did_you_mean(metric, (*own, *METRICS))}")
+        hint = did_you_mean(metric, (*own, *METRICS), "`splitbrain list metrics`")
+        raise MalformedExpectation(f"there is no metric {metric!r}; {hint}")
     return Reference(variant or None, metric, _labels(metric, labels))
 
 

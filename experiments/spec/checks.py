@@ -22,6 +22,7 @@ from splitbrain.experiments.recording.services import caller
 from splitbrain.experiments.spec.condition_checks import never_logged
 from splitbrain.experiments.spec.final_checks import check_final
 from splitbrain.experiments.spec.keyspace_checks import check_keyspaces
+from splitbrain.experiments.spec.messages import USUAL
 from splitbrain.experiments.spec.models import CheckFile, ClaimFile, ExperimentFile, checks_of
 from splitbrain.experiments.spec.name_checks import check_names
 from splitbrain.experiments.spec.order import check_any_timing, check_order
@@ -46,6 +47,7 @@ from splitbrain.experiments.spec.schedule_checks import check_outside, check_sch
 from splitbrain.experiments.spec.shares import beyond_shares, is_share, percent_left_out
 from splitbrain.experiments.spec.systems import recorded_events, short_name
 from splitbrain.experiments.spec.workload_checks import check_called, check_workloads, mix_of
+from splitbrain.experiments.workloads import WORKLOADS
 
 
 def check_file(file: ExperimentFile, variants: tuple[str, ...]) -> Iterator[Finding]:
@@ -145,7 +147,7 @@ def _mutant(system: str, mutant: str) -> Iterator[str]:
     except NoSuchClass as reason:
         yield str(reason)
     except KeyError:
-        hint = did_you_mean(mutant, MUTANTS.get(system, {}))
+        hint = did_you_mean(mutant, MUTANTS.get(system, {}), "`splitbrain list mutants`")
         yield f"there is no mutant {mutant!r} of {short_name(system)}; {hint}"
 
 
@@ -173,6 +175,9 @@ def _check_understands(path: Path, checker: str, file: ExperimentFile) -> Iterat
     if kinds and checker in CHECKERS and not any(map(CHECKERS[checker].understands, kinds.values())):
         fitting = (name for name, row in CHECKERS.items() if row.models and any(map(row.understands, kinds.values())))
         others = f"{names} do" if (names := ", ".join(fitting)) else "no checker knows its `model`"
+        if understood := [name for name, kind in WORKLOADS.items() if CHECKERS[checker].understands(kind)]:
+            understood.sort(key=lambda name: name not in USUAL)
+            others += f"; or use the workload {understood[0]}"
         yield path, f"{checker} does not understand the operations of {' and '.join(map(short_name, kinds))}; {others}"
 
 

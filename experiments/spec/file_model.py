@@ -104,6 +104,10 @@ class Keys(NamedTuple):
 _KEYS: "dict[type[FileModel], Keys]" = {}
 
 
+def _with_default(mistake: Mistake, default: Any) -> Mistake:
+    return mistake._replace(message=f"{mistake.message} (default: {default})") if isinstance(default, str) else mistake
+
+
 class FileModel:
     """A part of a file. Unknown keys are errors, and no value is converted silently."""
 
@@ -151,6 +155,8 @@ class FileModel:
             if name in keys.by_name:
                 attribute, kind = keys.by_name[name]
                 values[attribute] = kind.read(inner, (*path, name), wrong)
+                if wrong and wrong[-1].lists_choices and wrong[-1].path == (*path, name):
+                    wrong[-1] = _with_default(wrong[-1], keys.defaults.get(attribute))
         for name in keys.required:
             if name not in value:
                 wrong.append(Mistake((*path, name), f"the key {name!r} is missing"))

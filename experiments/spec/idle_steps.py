@@ -318,5 +318,5 @@ def _over_limit(outage: Outage, active: list[Outage], topology: Topology) -> str
             problem = (
                 f"it {'may be' if unnamed else 'is'} skipped, since {together} of {len(servers)} servers would be down"
             )
-            return f"{problem}; write max_affected: all to allow that"
+            return f"{problem}; write max_affected: all in this step to allow that"
     return None

@@ -25,6 +25,7 @@ class Mistake(NamedTuple):
     message: str
     guesses: tuple[Any, ...] = ()  # values that may have been meant, the likeliest first
     known: "Mapping[str, Kind]" = {}  # for an unknown key: those of its mapping
+    lists_choices: bool = False
 
 
 class WrongKey(ValueError):
@@ -85,7 +86,9 @@ class Words(Kind):
     def read(self, value: Any, path: Path, wrong: list[Mistake]) -> Any:
         if not any(type(value) is type(word) and value == word for word in self.words):  # 1 is neither 1.0 nor true
             listed = ", ".join(word if isinstance(word, str) else shown(word) for word in self.words)
-            wrong.append(Mistake(path, f"{shown(value)} is not one of {listed}", self._guesses(value)))
+            wrong.append(
+                Mistake(path, f"{shown(value)} is not one of {listed}", self._guesses(value), lists_choices=True)
+            )
         return value
 
     def _guesses(self, value: Any) -> tuple[str | int, ...]:

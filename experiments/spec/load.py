@@ -123,7 +123,13 @@ def spec_of(
     number = tree.value.get(defaults.KEY) if isinstance(tree.value, dict) else None
     if number is not None and (message := defaults.too_new(number.value)):
         raise InvalidFile([tree.problem((defaults.KEY,), message)])
-    points, trees = _valid_points(tree, grid_of(bases, sets, chosen, fabric), path.parent, sets=sets, fabric=fabric)
+    try:
+        grid = grid_of(bases, sets, chosen, fabric)
+        points, trees = _valid_points(tree, grid, path.parent, sets=sets, fabric=fabric)
+    except InvalidFile as error:
+        from splitbrain.experiments.spec.hints.trial import once_unfolded  # lazy: only for invalid files
+
+        raise once_unfolded(tree, lambda meant: spec_of(meant, path, {}, fabric=fabric)) or error from None
     running = [merged for point, merged in zip(points, trees, strict=True) if selects(chosen, point.variant)]
     merges = tuple(dict.fromkeys(warning for merged in running for warning in overrides.merge_warnings(merged)))
     warnings = list(merges)
@@ -330,7 +336,7 @@ def _validator(variants: tuple[str, ...], fabric: str) -> Callable[[Tree], tuple
         if errors and tuple(errors) not in hinted and len(hinted) < MAX_HINTED:
             from splitbrain.experiments.spec.hints.trial import with_hints  # lazy: only for invalid files
 
-            with suppress(InvalidFile):  # an edit may nest too deep, or name a schedule that is missing
+            with suppress(InvalidFile):  # overrides may have nested the file too deep
                 found = with_hints(tree.plain(), lambda plain: _read(expanded(tree_of(plain, "")), variants, fabric)[1])
                 hinted[tuple(errors)] = _problems(tree, list(found))
         return file, hinted.get(tuple(errors)) or errors

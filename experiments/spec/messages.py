@@ -126,8 +126,26 @@ def unknown_key(key: str, known: Iterable[str], parent: Path = ()) -> str:
         return f"unknown key {key!r}; did you mean {near[0]}? It is written as {near[0]}: {UNFOLDED[near[0]]}"
     is_choice = above[-1:] in (["system"], ["workload"]) or "until" in known
     remedy = "" if is_choice else "leave it out, or use another: "
+    if not is_choice and "chaos" not in above and (places := _places_with(key)):
+        remedy = f"it is a key of {' and of '.join(places)}; here "
     listed = sorted(known, key=lambda name: name not in USUAL)
-    return f"unknown key {key!r}; {remedy}{there_are(listed, _shown_by(above))}"
+    return f"unknown key {key!r}; {remedy}{there_are(listed, _shown_by(above), key)}"
+
+
+def _places_with(key: str) -> list[str]:
+    """The parts of a file that have a key of this name."""
+    from splitbrain.experiments.spec import file_model, models, schedule  # lazy: they import this module
+
+    places = {
+        "the top level": models.file_model(),
+        "cluster": models.cluster_model(),
+        "a step in chaos": schedule.step_model(),
+    }
+    return [
+        place
+        for place, model in places.items()
+        if any(field.name == key for field in file_model.fields_of(model).values())
+    ]
 
 
 def _systems_with(key: str) -> list[str]:
@@ -140,10 +158,10 @@ def _systems_with(key: str) -> list[str]:
 
 
 def _shown_by(above: Sequence[str]) -> str:
-    """The command that lists the keys allowed under a path; "" at the top level."""
+    """The command that lists the keys allowed under a path."""
     names = [part for part in above if not part.isdecimal()]
     if not names:
-        return ""
+        return "`splitbrain list keys`"
     is_service = names[0] == "services" and len(names) == 2
     table = "systems" if is_service else LISTS.get(names[-1])
     return f"`splitbrain {f'list {table}' if table else f'explain {names[-1]}'}`"

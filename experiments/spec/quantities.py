@@ -36,7 +36,6 @@ BYTES = {
 }
 BITS = {"bit": 1, "kbit": 1_000, "Mbit": 1_000_000, "Gbit": 1_000_000_000}
 LONGEST_NS = 366 * NS["d"]
-LEAST_MS = 50  # a smaller number without a unit is taken for seconds
 MAX_RATE = 10_000_000.0  # per second
 MAX_WHOLE = 10**19 - 1  # fits into an unsigned 64-bit integer
 MAX_BYTES = 10**33  # also per second; the most that 18 digits and a unit can express
@@ -165,8 +164,8 @@ def _require_plain(text: str, number: str) -> None:
 def _split(text: Any, units: dict[str, int], expected: str) -> tuple[str, str]:
     """Split a string into its number and unit. Raises ValueError, which describes the value as `expected`."""
     if not isinstance(text, str):
-        unit = f"; it needs a unit: {cut(text)}{'s' if units is NS else next(iter(units))}?"
-        if units is NS and _is_number(text) and text >= LEAST_MS:
+        unit = f"; it needs a unit: {cut(text)}{next(iter(units))}?"
+        if units is NS:
             unit = f"; it needs a unit: {cut(text)}ms or {cut(text)}s?"
         raise ValueError(f"{shown(text)} is not {expected}{unit if _is_number(text) else ''}")
     match = _QUANTITY.fullmatch(text.strip().replace(_GREEK_MU, _MICRO))

@@ -11,11 +11,10 @@ from splitbrain.experiments.spec.document import Tree
 from splitbrain.experiments.spec.latency import FILE, names_a_file
 from splitbrain.experiments.spec.overrides import EXTENDS, REPLACE, SCENARIOS
 from splitbrain.experiments.spec.program_command import with_absolute_paths
-from splitbrain.experiments.spec.short_forms import names_a_schedule
+from splitbrain.experiments.spec.short_forms import Keys, below, names_a_schedule
 
 NAMING = (
     "capacity",
-    "chaos",
     "check",
     "client",
     "fault",
@@ -29,7 +28,7 @@ NAMING = (
     "use",
 )
 """Keys whose values may name a file, or a class or function in a file: path/to/file.py:ClassName."""
-WHOLE = ("capacity", "chaos", "latency", "model", "prices", SCENARIOS)
+WHOLE = ("capacity", "latency", "model", "prices", SCENARIOS)
 """Keys that name a whole file. Under the other keys a plain word such as raft is never taken for a file."""
 COMMAND = "program.command"
 FOLDER = "client_dir"
@@ -37,20 +36,25 @@ FOLDER = "client_dir"
 experiment_folders: set[Path] = set()  # of the files read so far; a cluster is sent those that hold the code it runs
 
 
-def resolve_paths(tree: Tree, folder: Path, key: str = "") -> Tree:
+def resolve_paths(tree: Tree, folder: Path, key: str = "", *, place: Keys = ()) -> Tree:
     """The tree with absolute paths for the named files that exist in this folder."""
     if isinstance(tree.value, dict):
-        children = {name: resolve_paths(inner, folder, _naming(key, name)) for name, inner in tree.value.items()}
+        children = {
+            name: resolve_paths(inner, folder, _naming(key, name), place=below(place, name))
+            for name, inner in tree.value.items()
+        }
         return Tree(tree.mark, children, tree.keys)
     if isinstance(tree.value, list):
-        return Tree(tree.mark, [resolve_paths(inner, folder, key) for inner in tree.value])
+        return Tree(
+            tree.mark, [resolve_paths(inner, folder, key, place=below(place, i)) for i, inner in enumerate(tree.value)]
+        )
+    if names_a_schedule(tree.value, place) and (schedule := file_in(folder, str(tree.value))):
+        return Tree(tree.mark, str(schedule.resolve()))
     if key == COMMAND and isinstance(tree.value, str):
         return Tree(tree.mark, with_absolute_paths(tree.value, folder))
     if key == FOLDER and isinstance(tree.value, str) and os.path.isdir(folder / tree.value):
         return Tree(tree.mark, str((folder / tree.value).resolve()))
     if key not in NAMING or not isinstance(tree.value, str) or (key == "latency" and not names_a_file(tree.value)):
-        return tree
-    if key == "chaos" and not names_a_schedule(tree.value):
         return tree
     path, colon, name = tree.value.rpartition(":") if ".py:" in tree.value else (tree.value, "", "")
     resolved = file_in(folder, path) if name or key in WHOLE else None
@@ -103,14 +107,16 @@ def locate(path: str, *, finding: Path) -> str:
     return next((os.path.abspath(place) for place in places if os.path.exists(place)), path)
 
 
-def files_named(tree: Tree, key: str = "") -> Iterator[str]:
+def files_named(tree: Tree, key: str = "", place: Keys = ()) -> Iterator[str]:
     """The files that an experiment file refers to, with their paths as written."""
     if isinstance(tree.value, dict):
         for name, inner in tree.value.items():
-            yield from files_named(inner, _naming(key, name))
+            yield from files_named(inner, _naming(key, name), below(place, name))
     elif isinstance(tree.value, list):
-        for inner in tree.value:
-            yield from files_named(inner, key)
+        for index, inner in enumerate(tree.value):
+            yield from files_named(inner, key, below(place, index))
+    elif names_a_schedule(tree.value, place):
+        yield str(tree.value)
     elif key in NAMING and isinstance(tree.value, str):
         if ".py:" in tree.value:
             yield tree.value.rpartition(":")[0]

@@ -38,6 +38,10 @@ from splitbrain.experiments.spec.systems import short_name
 
 MAX_INJECTIONS = 100_000
 _SUGGESTED = 200  # the most servers whose names are compared with an unknown word
+_SPARE = (
+    "; count a server that joins in the cluster, and keep it out at the start: "
+    "cluster: {nodes: 4} with raft: {voters: 3} or dynamo: {spares: 1}"
+)
 _LIKE_CLIENTS = re.compile(r"c[0-9]+|clients?( .*)?")
 REGION = re.compile(r"[a-z]+-[a-z]+-[0-9]")
 
@@ -327,7 +331,8 @@ def targets(path: Path, settings: Settings, topology: Topology) -> Iterator[Find
             pools = (f"{topology.name(node)} (clients in {topology.regions[node]})" for node in topology.clients[:10])
             yield here, f"{word!r} can mean no client here; there are {', '.join(pools) or 'none'}"
         else:
-            yield here, f"{word!r} can mean no server here{_target_hint(word, topology)}"
+            joins = (type(settings), field) in ((FAULTS["add_node"], "nodes"), (FAULTS["replace_node"], "by"))
+            yield here, f"{word!r} can mean no server here{_target_hint(word, topology)}{_SPARE if joins else ''}"
 
 
 def _target_hint(word: str, topology: Topology) -> str:
@@ -348,7 +353,7 @@ def _target_hint(word: str, topology: Topology) -> str:
     if topology.server_count > _SUGGESTED:
         return "; `splitbrain list targets` shows the words beside the names of servers and regions"
     candidates = (*TARGET_WORDS, *dict.fromkeys(topology.regions), *map(topology.name, topology.servers))
-    return f"; {did_you_mean(word, candidates)}"
+    return f"; {did_you_mean(word, candidates, '`splitbrain list targets`')}"
 
 
 def _form_hint(word: str, topology: Topology) -> str | None:

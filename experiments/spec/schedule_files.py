@@ -10,7 +10,7 @@ from splitbrain.experiments.spec.document import Mark, Tree, parse, text_of
 from splitbrain.experiments.spec.overrides import without
 from splitbrain.experiments.spec.problem import InvalidFile, Problem
 from splitbrain.experiments.spec.relative_paths import file_in, resolve_paths
-from splitbrain.experiments.spec.short_forms import names_a_schedule
+from splitbrain.experiments.spec.short_forms import REPLACE, Keys, below, names_a_schedule
 
 
 def read_schedule(name: Tree) -> Tree:
@@ -21,8 +21,11 @@ def read_schedule(name: Tree) -> Tree:
     tree = parse(text_of(path), str(path), may_be_list=True)
     if isinstance(tree.value, dict):
         tree = tree.value.get("chaos") or without(tree, ("name", "description"))
-    if names_a_schedule(tree.value):
-        raise InvalidFile([Problem(*name.mark, "chaos", f"{path.name} only names {tree.value}; name that file here")])
+    inner = tree
+    while isinstance(inner.value, dict) and REPLACE in inner.value:
+        inner = inner.value[REPLACE]
+    if names_a_schedule(inner.value):
+        raise InvalidFile([Problem(*name.mark, "chaos", f"{path.name} only names {inner.value}; name that file here")])
     return resolve_paths(tree, path.parent)
 
 
@@ -30,20 +33,19 @@ def with_schedules(text: str, folder: Path) -> str:
     """A valid experiment's text with steps in place of each schedule's file, for a run's copy. Raises InvalidFile."""
     names = set(_schedule_names(yaml.compose(text.replace("\u00a0", " "), yaml.SafeLoader)))
     for name in sorted(names, key=lambda node: -node.start_mark.index):
-        steps = read_schedule(resolve_paths(Tree(Mark("", 0), name.value), folder, "chaos")).plain()
+        steps = read_schedule(resolve_paths(Tree(Mark("", 0), name.value), folder, place=("chaos",))).plain()
         start, end = name.start_mark.index, name.end_mark.index
         anchor = f"{text[start:end].split()[0]} " if text[start] == "&" else ""
         text = text[:start] + anchor + json.dumps(steps, ensure_ascii=False) + text[end:]
     return text
 
 
-def _schedule_names(node: yaml.Node | None, key: str = "") -> Iterator[yaml.Node]:
+def _schedule_names(node: yaml.Node | None, place: Keys = ()) -> Iterator[yaml.Node]:
     if isinstance(node, yaml.MappingNode):
         for name, inner in node.value:
-            if name.value not in ("system", "services", "workload", "with"):  # a user's class may have this setting
-                yield from _schedule_names(inner, name.value)
+            yield from _schedule_names(inner, place if name.value == "<<" else below(place, name.value))
     elif isinstance(node, yaml.SequenceNode):
-        for inner in node.value:
-            yield from _schedule_names(inner, key)
-    elif node and key == "chaos" and names_a_schedule(node.value):
+        for index, inner in enumerate(node.value):
+            yield from _schedule_names(inner, below(place, index))
+    elif node and names_a_schedule(node.value, place):
         yield node

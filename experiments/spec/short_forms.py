@@ -19,9 +19,19 @@ _USUAL_KEYS = {"crash": "nodes", "partition": "isolate"}  # of the faults that t
 Keys: TypeAlias = tuple[str, ...]
 
 
-def names_a_schedule(value: object) -> bool:
-    """Whether the value of `chaos` is a file rather than a mix."""
-    return isinstance(value, str) and value.lower().endswith((".yaml", ".yml"))
+def names_a_schedule(value: object, place: Keys = ("chaos",)) -> bool:
+    """Whether the value at a place of a file is a schedule's file. A user's class may have a setting `chaos` too."""
+    match place:
+        case ("variants" | "scenarios", _, *inner):
+            return names_a_schedule(value, tuple(inner))
+        case ("matrix", *inner, index) | ("hunt", "vary", *inner, index) if index.isdecimal():
+            return names_a_schedule(value, tuple(inner))
+    return place == ("chaos",) and isinstance(value, str) and value.lower().endswith((".yaml", ".yml"))
+
+
+def below(place: Keys, key: str | int) -> Keys:
+    """The place of the value under a key, which may be dotted, or at an index."""
+    return place if key == REPLACE else (*place, *str(key).split("."))
 
 
 @cache
@@ -47,10 +57,10 @@ def expanded(tree: Tree, path: Keys = (), *, is_override: bool = False) -> Tree:
             return _each(tree, lambda _, value: expanded(value, tuple(inner), is_override=True))
         case ("cluster", "regions") | ("services", _, "regions"):
             return _regions(tree, is_override=is_override)
-        case ("chaos",) if names_a_schedule(tree.value):
+        case _ if names_a_schedule(tree.value, path):
             from splitbrain.experiments.spec.schedule_files import read_schedule  # lazy: few files name one
 
-            return expanded(read_schedule(tree), path)
+            return expanded(read_schedule(tree), ("chaos",))
         case ("chaos", *_, index, key) | ("hunt", "outside", *_, index, key) if (
             index.isdecimal() and key not in NESTING
         ):
@@ -62,12 +72,12 @@ def expanded(tree: Tree, path: Keys = (), *, is_override: bool = False) -> Tree:
     return tree
 
 
-def _each(tree: Tree, change: Callable[[list[str], Tree], Tree]) -> Tree:
+def _each(tree: Tree, change: Callable[[Keys, Tree], Tree]) -> Tree:
     """A collection with each value changed, given the keys that lead to it."""
     if isinstance(tree.value, list):
-        return replace(tree, value=[change([str(index)], item) for index, item in enumerate(tree.value)])
+        return replace(tree, value=[change(below((), index), item) for index, item in enumerate(tree.value)])
     if isinstance(tree.value, dict):
-        inner = {key: change([] if key == REPLACE else key.split("."), item) for key, item in tree.value.items()}
+        inner = {key: change(below((), key), item) for key, item in tree.value.items()}
         return replace(tree, value=inner)
     return tree
 

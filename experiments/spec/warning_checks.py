@@ -75,7 +75,8 @@ def named_warnings(file: ExperimentFile, variant: str | None) -> Iterator[Named]
         for field, message in system.settings.misfits(len(servers)):
             yield Warn.SYSTEM_SETTINGS.at((*system.path, file_key(field)), message)
         for name in system.tolerance().unknown_faults()[:1]:
-            message = f"its beyond_model has {name!r}, which is no fault; {did_you_mean(name, FAULTS)}"
+            hint = did_you_mean(name, FAULTS, "`splitbrain list faults`")
+            message = f"its beyond_model has {name!r}, which is no fault; {hint}"
             yield Warn.OWN_CLASS.at(system.path[:-1], message)
     if (lacks := idle_mutant(file)) is not None:
         yield Warn.IDLE_SETTING.at((*system_of(file).path, "mutant"), lacks)

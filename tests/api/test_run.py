@@ -118,7 +118,7 @@ def test_what_may_be_set_beside_the_experiment(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("experiment", "error", "says"),
     [
-        (SMALL | {"duration": 5}, InvalidFile, "needs a unit: 5s"),
+        (SMALL | {"duration": 5}, InvalidFile, "needs a unit: 5ms or 5s"),
         (SMALL | {"clutser": {}}, InvalidFile, "did you mean cluster"),
         (SMALL | {"seed": {1, 2}}, InvalidFile, "a set is not allowed in an experiment"),
         ({}, InvalidFile, "missing"),

@@ -33,7 +33,7 @@ class TestFiles:
         err = refused(splitbrain("validate", path))
         assert err.splitlines() == [
             f"{path}:3: cluster.node: unknown key 'node'; did you mean nodes?",
-            f"{path}:6: duration: 3 is not a time such as 150ms or 2s; it needs a unit: 3s? Write duration: 3s",
+            f"{path}:6: duration: 3 is not a time such as 150ms or 2s; it needs a unit: 3ms or 3s? Write duration: 3s",
         ]
         problems = splitbrain("validate", path, "--json").document["problems"]
         assert [(one["line"], one["path"]) for one in problems] == [(3, "cluster.node"), (6, "duration")]

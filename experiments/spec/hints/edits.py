@@ -65,8 +65,8 @@ def edits_for(mistake: Mistake, file: dict[str, Any]) -> Iterator[Edit]:
     elif value is ABSENT:
         if len(path) == 1 and path[0] in NEEDED:
             yield Edit(path, path, NEEDED[str(path[0])])
-        elif len(path) == 2 and value_at(file, path[:1]) == path[1]:  # a choice without settings
-            yield from (Edit(path[:1], path[:1], name) for name in _names(str(path[1]), list(mistake.known)))
+        elif path and value_at(file, above := path[:-1]) == path[-1]:  # a choice without settings
+            yield from (Edit(above, above, name) for name in _names(str(path[-1]), list(mistake.known)))
     elif len(path) == 2 and path[0] in SECTIONS:
         yield from (edit for edit in _moved(path, value, file) if value_at(file, edit.new) is ABSENT)
     elif mistake.known:
@@ -79,6 +79,16 @@ def edits_for(mistake: Mistake, file: dict[str, Any]) -> Iterator[Edit]:
         yield from (Edit(path, (*path[:-1], name), value) for name in names if name not in value_at(file, path[:-1]))
     elif path:
         yield from (Edit(path, path, meant) for meant in (*_values(path, value, file), *mistake.guesses))
+
+
+def renaming(mistake: Mistake, file: dict[str, Any]) -> Edit | None:
+    """An unknown key's value under the only name that it can mean."""
+    path = mistake.path
+    names = set(_names(str(path[-1]), list(mistake.known))) if mistake.known else set()
+    if len(names) != 1 or step_of(path) or (value := value_at(file, path)) is ABSENT:
+        return None
+    new = (*path[:-1], *names)
+    return Edit(path, new, value) if value_at(file, new) is ABSENT else None
 
 
 def _names(word: str, known: list[str]) -> list[str]:
@@ -179,7 +189,10 @@ def _values(path: Path, value: Any, file: dict[str, Any]) -> Iterator[Any]:
             spread = {region: each + (index < more) for index, region in enumerate(regions)}
             yield {"regions": spread if all(given == 1 for given in regions.values()) else regions} | rest
         case ("cluster", "latency"), _:
-            yield from _round_trips(value, value_at(file, ("cluster", "regions")))
+            for time in spellings(value, "latency"):
+                yield from _round_trips(time, value_at(file, ("cluster", "regions")))
+        case ("workload", int()), str():
+            yield from ({name: {}} for name in _names(value, list(WORKLOADS)))
         case (*_, "mix"), dict() if all(type(part) in (int, float) and part > 0 for part in value.values()):
             yield {name: f"{100 * part / sum(value.values()):g}%" for name, part in value.items()}
         case ("workload", "register"), {"mix": {"cas": _}}:
@@ -221,5 +234,6 @@ def _expectations(text: str, file: dict[str, Any]) -> Iterator[str]:
             line = f"{line[3:]} == 0"
         if compared := re.fullmatch(r"([\w .-]+?) ?(<=|>=|==|!=|<|>|=| is ) ?(.+)", line):
             sign = "==" if compared[2] in ("=", " is ") else compared[2]
-            for name in comes_near(compared[1], METRICS)[:1]:
+            near = comes_near(compared[1], METRICS)
+            for name in near if len(near) == 1 else ():
                 yield from (f"{head}{name} {sign} {bound}" for bound in spellings(scalar(compared[3]), name))

@@ -43,14 +43,26 @@ _BY_WORDS = (
     ("crash", "down stop shutdown"),
 )
 """A guessed name means the first fault for which it has a word of each group."""
+_ROLES = ("leader", "follower", "followers")
+_PLAIN = f"{_SLOW} {_DOWN} node nodes server process network net link packet message one way oneway asymmetric"
+_PLAIN += " brain spike cut throttle limit time inject start add"
+"""Words that may accompany any fault's name."""
 
 
 def fault_meant(word: str) -> str | None:
-    """The fault that a word names, if there is just one."""
+    """The fault that a name means, if there is just one. An unknown word may reverse it: stop_partition."""
     parts = set(parts_of(word))
-    described = [fault for fault, *groups in _BY_WORDS if all(parts.intersection(each.split()) for each in groups)]
-    found = same_or_mistyped(word, FAULTS) or described[:1] or [name for name in FAULTS if parts >= {*parts_of(name)}]
+    found = same_or_mistyped(word, FAULTS)
+    for fault in [] if found else _described(parts):
+        own = [each for name, *groups in _BY_WORDS if name == fault for each in groups]
+        if parts <= set(parts_of(" ".join((fault, _PLAIN, *_ROLES, *own)))):
+            found.append(fault)
     return found[0] if len(found) == 1 and HEALING.isdisjoint(parts) else None
+
+
+def _described(parts: set[str]) -> list[str]:
+    described = [fault for fault, *groups in _BY_WORDS if all(parts.intersection(each.split()) for each in groups)]
+    return described[:1] or [name for name in FAULTS if parts >= {*parts_of(name)}]
 
 
 def rewritten(written: dict[str, Any], *, needs_start: bool) -> tuple[dict[str, Any], list[str]] | None:
@@ -76,7 +88,13 @@ def rewritten(written: dict[str, Any], *, needs_start: bool) -> tuple[dict[str, 
         fault = "loss"
     if fault == "partition" and list(given) == ["region"]:
         fault = "region_cut"
+    if "count" in given and given.get("nodes", "random") != "random":  # without the count it would hit them all
+        return None
     settings, notes = _settings(fault, given)
+    if notes and not given.keys().isdisjoint(rest):
+        notes += _explained({key: own[key] for key in ("for", "count", "repeat", "probability") if key not in step})
+    if "for" in sample_step(fault) and step.keys().isdisjoint(("for", "until", "random")):
+        notes.append("it lasts to the end of the run, unless you add for: 5s")
     if "at" in step and "every" in step:
         step["start"] = step.pop("at")
     start = {key: step.pop(key) for key in STARTS if key in step} or ({"at": "5s"} if needs_start else {})
@@ -92,16 +110,23 @@ def _take_fault(step: dict[str, Any], own: dict[str, Field]) -> tuple[str, dict[
         return None
     ((key, word),) = words.items()
     value = step.pop(key)
-    given = dict(value) if isinstance(value, dict) else {} if key != word or value in (None, True) else {"": value}
-    if "leader" in parts_of(word):
-        given = {"nodes": "leader"} | given
+    given = (
+        dict(value) if isinstance(value, dict) else {} if key != word or value is None or value is True else {"": value}
+    )
+    if roles := [role for role in _ROLES if role in parts_of(word)]:
+        given = {"nodes": roles[0]} | given
     if word == "isolate" and "" in given:
         given = {"isolate": value}
     if (fault := fault_meant(word)) is None:
         return None
     # A key may tell more than the name, as in slow: {disk: 5ms}.
     stated = "_".join([word, *(name for name in given if given[name] and name not in keys_of_fault(fault))])
-    if (exact := fault_meant(stated)) in ("slow_fsync", "slow_cpu", "wipe", "clock_drift"):
+    if (exact := next(iter(_described(set(parts_of(stated)))), "")) in (
+        "slow_fsync",
+        "slow_cpu",
+        "wipe",
+        "clock_drift",
+    ):
         return exact, {name: inner for name, inner in given.items() if inner is not True}
     if _ONE_WAY.search(stated) and fault == "partition":
         given = {"direction": "out"} | {name: inner for name, inner in given.items() if not _ONE_WAY.search(name)}
@@ -111,6 +136,8 @@ def _take_fault(step: dict[str, Any], own: dict[str, Field]) -> tuple[str, dict[
 def _step_key(key: str, step: dict[str, Any], own: dict[str, Field]) -> str:
     if key in ("time", "start", "from") and step.keys().isdisjoint({*STARTS, "interval"}):
         return "at"
+    if key == "times" and "every" in step:
+        return "count"
     if key in ("from", "to") and not str(step[key])[:1].isdigit():
         return key
     if key in ("end", "to", "heal_at") and step.keys().isdisjoint({"every", "random", "interval"}):
@@ -139,10 +166,15 @@ def _settings(fault: str, given: dict[str, Any]) -> tuple[dict[str, Any], list[s
         settings["between"] = [settings.pop("isolate", "rest"), settings.pop("peers")]
     if has_two_ends(fault):
         settings.setdefault("nodes", "all")
+    unused = {key: field for key, field in fields.items() if key not in settings}
     for key in [key for key in sample if key not in settings and (fields[key].key.is_required or not settings)]:
         settings[key] = sample[key]
         notes.append(f"{key}: {flow(sample[key])} is an example")
-    return {key: settings[key] for key in fields if key in settings}, notes
+    return {key: settings[key] for key in fields if key in settings}, notes and notes + _explained(unused)
+
+
+def _explained(fields: dict[str, Field]) -> list[str]:
+    return [f"`{key}`: {field.key.description}" for key, field in fields.items()]
 
 
 def _targets(fault: str, key: str, value: Any) -> dict[str, Any]:
@@ -195,7 +227,7 @@ def _setting(fault: str, key: str, value: Any, taken: dict[str, Any]) -> dict[st
 def _accepted(field: Field, value: Any, key: str) -> list[Any]:
     """The spellings of a value that a key accepts."""
     accepted = []
-    for spelling in spellings(value, key):
+    for spelling in (*spellings(value, key), *spellings(value, field.name)):
         mistakes: list[Mistake] = []
         field.kind.read(spelling, (), mistakes)
         if not mistakes:

@@ -3,15 +3,20 @@
 So an error suggests only a line that is accepted, and the errors that it has hidden are reported in the same round.
 """
 
+import os
 from collections.abc import Callable, Iterator
+from contextlib import suppress
 from copy import deepcopy
 from typing import Any, NamedTuple, TypeAlias
 
-from splitbrain.experiments.near_words import same_or_mistyped
-from splitbrain.experiments.spec.hints.edits import ABSENT, SECTIONS, Edit, edits_for, step_of, value_at
+from splitbrain.experiments.near_words import meanings, same_or_mistyped
+from splitbrain.experiments.spec.document import Tree, tree_of
+from splitbrain.experiments.spec.hints.edits import ABSENT, SECTIONS, Edit, edits_for, renaming, step_of, value_at
 from splitbrain.experiments.spec.hints.values import flow
 from splitbrain.experiments.spec.kinds import Mistake
-from splitbrain.experiments.spec.problem import Finding, Path
+from splitbrain.experiments.spec.messages import UNFOLDED
+from splitbrain.experiments.spec.problem import Finding, InvalidFile, Path
+from splitbrain.experiments.spec.relative_paths import files_named, map_paths
 
 MOST_TRIED = 40  # mistakes; each edit for one validates the whole file
 MOST_CHARACTERS = 20_000  # of a file that gets hints
@@ -43,6 +48,26 @@ def with_hints(file: File, mistakes_of: MistakesOf) -> Iterator[Finding]:
     yield from ((_as_written(mistake.path, corrections), mistake.message) for mistake in left)
 
 
+def once_unfolded(tree: Tree, load: Callable[[Tree], object]) -> InvalidFile | None:
+    """The errors of a file that has another name for `matrix` or its like, with those in that key's value."""
+    given = tree.value if isinstance(tree.value, dict) else {}
+    for key, inner in given.items():
+        names = meanings(key, UNFOLDED) or same_or_mistyped(key, UNFOLDED)
+        if not names or names[0] in given or not isinstance(inner.value, dict) or not _is_small(inner.plain()):
+            continue
+        name = names[0]
+        problems = [tree.problem((key,), f"unknown key {key!r}; write {name}: {flow(inner.plain())}")]
+        rest = {other: value for other, value in given.items() if other != key}
+        try:
+            if not _opens_files(Edit((key,), (name,), inner.plain()), {}, {name: inner.plain()}):
+                rest[name] = inner
+            load(Tree(tree.mark, rest, {each: tree.keys.get(each, inner.mark) for each in rest}))
+        except InvalidFile as error:
+            problems += error.problems
+        return InvalidFile(problems)
+    return None
+
+
 def _by_setting(mistakes: list[Mistake], file: File) -> Iterator[Mistake]:
     """A mistake for each setting of a part that doesn't exist, since they may go to different places."""
     for mistake in mistakes:
@@ -67,13 +92,35 @@ def corrected(file: File, mistakes_of: MistakesOf) -> tuple[File, list[Correctio
         if mistake is None:
             break
         tried.add(mistake.path)
-        for edit in edits_for(mistake, file):
-            changed = _applied(edit, file)
-            if changed is not None and changed != file and _helps(edit, mistake, left := mistakes_of(changed)):
-                corrections.append(Correction(mistake, edit, value_at(file, edit.old)))
-                file, mistakes = changed, left
-                break
+        # If no edit is accepted, the key is renamed all the same, so that the errors in its value show.
+        last = renaming(mistake, file)
+        for edit in filter(None, (*edits_for(mistake, file), last)):
+            with suppress(InvalidFile):  # an edit may nest too deep, or name a schedule that is missing
+                changed = _applied(edit, file)
+                if changed is None or changed == file or _opens_files(edit, file, changed):
+                    continue
+                if _helps(edit, mistake, left := mistakes_of(changed)) or edit is last:
+                    corrections.append(Correction(mistake, edit, value_at(file, edit.old)))
+                    file, mistakes = changed, left
+                    break
     return file, corrections, mistakes
+
+
+def _opens_files(edit: Edit, file: File, changed: File) -> bool:
+    """Whether trying an edit may run code, or read a file that the written one does not."""
+    return ".py:" in repr(edit.value) or any(map(os.path.exists, _paths(changed) - _paths(file)))
+
+
+def _paths(file: File) -> set[str]:
+    tree = tree_of(file, "")
+    paths = set(files_named(tree))
+
+    def note(path: str) -> str:
+        paths.add(path)
+        return path
+
+    map_paths(tree, note)
+    return paths
 
 
 def _is_small(file: File) -> bool:

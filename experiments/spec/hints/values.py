@@ -5,10 +5,12 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
+from splitbrain.experiments.near_words import parts_of
 from splitbrain.experiments.spec.document import scalar
-from splitbrain.experiments.spec.quantities import LEAST_MS
 
 IN_SECONDS = ("duration", "warm_up", "at", "for", "every", "until", "start", "end")
+IN_MS = frozenset(("fsync", "latency", "delay", "rtt", "time", "heartbeat", "election"))
+"""Words in the keys of short times. Under keys of neither kind, no unit of time is guessed."""
 _UNITS = {
     r" ?(secs?|seconds?)$": "s",
     r" ?(mins|minutes?)$": "min",
@@ -29,9 +31,13 @@ def spellings(value: Any, key: str = "") -> Iterator[Any]:
         if unit := re.search(r"_(ms|s)$", key):
             yield f"{value}{unit[1]}"
             return
-        yield f"{value}s" if key in IN_SECONDS or value < LEAST_MS else f"{value}ms"
+        if key in IN_SECONDS:
+            yield f"{value}s"
+        elif value >= 1 and IN_MS.intersection(parts_of(key)):
+            yield f"{value}ms"
         yield f"{value}/s"
-        yield f"{value * 100:g}%" if 0 <= value < 1 and "percent" not in key else f"{value}%"
+        is_fraction = isinstance(value, float) and 0 <= value <= 1
+        yield f"{value * 100:g}%" if is_fraction and "percent" not in key else f"{value}%"
     elif isinstance(value, str) and re.match(r"\+?\d", value):
         yield from (scalar(re.sub(old, new, value)) for old, new in _UNITS.items() if re.search(old, value))
         if times := re.fullmatch(r"(\d+m?s)\.\.(\d+m?s)", value):

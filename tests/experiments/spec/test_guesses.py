@@ -179,3 +179,58 @@ def test_the_sample_of_a_fault_is_a_valid_step(fault):
 def test_explain_shows_the_sample():
     shown = re.search(r"chaos:\n.*", CliRunner().invoke(explain, ["delay"]).output)
     assert yaml.safe_load(shown[0]) == {"chaos": [sample_step("delay")]}
+
+
+def said(line):
+    return "\n".join(problem.message for problem in problems(BASE | mapping(line)))
+
+
+@pytest.mark.parametrize(
+    ("line", "expected"),
+    [
+        ("chaos: [{at: 1s, rolling_restart: {nodes: all, downtime: 1s}}]", "`down`: how long"),
+        ("chaos: [{every: 4s, times: 3, kill: n1, for: 1s}]", "count: 3"),
+        ("chaos: [{at: 1s, wipe_disk: n1}]", "lasts to the end"),
+        ("chaos: [{at: 1s, kill_follower: true}]", "kill: {nodes: follower}"),
+        ("chaos: [{at: 1s, packet_loss: 1.0}]", "share: 100%"),
+        ("chaos: [{at: 1s, delay: 20}]", "time: 20ms"),
+        ("chaos: [{at: 1s, add_node: n4}]", "raft: {voters: 3}"),
+        ("system: {raft: {read_mode: read_index}}", "write reads: read-index"),
+        ("system: {dynamo: {resolution: clocks}}", "(default: dvv)"),
+        ("system: {raft: {fsync: true}}", "a key of cluster"),
+        ("sweep: {duration: [3s, 7]}", "write matrix: {duration: [3s, 7]}"),
+        ("sweep: {duration: [3s, 7]}", "7 is not a time"),
+        ("expect: [recovery_time < 3s]", "there are recovery_"),
+        ("workload: set, check: [read-your-writes]", "the workload register"),
+    ],
+)
+def test_the_first_round_says_what_is_needed(line, expected):
+    assert expected in said(line)
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        *(f"chaos: [{{at: 1s, {name}: n1}}]" for name in ("kill_non_leader", "stop_partition", "memory_spike")),
+        "chaos: [{at: 1s, kill: {count: 2, nodes: followers}}]",
+        "expect: [unavailability < 1%]",
+        "expect: [recovery_ms < 3s]",
+        "workload: {set: {timeout: 5}}",
+    ],
+)
+def test_an_unclear_guess_gets_no_line(line):
+    assert said(line)
+    assert "write " not in said(line).lower()
+
+
+@pytest.mark.parametrize(
+    "line", ["protocol: 'o.py:X'", "schedule: s.yaml", "schedule: none.yaml", "sweep: {system: ['o.py:X']}"]
+)
+def test_a_trial_opens_no_file_and_keeps_the_other_hints(line, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    Path("o.py").write_text("open('ran', 'w').close()")
+    Path("s.yaml").write_text("- {at: 1s, kill: MARKER}")
+    found = str(problems({key: BASE[key] for key in BASE if key != "system"} | mapping(line, "warm_up: 2")))
+    assert "warm_up: 2s" in found
+    assert "MARKER" not in found
+    assert not Path("ran").exists()

@@ -99,7 +99,7 @@ WRONG = [
     Wrong("chaos", "[crash]", 6, "chaos[0]", "'crash' is not a mapping"),
     Wrong("record", "everything", 9, "record", "'everything' is not one of history, events"),
     # units and limits
-    Wrong("duration", "10", 5, "duration", "it needs a unit: 10s?"),
+    Wrong("duration", "10", 5, "duration", "it needs a unit: 10ms or 10s?"),
     Wrong("duration", "10sec", 5, "duration", "there is no unit 'sec' here"),
     Wrong("duration", "-10s", 5, "duration", "-10s is negative"),
     Wrong("duration", "0s", 5, "duration", "longer than 0s"),

@@ -116,7 +116,7 @@ def test_whatever_stands_there_is_read_or_refused_with_a_sentence(value: Any, re
 @pytest.mark.parametrize(
     ("read", "text", "says"),
     [
-        (quantities.duration_ns, 5, "5 is not a time such as 150ms or 2s; it needs a unit: 5s?"),
+        (quantities.duration_ns, 5, "5 is not a time such as 150ms or 2s; it needs a unit: 5ms or 5s?"),
         (quantities.duration_ns, "5", "it needs a unit"),
         (quantities.duration_ns, "-5s", "-5s is negative; a time can't be"),
         (quantities.duration_ns, "5msec", "there is no unit 'msec' here; did you mean ms"),

@@ -13,6 +13,7 @@ from splitbrain.experiments.spec import InvalidFile, load_spec
 from splitbrain.experiments.spec.document import tree_of
 from splitbrain.experiments.spec.hints.samples import sample_step
 from splitbrain.experiments.spec.load import source_of
+from splitbrain.experiments.spec.relative_paths import resolve_paths
 from splitbrain.experiments.spec.schema import json_schema
 from splitbrain.experiments.spec.short_forms import expanded
 
@@ -42,6 +43,7 @@ WAYS = {
     "file": lambda key, value: BASE | {key: value},
     "extends": lambda key, value: {"extends": "base.yaml", key: value},
     "variant": lambda key, value: BASE | {"variants": {"a": {key: value}}},
+    "replace": lambda key, value: BASE | {"variants": {"a": {key: {"$replace": value}}}},
     "matrix": lambda key, value: BASE | {"matrix": {key: [value]}},
     "scenario": lambda key, value: BASE | {"scenarios": {"a": {key: value}}},
 }
@@ -118,3 +120,17 @@ def test_a_distribution_that_inherits_a_percentile_says_so(write, more, warnings
     variants = {"ssd": {"cluster.fsync": {"p50": "2ms", "p99": "8ms"} | more}}
     merges = load_spec(write(BASE | {"cluster": cluster, "variants": variants})).merges
     assert ["keeps p99.9" in warning.message for warning in merges] == [True] * warnings
+
+
+@pytest.mark.parametrize("key", ["system.with", "chaos.0.with", "check.mine"])
+def test_a_users_setting_named_chaos_is_no_schedule(write, key):
+    file = {"variants": {"a": {key: {"chaos": "steps.yaml"}}}}
+    path = write(file)
+    assert expanded(resolve_paths(tree_of(file, ""), path.parent)).plain() == file
+    assert source_of(path) == path.read_bytes()
+
+
+def test_a_schedule_cannot_replace_itself(write):
+    write({"$replace": "loop.yaml"}, "loop.yaml")
+    with pytest.raises(InvalidFile, match="only names"):
+        load_spec(write(BASE | {"chaos": "loop.yaml"}))

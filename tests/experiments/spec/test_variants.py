@@ -140,7 +140,7 @@ def test_what_the_command_line_sets_is_laid_over_the_file_and_reads_as_the_file_
 @pytest.mark.parametrize(
     ("path", "value", "says"),
     [
-        ("duration", "5", "0: duration: 5 is not a time such as 150ms or 2s; it needs a unit: 5s?"),
+        ("duration", "5", "0: duration: 5 is not a time such as 150ms or 2s; it needs a unit: 5ms or 5s?"),
         ("sytem.raft.batch", "5", "0: sytem: unknown key 'sytem'; did you mean system?"),
         ("system.raft.pre_voet", "true", "0: system.raft.pre_voet: unknown key 'pre_voet'; did you mean pre_vote?"),
         ("chaos.7.for", "3s", "0: chaos.7: there is no entry 7; entries count from 0"),
