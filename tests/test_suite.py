@@ -30,7 +30,7 @@ def test_many(case): pass
 @pytest.mark.parametrize("case", range(10))
 def test_sampled(case): pass
 """
-COSTS = {"test_heavy": 9, "test_smoke": 9, "test_many": 0.2, "test_sampled long": 100}
+COSTS = {"test_heavy": 9, "test_smoke": 9, "test_many": 0.1, "test_sampled long": 100}
 
 
 @pytest.fixture

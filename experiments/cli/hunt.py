@@ -361,7 +361,7 @@ def _found_lines(outcome: HuntResult, *, tell: Tell, width: int | None = None) -
         yield f"and {len(outcome.found) - SHOWN} more, in {near(Path(outcome.found[0].file).parent)}"
 
 
-def _finding_lines(finding: Finding, *, tell: Tell, width: int | None) -> Iterator[str]:
+def _finding_lines(finding: Finding, *, tell: Tell, width: int | None = None) -> Iterator[str]:
     file, variant = Path(finding.file), f", variant {finding.variant}" if finding.variant else ""
     yield f"seed {finding.seed}, run {finding.runs:,}{variant}: {title_of(finding.violation, finding.reason)}"
     anomaly = anomaly_lines(Path(finding.run), finding.violation) if finding.run else []

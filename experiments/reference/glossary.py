@@ -312,6 +312,9 @@ _KEYS_FIRST = {
 }
 """Concepts that releases explained only as keys. The key stays the first entry, for scripts that read `--json`."""
 
+_METRIC_FIRST = ("answered", "downtime")
+"""The same for those that they explained only as the titles of metrics."""
+
 KEYS_TOO = {
     *("after", "during"),
     *("accounts", "because", "clients", "commit", "group", "keeper", "lag", "lease", "log", "measured"),
@@ -332,7 +335,7 @@ def find(name: str) -> list[Term]:
         entries = [*keys(spellings), *entries] if name in _KEYS_FIRST else [*entries, *keys(spellings)]
     metric = metrics_by_title().get(named(name.partition(",")[0]).lower())  # labels follow a comma
     if metric is not None and metric not in spellings:
-        entries += metrics([metric])
+        entries = [*metrics([metric]), *entries] if name in _METRIC_FIRST else [*entries, *metrics([metric])]
     return entries or list(mutants(spellings))
 
 

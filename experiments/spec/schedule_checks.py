@@ -231,8 +231,8 @@ def _end(path: Path, step: Any, duration_ns: int) -> Iterator[Finding]:
     elif step.until is not None and step.at is not None and step.until <= step.at:
         yield (*path, "until"), "that is no later than at: the fault would last no time"
     elif step.until is not None and step.for_ is not None:
-        remedy = ", or write end to stop the injections" if step.every or step.random else ""
-        yield (*path, "until"), f"for says how long already; leave one out{remedy}"
+        remedy = ", or write `end` to stop the injections" if step.every or step.random else ""
+        yield (*path, "until"), f"`for` says how long already; leave one out{remedy}"
 
 
 def _block(path: Path, step: Any, kind: str, duration_ns: int, topology: Topology | None) -> Iterator[Finding]:

@@ -2,6 +2,7 @@
 
 import gc
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -249,7 +250,8 @@ def test_a_mistake_has_the_message_that_it_has_in_a_file_and_changes_nothing(fau
     sim = splitbrain.simulate(experiment)
     with pytest.raises(InvalidFile) as injected:
         sim.inject(fault, **keys)
-    assert (str(injected.value), sim.now_ns) == (str(in_a_file.value), 0)
+    problem = re.split(r";? [wW]rite the step as ", str(in_a_file.value))[0]  # only a file gets a line to paste
+    assert (str(injected.value).endswith(problem), sim.now_ns) == (True, 0)
 
 
 def test_a_fault_that_the_system_does_not_support_is_refused() -> None:

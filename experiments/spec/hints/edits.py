@@ -117,8 +117,13 @@ def _renamed(mistake: Mistake, value: Any) -> Iterator[Edit]:
 def _under(name: str, key: str, value: Any) -> Iterator[Any]:
     """The value of a guessed key, as one of our keys may take it."""
     if name == "retry" and isinstance(value, int) and value:
-        yield {"attempts": ATTEMPTS if value is True else value + 1}
+        yield _retry(value)
     yield from spellings(value, key)
+
+
+def _retry(retries: int) -> dict[str, Any]:
+    """It names its wait, since the default one is refused with a short timeout."""
+    return {"attempts": ATTEMPTS if retries is True else retries + 1, "after": "100ms"}
 
 
 def _words(kind: Kind) -> list[Any]:
@@ -197,8 +202,8 @@ def _values(path: Path, value: Any, file: dict[str, Any]) -> Iterator[Any]:
             yield {name: f"{100 * part / sum(value.values()):g}%" for name, part in value.items()}
         case ("workload", "register"), {"mix": {"cas": _}}:
             yield value | {"mix": {"read": "50%", "write": "50%"}}
-        case (*_, "retry"), True:
-            yield {"attempts": ATTEMPTS}
+        case (*_, "retry"), int() if value:
+            yield _retry(value)
         case _, True:
             yield {}
         case _:

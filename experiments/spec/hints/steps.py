@@ -95,6 +95,8 @@ def rewritten(written: dict[str, Any], *, needs_start: bool) -> tuple[dict[str, 
         notes += _explained({key: own[key] for key in ("for", "count", "repeat", "probability") if key not in step})
     if "for" in sample_step(fault) and step.keys().isdisjoint(("for", "until", "random")):
         notes.append("it lasts to the end of the run, unless you add for: 5s")
+    if {"repeat", "every"} <= step.keys():
+        notes += _explained({key: own[key] for key in ("repeat", "count")})
     if "at" in step and "every" in step:
         step["start"] = step.pop("at")
     start = {key: step.pop(key) for key in STARTS if key in step} or ({"at": "5s"} if needs_start else {})

@@ -12,7 +12,7 @@ import pytest
 
 TABLE = Path("tests/costs.txt")
 HEADER = "# Seconds for one case of each test that is not cheap. `pytest --record-costs` writes this file.\n"
-LISTED_FROM_S = 0.3  # for all cases together; a long test is always listed
+LISTED_FROM_S = 0.15  # for all cases together; a long test is always listed
 
 
 def row_of(item):

@@ -12,8 +12,8 @@ from random import Random
 import pytest
 from support.suite.costs import read_costs, row_of
 
-CASE_S = 0.35  # the most that one case may cost in `make test`
-TEST_S = 0.5  # and all cases of one test together
+CASE_S = 0.15  # the most that one case may cost in `make test`
+TEST_S = 0.3  # and all cases of one test together
 UNMEASURED_S = 60  # assumed for a case of a slice that has no row
 DEADLINE = pytest.StashKey[float]()
 
