@@ -32,7 +32,7 @@ def run(folder, style, *, nodes, workload, chaos=(), duration="3s", **settings):
     }
     (folder / "web.yaml").write_text(yaml.safe_dump(document))
     said = run_unprivileged("run", "web.yaml", "--json", folder=folder)
-    assert said.code == (style == "exiting"), said.out + said.err  # an exit without a fault fails `servers-up`
+    assert said.code == 0 or style == "exiting", said.out + said.err  # repeated exits fail `servers-up`
 
     def rows(query):
         with duckdb.connect() as database:
