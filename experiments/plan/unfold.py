@@ -40,19 +40,6 @@ from splitbrain.experiments.spec.products import Like
 from splitbrain.experiments.spec.program_command import with_absolute_paths
 from splitbrain.experiments.spec.real_checks import calls_over_http, checks_left_out, fabric_for, is_real
 
-SESSION_CHECKS = frozenset(
-    (
-        "sessions",
-        "sequential",
-        "causal",
-        "read-your-writes",
-        "monotonic-reads",
-        "monotonic-writes",
-        "writes-follow-reads",
-    )
-)
-"""The checks that follow the order of each client's operations, which need not hold across servers."""
-
 ALONE_UP_TO = 16  # on Ray, up to this many nodes get an actor each
 
 
@@ -68,7 +55,7 @@ def _plans(point: Point, fabric: str) -> Iterator[Plan]:
     checks = {name: options for name, options in checks_of(file).items() if name not in left_out}
     checks = {name: {} for name in kind_in(file).implicit_checks} | checks
     checks |= {name: {} for name in (point.scenario.may_fail if point.scenario else ()) if name not in checks}
-    workloads = [_with_http_routing(workload, file) for workload in workloads_of(file)]
+    workloads = [_with_http_routing(workload, point) for workload in workloads_of(file)]
     lines = [text for text in file.expect if point.scenario or _is_of_own_schedule(text)]
     plan = Plan(
         defaults=file.defaults,
@@ -107,19 +94,26 @@ def _plans(point: Point, fabric: str) -> Iterator[Plan]:
         yield _with_enough_clients(msgspec.structs.replace(plan, seed=seed, **fields), workloads)
 
 
-def _with_http_routing(workload: NamedWorkload, file: ExperimentFile) -> NamedWorkload:
+def _with_http_routing(workload: NamedWorkload, point: Point) -> NamedWorkload:
     """The users of a web application leave no server, unless the file gives them a `failover` or a `retry`.
 
     Each request draws its server. With sessions, the healthy servers would get nearly all requests of a closed loop.
     """
     settings, routing = workload.settings, routing_of(workload.settings)
-    if routing is None or not calls_over_http(file, workload):
+    if routing is None or not calls_over_http(point.file, workload):
         return workload
-    if routing.choose == "auto" and SESSION_CHECKS.isdisjoint(split_check_name(name)[0] for name in checks_of(file)):
+    if routing.choose == "auto" and not _checks_sessions(point):
         routing = msgspec.structs.replace(routing, choose="nearest")
     if not workload.names_failover and settings.retry.attempts == 1:
         routing = msgspec.structs.replace(routing, failover="never")
     return workload._replace(settings=msgspec.structs.replace(settings, routing=routing))
+
+
+def _checks_sessions(point: Point) -> bool:
+    """Whether a check follows the order of each client's operations, which need not hold across servers."""
+    checks = (*checks_of(point.file), *expect.checkers_named(point.file.expect, point.variant))
+    names = {split_check_name(check)[0] for check in checks}
+    return "sequential" in names or any(CHECKERS[name].names_servers for name in names if name in CHECKERS)
 
 
 def _like_plan(like: Like, workloads: list[NamedWorkload]) -> LikePlan:

@@ -113,3 +113,15 @@ def test_a_mistake_gets_one_error_at_its_line(path, old, new, line, message):
     (problem,) = raised.value.problems
     assert problem.line == line
     assert message in problem.message
+
+
+@pytest.mark.parametrize("line", ["check: [{}]", "expect: [{} is valid]"])
+@pytest.mark.parametrize("checker", ["linearizable", "sessions", "sequential", "causal", "pram", "read-your-writes"])
+def test_http_clients_keep_their_servers_only_for_a_check_of_sessions(path, line, checker):
+    path.write_text(
+        "name: web\ncluster: {nodes: 2}\nduration: 1s\nworkload: {register: {mix: {read: 50%, write: 50%}}}\n"
+        "system: {server: {run: exec sleep 9, client: {http: 8000, read: GET /, write: PUT /}}}\n"
+        + line.format(checker)
+    )
+    (plan,) = unfold(load_spec(path), fabric="sim")
+    assert plan.workloads[0].settings["routing"]["choose"] == ("nearest" if checker == "linearizable" else "auto")
