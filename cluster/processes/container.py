@@ -187,7 +187,6 @@ class LinuxContainer:
                 if not self.on_exit():
                     self.has_exited = True
                     self._running -= 1
-                    self.output.copy()
                     yield Exited(value[0], value[1], self.output.excerpt())
 
     def _await_exits(self) -> Iterator[Report]:

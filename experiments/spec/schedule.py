@@ -16,10 +16,11 @@ from splitbrain.experiments.spec.fields import UNIT_TYPES, Duration, keys_of, re
 from splitbrain.experiments.spec.file_model import FileModel, Part, create_model, fields_of, key, kind_of
 from splitbrain.experiments.spec.kinds import Kind, Limits, ListOf, Maybe, OneOf, Prepared, Text, Words
 from splitbrain.experiments.spec.messages import shown
+from splitbrain.experiments.spec.short_forms import NESTING
 
 MAX_STEPS = 10_000
 NAME = r"^[A-Za-z0-9][A-Za-z0-9._-]{0,79}$"
-BLOCKS = ("sequence", "together", "one_of", "wait")
+BLOCKS = (*NESTING, "wait")
 JITTER = "jitter"  # with a time as its value this key is the jitter of `every`; otherwise it is the fault
 
 
