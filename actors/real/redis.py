@@ -78,6 +78,7 @@ class Redis(RealServer):
     logs_roles = True
     ignored_variables = "LC_.*|LANG.*"  # it exits if the locale is not installed
     events: ClassVar = (*RealServer.events, SentinelDisagrees)
+    _first_is_primary = True
 
     def __init__(self, node: Node, settings: RedisSettings) -> None:
         super().__init__(node, settings)

@@ -150,6 +150,7 @@ class RealServer(ContainerActor):
     libraries: ClassVar[tuple[str, ...]] = ()  # the modules of the extra `servers` that its connection imports
     logs_roles: ClassVar[bool] = False  # whether each change of role comes with output, so that probes can be rare
     ignored_variables: ClassVar[str] = ""  # a pattern of the user's variables that would configure it or its client
+    _first_is_primary: ClassVar[bool] = False  # whether its peers would replace a first server that starts late
 
     def __init__(self, node: Node, settings: Any) -> None:
         super().__init__(node, settings)

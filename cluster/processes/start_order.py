@@ -29,3 +29,12 @@ def stages_of(setup: Setup) -> Iterator[tuple[NodeId, ...]]:
         yield (*(node for name in names for node in services[name]), *clients)
         clients = ()
         order.done(*names)
+
+
+def initial_primaries(setup: Setup, stage: tuple[NodeId, ...]) -> tuple[NodeId, ...]:
+    """The servers of a stage that must answer before the others start, or a slow start would cause a failover.
+
+    Only real time needs this: in virtual time a busy machine delays no server.
+    """
+    first_servers = (node for node in stage if node == setup.topology.peers(node)[0])
+    return tuple(node for node in first_servers if system_of(setup, node)[0]._first_is_primary)

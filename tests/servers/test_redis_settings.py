@@ -68,11 +68,22 @@ def test_valkey_fails_over_after_a_crash(tmp_path):
     run_with(tmp_path, "{program: valkey, wait: 2}", SET, rest)
 
 
+def log_after_late_primary(tmp_path, clock, late_s):
+    """The first server's log, from a run in which its Redis needs `late_s` more to start."""
+    late, program = tmp_path / "redis-server", shutil.which("redis-server")
+    late.write_text(f'#!/bin/sh\n[ "$NAME$1" = n1./redis.conf ] && sleep {late_s}\nexec {program} "$@"\n')
+    late.chmod(0o755)
+    settings = f"{{clock: {clock}, variables: ['PATH={tmp_path}:{os.environ['PATH']}']}}"
+    run_with(tmp_path, settings, SET, "duration: 1s\nfinal: {wait: 1s}\ncheck: [set, election-safety]")
+    return next(tmp_path.glob("runs/*/logs/n1.log")).read_text()
+
+
+@pytest.mark.parametrize("late_s", [2, 6])
+def test_the_first_server_is_the_primary_however_slowly_it_starts(tmp_path, late_s):
+    assert "+switch-master" not in log_after_late_primary(tmp_path, "real", late_s)
+
+
+@needs("virtual-servers")
 def test_a_failover_before_the_run_only_delays_its_start(tmp_path):
     """It leaves the flag master_down on the Sentinels."""
-    late = tmp_path / "redis-server"
-    late.write_text(f'#!/bin/sh\n[ "$NAME$1" = n1./redis.conf ] && sleep 6\nexec {shutil.which("redis-server")} "$@"\n')
-    late.chmod(0o755)
-    settings = f"{{variables: ['PATH={tmp_path}:{os.environ['PATH']}']}}"
-    run_with(tmp_path, settings, SET, "duration: 1s\nfinal: {wait: 1s}\ncheck: [set, election-safety]")
-    assert "+switch-master" in next(tmp_path.glob("runs/*/logs/n1.log")).read_text()
+    assert "+switch-master" in log_after_late_primary(tmp_path, "virtual", 6)

@@ -36,7 +36,7 @@ from splitbrain.cluster.live.payload import Payload, unpack
 from splitbrain.cluster.live.socket import Inbox, Waker, allow_connections, new_keys
 from splitbrain.cluster.processes import logs
 from splitbrain.cluster.processes.node_files import write_servers
-from splitbrain.cluster.processes.start_order import FAILED_START, stages_of
+from splitbrain.cluster.processes.start_order import FAILED_START, initial_primaries, stages_of
 from splitbrain.cluster.start_time import wall_time_ns
 from splitbrain.cluster.user_class import user_frame
 
@@ -141,6 +141,9 @@ class RunCoordinator:
         """
         self._fleet.stage = "starting the servers"
         for stage in stages_of(self.setup):
+            primaries = initial_primaries(self.setup, stage)
+            while primaries and self._fleet.boot(primaries) == "starting":
+                self._observe()
             while (state := self._fleet.boot(stage)) in ("starting", "answering"):
                 if state == "answering":
                     self._fleet.send_to_all("bootstrap")
