@@ -45,8 +45,8 @@ NEEDS = {
     "nats.yaml": ["real-servers", "nats-server"],
 }
 """A word of an example's command -> the features and programs that its page needs."""
-FAILED_START = re.compile(r"no\s+suitable\s+peers\s+for\s+placement")
-"""NATS sometimes fails to form a cluster, and its tutorial says to run the command again."""
+FAILED_START = re.compile(r"no\s+suitable\s+peers\s+for\s+placement|final reads had not .* JetStream system temporarily")
+"""NATS sometimes fails to form a cluster, also after a restart, and its tutorial says to run the command again."""
 MOST_STARTS = 5
 
 
