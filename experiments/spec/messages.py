@@ -133,7 +133,7 @@ def unknown_key(key: str, known: Iterable[str], parent: Path = ()) -> str:
 
 
 def _places_with(key: str) -> list[str]:
-    """The parts of a file that have a key of this name."""
+    """The parts of a file that have a key of this name, each with its meaning there, which may not be the guess."""
     from splitbrain.experiments.spec import file_model, models, schedule  # lazy: they import this module
 
     places = {
@@ -142,9 +142,10 @@ def _places_with(key: str) -> list[str]:
         "a step in chaos": schedule.step_model(),
     }
     return [
-        place
+        f"{place} ({field.key.description})" if field.key.description else place
         for place, model in places.items()
-        if any(field.name == key for field in file_model.fields_of(model).values())
+        for field in file_model.fields_of(model).values()
+        if field.name == key
     ]
 
 

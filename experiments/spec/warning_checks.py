@@ -26,6 +26,7 @@ from splitbrain.experiments.spec.parts import (
     all_regions,
     chosen,
     fault_of_step,
+    kind_in,
     model_of,
     placed,
     profile_in,
@@ -88,7 +89,9 @@ def named_warnings(file: ExperimentFile, variant: str | None) -> Iterator[Named]
     yield from Warn.UNCHECKED.of(_inapplicable_checkers(file))
     yield from Warn.IDLE_SETTING.of(notes_on_real(file))
     if len(checks_left_out(file)) == len(checks_of(file)) and not file.expect:
-        yield Warn.UNCHECKED.at((), "neither check nor expect: the run is ok whatever happens")
+        implicit = kind_in(file).implicit_checks
+        effect = "nothing checks the values that clients get" if implicit else "the run is ok whatever happens"
+        yield Warn.UNCHECKED.at((), f"neither check nor expect: {effect}")
     if len(file.seed) == 1 and file.repeat < ENOUGH_RUNS:
         yield from Warn.FEW_RUNS.of(_few_runs(file))
 

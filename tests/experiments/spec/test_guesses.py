@@ -197,7 +197,7 @@ def said(line):
         ("chaos: [{at: 1s, add_node: n4}]", "raft: {voters: 3}"),
         ("system: {raft: {read_mode: read_index}}", "write reads: read-index"),
         ("system: {dynamo: {resolution: clocks}}", "(default: dvv)"),
-        ("system: {raft: {fsync: true}}", "a key of cluster"),
+        ("system: {raft: {fsync: true}}", "a key of cluster (how long a disk takes"),
         ("sweep: {duration: [3s, 7]}", "write matrix: {duration: [3s, 7]}"),
         ("sweep: {duration: [3s, 7]}", "7 is not a time"),
         ("expect: [recovery_time < 3s]", "there are recovery_"),

@@ -362,6 +362,7 @@ def test_round_trips_may_have_more_regions_than_a_file_uses(tmp_path: Path) -> N
             "some seconds that only read",
         ),
         ({"check": None}, "", "ok whatever happens"),
+        ({"check": None, "system": "etcd"}, "", "nothing checks the values"),
         (
             {"cluster": "{regions: {us: 2, eu: 1}, latency: {us: {eu: 80ms}, ue: {us: 90ms}}}"},
             "cluster.latency",
