@@ -19,7 +19,7 @@ def system_of(setup: Setup, node: NodeId) -> tuple[type[RealServer], RealSetting
 
 
 def stages_of(setup: Setup) -> Iterator[tuple[NodeId, ...]]:
-    """The nodes that start together, once the earlier stages are ready. Clients are in the first stage."""
+    """The nodes that start once the earlier stages are ready. Clients are in the first stage."""
     services, clients = setup.topology.services, tuple(setup.topology.clients)
     order: TopologicalSorter[str] = TopologicalSorter()
     for name, servers in services.items():

@@ -83,6 +83,18 @@ def test_the_first_server_is_the_primary_however_slowly_it_starts(tmp_path, late
     assert "+switch-master" not in log_after_late_primary(tmp_path, "real", late_s)
 
 
+@pytest.mark.parametrize("silent", ["n1", "n2"])
+def test_the_server_that_never_answers_is_named(tmp_path, silent):
+    late, program = tmp_path / "redis-server", shutil.which("redis-server")
+    delays = f"case $NAME$1 in {silent}./redis.conf) sleep 600;; n1./redis.conf) sleep 2;; esac"
+    late.write_text(f'#!/bin/sh\n{delays}\nexec {program} "$@"\n')
+    late.chmod(0o755)
+    system = {"redis": {"ready_within": "15s", "variables": [f"PATH={tmp_path}:{os.environ['PATH']}"]}}
+    experiment = {"name": "silent", "cluster": {"nodes": 3, "density": 3}, "workload": "set", "duration": "1s"}
+    assert not splitbrain.run(experiment | {"system": system, "check": ["set"]}, store=tmp_path / "runs").ok
+    assert f"{silent} was not ready" in next(tmp_path.glob("runs/*/verdicts.json")).read_text()
+
+
 @needs("virtual-servers")
 def test_a_failover_before_the_run_only_delays_its_start(tmp_path):
     """It leaves the flag master_down on the Sentinels."""

@@ -141,18 +141,24 @@ class RunCoordinator:
         """
         self._fleet.stage = "starting the servers"
         for stage in stages_of(self.setup):
-            primaries = initial_primaries(self.setup, stage)
-            while primaries and self._fleet.boot(primaries) == "starting":
-                self._observe()
-            while (state := self._fleet.boot(stage)) in ("starting", "answering"):
-                if state == "answering":
-                    self._fleet.send_to_all("bootstrap")
-                self._observe()
-            if state == "failed":
+            if not self._boot_stage(stage):
                 self._fleet.send_to_all("abandon_boot")
                 self._notes.append(FAILED_START)
                 self._stop_early = True
                 return
+
+    def _boot_stage(self, stage: tuple[NodeId, ...]) -> bool:
+        """Start these nodes and wait for them. Returns whether all became ready."""
+        if primaries := initial_primaries(self.setup, stage):
+            while (state := self._fleet.boot(primaries)) == "starting":
+                self._observe()
+            if state == "failed":
+                return False
+        while (state := self._fleet.boot(stage)) in ("starting", "answering"):
+            if state == "answering":
+                self._fleet.send_to_all("bootstrap")
+            self._observe()
+        return state != "failed"
 
     def begin(self) -> int:
         """Start the run, on all hosts at the same moment. Returns that moment's wall time."""

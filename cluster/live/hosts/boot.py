@@ -45,26 +45,33 @@ class Boot:
         self._restarting = threading.Lock()  # held while the relay replaces containers
         self._error: Exception | None = None
         self._has_ended = False
+        self._stage: tuple[NodeId, ...] = ()
+        self._stage_began_ns = 0
 
     def has_begun(self) -> bool:
         return self._relay.ident is not None
 
-    def run_stage(self, stage: list[HostedNode]) -> BootState:
-        """Start these nodes, or wait a moment for them. Raises FabricError for a failure that is not a server's own."""
+    def run_stage(self, stage: tuple[NodeId, ...], own: list[HostedNode]) -> BootState:
+        """Start this host's nodes of a stage, or wait a moment for them.
+
+        Raises: FabricError for a failure that is not a server's own.
+        """
         if not self.has_begun():
             self._relay.start()
-        for node in stage:
+        for node in own:
             if node.id not in self.nodes:
                 node.start(is_restart=False)
                 self.nodes = self.nodes | {node.id: node}  # a new dict, since the relay reads the old one
                 self.progress.on_start(node.id)
+        if stage != self._stage:
+            self._stage, self._stage_began_ns = stage, time.monotonic_ns()
         time.sleep(WAIT_S)
         if self._error is not None:
             raise self._error
         with self._restarting:
             self._note_late()
             if (state := self._state()) == "ready":
-                for node in stage:
+                for node in own:
                     node.hooks.check_clock(node.container)
         return state
 
@@ -82,7 +89,10 @@ class Boot:
             raise self._error
 
     def _note_late(self) -> None:
-        late = [node.id for node in self.nodes.values() if node.is_late(node.settings.ready_within_ns)]
+        """Time counts from the stage's start, since a primary that started earlier is not ready without its peers."""
+        waited_ns = time.monotonic_ns() - self._stage_began_ns
+        due = (node for node in self.nodes.values() if waited_ns > node.settings.ready_within_ns)
+        late = [node.id for node in due if node.is_late(node.settings.ready_within_ns)]
         if late and not (first := self.nodes[min(late)]).is_server:
             raise FabricError(f"{first.name} did not start within ready_within: {first.container.last_output()}")
         self.progress.late.update(late, self.progress.failed_bootstraps())

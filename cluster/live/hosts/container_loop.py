@@ -66,7 +66,7 @@ class ContainerLoop(HostLoop):
         is_checked_by_driver = self.plan.ip is not None and self.plan.home.has_driver and not self._far
         if not (self._boot.has_begun() or is_checked_by_driver):
             self._check_machine()
-        return self._boot.run_stage([self._node(node) for node in stage if node in self.starts])
+        return self._boot.run_stage(stage, [self._node(node) for node in stage if node in self.starts])
 
     def bootstrap(self) -> None:
         self._boot.bootstrap()
