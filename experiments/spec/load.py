@@ -201,7 +201,8 @@ def _valid_points(
     assigned = cache(overrides.assigned)
     validated = _validator(variants, fabric)
     for point in grid:
-        file, errors = validated(with_client_dirs(point.tree, folder))  # overrides may add services
+        # Overrides may add services, which need their folders too.
+        file, errors = validated(with_client_dirs(point.tree, folder), (*sets, *point.matrix))
         if file is not None:
             params = dict(sets) | point.params
             given = {
@@ -272,7 +273,8 @@ def grid_of(
     from splitbrain.experiments.spec.scenarios.grid import under_scenarios  # lazy: only with scenarios
 
     validated = _validator(variant_names(tree), fabric)
-    return under_scenarios(tree, list(designs), fabric, lambda each: validated(each)[1])
+    listed = list(designs)
+    return under_scenarios(tree, listed, fabric, lambda each: validated(each, (*sets, *listed[0].matrix))[1])
 
 
 def _at_sweep_point(design: Combination, swept: Swept) -> Combination:
@@ -327,17 +329,21 @@ def validate(
     return file, _problems(tree, [(mistake.path, mistake.message) for mistake in mistakes])
 
 
-def _validator(variants: tuple[str, ...], fabric: str) -> Callable[[Tree], tuple[ExperimentFile | None, list[Problem]]]:
+def _validator(
+    variants: tuple[str, ...], fabric: str
+) -> Callable[[Tree, Sequence[str]], tuple[ExperimentFile | None, list[Problem]]]:
     """As `validate`, with the lines to write. Points that have the same errors share the search for those."""
     hinted: dict[tuple[Problem, ...], list[Problem]] = {}
 
-    def validated(tree: Tree) -> tuple[ExperimentFile | None, list[Problem]]:
+    def validated(tree: Tree, overridden: Sequence[str]) -> tuple[ExperimentFile | None, list[Problem]]:
         file, errors = validate(tree, variants, fabric)
         if errors and tuple(errors) not in hinted and len(hinted) < MAX_HINTED:
             from splitbrain.experiments.spec.hints.trial import with_hints  # lazy: only for invalid files
 
             with suppress(InvalidFile):  # overrides may have nested the file too deep
-                found = with_hints(tree.plain(), lambda plain: _read(expanded(tree_of(plain, "")), variants, fabric)[1])
+                found = with_hints(
+                    tree.plain(), lambda plain: _read(expanded(tree_of(plain, "")), variants, fabric)[1], overridden
+                )
                 hinted[tuple(errors)] = _problems(tree, list(found))
         return file, hinted.get(tuple(errors)) or errors
 

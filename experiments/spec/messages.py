@@ -121,7 +121,8 @@ def unknown_key(key: str, known: Iterable[str], parent: Path = ()) -> str:
     if above == ["chaos"]:
         return f"unknown key {key!r}; steps of the schedule go in a list, as in - {{at: 5s, crash: {{nodes: n1}}}}"
     if others := _systems_with(key) if above[:1] == ["system"] and len(above) == 2 else []:
-        return f"unknown key {key!r}; it is a setting of {' and '.join(others)}, not of {above[1]}"
+        owners = f"it is a setting of {' and '.join(others)}, not of {above[1]}"
+        return f"unknown key {key!r}; {owners}; here {there_are(known, _shown_by(above), key)}"
     if not above and (near := meanings(key, UNFOLDED) or same_or_mistyped(key, UNFOLDED)) and key not in near:
         return f"unknown key {key!r}; did you mean {near[0]}? It is written as {near[0]}: {UNFOLDED[near[0]]}"
     is_choice = above[-1:] in (["system"], ["workload"]) or "until" in known

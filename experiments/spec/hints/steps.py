@@ -15,6 +15,7 @@ from splitbrain.experiments.spec.schedule_checks import STARTS
 from splitbrain.experiments.spec.short_forms import has_two_ends
 
 NAMING = ("type", "kind", "action", "fault", "event", "do", "inject")  # keys whose value other tools take as a name
+MOST_FOLLOWERS = 9  # that a suggested step lists
 _ONE_END = {"node", "server", "target", "region", "role", "host", "replica", "who", "on", "from", "src", "source", "a"}
 _OTHER_END = {"to", "dst", "destination", "peer", "b"}
 _BOTH_ENDS = {"between", "link", "group", "side", "partition", "split"}
@@ -88,6 +89,8 @@ def rewritten(written: dict[str, Any], *, needs_start: bool) -> tuple[dict[str, 
         fault = "loss"
     if fault == "partition" and list(given) == ["region"]:
         fault = "region_cut"
+    if given.get("nodes") in ("follower", "followers") and given.get("count") in range(1, MOST_FOLLOWERS + 1):
+        given["nodes"] = ["follower"] * int(given.pop("count"))  # each word draws another server
     if "count" in given and given.get("nodes", "random") != "random":  # without the count it would hit them all
         return None
     settings, notes = _settings(fault, given)

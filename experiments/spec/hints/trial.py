@@ -4,7 +4,7 @@ So an error suggests only a line that is accepted, and the errors that it has hi
 """
 
 import os
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from contextlib import suppress
 from copy import deepcopy
 from typing import Any, NamedTuple, TypeAlias
@@ -37,14 +37,19 @@ class Correction(NamedTuple):
         return _is_inside(path, self.edit.new) and not (isinstance(self.before, list) and self.mistake.known)
 
 
-def with_hints(file: File, mistakes_of: MistakesOf) -> Iterator[Finding]:
-    """The errors of a file, each with the line to write if one is found."""
+def with_hints(file: File, mistakes_of: MistakesOf, overridden: Collection[str]) -> Iterator[Finding]:
+    """The errors of a file, each with the line to write if one is found.
+
+    Args:
+        overridden: the dotted paths of a matrix or of `--set`. A line in the file would not replace those.
+    """
     file, corrections, left = corrected(file, lambda each: list(_by_setting(mistakes_of(each), each)))
     for index, correction in enumerate(corrections):
         earlier = corrections[:index]
         if not any(each.covers(correction.edit.old) and each.covers(correction.edit.new) for each in earlier):
             is_valid = not any(correction.covers(mistake.path) for mistake in left)
-            yield _as_written(correction.mistake.path, earlier), _message(correction, file, is_valid=is_valid)
+            message = _new_path(correction, overridden) or _message(correction, file, is_valid=is_valid)
+            yield _as_written(correction.mistake.path, earlier), message
     yield from ((_as_written(mistake.path, corrections), mistake.message) for mistake in left)
 
 
@@ -56,15 +61,14 @@ def once_unfolded(tree: Tree, load: Callable[[Tree], object]) -> InvalidFile | N
         if not names or names[0] in given or not isinstance(inner.value, dict) or not _is_small(inner.plain()):
             continue
         name = names[0]
-        problems = [tree.problem((key,), f"unknown key {key!r}; write {name}: {flow(inner.plain())}")]
         rest = {other: value for other, value in given.items() if other != key}
         try:
             if not _opens_files(Edit((key,), (name,), inner.plain()), {}, {name: inner.plain()}):
                 rest[name] = inner
             load(Tree(tree.mark, rest, {each: tree.keys.get(each, inner.mark) for each in rest}))
         except InvalidFile as error:
-            problems += error.problems
-        return InvalidFile(problems)
+            return InvalidFile([tree.problem((key,), f"unknown key {key!r}; did you mean {name}?"), *error.problems])
+        return InvalidFile([tree.problem((key,), f"unknown key {key!r}; write {name}: {flow(inner.plain())}")])
     return None
 
 
@@ -156,6 +160,18 @@ def _applied(edit: Edit, file: File) -> File | None:
         holder.append(None)
     holder[edit.new[-1]] = edit.value
     return file
+
+
+def _new_path(correction: Correction, overridden: Collection[str]) -> str | None:
+    """The message for an override whose path is wrong; None for a typing error, or any other mistake."""
+    _, edit, before = correction
+    old, new = (".".join(map(str, path)) for path in (edit.old, edit.new))
+    if old == new or old not in overridden or step_of(edit.new):
+        return None
+    if edit.value == before and same_or_mistyped(old, [new]):
+        return None
+    value = "" if edit.value == before else f", and {flow(edit.value)} in place of {flow(before)}"
+    return f"unknown path; write {new}{value}"
 
 
 def _message(correction: Correction, file: File, *, is_valid: bool) -> str:

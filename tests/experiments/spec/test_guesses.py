@@ -28,6 +28,7 @@ BASE = {"name": "s", "cluster": CLUSTER, "system": "raft", "workload": "register
 STEPS = {
     "packet_loss: {rate: 10%}": "loss: {nodes: all, share: 10%}",
     "drop: {probability: 0.1, node: n2}": "loss: {nodes: n2, share: 10%}",
+    "kill: {nodes: followers, count: 2}": "kill: {nodes: [follower, follower]}",
     "loss: 20%": "loss: {nodes: all, share: 20%}",
     "latency: {between: [n1, n3], add: 200ms}": "delay: {nodes: n1, peers: n3, time: 200ms}",
     "slow_disk: {nodes: leader, latency_ms: 20}": "slow_fsync: {nodes: leader, time: 20ms}",
@@ -157,6 +158,13 @@ def test_a_misplaced_key_names_its_place():
     assert problem.message == "unknown key 'nodes'; move it to cluster: {nodes: 3}"
 
 
+@pytest.mark.parametrize("more", [{}, {"scenarios": "common"}])
+@pytest.mark.parametrize("path", ["r", "cluster.r", "system.dynamo.read_quorum"])
+def test_a_wrong_path_of_a_matrix_gets_a_path_and_keeps_its_values(path, more):
+    (problem,) = problems(BASE | more | {"system": "dynamo", "matrix": {path: [1, 2]}})
+    assert problem.message == "unknown path; write system.dynamo.r"
+
+
 @pytest.mark.parametrize(("word", "name"), [("packet_loss", "power_loss"), ("nodes", "order"), ("action", "partition")])
 def test_another_word_is_no_typing_error(word, name):
     assert comes_near(word, [name]) == []
@@ -198,7 +206,10 @@ def said(line):
         ("system: {raft: {read_mode: read_index}}", "write reads: read-index"),
         ("system: {dynamo: {resolution: clocks}}", "(default: dvv)"),
         ("system: {raft: {fsync: true}}", "a key of cluster (how long a disk takes"),
-        ("sweep: {duration: [3s, 7]}", "write matrix: {duration: [3s, 7]}"),
+        ("system: {raft: {hinted_handoff: true}}", "`splitbrain explain raft`"),
+        ("sweep: {duration: [3s, 7s]}", "write matrix: {duration: [3s, 7s]}"),
+        ("sweep: {duration: [3s, 7]}", "did you mean matrix?"),
+        ("matrix: {system.raft.heartbeat_ms: [20]}", "raft.heartbeat, and 20ms in place of 20"),
         ("sweep: {duration: [3s, 7]}", "7 is not a time"),
         ("expect: [recovery_time < 3s]", "there are recovery_"),
         ("workload: set, check: [read-your-writes]", "the workload register"),
@@ -212,7 +223,7 @@ def test_the_first_round_says_what_is_needed(line, expected):
     "line",
     [
         *(f"chaos: [{{at: 1s, {name}: n1}}]" for name in ("kill_non_leader", "stop_partition", "memory_spike")),
-        "chaos: [{at: 1s, kill: {count: 2, nodes: followers}}]",
+        "chaos: [{at: 1s, kill: {count: 2, nodes: eu-west-1}}]",
         "expect: [unavailability < 1%]",
         "expect: [recovery_ms < 3s]",
         "workload: {set: {timeout: 5}}",
