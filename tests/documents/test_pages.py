@@ -45,7 +45,7 @@ NEEDS = {
     "nats.yaml": ["real-servers", "nats-server"],
 }
 """A word of an example's command -> the features and programs that its page needs."""
-FAILED_START = re.compile(r"no\s+suitable\s+peers\s+for\s+placement|final reads had not .* JetStream system temporarily")
+FAILED_START = re.compile(r"no suitable peers for placement|final reads had not .* JetStream system")
 """NATS sometimes fails to form a cluster, also after a restart, and its tutorial says to run the command again."""
 MOST_STARTS = 5
 
@@ -159,7 +159,7 @@ def is_experiment(text):
 def run_until_started(line):
     for _ in range(MOST_STARTS):
         result = run_line(line)
-        if not FAILED_START.search(result.out):
+        if not FAILED_START.search(" ".join(result.out.split())):
             return result
     pytest.fail(f"{line}\n{result.out}")
 

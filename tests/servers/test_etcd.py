@@ -13,7 +13,7 @@ workload: {register: {clients: 6, rate: 40/s, keys: 4, timeout: 1s, mix: {read: 
 duration: 8s
 chaos: [{at: 1s, partition: {isolate: leader}, for: 5s}]
 check: [linearizable]
-expect: [elections >= 1, availability >= 10%]
+expect: [elections >= 2, availability >= 10%]
 """
 
 
