@@ -48,7 +48,6 @@ MEANINGS = {
     "stale_reads_share": "stale_reads",
     "latency_p50_ms": "p50 p50_latency latency_p50",
     "latency_p99_ms": "p99 p99_latency latency_p99",
-    "elections": "leader_changes",
     "ok_fraction": "success_rate",
     "ms": "msec millis",
     "s": "sec secs seconds",

@@ -102,7 +102,9 @@ def unknown_key(key: str, known: Iterable[str], parent: Path = ()) -> str:
     if key.isdecimal():  # from a path such as chaos.3.at, if the list is shorter
         return f"there is no entry {key}; entries count from 0"
     if HEALING.intersection(parts_of(key)) and "until" in known:
-        return f"unknown key {key!r}; no step heals another: remove it, and give the fault's step for: 5s or until: 20s"
+        return (
+            f"unknown key {key!r}; no step heals another: remove it, and give its time to the fault's step as `until`"
+        )
     meant = (SYNONYMS | STEP_SYNONYMS).get(key.lower())
     if meant in known:
         return f"unknown key {key!r}; did you mean {meant}?"

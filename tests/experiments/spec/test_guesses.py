@@ -226,6 +226,7 @@ def test_the_first_round_says_what_is_needed(line, expected):
         "chaos: [{at: 1s, kill: {count: 2, nodes: eu-west-1}}]",
         "expect: [unavailability < 1%]",
         "expect: [recovery_ms < 3s]",
+        "expect: [leader changes <= 1]",  # `elections` counts the first leader too
         "workload: {set: {timeout: 5}}",
     ],
 )
