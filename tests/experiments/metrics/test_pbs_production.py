@@ -17,8 +17,6 @@ from splitbrain.experiments.run.in_memory import InMemoryRun
 from splitbrain.experiments.spec import load_spec
 from splitbrain.experiments.spec.catalogue import CATALOG
 
-pytestmark = pytest.mark.long
-
 SAMPLES = 200_000
 WAN_MS = 75
 FRESH_AT_ONCE = {"lnkd-ssd": 0.974, "lnkd-disk": 0.439, "ymmr": 0.893, "wan": 0.33}
@@ -57,6 +55,7 @@ def stale_until_ms(variant, r, w):
     return np.take_along_axis(write - read, first, axis=1).min(axis=1) - np.sort(write + ack)[:, w - 1]
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("variant", FRESH_AT_ONCE)
 def test_the_distributions_give_the_papers_t_visibility(variant):
     fresh = np.mean(stale_until_ms(variant, 1, 1) <= 0)
