@@ -45,7 +45,9 @@ NEEDS = {
     "nats.yaml": ["real-servers", "nats-server"],
 }
 """A word of an example's command -> the features and programs that its page needs."""
-FAILED_START = re.compile(r"no suitable peers for placement|final reads had not .* JetStream system")
+FAILED_START = re.compile(
+    r"no suitable peers for placement|final reads had not .* JetStream system temporarily unavailable"
+)
 """NATS sometimes fails to form a cluster, also after a restart, and its tutorial says to run the command again."""
 MOST_STARTS = 5
 

@@ -68,12 +68,18 @@ def test_valkey_fails_over_after_a_crash(tmp_path):
     run_with(tmp_path, "{program: valkey, wait: 2}", SET, rest)
 
 
+def path_with_late_redis(tmp_path, delays_s):
+    """The variable PATH, with a redis-server that starts late on the servers that `delays_s` names."""
+    cases = " ".join(f"{name}./redis.conf) sleep {delay_s};;" for name, delay_s in delays_s.items())
+    late = tmp_path / "redis-server"
+    late.write_text(f'#!/bin/sh\ncase $NAME$1 in {cases} esac\nexec {shutil.which("redis-server")} "$@"\n')
+    late.chmod(0o755)
+    return f"PATH={tmp_path}:{os.environ['PATH']}"
+
+
 def log_after_late_primary(tmp_path, clock, late_s):
     """The first server's log, from a run in which its Redis needs `late_s` more to start."""
-    late, program = tmp_path / "redis-server", shutil.which("redis-server")
-    late.write_text(f'#!/bin/sh\n[ "$NAME$1" = n1./redis.conf ] && sleep {late_s}\nexec {program} "$@"\n')
-    late.chmod(0o755)
-    settings = f"{{clock: {clock}, variables: ['PATH={tmp_path}:{os.environ['PATH']}']}}"
+    settings = f"{{clock: {clock}, variables: ['{path_with_late_redis(tmp_path, {'n1': late_s})}']}}"
     run_with(tmp_path, settings, SET, "duration: 1s\nfinal: {wait: 1s}\ncheck: [set, election-safety]")
     return next(tmp_path.glob("runs/*/logs/n1.log")).read_text()
 
@@ -85,11 +91,7 @@ def test_the_first_server_is_the_primary_however_slowly_it_starts(tmp_path, late
 
 @pytest.mark.parametrize("silent", ["n1", "n2"])
 def test_the_server_that_never_answers_is_named(tmp_path, silent):
-    late, program = tmp_path / "redis-server", shutil.which("redis-server")
-    delays = f"case $NAME$1 in {silent}./redis.conf) sleep 600;; n1./redis.conf) sleep 2;; esac"
-    late.write_text(f'#!/bin/sh\n{delays}\nexec {program} "$@"\n')
-    late.chmod(0o755)
-    system = {"redis": {"ready_within": "15s", "variables": [f"PATH={tmp_path}:{os.environ['PATH']}"]}}
+    system = {"redis": {"ready_within": "15s", "variables": [path_with_late_redis(tmp_path, {"n1": 2, silent: 600})]}}
     experiment = {"name": "silent", "cluster": {"nodes": 3, "density": 3}, "workload": "set", "duration": "1s"}
     assert not splitbrain.run(experiment | {"system": system, "check": ["set"]}, store=tmp_path / "runs").ok
     assert f"{silent} was not ready" in next(tmp_path.glob("runs/*/verdicts.json")).read_text()
