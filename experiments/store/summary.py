@@ -1,7 +1,7 @@
 """`summary.json`: how a run ended. Its keys are part of the command line's JSON output."""
 
 from collections.abc import Sequence
-from typing import Any, Literal
+from typing import Any, Literal, TypeAlias
 
 import msgspec
 
@@ -65,6 +65,35 @@ class FaultEffect(msgspec.Struct, frozen=True, kw_only=True):
     label: str = ""  # its name in the labels `before`, `during` and `after`, if its phases are measured
 
 
+StepOutcome: TypeAlias = Literal["injected", "skipped", "hit nobody", "never reached", "unable to hurt"]
+
+
+class StepRecord(msgspec.Struct, frozen=True, kw_only=True):
+    """What became of one step of the schedule that has a fault."""
+
+    place: str  # its index in the plan's schedule, and in each block around it, such as 2.0; "" if unknown
+    fault: str
+    outcome: StepOutcome = "injected"  # if it fell short several times, that of the first
+    written: int = 1  # how often the schedule asks for it
+    injected: int = 1
+    at_ns: int | None = None  # when it was due the first time that it fell short, if that is known
+    why: str = ""
+    remedy: str = ""  # the key to add or change, such as "write max_affected: all"
+    is_optional: bool = False  # whether the schedule lets it fall short, as a random one does
+
+    @property
+    def is_untested(self) -> bool:
+        """Whether the run did not test what the step asks for."""
+        return self.outcome != "injected" and not self.is_optional
+
+    @property
+    def text(self) -> str:
+        """The step, why it fell short, and the remedy."""
+        time = "" if self.at_ns is None else f" at {round(self.at_ns / 1e9, 2):g} s"
+        times = f" (injected {self.injected:,} of {self.written:,} times)" if 0 < self.injected < self.written else ""
+        return f"{self.fault}{time}{times}: {'; '.join(filter(None, (self.why or self.outcome, self.remedy)))}"
+
+
 class Effects(msgspec.Struct, frozen=True, kw_only=True):
     """What the faults of a run did."""
 
@@ -79,6 +108,7 @@ class Effects(msgspec.Struct, frozen=True, kw_only=True):
     refused: int = 0  # those of them that a service refused, which counts as an answer
     missed: int = 0  # of the injected faults, those that are known to have hit nothing
     recovery_note: str = ""  # the one of `remarks` that explains the times of recovery
+    steps: tuple[StepRecord, ...] | None = None  # None: stored by an earlier release; see `overview.stored`
 
 
 class AnomalyStep(msgspec.Struct, frozen=True):
@@ -140,6 +170,11 @@ class Summary(msgspec.Struct, frozen=True, kw_only=True):
     def users(self) -> Users | None:
         """What screens need of the table of users; None if the run did not store it."""
         return self.effects.users if self.effects else None
+
+    @property
+    def untested_steps(self) -> tuple[StepRecord, ...]:
+        """The steps that the run did not test. For a run of an earlier release, call `overview.stored` first."""
+        return tuple(step for step in (self.effects and self.effects.steps) or () if step.is_untested)
 
     def contract(self) -> dict[str, Any]:
         """The JSON object of one run that `--json` prints; it has some keys, such as `notes`, only if not empty."""
