@@ -12,6 +12,7 @@ and judged; the rows of the whole comparison are then of each seed's mean over t
 
 from collections.abc import Iterable, Mapping
 from enum import IntEnum
+from functools import cached_property
 from typing import TYPE_CHECKING, Any, Literal, NamedTuple, TypeAlias
 
 import msgspec
@@ -25,6 +26,7 @@ from splitbrain.experiments.store.harms import Harm
 from splitbrain.experiments.survival.table import Survival
 
 if TYPE_CHECKING:
+    from splitbrain.experiments.compare.outcome import Verdict
     from splitbrain.experiments.compare.sides import Matched
 
 Valid: TypeAlias = "bool | Literal['unknown'] | None"
@@ -241,7 +243,7 @@ class SidesTable(NamedTuple):
     table: HarmTable | None
 
 
-class Comparison(msgspec.Struct, frozen=True, kw_only=True):
+class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     """The result of comparing runs."""
 
     identical: bool  # every side's runs have the digests of a's, seed by seed
@@ -275,6 +277,11 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True):
     undecided: dict[str, tuple[str, ...]] = {}  # by letter: the measures of users that the noise leaves open
     users: tuple[Section, ...] = ()  # none if the runs have no requests, or the command names the metrics
     survival: tuple[Survival, ...] = ()  # if the sides share scenarios: see `scenarios.shown_tables`
+
+    @cached_property
+    def verdict_cache(self) -> dict[str, "Verdict"]:
+        """By letter, what `verdicts_of` has computed. A copy starts with none."""
+        return {}
 
     @property
     def parts(self) -> tuple["Comparison", ...]:

@@ -26,7 +26,10 @@ def compare_designs(runs: Sequence[StoredRun]) -> Comparison:
 
 def verdict_on_designs(runs: Sequence[StoredRun]) -> list[str]:
     """The sentences of the verdict, or one on why there is none; nothing for a single design."""
-    return verdict_record(runs)["sentences"] if has_designs(run.plan for run in runs) else []
+    try:
+        return verdict(compare_designs(runs)) if has_designs(run.plan for run in runs) else []
+    except (BadRequest, StoreError) as error:
+        return no_verdict(error)["sentences"]
 
 
 def verdict_record(runs: Sequence[StoredRun]) -> dict[str, list[Any]]:

@@ -77,7 +77,9 @@ class Verdict(NamedTuple):
 
 def verdicts_of(comparison: Comparison) -> list[Verdict]:
     """A verdict for each side but the first, over all the scenarios, variants and matrix points that they share."""
-    return [_verdict(comparison, side.letter) for side in comparison.sides[1:]]
+    if not (cache := comparison.verdict_cache):
+        cache.update({side.letter: _verdict(comparison, side.letter) for side in comparison.sides[1:]})
+    return list(cache.values())
 
 
 def _verdict(comparison: Comparison, of: str) -> Verdict:

@@ -132,4 +132,4 @@ def _first_anchor(tables: Sequence[HarmTable]) -> str | None:
 
 
 def _left_out(tables: Sequence[Survival]) -> list[str]:
-    return list(dict.fromkeys(f"Left out: {line}." for one in tables for line in one.left_out))
+    return list(dict.fromkeys(f"Left out: {line}." for one in tables for line in one.without_row))

@@ -1,7 +1,7 @@
 """Makes the table from the summaries of runs. A downtime is that of a run's table of users."""
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import TypeAlias
 
 from splitbrain.actors.routing import LATE_MARGIN_NS
@@ -74,11 +74,13 @@ def table_of(designs: _Designs) -> Survival:
         )
         for number, (name, scenario) in enumerate(scenarios.items(), 1)
     }
+    any_scenario = {design: scenario for scenario, design, _ in found}
     return Survival(
         designs=tuple(designs),
         calm=rows.pop(calm, None),
         failures=tuple(rows.values()),
-        left_out=tuple(_left_out({design: scenario for scenario, design, _ in found})),
+        left_out=tuple(_left_out(any_scenario)),
+        without_row=tuple(_left_out(any_scenario, shown=rows)),
         baselines=tuple(baselines.values()),
         short_places=short_places({one.place for one, _, _ in found}, [run[0] for _, _, run in found]),
     )
@@ -169,12 +171,13 @@ def _faults_ms(run: Run) -> float:
     return (active_ns if faults else _measured_ns(plan)) / 1e6
 
 
-def _left_out(designs: Mapping[str, ScenarioPlan]) -> Iterator[str]:
-    """A text for each reason, given any scenario of each design."""
+def _left_out(designs: Mapping[str, ScenarioPlan], *, shown: Collection[str] = ()) -> Iterator[str]:
+    """A text for each reason, given any scenario of each design. The scenarios `shown` get none."""
     lacking: dict[tuple[str, str], list[str]] = {}
     for design, scenario in designs.items():
         for one in scenario.left_out:
-            lacking.setdefault((one.title, one.why), []).append(design)
+            if one.name not in shown:
+                lacking.setdefault((one.title, one.why), []).append(design)
     titles: dict[str, list[str]] = {}
     for (title, why), names in lacking.items():
         whose = f" for {', '.join(names)}" * (len(names) < len(designs))

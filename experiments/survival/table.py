@@ -108,6 +108,7 @@ class Survival(NamedTuple):
     left_out: tuple[str, ...]  # what did not run or did not hit, each with the reason
     short_places: Mapping[str, str]  # for narrow cells: `us` for us-east-1
     baselines: tuple[tuple[Run, ...], ...] = ()  # for each design, its calm runs that are in no row
+    without_row: tuple[str, ...] = ()  # the part of `left_out` that no cell explains
 
     @property
     def rows(self) -> tuple[Scenario, ...]:

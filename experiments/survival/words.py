@@ -42,4 +42,4 @@ def heads(table: Survival) -> list[str]:
 
 
 def left_out(table: Survival) -> list[str]:
-    return [f"left out: {'; '.join(table.left_out)}"] if table.left_out else []
+    return [f"left out: {'; '.join(table.without_row)}"] if table.without_row else []
