@@ -19,6 +19,7 @@ from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.programs.lines import ProgramFailed, ProgramReady, ServerReady
 from splitbrain.actors.real.events import SentinelDisagrees
 from splitbrain.actors.settings import MS, targets_in
+from splitbrain.chaos import voters
 from splitbrain.chaos.agenda import Agenda, At, Done, Ended, TaskSteps, Until, Wait
 from splitbrain.chaos.cluster_view import ClusterView
 from splitbrain.chaos.conditions import OF_ROLES, Test, event_of, parse, split_service
@@ -27,7 +28,7 @@ from splitbrain.chaos.final_phase import FinalPhase
 from splitbrain.chaos.heals import until_up
 from splitbrain.chaos.key_rotation import KeyRotation
 from splitbrain.chaos.planned_stop import restart_draining
-from splitbrain.chaos.schedule import NEVER_NS, Steady, Step, fault_of, keyed, length_ns, occurrences
+from splitbrain.chaos.schedule import NEVER_NS, Steady, Step, fault_of, keyed, length_ns, occurrences, steps_in_turn
 from splitbrain.chaos.targets import HOTTEST, TargetResolver
 from splitbrain.cluster import drains
 from splitbrain.cluster.control import Control, DuringCall, Heal
@@ -78,6 +79,7 @@ class Controller(Director):
         draws_apart: bool = True,
         records_unseen: bool = True,
         roles_of: str = "",
+        first_voters: tuple[NodeId, ...] | None = None,
     ) -> None:
         """Create the controller for one run.
 
@@ -87,6 +89,7 @@ class Controller(Director):
             draws_apart: whether the draws of one step give different servers.
             records_unseen: whether a step whose condition has never held at the run's end is recorded as skipped.
             roles_of: the service that a role without `of` means; "" for all servers.
+            first_voters: the servers that vote at the start; None: learners and removed servers count as down too.
         """
         self._steps = keyed(steps)
         self._seed = seed
@@ -99,6 +102,7 @@ class Controller(Director):
         self._draws_apart = draws_apart
         self._records_unseen = records_unseen
         self._roles_of = roles_of
+        self._first_voters = first_voters
         self._unseen: list[tuple[str, str]] = []  # the name and the condition of each step that has not yet begun
         self._agenda = Agenda()
         self._has_failed = False  # a program has failed, so the run ends without a drain or a final phase
@@ -121,7 +125,7 @@ class Controller(Director):
         programs = (ProgramReady, ProgramFailed, RunStopped) if ProgramFailed.__name__ in self._events else ()
         writes = self._rotation.watches if self._rotation else ()
         roles = RoleChanged, RoleInGroup, SentinelDisagrees
-        return (*roles, NodeStarted, NodeStopped, *drains.OBSERVED, *named, *programs, *writes)
+        return (*roles, NodeStarted, NodeStopped, *drains.OBSERVED, *voters.OBSERVED, *named, *programs, *writes)
 
     @property
     def extra_drain_ns(self) -> int:
@@ -143,6 +147,7 @@ class Controller(Director):
         self._control = control
         self._record = record
         self._view = ClusterView(control.topology, self._roles_of)
+        self._voters = None if self._first_voters is None else voters.Voters(control, self._first_voters)
         # Operations are most events. Unless a condition reads them, only the rotation and the final phase need them.
         may_add_steps = type(self) is not Controller
         views_all = may_add_steps or self.watches is None or any(map(_waits_for, self._steps))
@@ -169,6 +174,8 @@ class Controller(Director):
         else:
             self._view.observe(node, event, time_ns)
             self._control.drains.observe(node, event)
+            if self._voters and isinstance(event, voters.OBSERVED):
+                self._voters.observe(node, event)
         if self._final is not None:
             self._final.observe(node, event)
         if self._rotation is not None and (keyspace := self._rotation.observe(node, event)):
@@ -319,11 +326,11 @@ class Controller(Director):
         return stream(self._seed, "chaos", step.key, "happens", draw.name).random() < step.probability
 
     def _block(self, step: Step, draw: Draw, now_ns: int) -> TaskSteps:
-        """Run a block: steps in sequence, steps in parallel, or a wait."""
+        """Run a block: steps in sequence, steps in parallel, a drawn step, or a wait."""
         if (wait_ns := length_ns(step, step.wait_ns, seed=self._seed, draw=draw.name)) is not None:
             now_ns += wait_ns
             yield At(now_ns)
-        for child in step.sequence:
+        for child in steps_in_turn(step, seed=self._seed, draw=draw.name):
             now_ns = yield from self._carry_out(child, draw, now_ns, child.for_ns)
         if step.together:
             runs = [self._carry_out(child, draw, now_ns, child.for_ns) for child in step.together]
@@ -423,7 +430,9 @@ class Controller(Director):
         is_error = isinstance(reason, NobodyToHit) and not step.allow_empty
         self._record(FaultSkipped(step.name, planned_ns, str(reason), error=is_error))
 
-    def _resolver(self, step: Step, fault: Fault, draw: Draw) -> tuple[TargetResolver, Random]:
+    def _resolver(
+        self, step: Step, fault: Fault, draw: Draw, injection: int | None = None
+    ) -> tuple[TargetResolver, Random]:
         # The stream is named by step and occurrence, so removing another fault changes no draw of this one.
         rng = stream(self._seed, "chaos", step.key, draw.name)
         resolver = TargetResolver(
@@ -434,17 +443,21 @@ class Controller(Director):
             max_affected=step.max_affected,
             teller=draw.teller,
             draws_apart=self._draws_apart,
+            voters=self._voters,
+            injection=injection,
         )
         return resolver, rng
 
     def _inject(self, step: Step, fault: Fault, draw: Draw, planned_ns: int) -> int | None:
         """Inject a fault now. Returns the number of the injection; None if the fault was skipped."""
-        resolver, rng = self._resolver(step, fault, draw)
         injection = self._injections
+        resolver, rng = self._resolver(step, fault, draw, injection)
         try:
             with self._control.injecting(injection, allows_empty=step.allow_empty):
                 injected: object = fault.inject(self._control, resolver, rng)
         except NotInjected as reason:
+            if self._voters:
+                self._voters.release(injection)
             self._skip(step, planned_ns, reason)
             return None
         if not isinstance(injected, Injected):
@@ -490,6 +503,8 @@ class Controller(Director):
             return
         with self._control.injecting(injection):
             injected.heal()
+        if self._voters:
+            self._voters.release(injection)
         self._record(FaultHealed(injection, self._control.fresh_links(injection)))
         first = self._commands.pop(injection, None)
         if first is not None:
@@ -501,7 +516,7 @@ class Controller(Director):
 
 def _waits_for(step: Step) -> set[str]:
     """The events that a step or its children need besides role changes; ANY if they may need all."""
-    events = set().union(*map(_waits_for, (*step.sequence, *step.together)))
+    events = set().union(*map(_waits_for, step.children))
     for text in (step.when, step.until):
         if text and split_service(text)[0] not in OF_ROLES:
             events.add(event_of(text) or ANY)
@@ -516,7 +531,7 @@ def _waits_for(step: Step) -> set[str]:
 def _stops(step: Step) -> bool:
     """Whether a step, or one inside it, stops nodes."""
     fault = fault_of(step)
-    return (fault is not None and fault.stops) or any(map(_stops, (*step.sequence, *step.together)))
+    return (fault is not None and fault.stops) or any(map(_stops, step.children))
 
 
 def _wait_until(time_ns: int) -> TaskSteps:

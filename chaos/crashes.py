@@ -61,5 +61,5 @@ def _nested(step: Step, starts: int) -> Iterator[tuple[Step, int]]:
     """A step that begins `starts` times and the steps inside it, each with how often it runs."""
     times = starts * step.repeat
     yield step, times
-    for child in (*step.sequence, *step.together):
+    for child in step.children:
         yield from _nested(child, times)

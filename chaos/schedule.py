@@ -1,6 +1,6 @@
 """A schedule: steps, each with a trigger, an action and a duration.
 
-The action is one fault, several steps in `sequence` or `together`, or a `wait`.
+The action is one fault, several steps in `sequence` or `together`, `one_of` several steps, or a `wait`.
 A top-level step starts at a time, at intervals, at random, when a condition is observed, or after another step. A step
 inside a block starts when its turn comes.
 A fault lasts `for` a time, `until` a time or a condition, or else to the end of the run.
@@ -13,7 +13,7 @@ from typing import Annotated, Any, Literal, NamedTuple
 import msgspec
 from msgspec import Meta
 
-from splitbrain.actors.draws import exponential
+from splitbrain.actors.draws import exponential, one_of
 from splitbrain.actors.settings import MS, SECOND, DurationNs, Share, settings_from
 from splitbrain.chaos.fault import Fault
 from splitbrain.cluster.control import DuringCall
@@ -21,6 +21,7 @@ from splitbrain.cluster.streams import stream
 from splitbrain.cluster.user_class import short_name
 
 NEVER_NS = 1 << 62
+BLOCKS = ("sequence", "together", "one_of")  # the fields of a step that hold steps
 
 
 class Step(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -61,20 +62,26 @@ class Step(msgspec.Struct, frozen=True, omit_defaults=True):
     end_ns: DurationNs | None = None  # with every or random: no injection at or after this time
     shortest_ns: int | None = None  # the lower end, if `for_ns` or `wait_ns` is the upper end of a range
     during: Literal["sync"] | DuringCall | None = None  # inject it only in a disk sync, or just before a system call
+    one_of: tuple["Step", ...] = ()  # one is drawn each time; a choice for the whole run is planned as a `sequence`
+
+    @property
+    def children(self) -> tuple["Step", ...]:
+        """The steps of a block."""
+        return (*self.sequence, *self.together, *self.one_of)
 
     @property
     def name(self) -> str:
         """Its fault's name, or the kind of block."""
         if self.fault:
             return short_name(self.fault)
-        return "sequence" if self.sequence else "together" if self.together else "wait"
+        return "sequence" if self.sequence else "together" if self.together else "one_of" if self.one_of else "wait"
 
 
 def every_step(steps: Iterable[Step]) -> Iterator[Step]:
     """The steps, and those inside them."""
     for step in steps:
         yield step
-        yield from every_step((*step.sequence, *step.together))
+        yield from every_step(step.children)
 
 
 def fault_of(step: Step) -> Fault | None:
@@ -127,6 +134,11 @@ def length_ns(step: Step, longest_ns: int | None, *, seed: int, draw: str) -> in
     return step.shortest_ns + _up_to(longest_ns - step.shortest_ns, stream(seed, "chaos", step.key, "length", draw))
 
 
+def steps_in_turn(step: Step, *, seed: int, draw: str) -> tuple[Step, ...]:
+    """The steps that a block runs one by one in the occurrence named `draw`: its sequence, or the one that it draws."""
+    return (one_of(stream(seed, "chaos", step.key, "one_of", draw), step.one_of),) if step.one_of else step.sequence
+
+
 def _up_to(most_ns: int, rng: Random) -> int:
     """A uniform time from 0 to `most_ns`, in whole milliseconds unless those are too coarse."""
     return rng.randrange(0, most_ns + 1, MS if most_ns >= 10 * MS else 1)
@@ -171,6 +183,6 @@ def keyed(steps: tuple[Step, ...], prefix: str = "") -> tuple[Step, ...]:
 
 
 def _keyed(step: Step, key: str) -> Step:
-    sequence, together = keyed(step.sequence, f"{key}."), keyed(step.together, f"{key}.")
+    blocks = {block: keyed(getattr(step, block), f"{key}.") for block in BLOCKS}
     settings: Any = fault_of(step) or {}
-    return msgspec.structs.replace(step, settings=settings, key=key, sequence=sequence, together=together)
+    return msgspec.structs.replace(step, settings=settings, key=key, **blocks)

@@ -4,6 +4,7 @@ import math
 import re
 from collections.abc import Iterable, Sequence
 from random import Random
+from typing import TYPE_CHECKING
 
 import msgspec
 
@@ -12,6 +13,9 @@ from splitbrain.chaos.cluster_view import ClusterView
 from splitbrain.chaos.fault import NobodyToHit, NotInjected, Resolve, TooManyDown
 from splitbrain.cluster.control import Control
 from splitbrain.cluster.topology import Topology
+
+if TYPE_CHECKING:
+    from splitbrain.chaos.voters import Voters
 
 LEADER_WORDS = ("leader", "coordinator", "primary")
 """These words select no node in a system without a leader. `Actor.leader_names` may only contain these."""
@@ -74,6 +78,8 @@ class TargetResolver(msgspec.Struct, frozen=True):
     teller: NodeId | None = None  # the node that emitted the event that the step waited for
     draws_apart: bool = True  # false with defaults 1, where two words of a step may draw the same server
     taken: frozenset[NodeId] = frozenset()  # what other words of the step have selected; draws avoid these
+    voters: "Voters | None" = None  # None up to defaults 5, where only all servers are counted
+    injection: int | None = None  # its number; None if the targets are only looked up
 
     @property
     def topology(self) -> Topology:
@@ -161,17 +167,24 @@ def clients_named(word: str, topology: Topology) -> tuple[NodeId, ...]:
 
 def _check_limit(nodes: set[NodeId], aim: TargetResolver) -> None:
     """Raise TooManyDown if too many servers would be down: in total if the schedule sets a limit, else per service."""
-    topology = aim.topology
+    topology, voters = aim.topology, aim.voters
     groups = topology.services.values() if aim.max_affected is None else (topology.servers,)
+    uncounted = voters.uncounted() if voters else set()
+    as_voters = False
     for servers in groups:
         hit, down = nodes.intersection(servers), set(filter(aim.control.is_away, servers))
         limit = aim.max_affected
         if limit is None:
             limit = max(_minority_size(servers), len(hit))
-        together = len(down | hit)
-        if hit - down and together > limit:
-            names = topology.names(hit)
+        counted = down - uncounted
+        if hit <= counted or len(counted | hit) <= limit:
+            continue
+        if not (voters and aim.max_affected is None and voters.can_spare(hit, topology.service_of(servers[0]))):
+            names, together = topology.names(hit), len(down | hit)
             raise TooManyDown(f"{names}: {together} of {len(servers)} servers would be down at once; {limit} may be")
+        as_voters = True
+    if voters and aim.injection is not None:
+        voters.admit(aim.injection, nodes, as_voters=as_voters)
 
 
 def _resolve_word(word: str, aim: TargetResolver, view: ClusterView) -> tuple[NodeId, ...]:

@@ -82,7 +82,7 @@ class Control(ABC):
         self._rule_sets: dict[int, tuple[LinkRule, ...]] = {}
         self._fresh_links: dict[int, dict[Links, None]] = {}  # by injection, each once and in order
         self._numbers = 0
-        self._commands = 0
+        self.commands: dict[int, Message] = {}  # the operator's, by number
         self._fresh_commands: list[int] = []
         self._injection = -1
         self._down: Counter[NodeId] = Counter()
@@ -123,9 +123,13 @@ class Control(ABC):
 
     def is_away(self, node: NodeId) -> bool:
         """Whether a node can't serve in a quorum: it is down, paused or removed, or is about to stop."""
+        return self.is_unavailable(node) or self.is_left_out(node)
+
+    def is_unavailable(self, node: NodeId) -> bool:
+        """Whether a node is down or paused, or is about to stop."""
         impairments = self.impairments(node)
         failing = impairments.fsync_fails or impairments.tears_write or node in self.drains.draining
-        return failing or self.is_down(node) or self.is_paused(node) or self.is_left_out(node)
+        return failing or self.is_down(node) or self.is_paused(node)
 
     def lay(self, rules: tuple[LinkRule, ...]) -> Heal:
         """Add rules to the links. Returns the function that removes them."""
@@ -296,8 +300,8 @@ class Control(ABC):
         """An operator's command with its number in the run, which all its copies carry; see `actors/operator.py`."""
         if "command" not in command.__struct_fields__:
             return command
-        number = self._commands
-        self._commands += 1
+        number = len(self.commands)
+        self.commands[number] = command
         self._fresh_commands.append(number)
         return msgspec.structs.replace(command, command=number)
 

@@ -9,6 +9,7 @@ from typing import Any, NamedTuple
 
 KEY = "defaults"  # of files and plans
 FIRST = 1  # the defaults of all releases up to 0.9.5, which recorded no number
+COUNTS_VOTERS = "chaos.controller:Controller.first_voters"  # its row in `CHANGES`
 
 
 class Change(NamedTuple):
@@ -408,6 +409,12 @@ CHANGES: tuple[Change, ...] = (
         False,
         "`forward_lww` of `dynamo` is unset instead of false: with `avoid_silent: false`, an owner coordinates each "
         "write that no client has stamped, as up to defaults 4",
+    ),
+    Change(
+        6,
+        COUNTS_VOTERS,
+        False,
+        "a learner or a removed server does not count against the default limit on servers that are down",
     ),
 )
 CURRENT = max((change.number for change in CHANGES), default=FIRST)

@@ -85,14 +85,14 @@ def _partners(matched: Matched) -> Iterator[tuple[StoredRun, StoredRun]]:
 def _steps(steps: Sequence[Step]) -> Iterator[Step]:
     for step in steps:
         yield step
-        yield from _steps((*step.sequence, *step.together))
+        yield from _steps(step.children)
 
 
 def _times(plan: Plan) -> list[list[int | None]]:
     return [[getattr(step, name) for name in _TIMES] for step in _steps(plan.chaos)]
 
 
-def _schedule(plan: Plan, partner: Plan) -> list[tuple[Step, int, int]]:
+def _schedule(plan: Plan, partner: Plan) -> list[tuple[Step, int, int, int]]:
     """Each step without its name, and with the sizes of its blocks in place of their steps."""
     ignored = TARGETS if any(one.scenario and one.scenario.place for one in (plan, partner)) else ()
     servers = min(len(plan.cluster.regions), len(partner.cluster.regions))  # `max_affected: all` is stored as a number
@@ -101,10 +101,10 @@ def _schedule(plan: Plan, partner: Plan) -> list[tuple[Step, int, int]]:
         settings = {name: value for name, value in _settings(step).items() if name not in ignored}
         most = step.max_affected and min(step.max_affected, servers)
         return msgspec.structs.replace(
-            step, settings=settings, max_affected=most, label="", key="", sequence=(), together=()
+            step, settings=settings, max_affected=most, label="", key="", sequence=(), together=(), one_of=()
         )
 
-    return [(bare(step), len(step.sequence), len(step.together)) for step in _steps(plan.chaos)]
+    return [(bare(step), len(step.sequence), len(step.together), len(step.one_of)) for step in _steps(plan.chaos)]
 
 
 def _settings(step: Step) -> Mapping[str, Any]:

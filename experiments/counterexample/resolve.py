@@ -23,6 +23,7 @@ from splitbrain.cluster.topology import Topology
 from splitbrain.cluster.user_class import place_of
 from splitbrain.experiments import defaults
 from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan.actors import first_voters
 from splitbrain.experiments.plan.key_rotation import rotation_of
 from splitbrain.experiments.recording import FaultRecord
 from splitbrain.experiments.run.trial import plan_of, run_in_memory, try_document
@@ -128,6 +129,7 @@ def explicit_document(document: Mapping[str, Any]) -> dict[str, Any]:
         rotation=rotation_of(whole),
         draws_apart=plan.defaults > defaults.FIRST,
         roles_of=plan.roles_of or "",
+        first_voters=first_voters(plan),
     )
     recording = run_in_memory(plan, controller, with_digest=False).recording
     steps = [_step(record, controller.seen[record.number], plan, recording.topology) for record in recording.faults]

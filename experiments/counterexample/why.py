@@ -86,7 +86,7 @@ def steps_within(steps: Sequence[Step], above: tuple[int, ...] = ()) -> Iterator
     A path is the index in the schedule, then in the block, and so on. A block's only member is not listed separately.
     """
     for at, step in enumerate(steps):
-        members = step.sequence or step.together
+        members = step.children
         if step.fault is not None or members:
             yield (*above, at), step
         if len(members) > 1:
@@ -98,14 +98,14 @@ def without(steps: tuple[Step, ...], path: tuple[int, ...]) -> tuple[Step, ...]:
     at, below = path[0], path[1:]
     step = steps[at]
     kept: tuple[Step, ...] = ()
-    if below and step.sequence:
-        gone = step.sequence[below[0]]
-        if len(below) == 1 and gone.for_ns is not None:
-            waited = Step(wait_ns=gone.for_ns, shortest_ns=gone.shortest_ns, key=gone.key)
-            members = (*step.sequence[: below[0]], waited, *step.sequence[below[0] + 1 :])
+    if below and not step.together:
+        gone = step.children[below[0]]
+        if len(below) == 1 and (gone.for_ns is not None or step.one_of):  # a shorter `one_of` would draw other steps
+            waited = Step(wait_ns=gone.for_ns or 0, shortest_ns=gone.shortest_ns, key=gone.key)
+            members = (*step.children[: below[0]], waited, *step.children[below[0] + 1 :])
         else:
-            members = without(step.sequence, below)
-        kept = (msgspec.structs.replace(step, sequence=members),)
+            members = without(step.children, below)
+        kept = (msgspec.structs.replace(step, **{step.name: members}),)
     elif below:
         kept = (msgspec.structs.replace(step, together=without(step.together, below)),)
     return (*steps[:at], *kept, *steps[at + 1 :])

@@ -33,7 +33,7 @@ from splitbrain.cluster.models.latency import profile_of
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments import expect
 from splitbrain.experiments.checkers.functions import ONLY_READS, ONLY_WRITES
-from splitbrain.experiments.defaults import is_on, values_at
+from splitbrain.experiments.defaults import COUNTS_VOTERS, is_on, values_at
 from splitbrain.experiments.plan.abilities import kind_of
 from splitbrain.experiments.plan.fault_traits import with_traits
 from splitbrain.experiments.plan.plan import PartPlan, Plan, ServicePlan, WorkloadPlan
@@ -115,6 +115,20 @@ def servers_of(plan: Plan) -> tuple[ActorSpec, ...]:
             settings = msgspec.structs.replace(settings, routing=None)  # probes would multiply the orders
         specs += [ActorSpec(kind, settings)] * part.servers
     return tuple(specs)
+
+
+def first_voters(plan: Plan) -> tuple[int, ...] | None:
+    """The servers that vote at the start; None with defaults whose limit on servers that are down ignores that."""
+    if not is_on(COUNTS_VOTERS, plan.defaults):
+        return None
+    voters: list[int] = []
+    first = 0
+    for part in plan.parts:
+        kind = class_of(part.system)
+        settings = settings_from(part.system.settings, kind.settings_type)
+        voters += (first + node for node in kind.deciders(settings, part.servers))
+        first += part.servers
+    return tuple(voters)
 
 
 def allows_any_timer(plan: Plan) -> bool:

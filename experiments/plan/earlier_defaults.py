@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from splitbrain.actors.node import Actor
 from splitbrain.actors.settings import Settings, settings_from
 from splitbrain.chaos.fault import Fault
-from splitbrain.chaos.schedule import Step
+from splitbrain.chaos.schedule import BLOCKS, Step
 from splitbrain.chaos.user_fault import fault_named
 from splitbrain.cluster.user_class import NoSuchClass
 from splitbrain.experiments import defaults
@@ -54,7 +54,7 @@ def _steps(plan: Plan, steps: tuple[Step, ...], fill: Fill) -> tuple[Step, ...]:
     return tuple(
         _part(step, partial(_fault_type, plan, step.fault), fill)
         if step.fault
-        else replace(step, sequence=_steps(plan, step.sequence, fill), together=_steps(plan, step.together, fill))
+        else replace(step, **{block: _steps(plan, getattr(step, block), fill) for block in BLOCKS})
         for step in steps
     )
 

@@ -59,7 +59,7 @@ def _growth(step: Step, workload: Workload, plan: Plan) -> float:
         case "pause" if _names_clients(step.settings["nodes"], plan):  # all that came due start when it ends
             return math.log1p(length_ns / workload.timeout_ns)
         case _:
-            in_turn = max((_growth(inner, workload, plan) for inner in step.sequence), default=0)
+            in_turn = max((_growth(inner, workload, plan) for inner in step.sequence or step.one_of), default=0)
             return in_turn + sum(_growth(inner, workload, plan) for inner in step.together)
     if step.every_ns is None:
         return growth

@@ -193,7 +193,7 @@ def _part(path: str, part: PartPlan | Step, kind: type[Settings] | None) -> Iter
 def _step(path: str, step: Step) -> Iterator[tuple[str, Any]]:
     """The parameters of a step and its fault. Steps inside a block are named by their index."""
     for name, value in msgspec.structs.asdict(step).items():
-        if name in ("sequence", "together"):
+        if name in ("sequence", "together", "one_of"):
             for number, inner in enumerate(value):
                 yield from _step(f"{path}.{name}.{number}", inner)
         elif name == "settings" and step.fault:

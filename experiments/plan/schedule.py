@@ -23,17 +23,18 @@ def planned(
 ) -> Iterator[dict[str, Any]]:
     """The plan's fields that hold the chaos of a file, for each of these seeds."""
     schedule = schedule_of(file, fabric)
-    drawn = any(step.one_of for _, step in every_step(schedule))
-    fields = _fields(schedule, servers, seeds[0])
+    drawn = any(step.one_of and not step.redraw for _, step in every_step(schedule))
+    fields = _fields(schedule, servers, seeds[0], file.max_affected)
     roles = {"roles_of": service} if (service := roles_of(file)) else {}
     for seed in seeds:
-        yield (_fields(schedule, servers, seed) if drawn else fields) | roles
+        yield (_fields(schedule, servers, seed, file.max_affected) if drawn else fields) | roles
 
 
-def _fields(schedule: Schedule, servers: int, seed: int) -> dict[str, Any]:
+def _fields(schedule: Schedule, servers: int, seed: int, max_affected: int | str | None) -> dict[str, Any]:
     return {
         "chaos": tuple(
-            plan_of(step, key=".".join(map(str, path[1:])), servers=servers, seed=seed) for path, step in schedule.steps
+            plan_of(step, key=".".join(map(str, path[1:])), servers=servers, seed=seed, max_affected=max_affected)
+            for path, step in schedule.steps
         ),
         "steady_state": schedule.steady and Steady(schedule.steady.condition, schedule.steady.timeout),
         "stop_when": tuple(schedule.stop_when),
@@ -42,16 +43,24 @@ def _fields(schedule: Schedule, servers: int, seed: int) -> dict[str, Any]:
     }
 
 
-def plan_of(step: Any, *, key: str, servers: int, seed: int) -> Step:
+def plan_of(step: Any, *, key: str, servers: int, seed: int, max_affected: int | str | None = None) -> Step:
     """Plan one step of a file. Its key is its position there, so omitting another step changes none of its draws.
 
-    The seed draws one of the steps in `one_of`, and the plan holds only that one.
+    Without `redraw`, the seed draws one of the steps in `one_of`, and the plan holds only that one.
+    `max_affected` is the file's, for the faults without their own.
     """
+
+    def child(index: int, inner: Any) -> Step:
+        return plan_of(inner, key=f"{key}.{index}", servers=servers, seed=seed, max_affected=max_affected)
+
+    def children(steps: Iterable[Any] | None) -> tuple[Step, ...]:
+        return tuple(child(index, inner) for index, inner in enumerate(steps or ()))
+
     names, settings = chosen(step, FAULTS), {}
-    sequence = _children(step.sequence, key, servers, seed)
-    if step.one_of:
+    sequence = children(step.sequence)
+    if step.one_of and not step.redraw:
         index = one_of(stream(seed, "chaos", key, "one_of"), range(len(step.one_of)))
-        sequence = (plan_of(step.one_of[index], key=f"{key}.{index}", servers=servers, seed=seed),)
+        sequence = (child(index, step.one_of[index]),)
     fault = names[0] if names else None
     if names or step.fault:
         meant = fault_of_step(step)
@@ -71,15 +80,10 @@ def plan_of(step: Any, *, key: str, servers: int, seed: int) -> Step:
         heal_ns=step.random and step.random.heal,
         until_ns=step.until if isinstance(step.until, int) else None,
         until=step.until if isinstance(step.until, str) else None,
-        max_affected=servers_of(step.max_affected, servers),
+        max_affected=servers_of(step.max_affected or max_affected, servers) if fault else None,
         sequence=sequence,
-        together=_children(step.together, key, servers, seed),
+        together=children(step.together),
+        one_of=children(step.one_of) if step.redraw else (),
         during=during_of(step),
         **values_of_keys(step, Step, STEP_OTHERWISE),
-    )
-
-
-def _children(steps: Iterable[Any] | None, key: str, servers: int, seed: int) -> tuple[Step, ...]:
-    return tuple(
-        plan_of(step, key=f"{key}.{index}", servers=servers, seed=seed) for index, step in enumerate(steps or ())
     )

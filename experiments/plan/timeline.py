@@ -9,7 +9,7 @@ import msgspec
 from splitbrain.actors.settings import settings_from, targets_in
 from splitbrain.chaos.fault import Fault
 from splitbrain.chaos.faults.partition import Partition
-from splitbrain.chaos.schedule import Occurrence, fault_of, keyed, length_ns, occurrences
+from splitbrain.chaos.schedule import Occurrence, fault_of, keyed, length_ns, occurrences, steps_in_turn
 from splitbrain.chaos.targets import LEADER_WORDS, TELLER, how_many, is_drawn
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.plan import Plan, Step
@@ -43,8 +43,12 @@ def bars(plan: Plan, most: int = 200) -> list[Bar]:
         times = occurrences(step, seed=plan.seed, duration_ns=plan.duration_ns)
         for occurrence in islice((candidate for candidate in times if candidate.at_ns < plan.duration_ns), most):
             end_ns = _end_ns(plan, planned, occurrence)
-            label = f"{describe(planned, plan)}{_conditions_text(planned)}"
-            injections.append(Bar(number, label, occurrence.at_ns, end_ns, _later(planned, plan)))
+            shown = planned
+            if planned.one_of and planned.repeat == 1:
+                drawn = steps_in_turn(planned, seed=plan.seed, draw=str(occurrence.number))
+                shown = msgspec.structs.replace(planned, one_of=drawn)
+            label = f"{describe(shown, plan)}{_conditions_text(planned)}"
+            injections.append(Bar(number, label, occurrence.at_ns, end_ns, _later(shown, plan)))
     return sorted(injections, key=lambda bar: (bar.start_ns, bar.step))[:most]
 
 
@@ -93,7 +97,7 @@ def _next_ns(plan: Plan, step: Step, at_ns: int, occurrence: str) -> int:
         elif step.fault:
             at_ns += _moves_ns(plan, step) if for_ns is None else for_ns
         at_ns += length_ns(step, step.wait_ns, seed=plan.seed, draw=draw) or 0
-        for child in step.sequence:
+        for child in steps_in_turn(step, seed=plan.seed, draw=draw):
             at_ns = _next_ns(plan, child, at_ns, draw)
         at_ns = max((_next_ns(plan, child, at_ns, draw) for child in step.together), default=at_ns)
     return at_ns
@@ -127,9 +131,7 @@ def _fault_of(step: Step, plan: Plan | None) -> Fault | None:
 def describe(step: Step, plan: Plan | None = None) -> str:
     """A step in the words of the file, without its own times, but with those of the steps inside it."""
     if step.fault is None:
-        inside = ", ".join(
-            f"{describe(child, plan)}{_duration_text(child)}" for child in step.sequence or step.together
-        )
+        inside = ", ".join(f"{describe(child, plan)}{_duration_text(child)}" for child in step.children)
         return f"{step.name} [{inside}]" if inside else f"wait {_length_text(step)}"
     settings = _fault_of(step, plan)
     if settings is None:
@@ -184,7 +186,7 @@ def lines(plan: Plan) -> Iterator[str]:
 def _later(step: Step, plan: Plan) -> bool:
     """Whether a step's targets are known only at run time."""
     if step.fault is None:
-        return any(_later(inner, plan) for inner in (*step.sequence, *step.together))
+        return any(_later(inner, plan) for inner in step.children)
     fault = _fault_of(step, plan)
     if fault is None:
         return True

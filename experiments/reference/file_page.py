@@ -28,6 +28,8 @@ EXAMPLES = {
     "workload": "{register: {rate: 200/s}}",
     "duration": "60s",
     "warm_up": "5s",
+    "max_affected": "all",
+    "redraw": "true",
     "seed": "7",
     "repeat": "5",
     "chaos": "[{at: 10s, partition: {isolate: leader}, for: 5s}]",

@@ -58,7 +58,7 @@ def _faults_of(step: Step) -> Iterator[str]:
     """The faults of a step, or of those inside it."""
     if step.fault is not None:
         yield step.fault
-    for inner in (*step.sequence, *step.together):
+    for inner in step.children:
         yield from _faults_of(inner)
 
 

@@ -105,7 +105,7 @@ def _step(step: Step) -> Iterator[str]:
     for text in (step.when, step.until):
         if text is not None:
             conditions.parse(text)
-    for inner in (*step.sequence, *step.together):
+    for inner in step.children:
         yield from _step(inner)
 
 

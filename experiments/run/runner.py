@@ -24,6 +24,7 @@ from splitbrain.experiments.plan.actors import (
     client_pools,
     event_types,
     final_readers,
+    first_voters,
     servers_of,
     topology_of,
     workload_of,
@@ -82,6 +83,7 @@ def controller_of(plan: Plan, kind: type[Controller] = Controller) -> Controller
         draws_apart=plan.defaults > FIRST,
         records_unseen=values_at(plan.defaults).get(RECORDS_UNSEEN, True),
         roles_of=plan.roles_of or "",
+        first_voters=first_voters(to_run(plan)),
     )
 
 

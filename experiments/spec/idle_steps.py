@@ -5,12 +5,14 @@ from typing import Any, NamedTuple
 
 from splitbrain.actors.settings import file_key, targets_in
 from splitbrain.chaos.fault import STOPS, outage_of
+from splitbrain.chaos.fault_groups import MEMBERSHIP_CHANGES
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.planned_stop import why_no_drain
 from splitbrain.chaos.rollout import Rollout
 from splitbrain.chaos.schedule import NEVER_NS
 from splitbrain.chaos.targets import LEADER_WORDS, REST, fixed_servers, how_many, is_drawn, is_known, region_mates
 from splitbrain.cluster.topology import Topology
+from splitbrain.experiments.defaults import COUNTS_VOTERS, is_on
 from splitbrain.experiments.spec.fitted import Schedule, every_step, schedule_of
 from splitbrain.experiments.spec.models import ExperimentFile
 from splitbrain.experiments.spec.parts import all_regions, chosen, fault_of_step, systems_of, topology_of, workloads_of
@@ -58,7 +60,38 @@ def idle_steps(file: ExperimentFile) -> Iterator[Named]:
             if isinstance(fault, Rollout) and not fault.in_order:
                 yield from Warn.IDLE_STEP.of(_of_order((*path, name, "nodes"), fault, topology))
     yield from Warn.IDLE_STEP.of(_members_already(file, schedule))
-    yield from Warn.SERVERS_DOWN.of(_while_down([entry for entry in timed if entry.begin_ns < file.duration], topology))
+    yield from Warn.IDLE_STEP.of(_drawn_once(schedule, file.duration))
+    reached = [entry for entry in timed if entry.begin_ns < file.duration]
+    yield from Warn.SERVERS_DOWN.of(_while_down(reached, topology, _limit_of(file, schedule, timed, topology)))
+
+
+def _drawn_once(schedule: Schedule, duration_ns: int) -> Iterator[Finding]:
+    """Find each `one_of` that runs several times with the same choice, unless it says `redraw: false`."""
+    steps = dict(every_step(schedule))
+    named = {step.name: path for path, step in steps.items() if step.name}
+
+    def is_repeated(path: Path) -> bool:
+        seen, is_inside = set(), True  # a step ends once after all its repeats, so `after` does not see them
+        while path not in seen:
+            seen.add(path)
+            step = steps[path]
+            if _recurs(step, duration_ns) or (is_inside and step.repeat > 1):
+                return True
+            is_inside = path[:-2] in steps
+            path = path[:-2] if is_inside else named.get(step.after, path)
+        return False
+
+    for path, step in steps.items():
+        if len(step.one_of or ()) > 1 and "redraw" not in step.model_fields_set and is_repeated(path):
+            remedy = "add redraw: true to draw each time, or redraw: false to keep that"
+            yield (*path, "one_of"), f"it is drawn once, so every repetition runs the same step; {remedy}"
+
+
+def _recurs(step: Any, duration_ns: int) -> bool:
+    """Whether a step's own trigger may begin it more than once."""
+    if step.every and (first_time_ns(step) or 0) + step.every >= min(duration_ns, step.end or duration_ns):
+        return False
+    return bool(step.count > 1 if step.count else step.every or step.random)
 
 
 def _has_programs(file: ExperimentFile) -> bool:
@@ -257,7 +290,28 @@ def _outage(entry: Timed, topology: Topology) -> Outage:
     return Outage(entry, servers, how_many(tuple(word for word in words if is_known(word, topology)), topology))
 
 
-def _while_down(timed: list[Timed], topology: Topology) -> Iterator[Finding]:
+class Limit(NamedTuple):
+    """What a file says of the limit on servers that are down."""
+
+    max_affected: int | str | None
+    voters: frozenset[int]  # at the start
+    known_until_ns: int  # from then on, only the run shows who votes
+
+
+def _limit_of(file: ExperimentFile, schedule: Schedule, timed: list[Timed], topology: Topology) -> Limit:
+    if not is_on(COUNTS_VOTERS, file.defaults):
+        return Limit(file.max_affected, frozenset(topology.servers), NEVER_NS)
+    voters = frozenset(
+        servers[0] + node
+        for system, servers in zip(systems_of(file).values(), topology.services.values(), strict=True)
+        for node in system.kind.deciders(system.settings, len(servers))
+    )
+    begins_ns = {entry.path: entry.begin_ns for entry in timed}
+    changes_ns = (begins_ns.get(path, 0) for path, step in every_step(schedule) if chosen(step, MEMBERSHIP_CHANGES))
+    return Limit(file.max_affected, voters, min(changes_ns, default=NEVER_NS))
+
+
+def _while_down(timed: list[Timed], topology: Topology, limit: Limit) -> Iterator[Finding]:
     """Find faults on servers that are down all the while, and those that the limit on such servers would skip."""
     active: list[Outage] = []
     for entry in timed:
@@ -266,7 +320,7 @@ def _while_down(timed: list[Timed], topology: Topology) -> Iterator[Finding]:
         if kind.asks or not (active or kind.takes_down):
             continue
         outage = _outage(entry, topology)
-        message = _already_down(outage, active, topology) or _over_limit(outage, active, topology)
+        message = _already_down(outage, active, topology) or _over_limit(outage, active, topology, limit)
         if message is None and outage_of(kind) in (*STOPS, "pause"):
             active = [*active[-topology.server_count :], outage]  # bounded, since a file may have thousands of steps
         elif message is not None and not entry.step.allow_empty:
@@ -302,21 +356,26 @@ def _already_down(outage: Outage, active: list[Outage], topology: Topology) -> s
     return f"the {cause.name} at {duration_text(cause.begin_ns)} keeps {who} down in spite of this step; {remedy}"
 
 
-def _over_limit(outage: Outage, active: list[Outage], topology: Topology) -> str | None:
-    """As the controller does, count per service unless the step sets a limit."""
+def _over_limit(outage: Outage, active: list[Outage], topology: Topology, limit: Limit) -> str | None:
+    """As the controller does, count per service unless the step or the file sets a limit."""
     if not FAULTS[outage.entry.name].takes_down:
         return None
-    given = servers_of(outage.entry.step.max_affected, topology.server_count)
+    given = servers_of(outage.entry.step.max_affected or limit.max_affected, topology.server_count)
+    if given is None and outage.entry.begin_ns > limit.known_until_ns:
+        return None
     unnamed = outage.unnamed + sum(other.unnamed for other in active)
-    for servers in topology.services.values() if given is None else (topology.servers,):
-        hit = outage.servers.intersection(servers)
-        down = {node for other in active for node in other.servers}.intersection(servers)
+
+    def too_many(servers: frozenset[int]) -> int | None:
+        hit, down = outage.servers & servers, {node for other in active for node in other.servers} & servers
         together = min(len(servers), len(hit | down) + unnamed)
-        if (hit - down or outage.unnamed) and together > (
-            given or max((len(servers) - 1) // 2, len(hit), outage.unnamed)
-        ):
+        most = given or max((len(servers) - 1) // 2, len(hit), outage.unnamed)
+        return together if (hit - down or outage.unnamed) and together > most else None
+
+    for servers in map(frozenset, topology.services.values() if given is None else (topology.servers,)):
+        if (count := too_many(servers)) and (given or too_many(servers & limit.voters)):
             problem = (
-                f"it {'may be' if unnamed else 'is'} skipped, since {together} of {len(servers)} servers would be down"
+                f"it {'may be' if unnamed else 'is'} skipped, since {count} of {len(servers)} servers would be down"
             )
-            return f"{problem}; write max_affected: all in this step to allow that"
+            place = "in this step" if outage.entry.step.max_affected else "at the top of the file, or in this step,"
+            return f"{problem}; write max_affected: all {place} to allow that"
     return None

@@ -470,4 +470,5 @@ def _too_many(tree: Tree, points: list[Point]) -> list[Problem]:
 def _drawn_steps(file: ExperimentFile) -> int:
     """A lower bound on the steps that each seed's plan stores separately: 0 unless `one_of` draws steps by seed."""
     steps = list(every_step(schedule_of(file)))
-    return sum("one_of" not in path for path, _ in steps) if any(step.one_of for _, step in steps) else 0
+    is_drawn = any(step.one_of and not step.redraw for _, step in steps)
+    return sum("one_of" not in path for path, _ in steps) if is_drawn else 0

@@ -44,7 +44,7 @@ from splitbrain.experiments.spec.kinds import (
 from splitbrain.experiments.spec.problem import Path
 from splitbrain.experiments.spec.products import like_key, pasted
 from splitbrain.experiments.spec.quantities import MAX_WHOLE
-from splitbrain.experiments.spec.schedule import MAX_STEPS, by_mix, chaos_model, choice, step_model
+from splitbrain.experiments.spec.schedule import AFFECTED, MAX_STEPS, by_mix, chaos_model, choice, step_model
 from splitbrain.experiments.spec.sizing import SizeFile
 from splitbrain.experiments.workloads import WORKLOADS
 
@@ -312,6 +312,9 @@ class ExperimentFile(FileModel):
     )
     repeat: int = key(default=1, ge=1, le=MAX_REPEATS, description="the number of runs; their seeds count up")
     chaos: Any = key(default=[], description="what is broken, and when: steps, a named mix, or both and more")
+    max_affected: AFFECTED = key(
+        default=None, description="servers that may be down at once, unless a step has its own limit; else a minority"
+    )
     order: list[OrderStepFile] | None = key(
         default=None,
         max_length=MAX_ORDER,

@@ -110,6 +110,7 @@ STEP_OTHERWISE = (
     "max_affected",
     "sequence",
     "together",
+    "one_of",
     "during",
 )
 """Fields of a `Step` that a file writes differently. All other fields are used directly as keys."""
@@ -138,7 +139,11 @@ STEP_KEYS: dict[str, Any] = {
         ),
     ),
     "until": (UNTIL, key(default=None, description="heal it at this time of the run, or when this becomes true")),
-    "max_affected": (AFFECTED, key(default=None, description="servers that may be down at once; else a minority")),
+    "max_affected": (
+        AFFECTED,
+        key(default=None, description="servers that may be down at once; else as the file says"),
+    ),
+    "redraw": (bool, key(default=False, description="with one_of: draw at each repetition, not once for the run")),
     "fault": (TEXT, key(default=None, description="a fault of your own: path/to/file.py:ClassName")),
     "with_": (dict[str, Any] | None, key(default=None, alias="with", description="the settings of your fault")),
 }

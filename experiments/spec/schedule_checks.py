@@ -142,6 +142,8 @@ def _injections(step: Any, duration_ns: int) -> int:
     every_ns = step.every or (step.random and step.random.between)
     times = _window_ns(step, duration_ns) // every_ns if every_ns else 1
     inside = sum(_injections(child, duration_ns) for child in (*(step.sequence or ()), *(step.together or ())))
+    if step.redraw and step.one_of:
+        inside = max(_injections(child, duration_ns) for child in step.one_of)
     return int(min(times, step.count or times) * step.repeat * (inside or 1))
 
 
@@ -188,6 +190,8 @@ def _step(path: Path, step: Any, duration_ns: int, topology: Topology | None) ->
         hint = f"here are {' and '.join(given)}" if given else f"there are {', '.join(FAULTS)}"
         yield path, f"name exactly one fault, or one of {', '.join(BLOCKS)}; {hint}"
         return
+    if step.redraw and not step.one_of:
+        yield (*path, "redraw"), "redraw goes with one_of; write it beside that key, or leave it out"
     if given[0] in BLOCKS:
         if step.during:
             yield (*path, "during"), DURING_NEEDS_NODES

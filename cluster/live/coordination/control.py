@@ -63,8 +63,8 @@ class LiveControl(Control):
             real_primitives.check_damage(damage)
         super().damage(nodes, damage)
 
-    def is_away(self, node: NodeId) -> bool:
-        return super().is_away(node) or self.shell.has_exited(node)
+    def is_unavailable(self, node: NodeId) -> bool:
+        return super().is_unavailable(node) or self.shell.has_exited(node)
 
     def apply_rules(self, rules: tuple[LinkRule, ...]) -> None:
         self._fleet.send_to_all("apply_rules", rules)

@@ -34,8 +34,8 @@ class VirtualControl(SimControl):
 
     # processes
 
-    def is_away(self, node: NodeId) -> bool:
-        return super().is_away(node) or self.shell.has_exited(node)
+    def is_unavailable(self, node: NodeId) -> bool:
+        return super().is_unavailable(node) or self.shell.has_exited(node)
 
     def is_starting(self, node: NodeId) -> bool:
         if node not in self._loop.nodes:
