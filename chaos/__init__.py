@@ -7,6 +7,7 @@ voters      the servers that count for the limit on servers that are down
 conditions  the conditions that a step can wait for
 effects     what a fault does, and where, for searches
 tolerance   what a system claims to survive
+harmless    the faults that can't hurt a design
 faults/     the table of faults, one file each
 mixes/      named schedules
 zoo/        mutants: systems with one bug each, which checkers must catch

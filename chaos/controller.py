@@ -23,7 +23,7 @@ from splitbrain.chaos import voters
 from splitbrain.chaos.agenda import Agenda, At, Done, Ended, TaskSteps, Until, Wait
 from splitbrain.chaos.cluster_view import ClusterView
 from splitbrain.chaos.conditions import OF_ROLES, Test, event_of, parse, split_service
-from splitbrain.chaos.fault import Fault, Injected, NobodyToHit, NotInjected, WrongFault
+from splitbrain.chaos.fault import Fault, Injected, NobodyToHit, NotInjected, WrongFault, skip_cause
 from splitbrain.chaos.final_phase import FinalPhase
 from splitbrain.chaos.heals import until_up
 from splitbrain.chaos.key_rotation import KeyRotation
@@ -103,7 +103,7 @@ class Controller(Director):
         self._records_unseen = records_unseen
         self._roles_of = roles_of
         self._first_voters = first_voters
-        self._unseen: list[tuple[str, str]] = []  # the name and the condition of each step that has not yet begun
+        self._unseen: list[tuple[str, str, str]] = []  # the name, key and condition of each step that has not yet begun
         self._agenda = Agenda()
         self._has_failed = False  # a program has failed, so the run ends without a drain or a final phase
         self._injections = 0
@@ -199,8 +199,8 @@ class Controller(Director):
         self._agenda.clear()
         self._commands.clear()
         while self._unseen and self._records_unseen:
-            name, condition = self._unseen.pop(0)
-            self._record(FaultSkipped(name, now_ns, f"never seen: {condition}"))
+            name, key, condition = self._unseen.pop(0)
+            self._record(FaultSkipped(name, now_ns, f"never seen: {condition}", key=key, cause="unseen"))
         while self._waiting:
             release, skipped = self._waiting.popitem()
             release()
@@ -264,18 +264,19 @@ class Controller(Director):
             until = Until(test_and_note_node, deadline_ns)
             seen_ns: int | None = self._view.now_ns
             if not test(self._view):
-                seen_ns = (yield until) if number else (yield from self._first_wait(step.name, text, until))
+                seen_ns = (yield until) if number else (yield from self._first_wait(step.name, step.key, text, until))
             if seen_ns is None:
-                self._record(FaultSkipped(step.name, deadline_ns, f"not seen in time: {text}"))
+                reason = f"not seen in time: {text}"
+                self._record(FaultSkipped(step.name, deadline_ns, reason, key=step.key, cause="unseen"))
                 return deadline_ns
             now_ns = yield from self._carry_out(step, Draw(str(number), emitter), seen_ns, step.for_ns)
         return now_ns
 
-    def _first_wait(self, name: str, condition: str, until: Until) -> Generator[Wait, int | None, int | None]:
+    def _first_wait(self, name: str, key: str, condition: str, until: Until) -> Generator[Wait, int | None, int | None]:
         """Wait for the condition that begins a step. If the run ends first, `finish` records the step as skipped."""
-        self._unseen.append((name, condition))
+        self._unseen.append((name, key, condition))
         seen_ns = yield until
-        self._unseen.remove((name, condition))
+        self._unseen.remove((name, key, condition))
         return seen_ns
 
     def _after(self, step: Step, name: str) -> TaskSteps:
@@ -289,9 +290,10 @@ class Controller(Director):
     def _wait_until_steady(self, steady: Steady) -> TaskSteps:
         test = parse(steady.condition)(self._view, True)
         until = Until(test, steady.timeout_ns)
-        seen_ns = 0 if test(self._view) else (yield from self._first_wait("chaos", steady.condition, until))
+        seen_ns = 0 if test(self._view) else (yield from self._first_wait("chaos", "", steady.condition, until))
         if seen_ns is None:
-            self._record(FaultSkipped("chaos", steady.timeout_ns, f"no steady state in time: {steady.condition}"))
+            reason = f"no steady state in time: {steady.condition}"
+            self._record(FaultSkipped("chaos", steady.timeout_ns, reason, cause="unseen"))
         else:
             self._begin_steps(seen_ns)
         return 0
@@ -310,7 +312,9 @@ class Controller(Director):
         for repeat in range(step.repeat):
             repeat_draw = draw._replace(name=f"{draw.name}.{repeat}") if step.repeat > 1 else draw
             if not self._happens(step, repeat_draw):
-                self._record(FaultSkipped(step.name, now_ns, "it was drawn not to happen"))
+                self._record(
+                    FaultSkipped(step.name, now_ns, "it was drawn not to happen", key=step.key, cause="chance")
+                )
             elif fault := fault_of(step):
                 lasts_ns = length_ns(step, for_ns, seed=self._seed, draw=repeat_draw.name)
                 now_ns = yield from self._inject_and_heal(step, fault, repeat_draw, now_ns, lasts_ns)
@@ -428,7 +432,9 @@ class Controller(Director):
 
     def _skip(self, step: Step, planned_ns: int, reason: NotInjected) -> None:
         is_error = isinstance(reason, NobodyToHit) and not step.allow_empty
-        self._record(FaultSkipped(step.name, planned_ns, str(reason), error=is_error))
+        self._record(
+            FaultSkipped(step.name, planned_ns, str(reason), error=is_error, key=step.key, cause=skip_cause(reason))
+        )
 
     def _resolver(
         self, step: Step, fault: Fault, draw: Draw, injection: int | None = None
@@ -466,7 +472,9 @@ class Controller(Director):
         self._in_force[injection] = injected
         links = self._control.fresh_links(injection)
         self._record(
-            FaultInjected(injection, step.name, planned_ns, injected.nodes, injected.detail, step.label, links)
+            FaultInjected(
+                injection, step.name, planned_ns, injected.nodes, injected.detail, step.label, links, step.key
+            )
         )
         for command in self._control.fresh_commands():
             given = CommandGiven(command, step.name, injected.detail, may_fail=step.allow_empty)

@@ -32,11 +32,11 @@ def hold(control: Control, nodes: tuple[NodeId, ...], step: Step, planned_ns: in
     """Begin to wait for the moment that a step's `during` names. `is_first` is false if the step has waited before."""
     if not isinstance(step.during, DuringCall):
         waits = (At(control.now_ns + after_ns) for after_ns in until_syncing(control, nodes))
-        skipped = FaultSkipped(step.name, planned_ns, "the run ended before a sync")
+        skipped = FaultSkipped(step.name, planned_ns, "the run ended before a sync", key=step.key, cause="unseen")
         return Hold(waits, control.slow_fsync(nodes, HOLD_NS), skipped)
     wait, reason = CallWait(step.during), _no_call(control, nodes, step.during)
     is_error = is_first and not step.allow_empty  # a step that recurs is likely to wait at the end
-    skipped = FaultSkipped(step.name, planned_ns, reason, error=is_error)
+    skipped = FaultSkipped(step.name, planned_ns, reason, error=is_error, key=step.key, cause="unseen")
     return Hold(_until_halted(control, wait, reason), control.halt_at_call(nodes, wait), skipped)
 
 

@@ -10,6 +10,7 @@ from splitbrain.actors.message import Message
 from splitbrain.actors.node import Actor
 from splitbrain.actors.settings import Settings
 from splitbrain.cluster.control import Control, Heal
+from splitbrain.cluster.journal import SkipCause
 
 Effect: TypeAlias = Literal["delay", "loss", "duplicate", "restart"]
 
@@ -24,6 +25,11 @@ class NobodyToHit(NotInjected):
 
 class TooManyDown(NotInjected):
     """The fault would take more servers down at once than the schedule allows."""
+
+
+def skip_cause(reason: NotInjected) -> SkipCause:
+    """The kind of a reason, for the journal."""
+    return "limit" if isinstance(reason, TooManyDown) else "target" if isinstance(reason, NobodyToHit) else "other"
 
 
 class WrongFault(TypeError):

@@ -114,6 +114,7 @@ class FaultInjected(Event, frozen=True):
     detail: str
     step: str = ""  # the step's name in the schedule, if it has one
     links: tuple[Links, ...] | None = None  # those that it laid rules on; None: an earlier release recorded it
+    key: str = ""  # the step's key in the plan; "": an earlier release recorded it
 
 
 class FaultHealed(Event, frozen=True):
@@ -123,6 +124,10 @@ class FaultHealed(Event, frozen=True):
     links: tuple[Links, ...] = ()  # those that it laid rules on after its injection
 
 
+SkipCause: TypeAlias = Literal["limit", "target", "unseen", "chance", "other"]
+"""Too many servers would be down; no node matched; the awaited moment did not come; a draw; the fault's own reason."""
+
+
 class FaultSkipped(Event, frozen=True):
     """The controller could not inject a fault, and why."""
 
@@ -130,6 +135,8 @@ class FaultSkipped(Event, frozen=True):
     planned_ns: int
     reason: str
     error: bool = False  # it had no target, which the schedule doesn't allow
+    key: str = ""  # the step's key in the plan; "" for the whole schedule
+    cause: SkipCause | None = None  # None: an earlier release recorded it
 
 
 class CommandGiven(Event, frozen=True):
@@ -435,10 +442,13 @@ def _without_server(entry: Written) -> tuple[int, NodeId, object]:
     return time_ns, node, ("Return", item.process, item.outcome, item.value, item.error)
 
 
-def _without_links(entry: tuple[int, NodeId, object]) -> tuple[int, NodeId, object]:
+_FIELDS_IN_DIGEST: dict[type, int] = {FaultInjected: 6, FaultHealed: 1, FaultSkipped: 4}
+
+
+def _without_later_fields(entry: tuple[int, NodeId, object]) -> tuple[int, NodeId, object]:
     time_ns, node, item = entry
-    if type(item) is FaultInjected or type(item) is FaultHealed:
-        return time_ns, node, (type(item).__name__, *msgspec.structs.astuple(item)[:-1])
+    if type(item) in _FIELDS_IN_DIGEST and isinstance(item, Event):
+        return time_ns, node, (type(item).__name__, *msgspec.structs.astuple(item)[: _FIELDS_IN_DIGEST[type(item)]])
     return entry
 
 
@@ -519,7 +529,7 @@ class Journal:
         flushed = [entry for entry in flushed if type(entry[2]) not in OUTSIDE_DIGEST]
         entries = map(_without_server, flushed) if self.omits_servers else flushed
         may_have_links, self._may_have_links = self._may_have_links, False
-        return self._encoder.encode(list(map(_without_links, entries) if may_have_links else entries))
+        return self._encoder.encode(list(map(_without_later_fields, entries) if may_have_links else entries))
 
     def _append(self, file: BinaryIO, entries: bytes) -> None:
         data = self._header + NEXT.pack(len(entries), zlib.crc32(entries, self._header_crc)) + entries

@@ -12,8 +12,25 @@ from splitbrain.experiments.store.summary import Effects
 
 
 def with_users(run: StoredRun) -> StoredRun:
-    """The run with `users`, downtime and harms in its summary. It is unchanged if it has them, or can't be read."""
-    return with_harms(_with_table(run))
+    """The run with `users`, downtime, steps and harms in its summary; unchanged if it has them, or can't be read."""
+    return with_harms(_with_steps(_with_table(run)))
+
+
+def _with_steps(run: StoredRun) -> StoredRun:
+    """Add the skipped steps. Each left a remark, so most runs need not be read."""
+    summary = run.summary
+    if summary is None or (effects := summary.effects) is None or effects.steps is not None:
+        return run
+    if not run.plan.chaos or (effects.injected and not effects.remarks):
+        return run
+    from splitbrain.experiments.run.step_records import released_records  # lazy: only old runs need them
+    from splitbrain.experiments.store.recorded import recording_of
+
+    try:
+        steps = released_records(run.plan, recording_of(run))
+    except StoreError:
+        return run
+    return replace(run, summary=replace(summary, effects=replace(effects, steps=steps)))
 
 
 def _with_table(run: StoredRun) -> StoredRun:

@@ -207,6 +207,7 @@ def fault_record(
         nodes=item.nodes,
         detail=item.detail,
         step=item.step,
+        key=item.key,
         messages=messages,
         links=item.links,
         split=sides_of_links(item.links or (), item.nodes, topology) if item.fault == "partition" else None,

@@ -54,6 +54,7 @@ class FaultRecord(msgspec.Struct, frozen=True, kw_only=True):
     declared: FaultTraits | None = None  # as its class declares them; None if the record was made without a plan
     links: tuple[Links, ...] | None = None  # all that it laid rules on; None in the runs of earlier releases
     split: Sides | None = None  # what `links` separate; read `sides`, which covers those runs too
+    key: str = ""  # the step's key in the plan; "" in the runs of earlier releases
 
     @property
     def traits(self) -> FaultTraits:

@@ -120,10 +120,9 @@ def _column(stored: StoredRun) -> Runs:
 
 def _details(source: Source, gathered: PageData, results: Overview) -> Section:
     stored = source.stored
-    skipped = [(skip.fault, skip.planned_ns, skip.reason) for skip in source.recording.skipped]
     return details_section(
         first_screen.figures(results, users_alone(*_column(stored), users_of(source))),
-        collapsed("faults", "Faults", setup_view.faults_section(gathered.injections, stored, skipped)),
+        collapsed("faults", "Faults", setup_view.faults_section(gathered.injections, stored, source.recording)),
         collapsed("regions", "Regions", regions.section(stored.plan)),
         collapsed("plan", "Plan", _what_ran(stored), setup_view.plan_section(stored)),
         collapsed("machine", "Machine", setup_view.machine_section(stored)),

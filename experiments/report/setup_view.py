@@ -1,7 +1,6 @@
 """How a run was set up: its plan with every default filled in, the file as it was given, versions and machine."""
 
 import base64
-from collections.abc import Iterator
 from typing import Any
 
 import msgspec
@@ -12,19 +11,22 @@ from splitbrain.experiments.overview.formatting import at, duration, plain, reco
 from splitbrain.experiments.plan import Step, encode, timeline
 from splitbrain.experiments.plan.actors import workloads_of
 from splitbrain.experiments.plan.parameters import parameters_of
+from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.recording.fault_details import shown_detail
 from splitbrain.experiments.report.bands import FaultImpact
 from splitbrain.experiments.report.markup import Child, Markup, h, with_code
 from splitbrain.experiments.report.words import table
+from splitbrain.experiments.run.step_records import step_records
 from splitbrain.experiments.store import StoredRun, checksums
 from splitbrain.experiments.store.folder import EXPERIMENT
+from splitbrain.experiments.store.summary import notes_on
 
 FAULTS_SHOWN = 200
 FILE_BYTES = 200_000  # the most bytes of an experiment file that are shown
 WELL_KNOWN = ("experiment", "variant", "fabric", "seed", "duration")  # already in the page's header
 
 
-def faults_section(rows: list[FaultImpact], stored: StoredRun, skipped: list[tuple[str, int, str]]) -> Markup:
+def faults_section(rows: list[FaultImpact], stored: StoredRun, recording: Recording) -> Markup:
     """The section on faults: what each one did, which were not injected, and the schedule's limits."""
     parts: list[Child] = [h("h2", "Faults")]
     if not rows:
@@ -37,29 +39,10 @@ def faults_section(rows: list[FaultImpact], stored: StoredRun, skipped: list[tup
             parts.append(h("p", with_code(f"{timeout_note[0].upper()}{timeout_note[1:]}."), cls="note"))
         if len(rows) > FAULTS_SHOWN:
             parts.append(h("p", f"And {len(rows) - FAULTS_SHOWN:,} more, not listed here.", cls="note"))
-    idle = [f"{row.fault.fault} at {at(row.fault.injected_ns)}" for row in rows if row.hit.nothing]
-    if idle:
-        words = ", ".join(idle[:20]) + (f" and {len(idle) - 20} more" if len(idle) > 20 else "")
-        parts.append(h("p", f"Hit no message, no operation and no node: {words}.", cls="note"))
-    parts += [
-        h("p", f"Not injected: {name} at {at(time_ns)}: {reason}", cls="note") for name, time_ns, reason in skipped[:20]
-    ]
-    injected = {row.fault.fault for row in rows}
-    waiting = [step for step in stored.plan.chaos if step.when is not None or step.after is not None]
-    untriggered = [step for step in waiting if (faults := set(_faults_of(step))) and not faults & injected]
-    parts += [
-        h("p", f"Never triggered: {timeline.conditional(step, stored.plan)}.", cls="note") for step in untriggered
-    ]
+    notes = notes_on(step_records(stored.plan, recording, [row.hit for row in rows]))
+    parts += [h("p", note, cls="note") for note in notes[:FAULTS_SHOWN]]
     parts += [h("p", f"{line[0].upper()}{line[1:]}.", cls="note") for line in timeline.limits(stored.plan)]
     return h("div", parts)
-
-
-def _faults_of(step: Step) -> Iterator[str]:
-    """The faults of a step, or of those inside it."""
-    if step.fault is not None:
-        yield step.fault
-    for inner in step.children:
-        yield from _faults_of(inner)
 
 
 def _faults(rows: list[FaultImpact]) -> Markup:

@@ -16,8 +16,6 @@ from splitbrain.actors.real.events import (
 )
 from splitbrain.actors.service_engine import FlowFailed
 from splitbrain.chaos.faults import FAULTS
-from splitbrain.chaos.schedule import every_step
-from splitbrain.experiments.checkers.internal.commands import undone_commands
 from splitbrain.experiments.metrics import recoveries
 from splitbrain.experiments.metrics.downtime import table_of
 from splitbrain.experiments.metrics.phases import labelled_faults
@@ -38,22 +36,22 @@ from splitbrain.experiments.recording.restarted_exits import restarted_exits
 from splitbrain.experiments.recording.span import measured
 from splitbrain.experiments.run.drain_remarks import drain_remarks
 from splitbrain.experiments.run.timeline import timeline_of
-from splitbrain.experiments.store.summary import NEVER_SENT, OTHER_ERRORS, Effects, FaultEffect
+from splitbrain.experiments.store.summary import NEVER_SENT, OTHER_ERRORS, Effects, FaultEffect, StepRecord, notes_on
 
 KEPT = 20  # maximum number of faults, and of remarks of each kind
 FLOWS_KEPT = 10
-NOT_INJECTED = "not injected"
 ERRORS_KEPT = 3
 
 
 def effects_of(plan: Plan, recording: Recording) -> Effects:
-    """The effect of each fault, and remarks on those that did not happen or hit nothing."""
+    """The effect of each fault, and what became of each step."""
     of_shells = (*_of_shells(recording), *islice(_of_restarts(recording), KEPT))
     recording = before_final_wait(recording)
     reasons = _reasons(recording)
     hit, recovered = list(hits(recording)), recoveries(recording, SharedCounts(recording))
     patience = caveats.of_recoveries(workloads_of(plan), recovered, hit)
-    of_faults = (*filter(None, [patience]), *_idle(plan, hit), *_not_injected(recording))
+    steps = _steps(plan, recording, hit)
+    of_faults = (*filter(None, [patience]), *notes_on(steps)[:KEPT])
     of_faults += tuple(islice(drain_remarks(recording), KEPT))
     rows = zip(recording.faults[:KEPT], recovered, hit, strict=False)
     labels = {fault.number: label for label, fault in labelled_faults(recording.faults).items()}
@@ -78,7 +76,6 @@ def effects_of(plan: Plan, recording: Recording) -> Effects:
         remarks=(
             *of_faults,
             *of_shells,
-            *_missed(plan, recording),
             *_of_disks(plan, recording),
             *_uncaught(plan, recording),
             *_failed_flows(recording),
@@ -90,7 +87,16 @@ def effects_of(plan: Plan, recording: Recording) -> Effects:
         refused=sum(count for error, count in reasons.items() if _is_refusal(error)),
         missed=sum(_has_missed(plan, recording, each) for each in hit),
         recovery_note=patience,
+        steps=steps,
     )
+
+
+def _steps(plan: Plan, recording: Recording, hits: Sequence[Hit]) -> tuple[StepRecord, ...]:
+    if not plan.chaos:
+        return ()
+    from splitbrain.experiments.run.step_records import step_records  # lazy: only for runs with faults
+
+    return step_records(plan, recording, hits)
 
 
 def _reasons(run: Recording) -> Counter[str]:
@@ -144,26 +150,6 @@ def _has_missed(plan: Plan, recording: Recording, hit: Hit) -> bool:
     if not (has_real_servers(plan) and fault.fault in ("slow_fsync", "failed_fsync")):
         return hit.nothing
     return {observed.node for observed in of_kinds(recording.events, FsyncFaultMissed)}.issuperset(fault.nodes)
-
-
-def _idle(plan: Plan, hits: Sequence[Hit]) -> Iterator[str]:
-    """Faults that hit nothing: a run that passed by luck can be recognised by them."""
-    if has_real_servers(plan):  # they may continue after a failed sync; `_missed` knows whether one failed
-        hits = [hit for hit in hits if hit.fault.fault != "failed_fsync"]
-    idle = [f"{hit.fault.fault} at {seconds(hit.fault.injected_ns)}" for hit in hits if hit.nothing]
-    if idle:
-        more = f" and {len(idle) - KEPT} more" if len(idle) > KEPT else ""
-        yield f"faults that hit nothing (no message, no operation, no node): {', '.join(idle[:KEPT])}{more}"
-
-
-def _missed(plan: Plan, recording: Recording) -> Iterator[str]:
-    """Fsync faults on real servers that made no sync call meanwhile."""
-    holds_syncs = any(step.during == "sync" for step in every_step(plan.chaos))  # to a host, that is a slow_fsync
-    injected = {fault.fault for fault in recording.faults}
-    for observed in islice(of_kinds(recording.events, FsyncFaultMissed), KEPT):
-        if isinstance(observed.event, FsyncFaultMissed) and (observed.event.fault in injected or not holds_syncs):
-            fault = f"{observed.event.fault} until {seconds(observed.time_ns)}"
-            yield f"{fault} had no effect on {recording.topology.name(observed.node)}, which made no sync call"
 
 
 def _of_disks(plan: Plan, recording: Recording) -> Iterator[str]:
@@ -236,16 +222,6 @@ def _of_restarts(recording: Recording) -> Iterator[str]:
         end = "was ready again after a restart" if server.is_ready else "was not ready again when the run ended"
         when = f"at {seconds(last.time_ns)} with status {last.event.status}"
         yield f"{name} exited{times} {when}, and {end}; see logs/{name}.log"
-
-
-def _not_injected(recording: Recording) -> Iterator[str]:
-    """Faults without a target, and commands that no server carried out."""
-    for skipped in recording.skipped[:KEPT]:
-        error = "; an error, unless the step says allow_empty: true" if skipped.error else ""
-        yield f"{NOT_INJECTED}: {skipped.fault} at {seconds(skipped.planned_ns)}: {skipped.reason}{error}"
-    for undone in islice(undone_commands(recording), KEPT):
-        error = "" if undone.may_be else "; an error, unless the step says allow_empty: true"
-        yield f"not done: {undone.text}{error}"
 
 
 def _failed_flows(recording: Recording) -> Iterator[str]:

@@ -3,10 +3,13 @@
 from collections.abc import Generator, Iterator
 from typing import Any, NamedTuple
 
-from splitbrain.actors.settings import file_key, targets_in
+from msgspec.structs import asdict
+
+from splitbrain.actors.settings import targets_in
 from splitbrain.chaos.fault import STOPS, outage_of
 from splitbrain.chaos.fault_groups import MEMBERSHIP_CHANGES
 from splitbrain.chaos.faults import FAULTS
+from splitbrain.chaos.harmless import Design, why_harmless
 from splitbrain.chaos.planned_stop import why_no_drain
 from splitbrain.chaos.rollout import Rollout
 from splitbrain.chaos.schedule import NEVER_NS
@@ -20,9 +23,6 @@ from splitbrain.experiments.spec.problem import Finding, Path
 from splitbrain.experiments.spec.schedule import TimeRange, earliest_ns, servers_of
 from splitbrain.experiments.spec.setting_text import duration_text
 from splitbrain.experiments.spec.warning_table import Named, Warn
-
-NEUTRAL = {"share": 0, "time_ns": 0, "by_ns": 0, "ppm": 0, "factor": 1}
-"""A fault's setting -> the value with which it changes nothing."""
 
 
 class Timed(NamedTuple):
@@ -47,6 +47,7 @@ def idle_steps(file: ExperimentFile) -> Iterator[Named]:
         return
     is_hunted = "hunt" in file.model_fields_set  # a hunt draws its own times and lengths
     timed = [] if is_hunted else _timeline(schedule, topology)
+    design = _design(file, schedule)
     yield from Warn.STEP_TIMES.of(_of_times(file, schedule, timed))
     for path, step in every_step(schedule):
         if step.probability == 0:
@@ -55,6 +56,8 @@ def idle_steps(file: ExperimentFile) -> Iterator[Named]:
             fault = fault_of_step(step)
             if not is_hunted:
                 yield from Warn.STEP_TIMES.of(_of_length(path, step, name, topology))
+            if harmless := why_harmless(name, asdict(fault), design):
+                yield Warn.IDLE_STEP.at((*path, name, *harmless.keys), f"{harmless.why}; {harmless.remedy}")
             yield from Warn.IDLE_STEP.of(_of_settings((*path, name), fault, file))
             yield from (Warn.IDLE_STEP.at((*path, name), message) for message in _of_targets(name, fault, topology))
             if isinstance(fault, Rollout) and not fault.in_order:
@@ -92,6 +95,16 @@ def _recurs(step: Any, duration_ns: int) -> bool:
     if step.every and (first_time_ns(step) or 0) + step.every >= min(duration_ns, step.end or duration_ns):
         return False
     return bool(step.count > 1 if step.count else step.every or step.random)
+
+
+def _design(file: ExperimentFile, schedule: Schedule) -> Design:
+    cluster, cpus = file.cluster, (service.cpu for service in (file.services or {}).values())
+    return Design(
+        has_rate=any(workload.settings.is_open for workload in workloads_of(file)),
+        has_costs=any((cluster.cpu, cluster.capacity, cluster.bandwidth, cluster.disk_throughput, *cpus)),
+        systems=[(system.kind, asdict(system.settings)) for system in systems_of(file).values()],
+        faults={name for _, step in every_step(schedule) for name in chosen(step, FAULTS)},
+    )
 
 
 def _has_programs(file: ExperimentFile) -> bool:
@@ -170,17 +183,12 @@ def _of_length(path: Path, step: Any, name: str, topology: Topology) -> Iterator
 
 
 def _of_settings(path: Path, fault: Any, file: ExperimentFile) -> Iterator[Finding]:
-    for field, value in NEUTRAL.items():
-        if getattr(fault, field, None) == value:
-            yield (*path, file_key(field)), f"with {value} the step changes nothing; write a larger value"
     if isinstance(fault, Rollout) and fault.stop in ("kill", "crash") and fault.grace_ns != Rollout().grace_ns:
         yield (*path, "grace"), f"with stop: {fault.stop} no server drains; write stop: drain, or leave grace out"
     if isinstance(fault, Rollout) and fault.stop is None and _has_programs(file):
         yield path, "programs can't drain, so they crash; write stop: crash or stop: kill"
     if path[-1] == "region_cut" and len(set(all_regions(file))) == 1:
         yield path, "there is no other region; set cluster.regions, or use partition"
-    if path[-1] == "surge" and not any(workload.settings.is_open for workload in workloads_of(file)):
-        yield path, "no workload has a rate to multiply; give it one, as rate: 100/s"
 
 
 def _of_targets(name: str, fault: Any, topology: Topology) -> Iterator[str]:

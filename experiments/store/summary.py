@@ -91,7 +91,17 @@ class StepRecord(msgspec.Struct, frozen=True, kw_only=True):
         """The step, why it fell short, and the remedy."""
         time = "" if self.at_ns is None else f" at {round(self.at_ns / 1e9, 2):g} s"
         times = f" (injected {self.injected:,} of {self.written:,} times)" if 0 < self.injected < self.written else ""
-        return f"{self.fault}{time}{times}: {'; '.join(filter(None, (self.why or self.outcome, self.remedy)))}"
+        remedy = f"; {self.remedy}" if self.remedy and self.is_untested else ""
+        return f"{self.fault}{time}{times}: {self.why or self.outcome}{remedy}"
+
+    @property
+    def note(self) -> str:
+        """The line for a run's screen; empty if all went as written, or if an optional step had no turn."""
+        if self.is_untested:
+            return f"not tested: {self.text}"
+        if self.outcome in ("skipped", "hit nobody"):
+            return f"not injected: {self.text}"
+        return self.text if self.outcome == "injected" and self.why else ""
 
 
 class Effects(msgspec.Struct, frozen=True, kw_only=True):
@@ -182,6 +192,11 @@ class Summary(msgspec.Struct, frozen=True, kw_only=True):
         optional = (name for name in ("notes", "no_value", "untested", "machines") if plain[name])
         impact = plain["impact"] or {}
         return {name: plain[name] for name in (*CONTRACT, *optional)} | {key: impact.get(key, []) for key in OF_IMPACT}
+
+
+def notes_on(steps: Sequence[StepRecord]) -> list[str]:
+    """The notes of these steps, those of the untested ones first."""
+    return [step.note for step in sorted(steps, key=lambda step: not step.is_untested) if step.note]
 
 
 def untested_line(untested: Sequence[str]) -> str:

@@ -14,7 +14,6 @@ from splitbrain import library
 from splitbrain.cluster.user_imports import UserImports
 from splitbrain.experiments.hunt.hunting import HuntResult, read_target
 from splitbrain.experiments.overview.broken import untested_in
-from splitbrain.experiments.run.effects import NOT_INJECTED
 from splitbrain.experiments.run.kept_code import folder_of
 from splitbrain.experiments.spec import InvalidFile, load_spec
 from splitbrain.experiments.spec.catalogue import CATALOG, experiment_file
@@ -149,8 +148,8 @@ def _system_warnings(experiment: object, arguments: Mapping[str, Any]) -> list[s
 def _notes_of(runs: Runs) -> list[str]:
     """The notes of the first run that has any; those of the others mostly differ only in numbers."""
     for summary in filter(None, (run.stored.summary for run in runs.runs)):
-        remarks = summary.effects.remarks if summary.effects else ()
-        if notes := [*summary.notes, *(remark for remark in remarks if remark.startswith(NOT_INJECTED))]:
+        steps = (summary.effects and summary.effects.steps) or ()
+        if notes := [*summary.notes, *(step.note for step in steps if step.note and step.outcome != "injected")]:
             return notes
     return []
 

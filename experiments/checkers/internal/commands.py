@@ -45,6 +45,7 @@ class Undone(NamedTuple):
     ignored: bool  # it was neither refused nor withdrawn
     may_be: bool  # the schedule allows it
     command: int = -1  # its number in the run
+    why: str = ""  # like `text`, without the fault and the time
 
     def violation(self, broken: str) -> Violation:
         """This command as a violation of a property."""
@@ -295,7 +296,8 @@ def undone_commands(recording: Recording) -> Iterator[Undone]:
             end = f"was refused by {recording.topology.name(node)}: {reason}"
         else:
             ignored = True
-        yield Undone(f"{command_text(event, at_ns)} {end}", at_ns, ignored, event.may_fail, number)
+        why = f"{'its undoing' if event.takes_back >= 0 else 'the command'} ({event.detail}) {end}"
+        yield Undone(f"{command_text(event, at_ns)} {end}", at_ns, ignored, event.may_fail, number, why)
 
 
 COMMANDS = Checker(

@@ -1,0 +1,118 @@
+"""Finds the turns of steps that did not go as written: skips, unfinished rollouts, commands that were not done."""
+
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from itertools import chain
+from typing import NamedTuple, TypeAlias
+
+from splitbrain.actors.real.events import FsyncFaultMissed, ShellStarted
+from splitbrain.chaos.faults import FAULTS
+from splitbrain.chaos.rollout import Rollout
+from splitbrain.cluster.journal import CommandGiven, FaultSkipped, NodeStopped
+from splitbrain.experiments.checkers.internal.commands import undone_commands
+from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan.real_servers import has_real_servers
+from splitbrain.experiments.recording import FaultRecord, Recording, of_kinds
+from splitbrain.experiments.recording.fault_hits import Hit
+from splitbrain.experiments.store.summary import StepOutcome
+
+LONGER = "write a longer duration"
+ALLOW = "if that may be, write allow_empty: true"
+
+
+class Shortfall(NamedTuple):
+    """What became of one turn, as in `StepRecord`. With the outcome "injected" it is only a remark."""
+
+    outcome: StepOutcome
+    at_ns: int | None
+    why: str
+    remedy: str = ""
+
+
+ByInjection: TypeAlias = Iterator[tuple[int, Shortfall]]
+
+
+def of_skip(skip: FaultSkipped) -> Shortfall:
+    """A turn that the controller did not inject."""
+    if skip.cause == "limit":
+        return Shortfall("skipped", skip.planned_ns, skip.reason, "write max_affected: all")
+    if skip.cause == "unseen":
+        return Shortfall("never reached", None, skip.reason, "change the condition, or give it more time")
+    if skip.cause == "target" or skip.error:
+        return Shortfall("hit nobody", skip.planned_ns, skip.reason, ALLOW)
+    return Shortfall("skipped", skip.planned_ns, skip.reason)
+
+
+def of_injections(plan: Plan, recording: Recording, hits: Sequence[Hit]) -> dict[int, Shortfall]:
+    """By the number of the injection. Of several findings, the later one in this function counts."""
+    idle = _of_hits(hits, is_real=has_real_servers(plan))
+    return dict(chain(idle, *(find(recording) for find in (_of_syncs, _of_rollouts, _of_commands, _of_shells))))
+
+
+def _of_hits(hits: Sequence[Hit], *, is_real: bool) -> ByInjection:
+    for hit in hits:
+        fault = hit.fault
+        if fault.fault != "failed_fsync" and hit.nothing:
+            yield fault.number, Shortfall("injected", fault.injected_ns, "it met no message, operation or node")
+        elif fault.fault == "failed_fsync" and not (is_real or hit.nodes):  # a real server may continue after one
+            yield fault.number, Shortfall("hit nobody", fault.injected_ns, "its servers made no sync call", ALLOW)
+
+
+def _of_syncs(recording: Recording) -> ByInjection:
+    """Fsync faults on real servers that made no sync call meanwhile. Each of these reports that at the heal."""
+    missed: dict[int, set[int]] = defaultdict(set)
+    for seen in of_kinds(recording.events, FsyncFaultMissed):
+        assert isinstance(seen.event, FsyncFaultMissed)
+        alike = (fault for fault in recording.faults if fault.fault == seen.event.fault and seen.node in fault.nodes)
+        begun = [fault for fault in alike if fault.earliest_ns < seen.time_ns]
+        if begun:
+            fault = min(begun, key=lambda fault: abs(recording.fault_end_ns(fault) - seen.time_ns))
+            nodes = missed[fault.number]
+            nodes.add(seen.node)
+            why = f"no effect on {recording.topology.names(sorted(nodes))}, which made no sync call"
+            if nodes.issuperset(fault.nodes):
+                yield fault.number, Shortfall("hit nobody", fault.injected_ns, why, ALLOW)
+            else:
+                yield fault.number, Shortfall("injected", fault.injected_ns, why)
+
+
+def _of_rollouts(recording: Recording) -> ByInjection:
+    """Rollouts that ended before the turn of their last server."""
+    for fault in recording.faults:
+        if fault.fault not in FAULTS or not issubclass(FAULTS[fault.fault], Rollout):
+            continue
+        end_ns, stops = recording.fault_end_ns(fault), of_kinds(recording.events, NodeStopped)
+        reached = {stop.node for stop in stops if fault.earliest_ns <= stop.time_ns <= end_ns} & set(fault.nodes)
+        if len(reached) < len(fault.nodes):
+            why = f"it restarted {len(reached):,} of {len(fault.nodes):,} servers"
+            if end_ns >= recording.asked_until_ns:
+                yield fault.number, Shortfall("never reached", fault.injected_ns, why, LONGER)
+            else:
+                yield fault.number, Shortfall("skipped", fault.injected_ns, why, "write a longer for, or fewer nodes")
+
+
+def _of_commands(recording: Recording) -> ByInjection:
+    """An operator's commands that no server carried out."""
+    events = (seen.event for seen in of_kinds(recording.events, CommandGiven))
+    given = {event.command: (event.fault, event.detail) for event in events if isinstance(event, CommandGiven)}
+    for undone in undone_commands(recording):
+        alike = [fault for fault in recording.faults if (fault.fault, fault.detail) == given[undone.command]]
+        if fault := _last_begun(alike, undone.given_ns):
+            yield fault.number, Shortfall("skipped", undone.given_ns, undone.why, LONGER if undone.ignored else ALLOW)
+
+
+def _of_shells(recording: Recording) -> ByInjection:
+    """Shell commands on real servers that failed."""
+    if not any(of_kinds(recording.events, ShellStarted)):
+        return
+    from splitbrain.experiments.recording.shell_runs import shell_runs  # lazy: few runs have any
+
+    faults = [fault for fault in recording.faults if fault.fault in ("command", "bit_rot")]
+    for command in shell_runs(recording):
+        alike = [fault for fault in faults if command.name in map(recording.topology.name, fault.nodes)]
+        if command.is_error and (fault := _last_begun(alike, command.time_ns)):
+            yield fault.number, Shortfall("hit nobody", fault.injected_ns, f"it failed on {command.name}", ALLOW)
+
+
+def _last_begun(faults: Sequence[FaultRecord], time_ns: int) -> FaultRecord | None:
+    return next((fault for fault in reversed(faults) if fault.earliest_ns <= time_ns), None)

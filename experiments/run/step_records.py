@@ -1,0 +1,167 @@
+"""Builds the record of what became of each step of a run's schedule.
+
+A fault was injected if it was in force as written, even if the run ended before its heal. It need not have met a
+message: a design that does not use a link has survived the cut of that link. `shortfalls.py` finds the injections that
+were not as written.
+
+A step is due `count` times `repeat` times. One that recurs without a `count` is due as often as its turn came, and at
+least once, so the run's end may cut off its last round. Steps that chance decides, and those with `allow_empty`, are
+optional.
+"""
+
+from collections import defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+from typing import NamedTuple
+
+from msgspec.structs import asdict, replace
+
+from splitbrain.chaos.faults import FAULTS
+from splitbrain.chaos.harmless import Design, why_harmless
+from splitbrain.chaos.schedule import Step, every_step, fault_of
+from splitbrain.cluster.fabric_table import FABRIC_TABLE
+from splitbrain.cluster.journal import FaultSkipped, RunStopped
+from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan.actors import system_in_plan, workloads_of
+from splitbrain.experiments.recording import FaultRecord, Recording, of_kinds
+from splitbrain.experiments.recording.fault_hits import Hit
+from splitbrain.experiments.run.shortfalls import LONGER, Shortfall, of_injections, of_skip
+from splitbrain.experiments.store.summary import StepRecord
+
+
+class Written(NamedTuple):
+    """A step with what the blocks around it add."""
+
+    step: Step
+    top: Step  # the outermost block, or the step itself: the one with the trigger
+    place: str
+    keys: tuple[str, ...]  # those of the blocks, then its own
+    repeats: int  # in one round of `top`
+    is_by_chance: bool
+
+    @property
+    def is_optional(self) -> bool:
+        return self.is_by_chance or self.step.allow_empty
+
+    @property
+    def rounds(self) -> int | None:
+        """How often `top` must begin; None if the run decides. Beside `when` or `end`, a count is only a maximum."""
+        top = self.top
+        return 1 if top.at_ns is not None else top.count if top.every_ns and top.end_ns is None else None
+
+
+def step_records(plan: Plan, recording: Recording, hits: Sequence[Hit]) -> tuple[StepRecord, ...]:
+    """A record for each step with a fault, in the order of the schedule."""
+    if not all(fault.key for fault in recording.faults) or not all(skip.cause for skip in recording.skipped):
+        return released_records(plan, recording)
+    faults: dict[str, list[FaultRecord]] = defaultdict(list)
+    skips: dict[str, list[FaultSkipped]] = defaultdict(list)
+    for fault in recording.faults:
+        faults[fault.key].append(fault)
+    for skip in recording.skipped:
+        skips[skip.key].append(skip)
+    shortfalls, design, records = of_injections(plan, recording, hits), _design(plan), []
+    for written in _written(plan):
+        if written.step.fault:
+            injections = [shortfalls.get(fault.number) for fault in faults[written.keys[-1]]]
+            record = _record(written, injections, skips[written.keys[-1]], _unreached(written, skips, recording))
+            records.append(_unless_harmless(record, written.step, design))
+    return tuple(records)
+
+
+def released_records(plan: Plan, recording: Recording) -> tuple[StepRecord, ...]:
+    """The events of earlier releases name no steps: a record for each skip, and for each fault that no event names."""
+    steps, records = _written(plan), []
+    optional = {written.step.name for written in steps if written.is_optional}
+    for skip in recording.skipped:
+        is_optional = skip.fault in optional and not skip.error
+        record = StepRecord(place="", fault=skip.fault, injected=0, is_optional=is_optional)
+        records.append(replace(record, **of_skip(skip)._asdict()))
+    named = {fault.fault for fault in recording.faults} | {skip.fault for skip in recording.skipped}
+    unnamed = (written for written in steps if written.step.fault and written.step.name not in named)
+    return (*records, *(_record(written, (), (), _unreached(written, {}, recording)) for written in unnamed))
+
+
+def _record(
+    written: Written, injections: Sequence[Shortfall | None], skips: Sequence[FaultSkipped], unreached: Shortfall
+) -> StepRecord:
+    """`injections` has an entry for each injection of the step: None if there is nothing to say of it."""
+    if written.rounds is None and None in injections:
+        injections = [found for found in injections if not (found and found.outcome == "never reached")]
+    refused = [of_skip(skip) for skip in skips if skip.cause not in ("chance", "unseen")]
+    remarks = [*refused, *filter(None, injections)]
+    shortfalls = sorted((found for found in remarks if found.outcome != "injected"), key=lambda found: found.at_ns or 0)
+    turns = len(injections) + len(refused)
+    due = 1 if written.is_by_chance else written.repeats * (written.rounds or 1)
+    record = StepRecord(
+        place=written.place,
+        fault=written.step.name,
+        written=max(due, turns),
+        injected=turns - len(shortfalls),
+        is_optional=written.is_optional and not any(skip.error for skip in skips),
+    )
+    if turns < due:
+        shortfalls.append(unreached)
+    return replace(record, **(shortfalls or remarks)[0]._asdict()) if shortfalls or remarks else record
+
+
+def _unreached(written: Written, skips: Mapping[str, Sequence[FaultSkipped]], recording: Recording) -> Shortfall:
+    """Why a step's turn did not come, if it did not."""
+    for key in ("", *written.keys):
+        for skip in skips.get(key, ()):
+            if skip.cause in ("chance", "unseen"):
+                return of_skip(skip)
+    at_ns = written.step.at_ns if written.repeats == 1 else None
+    if any(of_kinds(recording.events, RunStopped)):
+        return Shortfall("never reached", at_ns, "the run was stopped before its turn")
+    if written.is_by_chance:
+        return Shortfall("never reached", at_ns, "it was not drawn before the run ended")
+    return Shortfall("never reached", at_ns, "the run ended before its turn", LONGER)
+
+
+def _unless_harmless(record: StepRecord, step: Step, design: Design) -> StepRecord:
+    fault = fault_of(step) if step.fault in FAULTS and record.injected else None
+    if fault is None or (harmless := why_harmless(step.name, asdict(fault), design)) is None:
+        return record
+    shortfall = Shortfall("unable to hurt", step.at_ns, harmless.why, harmless.remedy)
+    return replace(record, is_optional=step.allow_empty, **shortfall._asdict())
+
+
+def _design(plan: Plan) -> Design:
+    cluster = plan.cluster
+    costs = cluster.cpu_message_ns, cluster.capacity, cluster.bandwidth_bits_s, cluster.disk_throughput_bytes_s
+    is_modelled = any(cost is not None for cost in (*costs, *(part.cpu for part in plan.parts)))
+    return Design(
+        has_rate=any(workload.is_open for workload in workloads_of(plan)),
+        has_costs=is_modelled or not FABRIC_TABLE[plan.fabric].is_one_process,
+        systems=[(system_in_plan(plan, part.system), part.system.settings) for part in plan.parts],
+        faults={step.name for step in every_step(plan.chaos)},
+    )
+
+
+def _written(plan: Plan) -> list[Written]:
+    """All steps, blocks too. A step `after` one that chance decides depends on chance as well."""
+    by_chance: set[str] = set()
+    while True:
+        steps = [
+            written
+            for index, top in enumerate(plan.chaos)
+            for written in _within(Written(top, top, "", (), 1, top.after in by_chance), top, index)
+        ]
+        labels = {written.step.label for written in steps if written.is_by_chance and written.step.label}
+        if labels == by_chance:
+            return steps
+        by_chance = labels
+
+
+def _within(block: Written, step: Step, index: int) -> Iterator[Written]:
+    """A step of a block, and those inside it. Keys are those of `chaos.schedule.keyed`."""
+    written = block._replace(
+        step=step,
+        place=f"{block.place}.{index}".lstrip("."),
+        keys=(*block.keys, step.key or ".".join((*block.keys[-1:], str(index)))),
+        repeats=block.repeats * step.repeat,
+        is_by_chance=block.is_by_chance or step.probability < 1 or bool(step.between_ns or step.one_of),
+    )
+    yield written
+    for child_index, child in enumerate(step.children):
+        yield from _within(written, child, child_index)
