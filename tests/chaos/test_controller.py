@@ -40,7 +40,7 @@ def test_a_wiped_disk_stays_wiped_whatever_befalls_it_then():
 def test_a_fault_begins_at_its_time_and_ends_after_its_length():
     stage = Stage(step(crash("n2"), at=10, for_=3)).until(60)
     assert stage.pulled() == [(10, "stop", (1,)), (13, "start", (1,))]
-    assert stage.told(FaultInjected) == [(10, FaultInjected(0, "crash", 10 * SECOND, (1,), "n2", links=()))]
+    assert stage.told(FaultInjected) == [(10, FaultInjected(0, "crash", 10 * SECOND, (1,), "n2", links=(), key="0"))]
     assert stage.told(FaultHealed) == [(13, FaultHealed(0))]
 
 
@@ -100,7 +100,9 @@ def test_the_leader_is_the_one_elected_last_that_still_believes_it():
 def test_a_step_that_hits_nobody_is_recorded_with_its_reason():
     stage = Stage(step(crash("leader"), at=10, for_=3)).until(60)
     reason = "leader: nobody is that now"
-    assert stage.told(FaultSkipped) == [(10, FaultSkipped("crash", 10 * SECOND, reason, error=True))]
+    assert stage.told(FaultSkipped) == [
+        (10, FaultSkipped("crash", 10 * SECOND, reason, error=True, key="0", cause="target"))
+    ]
     assert (stage.pulled(), stage.told(FaultHealed)) == ([], [])
 
 

@@ -112,20 +112,22 @@ def test_its_own_effect_does_not_set_a_condition_off_while_it_lasts():
 def test_a_condition_that_is_not_seen_in_time_is_given_up():
     stage = Stage(step(crash("n1"), when="term > 5", timeout_ns=20 * SECOND)).see(1, RoleChanged("follower", 9), at=21)
     assert injected(stage.until(60)) == []
-    assert stage.told(FaultSkipped) == [(20, FaultSkipped("crash", 20 * SECOND, "not seen in time: term > 5"))]
+    assert stage.told(FaultSkipped) == [
+        (20, FaultSkipped("crash", 20 * SECOND, "not seen in time: term > 5", key="0", cause="unseen"))
+    ]
 
 
 @pytest.mark.parametrize("timeout_ns", [None, 90 * SECOND])
 def test_a_condition_that_never_holds_is_recorded_at_the_end(timeout_ns):
     steps = step(crash("n1"), when="term > 5", timeout_ns=timeout_ns), step(crash("n2"), when="term > 1", count=3)
-    skipped = [(60, FaultSkipped("crash", 60 * SECOND, "never seen: term > 5"))]
+    skipped = [(60, FaultSkipped("crash", 60 * SECOND, "never seen: term > 5", key="0", cause="unseen"))]
     assert Stage(*steps).elect(0, term=2).until(60).finish().told(FaultSkipped) == skipped
     assert Stage(*steps, records_unseen=False).until(60).finish().told(FaultSkipped) == []
 
 
 def test_a_steady_state_that_a_short_run_never_reaches_is_recorded():
     stage = Stage(step(crash("n1"), at=1), steady=Steady(condition="term > 5"), duration_s=5).until(5).finish()
-    assert stage.told(FaultSkipped) == [(5, FaultSkipped("chaos", 5 * SECOND, "never seen: term > 5"))]
+    assert stage.told(FaultSkipped) == [(5, FaultSkipped("chaos", 5 * SECOND, "never seen: term > 5", cause="unseen"))]
 
 
 def test_how_late_a_condition_was_seen_is_recorded():

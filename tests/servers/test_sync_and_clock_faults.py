@@ -97,7 +97,7 @@ def test_slow_fsync(run, step):
 def test_a_slow_fsync_heals_and_the_summary_names_a_server_that_it_missed(run):
     assert median(sync_times(run, run.after("slow", 1.4))) < 0.2
     (remark,) = [remark for remark in run.run.stored.summary.effects.remarks if "no sync call" in remark]
-    assert remark.startswith("slow_fsync")
+    assert "slow_fsync at" in remark
     assert "no effect on n1" in remark
 
 

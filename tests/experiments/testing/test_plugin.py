@@ -57,7 +57,7 @@ def test_a_pass_says_what_it_left_untested(tmp_path):
     out = run_pytest(tmp_path).stdout
     assert re.search("test_mix.py::test_it: untested: .*the mix left out", out), out
     assert re.search("test_idle: untested: .*no fault was injected", out), out
-    assert re.search("test_idle: note: not injected: crash .* never seen: term > 99", out), out
+    assert re.search("test_idle: note: not tested: crash: never seen: term > 99", out), out
 
 
 def test_failures_read_like_those_of_pytest(tmp_path):

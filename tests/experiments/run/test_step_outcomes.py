@@ -1,0 +1,75 @@
+"""What the record says of each shape of step."""
+
+import pytest
+from msgspec.structs import replace
+
+import splitbrain
+from splitbrain.experiments.overview.stored import with_users
+
+FILE = {
+    "name": "steps",
+    "cluster": {"nodes": 3},
+    "system": {"raft": {"first_leader": "n1"}},
+    "workload": {"register": {"rate": "10/s", "timeout": "300ms"}},
+    "duration": "4s",
+    "check": [],
+}
+DOWN = {"at": "1s", "crash": "n3"}
+PAUSE = {"pause": "n2", "for": "600ms"}
+SURGE = {"at": "1s", "surge": {"factor": 3}, "for": "1s"}
+QUICK = {"nodes": "all", "down": "100ms", "pause": "300ms"}
+TESTED = {
+    "in force at the end": [DOWN],
+    "an unused link": [{"at": "1s", "loss": {"nodes": "n2", "peers": "n3", "share": "100%"}, "for": "1s"}],
+    "the last round is cut off": [{"every": "1800ms", "sequence": [PAUSE, PAUSE]}],
+    "the last rollout is cut off": [{"every": "1900ms", "rolling_restart": QUICK}],
+    "a rollout that kills": [{"at": "1s", "rolling_restart": QUICK | {"stop": "kill"}}],
+    "random skips": [DOWN, {"random": {"between": "200ms"}, "start": "1s", **PAUSE}],
+    "after a draw": [{"name": "rare", "at": "1s", "probability": "0.01%", **PAUSE}, {"after": "rare", **PAUSE}],
+    "one of": [{"at": "1s", "one_of": [PAUSE, {"crash": "n2"}]}],
+    "allowed": [DOWN, {"at": "2s", "allow_empty": True, **PAUSE}],
+    "a command": [{"at": "1s", "transfer": {"to": "n2"}}],
+    "during a sync": [{"at": "1s", "crash": "n2", "during": "sync"}],
+    "a surge on slow servers": [SURGE, {"at": "1s", "slow_cpu": {"nodes": "all", "time": "1ms"}}],
+}
+UNTESTED = [
+    ([DOWN, {"at": "2s", **PAUSE}], "skipped", "write max_affected: all"),
+    ([{"at": "1s", "crash": "all"}, {"at": "2s", "pause": "leader"}], "hit nobody", "allow_empty"),
+    ([{"every": "1500ms", "count": 5, **PAUSE}], "never reached", "2 of 5 times"),
+    ([{"when": "term > 99", "sequence": [PAUSE]}], "never reached", "never seen: term > 99"),
+    ([{"name": "late", "at": "3800ms", **PAUSE}, {"after": "late", **PAUSE}], "never reached", "longer duration"),
+    ({"steady_state": {"condition": "term > 99"}, "steps": [DOWN]}, "never reached", "term > 99"),
+    ([{"at": "1s", "rolling_restart": {"nodes": "all"}}], "never reached", "2 of 3 servers"),
+    ([DOWN, {"at": "2s", "transfer": {"to": "n3"}}], "skipped", "the command"),
+    ([SURGE], "unable to hurt", "cluster.cpu"),
+]
+
+
+def stored(folder, chaos, **changes):
+    (run,) = splitbrain.run(FILE | {"chaos": chaos} | changes, store=folder, jobs=1).runs
+    return run.stored
+
+
+@pytest.mark.parametrize("chaos", TESTED.values(), ids=TESTED)
+def test_a_schedule_that_ran_as_written_has_no_untested_step(tmp_path, chaos):
+    summary = stored(tmp_path, chaos).summary
+    assert len(summary.effects.steps) >= len(chaos)
+    assert summary.untested_steps == ()
+
+
+@pytest.mark.parametrize(("chaos", "outcome", "words"), UNTESTED)
+def test_an_untested_step_says_why(tmp_path, chaos, outcome, words):
+    (step,) = stored(tmp_path, chaos).summary.untested_steps
+    assert step.outcome == outcome
+    assert words in step.text
+
+
+def test_a_surge_is_tested_on_servers_with_a_capacity(tmp_path):
+    (step,) = stored(tmp_path, [SURGE], cluster={"nodes": 3, "cpu": {"message": "100us"}}).summary.effects.steps
+    assert step.outcome == "injected"
+
+
+def test_a_summary_without_the_record_gets_its_skips_from_the_events(tmp_path):
+    run = stored(tmp_path, [DOWN, {"at": "2s", **PAUSE}])
+    old = replace(run, summary=replace(run.summary, effects=replace(run.summary.effects, steps=None)))
+    assert [step.text for step in with_users(old).summary.untested_steps] == [run.summary.untested_steps[0].text]

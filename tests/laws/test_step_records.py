@@ -1,0 +1,58 @@
+"""Each written step was injected as often as written, or its record and the screen say otherwise.
+
+The generator counts what it writes, and SQL counts the injections in the events, by the steps' names.
+"""
+
+from random import Random
+
+import pytest
+
+import splitbrain
+from splitbrain.experiments.store.query import query
+
+INJECTIONS = "SELECT fields->>'step', count(*) FROM events WHERE kind = 'FaultInjected' GROUP BY 1"
+FILE = {
+    "name": "drawn",
+    "cluster": {"nodes": 3},
+    "system": {"raft": {"first_leader": "n1"}},
+    "workload": {"register": {"rate": "10/s", "timeout": "300ms"}},
+    "duration": "4s",
+    "check": [],
+}
+TRIGGERS = [
+    {"at": "500ms"},
+    {"at": "1s"},
+    {"at": "3500ms"},
+    {"every": "1s", "count": 2},
+    {"every": "1500ms", "count": 4},
+    {"when": "leader elected"},
+    {"when": "term > 99"},
+]
+
+
+def drawn_step(draw, written, times, depth=0):
+    """A step whose turn is to come `times` times. It adds the name and the times of each fault to `written`."""
+    repeat = draw.choice([1, 1, 2])
+    if depth < 2 and draw.random() < 0.4:
+        steps = [drawn_step(draw, written, times * repeat, depth + 1) for _ in range(2)]
+        return {draw.choice(["sequence", "together"]): steps, "repeat": repeat}
+    name, target = f"step{len(written)}", draw.choice(["n1", "n2", "leader", "random"])
+    written[name] = times * repeat
+    fault = draw.choice([{"crash": target}, {"pause": target}, {"partition": {"isolate": target}}])
+    return {"name": name, **fault, "for": draw.choice(["100ms", "700ms"]), "repeat": repeat}
+
+
+def drawn_schedule(seed):
+    draw, written = Random(seed), {}
+    triggers = draw.choices(TRIGGERS, k=draw.randint(1, 3))
+    return [trigger | drawn_step(draw, written, trigger.get("count", 1)) for trigger in triggers], written
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_a_step_was_injected_as_often_as_written_or_is_untested(seed, tmp_path):
+    chaos, written = drawn_schedule(seed)
+    (run,) = splitbrain.run(FILE | {"seed": seed, "chaos": chaos}, store=tmp_path, jobs=1).runs
+    injected = dict.fromkeys(written, 0) | dict(query(tmp_path, INJECTIONS).rows)
+    recorded = [(step.written, step.injected, step.is_untested) for step in run.stored.summary.effects.steps]
+    assert recorded == [(times, injected[name], injected[name] < times) for name, times in written.items()]
+    assert all(step.why and step.remedy for step in run.stored.summary.untested_steps)
