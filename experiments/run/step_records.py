@@ -160,8 +160,8 @@ def _within(block: Written, step: Step, index: int) -> Iterator[Written]:
         place=f"{block.place}.{index}".lstrip("."),
         keys=(*block.keys, step.key or ".".join((*block.keys[-1:], str(index)))),
         repeats=block.repeats * step.repeat,
-        is_by_chance=block.is_by_chance or step.probability < 1 or bool(step.between_ns),
+        is_by_chance=block.is_by_chance or step.probability < 1 or bool(step.between_ns or step.one_of),
     )
     yield written
-    for child_index, child in enumerate((*step.sequence, *step.together)):
+    for child_index, child in enumerate(step.children):
         yield from _within(written, child, child_index)

@@ -27,6 +27,7 @@ TESTED = {
     "random skips": [DOWN, {"random": {"between": "200ms"}, "start": "1s", **PAUSE}],
     "after a draw": [{"name": "rare", "at": "1s", "probability": "0.01%", **PAUSE}, {"after": "rare", **PAUSE}],
     "one of": [{"at": "1s", "one_of": [PAUSE, {"crash": "n2"}]}],
+    "redrawn": [{"every": "1s", "count": 2, "redraw": True, "one_of": [PAUSE, PAUSE, PAUSE]}],
     "allowed": [DOWN, {"at": "2s", "allow_empty": True, **PAUSE}],
     "a command": [{"at": "1s", "transfer": {"to": "n2"}}],
     "during a sync": [{"at": "1s", "crash": "n2", "during": "sync"}],
