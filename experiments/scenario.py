@@ -4,6 +4,8 @@ import msgspec
 
 SCENARIO, PLACE = "scenario", "place"  # their keys in a plan's point of the matrix
 OWN = "own"  # the name of the scenario that has the file's own schedule
+UNTITLED = "own schedule"  # its title in a plan; a row names its faults instead
+LINKS_CUT = "links cut"  # the title of the common scenario whose places are two sides, as in front/back
 
 
 class LeftOut(msgspec.Struct, frozen=True):
@@ -37,6 +39,13 @@ class ScenarioPlan(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
     def selector(self) -> str:
         """The value of `--scenario` that selects it: NAME, or NAME@PLACE."""
         return "@".join(self.point.values())
+
+
+def title_at(title: str, place: str) -> str:
+    """A scenario's title at one place, if any: `machine down at eu`, `front cut off from back`."""
+    if title == LINKS_CUT and len(sides := place.split("/")) == 2:
+        return " cut off from ".join(sides)
+    return f"{title} at {place}" if place else title
 
 
 def is_under_chaos(path: str) -> bool:

@@ -19,9 +19,10 @@ from splitbrain.experiments.harms.table import Cell, cell_of
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.abilities import require
 from splitbrain.experiments.plan.repeatable import why_no_changes
-from splitbrain.experiments.plan.scenarios import design_of, scenario_of
+from splitbrain.experiments.plan.scenarios import design_of, row_title, scenario_of
 from splitbrain.experiments.run.kept_code import folder_of
 from splitbrain.experiments.run.request import Changes, load_changed, overrides, plans_of
+from splitbrain.experiments.scenario import title_at
 from splitbrain.experiments.selection import only_name
 from splitbrain.experiments.spec.catalogue import experiment_file
 from splitbrain.experiments.store import StoreError, find_runs
@@ -97,7 +98,7 @@ def _cell(table: Survival, place: Place) -> Cell:
 def _subject(plan: Plan, cell: Cell, file: Path | None, sets: Mapping[str, str] | None) -> Subject:
     title = design_of(plan)
     if scenario := scenario_of(plan):
-        title += f", {scenario.title}" + f" at {scenario.place}" * bool(scenario.place)
+        title += f", {title_at(row_title([plan]), scenario.place)}"
     if reason := why_no_changes(plan):
         return Subject(title, cell, None, reason)
     is_readable = (

@@ -8,8 +8,8 @@ from splitbrain.experiments.compare.parameters import NO_SETTINGS, code, paramet
 from splitbrain.experiments.compare.sides import Matched, as_in_file, coordinates_of, match
 from splitbrain.experiments.plan import plain_text
 from splitbrain.experiments.plan.plan import last_word
-from splitbrain.experiments.plan.scenarios import design_of, scenario_of
-from splitbrain.experiments.scenario import PLACE, SCENARIO
+from splitbrain.experiments.plan.scenarios import design_of, row_title, scenario_of
+from splitbrain.experiments.scenario import PLACE, SCENARIO, title_at
 from splitbrain.experiments.store import StoredRun
 
 SELF_EXPLAINING = ("experiment", "variant", "fabric", SCENARIO, PLACE)  # their value alone names a point
@@ -45,10 +45,9 @@ def scenario_titles(points: Mapping[str, Mapping[str, Matched]]) -> dict[str, st
         plans = [run.plan for pair in sides.values() for run in (*pair.a, *pair.b)]
         scenarios = [plan.scenario for plan in plans if plan.scenario]
         if point and len({scenario.name for scenario in scenarios}) == 1:
-            title = min((scenario.title for scenario in scenarios), key=len)  # a longer one describes only one design
             design = design_of(plans[0]) if len(designs) > 1 else ""
             place = scenarios[0].place if len({scenario.place for scenario in scenarios}) == 1 else ""
-            titles[point] = f"{design}: " * bool(design) + title + f" at {place}" * bool(place)
+            titles[point] = f"{design}: " * bool(design) + title_at(row_title(plans), place)
     counts = Counter(titles.values())
     return {point: title for point, title in titles.items() if counts[title] == 1}
 

@@ -1,15 +1,18 @@
 """The table of harms that all views show: a row for each failure, and a column for each design."""
 
 from collections.abc import Iterator, Mapping, Sequence
+from itertools import accumulate
 from typing import NamedTuple
 
 from splitbrain.experiments.harms import words
 from splitbrain.experiments.harms.result import Result, Statement, after, at_the_end, at_the_start, before_faults, whole
 from splitbrain.experiments.harms.runs import Run
 from splitbrain.experiments.harms.severity import GRAVE, is_grave
+from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plurals import counted
+from splitbrain.experiments.scenario import title_at
 from splitbrain.experiments.store import Summary
-from splitbrain.experiments.store.harms import Impact
+from splitbrain.experiments.store.harms import LOAD_CHANGE, Impact
 
 CALM, FAULTS, CHECKS = "without a fault", "under faults", "at the end"
 START, BEYOND_CALM = "at the start", "beyond the calm run"
@@ -54,6 +57,8 @@ class Row(NamedTuple):
 
     @property
     def title(self) -> str:
+        if len(self.titles) == len(self.places) == 1:
+            return title_at(self.titles[0], (self.place_names or self.places)[0])
         return " ".join(filter(None, (", ".join(self.titles), self.where)))
 
     @property
@@ -171,10 +176,9 @@ def table_by_fault(designs: Mapping[str, Sequence[Run]], *, is_whole: bool = Fal
     """
     columns = list(designs.values())
     usual = list(map(before_faults, columns))
-    summaries = [summary for runs in columns for _, summary in runs]
     rows = (
         Row((title,), tuple(_cell_after(*pair, steps, is_whole) for pair in zip(columns, usual, strict=True)), steps)
-        for title, steps in _episodes(summaries)
+        for title, steps in _episodes([run for runs in columns for run in runs])
     )
     checks = Row((CHECKS,), tuple(map(_checks_cell, columns)))
     return HarmTable(
@@ -187,10 +191,10 @@ def table_by_fault(designs: Mapping[str, Sequence[Run]], *, is_whole: bool = Fal
     )
 
 
-def _episodes(runs: Sequence[Summary]) -> list[tuple[str, tuple[str, ...]]]:
+def _episodes(runs: Sequence[Run]) -> list[tuple[str, tuple[str, ...]]]:
     """The title and the steps of each row. Steps that overlap share one, and so do all if the runs' steps differ."""
-    schedules = [run.impact.steps for run in runs if run.impact]
-    harms = (harm for run in runs if run.impact for harm in run.impact.harms if not harm.is_unknown)
+    schedules = [run.impact.steps for _, run in runs if run.impact]
+    harms = (harm for _, run in runs if run.impact for harm in run.impact.harms if not harm.is_unknown)
     stepless = [(BEYOND_CALM, ("",))] * any(not harm.fault and harm.kind not in GRAVE for harm in harms)
     if len({frozenset(map(frozenset, one)) for one in schedules}) == 1:
         return [*stepless, *((words.some([_title(step, runs) for step in steps]), steps) for steps in schedules[0])]
@@ -213,10 +217,28 @@ def _checks_cell(runs: Sequence[Run]) -> Cell:
     return Cell(result, (*own, *_passed([run for _, run in runs]), *[Statement("no write lost", "fine")] * is_kept))
 
 
-def _title(step: str, runs: Sequence[Summary]) -> str:
+def _title(step: str, runs: Sequence[Run]) -> str:
     """What a step did, if that was the same in all runs: `n1 crashed`. Otherwise its name."""
-    timelines = (run.effects.timeline for run in runs if run.effects and run.effects.timeline)
+    if step == LOAD_CHANGE:
+        return _load_title([plan for plan, _ in runs])
+    timelines = (run.effects.timeline for _, run in runs if run.effects and run.effects.timeline)
     titles = {tuple(fault.title for fault in timeline.faults if fault.name == step) for timeline in timelines}
     if len(titles) == 1 and 0 < len(own := list(dict.fromkeys(*titles))) < words.MOST_NAMED:
         return ", ".join(own)
     return step.replace("_", " ")
+
+
+def _load_title(plans: Sequence[Plan]) -> str:
+    """The rates of the phases that began, if they are few and the same in all runs: `load 200/s to 5/s`."""
+    sequences = set()
+    for plan in plans:
+        begun = (_phase_rates(part.settings.get("phases") or (), plan.duration_ns) for part in plan.workloads)
+        sequences |= {rates for rates in begun if len(rates) > 1}
+    if len(sequences) == 1 and len(rates := sequences.pop()) <= words.MOST_NAMED:
+        return "load " + " to ".join(f"{rate:,g}/s" for rate in rates)
+    return "later workload phases"
+
+
+def _phase_rates(phases: Sequence[Mapping[str, float]], end_ns: int) -> tuple[float, ...]:
+    starts_ns = accumulate((phase["for_ns"] for phase in phases), initial=0.0)
+    return tuple(phase["rate"] for phase, start_ns in zip(phases, starts_ns, strict=False) if start_ns < end_ns)

@@ -53,12 +53,18 @@ def _partition_title(fault: FaultRecord, topology: Topology) -> str:
     sides = sides_of(fault, topology)
     if len(sides) > 2:
         return f"partition into {len(sides)} groups"
-    first, second = (nodes_text(side, topology) for side in sides)
+    first, second = (_service(side, topology) or nodes_text(side, topology) for side in sides)
     if fault.sides.sign != "|":
         return f"{first} can't send to {second}" if fault.sides.sign == "-x->" else f"{second} can't send to {first}"
-    if not set(topology.servers) <= {*sides[0], *sides[1]}:
+    if not set(topology.servers) <= {*sides[0], *sides[1]} or all(_service(side, topology) for side in sides):
         return f"{first} cut off from {second}"
     return f"{nodes_text(cut_off(fault, topology), topology)} cut off"
+
+
+def _service(nodes: Collection[NodeId], topology: Topology) -> str:
+    """The name of the service that has exactly these servers, if there are several services."""
+    names = (name for name, servers in topology.services.items() if set(servers) == set(nodes))
+    return next(names, "") if len(topology.services) > 1 else ""
 
 
 def cut_off(fault: FaultRecord, topology: Topology) -> list[NodeId]:

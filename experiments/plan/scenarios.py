@@ -3,10 +3,18 @@
 from collections.abc import Iterable, Sequence
 from typing import Any
 
+from splitbrain.chaos.schedule import every_step
 from splitbrain.experiments.plan.plan import Plan, matrix_label
-from splitbrain.experiments.scenario import ScenarioPlan, is_under_chaos
+from splitbrain.experiments.scenario import LINKS_CUT, OWN, UNTITLED, ScenarioPlan, is_under_chaos
 
 CHAOS = "chaos"
+MOST_KINDS = 3  # of faults in a title; more are counted
+RETITLED = {  # the name and the title of a standard scenario in the plans of earlier releases -> its title
+    ("crash-loop", "crash loop"): "all servers crash-loop",
+    ("one-way-cut", "one-way cut"): "outbound traffic dropped",
+    ("link-cut", "one link cut"): LINKS_CUT,
+    ("deaf-server", "server hears nothing"): "inbound traffic dropped",
+}
 
 
 def scenario_of(plan: Plan) -> ScenarioPlan | None:
@@ -18,6 +26,29 @@ def scenario_of(plan: Plan) -> ScenarioPlan | None:
     from splitbrain.experiments.spec.scenarios.names import scenario_for  # lazy: few files have such a matrix
 
     return scenario_for(plan.matrix[CHAOS])
+
+
+def row_title(plans: Sequence[Plan]) -> str:
+    """The title that holds for all these runs of one scenario."""
+    labels = [(scenario.name, scenario.title) for scenario in map(scenario_of, plans) if scenario]
+    if set(labels) == {(OWN, UNTITLED)}:
+        return _schedule_title(plans)
+    titles = [RETITLED.get(label, label[1]) for label in labels]
+    shortest = min(titles, key=len)  # what a longer one adds, such as `, not resent`, describes only some designs
+    return shortest if all(f"{title},".startswith(f"{shortest},") for title in titles) else labels[0][0]
+
+
+def _schedule_title(plans: Sequence[Plan]) -> str:
+    """The kinds of faults: `partition + crash`, or `crash or pause` if the runs differ in them."""
+    schedules = dict.fromkeys(
+        tuple(dict.fromkeys(step.name.replace("_", " ") for step in every_step(plan.chaos) if step.fault))
+        for plan in plans
+    )
+    kinds = dict.fromkeys(kind for schedule in schedules for kind in schedule or ("no fault",))
+    if len(kinds) > MOST_KINDS:
+        return f"{len(kinds)} kinds of faults"
+    is_drawn = any(step.one_of for plan in plans for step in every_step(plan.chaos))
+    return (" or " if is_drawn or len(set(map(frozenset, schedules))) > 1 else " + ").join(kinds)
 
 
 def is_baseline(plan: Plan) -> bool:

@@ -16,6 +16,7 @@ from splitbrain.experiments.report.harm_list import harm_list
 from splitbrain.experiments.report.harm_strips import strips_of
 from splitbrain.experiments.report.markup import Markup, h
 from splitbrain.experiments.report.scene import scene, with_strips
+from splitbrain.experiments.scenario import title_at
 from splitbrain.experiments.short_path import near
 from splitbrain.experiments.store import StoredRun, StoreError
 from splitbrain.experiments.store.description import PLAN
@@ -63,7 +64,7 @@ def _places(scenario: Scenario, *, is_calm: bool) -> Iterator[tuple[str, list[Re
         for cell in scenario.cells
     ]
     for name in dict.fromkeys(name for column in columns for name in column):
-        yield scenario.title + f" at {name}" * bool(name), [column.get(name) for column in columns]
+        yield title_at(scenario.title, name), [column.get(name) for column in columns]
 
 
 def opener(survival: Survival) -> Callable[[Cell], str | None]:

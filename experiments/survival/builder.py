@@ -11,7 +11,7 @@ from splitbrain.experiments.harms.table import has_missed
 from splitbrain.experiments.over_seeds import over_seeds
 from splitbrain.experiments.overview.results import Run
 from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.scenarios import design_of, is_baseline, scenario_of, setup_of
+from splitbrain.experiments.plan.scenarios import design_of, is_baseline, row_title, scenario_of, setup_of
 from splitbrain.experiments.scenario import ScenarioPlan
 from splitbrain.experiments.store import Summary
 from splitbrain.experiments.store.timeline import PoolSteps, UserGroup, Users
@@ -52,19 +52,21 @@ def table_of(designs: _Designs) -> Survival:
     designs = {design: [run for run in runs if not is_baseline(run[0])] for design, runs in designs.items()}
     found = [(one, design, run) for design, runs in designs.items() for run in runs if (one := scenario_of(run[0]))]
     scenarios: dict[str, ScenarioPlan] = {}
+    plans: dict[str, list[Plan]] = {}
     cells: dict[tuple[str, str], _Places] = {}
     for scenario, design, run in sorted(found, key=lambda each: (each[0].row, each[2][0].place)):
-        if scenarios.setdefault(scenario.name, scenario).title.startswith(f"{scenario.title},"):
-            scenarios[scenario.name] = scenario  # what a title adds must hold for all designs
+        scenarios.setdefault(scenario.name, scenario)
+        plans.setdefault(scenario.name, []).append(run[0])
         cells.setdefault((scenario.name, design), {}).setdefault(scenario.place, []).append(run)
     calm = next((name for name, scenario in scenarios.items() if scenario.is_calm), "")
     calm_runs = {design: [*cells.get((calm, design), {}).get("", []), *baselines[design]] for design in designs}
-    titles = Counter(scenario.title for scenario in scenarios.values())
+    titles = {name: row_title(plans[name]) for name in scenarios}
+    counts = Counter(titles.values())
     reasons = {(left.name, design): left.why for scenario, design, _ in found for left in scenario.left_out}
     rows = {
         name: Scenario(
             name,
-            scenario.title if titles[scenario.title] == 1 else f"{scenario.title} ({number})",
+            title if counts[title] == 1 else f"{title} ({number})",
             tuple(
                 _outcome(cells[name, design], () if name == calm else calm_runs[design])
                 if (name, design) in cells
@@ -72,7 +74,7 @@ def table_of(designs: _Designs) -> Survival:
                 for design in designs
             ),
         )
-        for number, (name, scenario) in enumerate(scenarios.items(), 1)
+        for number, (name, title) in enumerate(titles.items(), 1)
     }
     any_scenario = {design: scenario for scenario, design, _ in found}
     return Survival(

@@ -7,7 +7,7 @@ from functools import reduce
 from typing import NamedTuple
 
 from splitbrain.experiments.defaults import is_on
-from splitbrain.experiments.scenario import LeftOut
+from splitbrain.experiments.scenario import LeftOut, title_at
 from splitbrain.experiments.spec import overrides
 from splitbrain.experiments.spec.document import Tree
 from splitbrain.experiments.spec.file_model import fields_of
@@ -130,7 +130,7 @@ def _cases(
         else:
             refused[place.name] = why
     if len(refused) < len(every):
-        yield from (LeftOut(f"{row.name}@{name}", f"{row.title} at {name}", why) for name, why in refused.items())
+        yield from (LeftOut(f"{row.name}@{name}", title_at(row.title, name), why) for name, why in refused.items())
     elif why := "; ".join(dict.fromkeys(refused.values())) or places.why_none:
         yield LeftOut(row.name, row.title, why)
 

@@ -23,7 +23,7 @@ scenarios:
     chaos:
       - {at: $start, rolling_restart: {nodes: $place, down: $turn, pause: $turn}}
   crash-loop: # as after a bad deploy; a single kill may find a server idle
-    title: crash loop
+    title: all servers crash-loop
     places: services
     chaos:
       - {start: $start, every: $quarter, count: 4, for: 200ms, kill: {nodes: $place}}
@@ -67,13 +67,13 @@ scenarios:
     places: dependencies
     chaos:
       - {at: $start, for: $length, delay: {nodes: $place, time: $delay, direction: out}}
-  one-way-cut: # it hears the other servers, but they don't hear it
-    title: one-way cut
+  one-way-cut: # only to the other servers; clients still get its replies
+    title: outbound traffic dropped
     places: servers
     chaos:
       - {at: $start, for: $length, partition: {isolate: $place, direction: out}}
-  link-cut:
-    title: one link cut
+  link-cut: # between two servers, two regions or two services
+    title: links cut
     places: links
     chaos:
       - {at: $start, for: $length, partition: {between: [$place, $peer]}}

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from splitbrain.experiments import expect
 from splitbrain.experiments.near_words import did_you_mean
-from splitbrain.experiments.scenario import OWN, LeftOut, ScenarioPlan, is_under_chaos
+from splitbrain.experiments.scenario import OWN, UNTITLED, LeftOut, ScenarioPlan, is_under_chaos
 from splitbrain.experiments.spec import overrides
 from splitbrain.experiments.spec.document import Tree
 from splitbrain.experiments.spec.points import MAX_POINTS, Combination, variant_names
@@ -100,7 +100,7 @@ def _baseline(design: Tree, cases: Sequence[Case]) -> Iterator[tuple[ScenarioPla
 def _own_scenario(combination: Combination) -> ScenarioPlan:
     axes = _schedule_axes(combination)
     named = scenario_for(axes["chaos"] if list(axes) == ["chaos"] else axes) if axes else None
-    return replace(named or ScenarioPlan(name=OWN, title="own schedule"), is_own=True)
+    return replace(named or ScenarioPlan(name=OWN, title=UNTITLED), is_own=True)
 
 
 def _under(design: Combination, scenario: ScenarioPlan, tree: Tree) -> Combination:

@@ -72,7 +72,10 @@ def _extended(tree: Tree, above: tuple[Path, ...]) -> dict[str, Tree]:
         if isinstance(entry.value, list):
             rows[name] = overrides.at_path("chaos", entry, entry.mark)
         elif entry.value is not None:
-            rows[name] = overrides.combined(rows.get(name, overrides.NOTHING), overrides.unfolded_paths(entry))
+            base, changes = rows.get(name, overrides.NOTHING), overrides.unfolded_paths(entry)
+            if name in rows and "chaos" in changes.keys:  # the inherited title describes other faults
+                base = overrides.without(base, ("title",))
+            rows[name] = overrides.combined(base, changes)
         elif rows.pop(name, None) is None and name != OWN and not entry.has_replaced:
             message = f"there is no scenario {name!r} to leave out; {did_you_mean(name, known)}"
             raise InvalidFile([tree.problem((SCENARIOS, name), message)])

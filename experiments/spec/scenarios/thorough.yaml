@@ -7,8 +7,8 @@ scenarios:
     choose: spread
     chaos:
       - {at: $start, for: $length, partition: {isolate: $place}}
-  deaf-server: # the other servers hear it, so they may never replace it
-    title: server hears nothing
+  deaf-server: # its heartbeats still arrive, so the other servers may never replace it
+    title: inbound traffic dropped
     places: servers
     chaos:
       - {at: $start, for: $length, partition: {isolate: $place, direction: in}}
