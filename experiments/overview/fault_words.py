@@ -6,7 +6,7 @@ from splitbrain.actors.message import NodeId
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.node_ranges import with_ranges
 from splitbrain.experiments.plurals import counted
-from splitbrain.experiments.recording import FaultRecord
+from splitbrain.experiments.recording import FaultRecord, Recording
 
 NAMED = 3  # more nodes or regions than this are counted
 TITLES = {
@@ -27,8 +27,9 @@ TITLES = {
 """Any other fault is called by its kind."""
 
 
-def fault_title(fault: FaultRecord, topology: Topology) -> str:
+def fault_title(fault: FaultRecord, run: Recording) -> str:
     """A fault in a few words: "eu-west-1 cut off", "n1 crashed"."""
+    topology = run.topology
     if fault.sides:
         return _partition_title(fault, topology)
     if fault.fault == "partition":
@@ -39,6 +40,8 @@ def fault_title(fault: FaultRecord, topology: Topology) -> str:
     kind = fault.fault.rpartition(":")[2].replace("_", " ")
     if not fault.nodes or fault.traits.is_command:
         return kind
+    if (restarted := run.restarted_by(fault)) is not None and restarted != fault.nodes:
+        return f"{kind} at {len(restarted)} of {counted(len(fault.nodes), 'server')}"
     return TITLES.get(fault.fault, "{1} at {0}").format(nodes_text(fault.nodes, topology), kind)
 
 

@@ -26,6 +26,7 @@ from splitbrain.cluster.journal import (
     Links,
     MessageSent,
     NodeStarted,
+    NodeStopped,
     OperationSeen,
     ToldItself,
     Traffic,
@@ -195,6 +196,14 @@ class Recording(msgspec.Struct, frozen=True, kw_only=True):
         """When a fault was healed; the end of the recording if it never was."""
         return self.end_ns if fault.healed_ns is None else fault.healed_ns
 
+    def restarted_by(self, fault: FaultRecord) -> tuple[NodeId, ...] | None:
+        """The servers of a rollout whose turn came before its end; None for any other fault."""
+        if fault.fault not in ROLLOUTS:
+            return None
+        stops, end_ns = of_kinds(self.events, NodeStopped), self.fault_end_ns(fault)
+        stopped = {stop.node for stop in stops if fault.injected_ns <= stop.time_ns <= end_ns}
+        return tuple(node for node in fault.nodes if node in stopped)
+
     def delay_end_ns(self, fault: FaultRecord) -> int:
         """When a fault stopped delaying work. A permanent change, such as an upgrade, ends with its last restart."""
         end_ns = self.fault_end_ns(fault)
@@ -203,6 +212,9 @@ class Recording(msgspec.Struct, frozen=True, kw_only=True):
         starts = (start.time_ns for start in of_kinds(self.events, NodeStarted) if start.node in fault.nodes)
         return max([end_ns if end_ns < self.asked_until_ns else fault.injected_ns, *starts])
 
+
+ROLLOUTS = ("rolling_restart", "upgrade", "configure")
+"""The faults that restart servers one by one."""
 
 TRACED: frozenset[type[Event]] = frozenset((ToldItself, Handled, DiskSynced, OperationSeen, Waited, Deployed))
 """Events that only traces use; `experiments.exporters.spans` reads them from the journal."""

@@ -52,17 +52,17 @@ def seconds_text(time_ns: int) -> str:
 
 def _fault_lines(run: Recording, held: Sequence[Belief]) -> Iterator[Line]:
     for label, fault in labelled_faults(run.faults[:MEASURED]).items():
-        yield Line(fault.injected_ns, "fault", f"{label}: {_fault_text(fault, run.topology, held)}")
+        yield Line(fault.injected_ns, "fault", f"{label}: {_fault_text(fault, run, held)}")
         if fault.healed_ns is not None and not (fault.traits.is_momentary or fault.traits.stays):
-            yield Line(fault.healed_ns, "heal", f"{label} ends ({fault_title(fault, run.topology)})")
+            yield Line(fault.healed_ns, "heal", f"{label} ends ({fault_title(fault, run)})")
     if rest := run.faults[MEASURED:]:
         text = f"{counted(len(rest), 'more fault')}, the last at {seconds_text(rest[-1].injected_ns)}"
         yield Line(rest[0].injected_ns, "fault", text)
 
 
-def _fault_text(fault: FaultRecord, topology: Topology, held: Sequence[Belief]) -> str:
+def _fault_text(fault: FaultRecord, run: Recording, held: Sequence[Belief]) -> str:
     """A fault's title, with what the title lacks: its regions, its detail, and the leaders that it hit."""
-    text = fault_title(fault, topology)
+    text, topology = fault_title(fault, run), run.topology
     hit = cut_off(fault, topology) if fault.sides else fault.nodes
     regions = list(dict.fromkeys(topology.regions[node] for node in hit))
     if len(set(topology.regions)) > len(regions) and not all(region in text for region in regions):

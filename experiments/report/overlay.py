@@ -51,7 +51,7 @@ def timeline(source: Source, width_ns: int) -> Timeline:
     faults = [
         {
             "fault": fault.fault,
-            "detail": breaks.shortened(fault_title(fault, run.topology)),
+            "detail": breaks.shortened(fault_title(fault, run)),
             "from": fault.injected_ns,
             "to": run.end_ns if fault.healed_ns is None else fault.healed_ns,
         }

@@ -66,7 +66,7 @@ def scene_with(source: Source, table: Table) -> dict[str, Any]:
         "faults": [
             {
                 "span": _seconds(fault.injected_ns, run.fault_end_ns(fault)),
-                "title": fault_title(fault, run.topology),
+                "title": fault_title(fault, run),
                 **marks(fault, run.topology, sites),
             }
             for fault in run.faults

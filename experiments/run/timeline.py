@@ -5,7 +5,6 @@ from collections.abc import Iterator, Sequence
 from itertools import groupby
 from operator import attrgetter
 
-from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.metrics.phases import MEASURED, labelled_faults
 from splitbrain.experiments.overview.users import divided, steps_of
 from splitbrain.experiments.recording import FaultRecord, Recording
@@ -34,7 +33,7 @@ def timeline_of(run: Recording, hits: Sequence[Hit]) -> Timeline | None:
         faults=tuple(
             FaultSteps(
                 name=hit.fault.step or hit.fault.fault,
-                title=_title(hit.fault, run.topology),
+                title=_title(hit.fault, run),
                 first=steps[0],
                 count=len(steps),
                 unanswered=hit.operations,
@@ -57,11 +56,11 @@ def _steps_of(fault: FaultRecord, run: Recording) -> range:
     return steps_of(Span(fault.injected_ns, healed_ns), measured(run))
 
 
-def _title(fault: FaultRecord, topology: Topology) -> str:
+def _title(fault: FaultRecord, run: Recording) -> str:
     """A fault's title. Strips name only regions, so servers of one region get its name: `n1 in us-east-1 crashed`."""
     from splitbrain.experiments.overview.fault_words import fault_title  # lazy: only for runs with faults
 
-    title = fault_title(fault, topology)
+    title, topology = fault_title(fault, run), run.topology
     regions = {topology.name(node): topology.regions[node] for node in topology.servers}
     named = [word for word in re.finditer(r"[\w-]+", title) if word[0] in regions]
     if len(set(regions.values())) < 2 or len({regions[word[0]] for word in named}) != 1:

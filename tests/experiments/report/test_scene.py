@@ -174,7 +174,7 @@ def test_faults_mark_the_links_that_the_simulator_changed(tmp_path, monkeypatch)
     def links(pairs):
         return {(a, b) for sources, targets in pairs for a, b in product(sources, targets) if a != b}
 
-    assert [fault_title(fault, run.topology) for fault in run.faults] == list(LINK_FAULTS.values())
+    assert [fault_title(fault, run) for fault in run.faults] == list(LINK_FAULTS.values())
     for fault, added in zip(run.faults, laid, strict=True):
         assert links(rules(fault, run.topology)) == links((rule.sources, rule.targets) for rule in added), fault
 
