@@ -7,15 +7,14 @@ from splitbrain.actors.settings import SECOND
 from splitbrain.cluster.journal import NodeDrained, NodeDraining, NodeReady, NodeStarted, NodeStopped
 from splitbrain.experiments.overview.formatting import seconds
 from splitbrain.experiments.recording import Recording, of_kinds
-from splitbrain.experiments.recording.recording import FaultRecord
-
-ROLLOUTS = ("rolling_restart", "upgrade", "configure")
+from splitbrain.experiments.recording.recording import ROLLOUTS
 
 
 def drain_remarks(run: Recording) -> Iterator[str]:
-    """The servers that were stopped before they had drained, and the rollouts that did not finish."""
+    """The servers that were stopped before they had drained, and those that held up a rollout until its end."""
     draining_ns: dict[NodeId, int] = {}
     awaited_ns: dict[NodeId, int | None] = {}  # since each has restarted after its drain; None before that
+    usual_ns = SECOND  # a wait up to this, or to twice the slowest start, was only cut short by the end
     for seen in of_kinds(run.events, NodeDraining, NodeDrained, NodeStopped, NodeStarted, NodeReady):
         match seen.event:
             case NodeDraining():
@@ -27,21 +26,11 @@ def drain_remarks(run: Recording) -> Iterator[str]:
                 yield f"{run.topology.name(seen.node)} was stopped at {seconds(seen.time_ns)}, {took} into its drain"
             case NodeStarted() if seen.node in awaited_ns:
                 awaited_ns[seen.node] = seen.time_ns
-            case NodeReady():
-                awaited_ns.pop(seen.node, None)
-    for fault in (fault for fault in run.faults if fault.fault in ROLLOUTS):
-        yield from _unfinished(run, fault, awaited_ns)
-
-
-def _unfinished(run: Recording, rollout: FaultRecord, awaited_ns: dict[NodeId, int | None]) -> Iterator[str]:
-    """The server for which a rollout waited in vain, or else those whose turn never came."""
-    end_ns = run.fault_end_ns(rollout)
-    for node in rollout.nodes:
-        if (since_ns := awaited_ns.get(node)) and rollout.injected_ns < since_ns < end_ns - SECOND:
-            name = run.topology.name(node)
-            yield f"{rollout.fault} went no further: {name} restarted at {seconds(since_ns)}, and was never ready"
-            return
-    stops = of_kinds(run.events, NodeStopped)
-    stopped = {seen.node for seen in stops if rollout.injected_ns <= seen.time_ns <= end_ns}
-    if left := tuple(node for node in rollout.nodes if node not in stopped):
-        yield f"{rollout.fault} ended at {seconds(end_ns)}, before it had restarted {run.topology.names(left)}"
+            case NodeReady() if since_ns := awaited_ns.pop(seen.node, None):
+                usual_ns = max(usual_ns, 2 * (seen.time_ns - since_ns))
+    for rollout in (fault for fault in run.faults if fault.fault in ROLLOUTS):
+        end_ns = run.fault_end_ns(rollout)
+        for node in rollout.nodes:
+            if (since_ns := awaited_ns.get(node)) and rollout.injected_ns < since_ns < end_ns - usual_ns:
+                name, waited = run.topology.name(node), seconds(end_ns - since_ns)
+                yield f"{rollout.fault} ended {waited} after {name} restarted, still waiting for it to be ready"

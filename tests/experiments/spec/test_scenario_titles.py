@@ -65,7 +65,7 @@ def test_a_standard_title_says_who_was_hit(servers):
         "front cut off from back": {*product(front, back), *product(back, front)},
     }.items():
         run = recorded(plans[title])
-        assert {link for rule in run.faults[0].links for link in product(rule.sources, rule.targets)} == links, title
+        assert {link for rule in run.faults[0].links for link in product(*rule)} == links, title
     assert fault_title(run.faults[0], run) == "front cut off from back"
 
 
@@ -103,4 +103,4 @@ def test_a_load_change_names_the_rates_of_the_phases_that_began(tmp_path):
     phases = [{"for": "3s", "rate": f"{rate}/s"} for rate in (10, 20, 30)]
     file = file_of(scenarios=None, workload={"calls": {"phases": phases, "mix": {"read": "100%"}}}, chaos=[CRASH])
     (tmp_path / "load.yaml").write_text(yaml.safe_dump(file, sort_keys=False))
-    assert "load 10/s to 20/s  " in splitbrain("run", tmp_path / "load.yaml", store=tmp_path / "runs").stdout
+    assert "load 10/s to 20/s  " in splitbrain("run", tmp_path / "load.yaml", store=tmp_path / "runs").out
