@@ -47,7 +47,8 @@ def _schedule_title(plans: Sequence[Plan]) -> str:
     kinds = dict.fromkeys(kind for schedule in schedules for kind in schedule or ("no fault",))
     if len(kinds) > MOST_KINDS:
         return f"{len(kinds)} kinds of faults"
-    return (" or " if len(set(map(frozenset, schedules))) > 1 else " + ").join(kinds)
+    is_drawn = any(step.one_of for plan in plans for step in every_step(plan.chaos))
+    return (" or " if is_drawn or len(set(map(frozenset, schedules))) > 1 else " + ").join(kinds)
 
 
 def is_baseline(plan: Plan) -> bool:

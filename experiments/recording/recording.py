@@ -201,7 +201,7 @@ class Recording(msgspec.Struct, frozen=True, kw_only=True):
         if fault.fault not in ROLLOUTS:
             return None
         stops, end_ns = of_kinds(self.events, NodeStopped), self.fault_end_ns(fault)
-        stopped = {stop.node for stop in stops if fault.injected_ns <= stop.time_ns <= end_ns}
+        stopped = {stop.node for stop in stops if fault.earliest_ns <= stop.time_ns <= end_ns}
         return tuple(node for node in fault.nodes if node in stopped)
 
     def delay_end_ns(self, fault: FaultRecord) -> int:

@@ -6,9 +6,8 @@ from itertools import chain
 from typing import NamedTuple, TypeAlias
 
 from splitbrain.actors.real.events import FsyncFaultMissed, ShellStarted
-from splitbrain.chaos.faults import FAULTS
-from splitbrain.chaos.rollout import Rollout
-from splitbrain.cluster.journal import CommandGiven, FaultSkipped, NodeStopped
+from splitbrain.actors.settings import SECOND
+from splitbrain.cluster.journal import CommandGiven, FaultSkipped
 from splitbrain.experiments.checkers.internal.commands import undone_commands
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.real_servers import has_real_servers
@@ -46,7 +45,9 @@ def of_skip(skip: FaultSkipped) -> Shortfall:
 def of_injections(plan: Plan, recording: Recording, hits: Sequence[Hit]) -> dict[int, Shortfall]:
     """By the number of the injection. Of several findings, the later one in this function counts."""
     idle = _of_hits(hits, is_real=has_real_servers(plan))
-    return dict(chain(idle, *(find(recording) for find in (_of_syncs, _of_rollouts, _of_commands, _of_shells))))
+    return dict(
+        chain(idle, _of_syncs(recording), _of_rollouts(plan, recording), _of_commands(recording), _of_shells(recording))
+    )
 
 
 def _of_hits(hits: Sequence[Hit], *, is_real: bool) -> ByInjection:
@@ -76,19 +77,24 @@ def _of_syncs(recording: Recording) -> ByInjection:
                 yield fault.number, Shortfall("injected", fault.injected_ns, why)
 
 
-def _of_rollouts(recording: Recording) -> ByInjection:
+def _of_rollouts(plan: Plan, recording: Recording) -> ByInjection:
     """Rollouts that ended before the turn of their last server."""
     for fault in recording.faults:
-        if fault.fault not in FAULTS or not issubclass(FAULTS[fault.fault], Rollout):
-            continue
-        end_ns, stops = recording.fault_end_ns(fault), of_kinds(recording.events, NodeStopped)
-        reached = {stop.node for stop in stops if fault.earliest_ns <= stop.time_ns <= end_ns} & set(fault.nodes)
-        if len(reached) < len(fault.nodes):
+        if (reached := recording.restarted_by(fault)) is not None and reached != fault.nodes:
+            end_ns = recording.fault_end_ns(fault)
             why = f"it restarted {len(reached):,} of {len(fault.nodes):,} servers"
             if end_ns >= recording.asked_until_ns:
-                yield fault.number, Shortfall("never reached", fault.injected_ns, why, LONGER)
+                turn_ns = (end_ns - fault.injected_ns) // max(len(reached) - 1, 1)  # the last turn may have just begun
+                remedy = _longer_run(plan, fault.injected_ns + turn_ns * len(fault.nodes))
+                yield fault.number, Shortfall("never reached", fault.injected_ns, why, remedy)
             else:
                 yield fault.number, Shortfall("skipped", fault.injected_ns, why, "write a longer for, or fewer nodes")
+
+
+def _longer_run(plan: Plan, needed_ns: int) -> str:
+    """The option for a run of at least that length. A scenario with places ignores the file's `duration`."""
+    scope = f"scenarios.{plan.scenario.name}." if plan.scenario and not plan.scenario.is_own else ""
+    return f"try --set {scope}duration={(needed_ns // (10 * SECOND) + 1) * 10}s"
 
 
 def _of_commands(recording: Recording) -> ByInjection:

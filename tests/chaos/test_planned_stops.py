@@ -12,6 +12,7 @@ from splitbrain.experiments.counterexample.resolve import explicit_document
 from splitbrain.experiments.counterexample.step_capture import execution_of
 from splitbrain.experiments.counterexample.step_words import StepWords
 from splitbrain.experiments.counterexample.story_subject import Subject
+from splitbrain.experiments.overview.fault_words import fault_title
 from splitbrain.experiments.recording import of_kinds
 from splitbrain.experiments.run.drain_remarks import drain_remarks
 from splitbrain.experiments.run.trial import plan_of, try_document
@@ -216,9 +217,10 @@ def test_no_group_is_handed_to_a_server_that_drains_too():
 
 
 @pytest.mark.parametrize("stop", ["drain", "kill"])
-def test_a_note_names_the_servers_that_a_rollout_did_not_reach(own, stop):
+def test_a_title_counts_the_servers_that_a_rollout_reached(own, stop):
     run = run_of(deploy(nodes=["n3", "n2", "n1"], pause="1s", stop=stop), **own("Slow"))
-    assert list(drain_remarks(run)) == ["rolling_restart ended at 2 s, before it had restarted n1"]
+    assert list(drain_remarks(run)) == []
+    assert fault_title(run.faults[0], run) == "rolling restart at 2 of 3 servers"
 
 
 @pytest.mark.parametrize("hook", ["drain_before_stop", "is_ready_after_restart"])

@@ -1,5 +1,6 @@
 """A row's title says what was done, at any size of cluster. The recorded events are the oracle."""
 
+import re
 from collections import Counter
 from itertools import product
 from pathlib import Path
@@ -104,3 +105,23 @@ def test_a_load_change_names_the_rates_of_the_phases_that_began(tmp_path):
     file = file_of(scenarios=None, workload={"calls": {"phases": phases, "mix": {"read": "100%"}}}, chaos=[CRASH])
     (tmp_path / "load.yaml").write_text(yaml.safe_dump(file, sort_keys=False))
     assert "load 10/s to 20/s  " in splitbrain("run", tmp_path / "load.yaml", store=tmp_path / "runs").out
+
+
+@pytest.mark.long
+def test_a_deploy_that_the_end_cuts_off_says_so_and_its_remedy_works(tmp_path):
+    ring = {"cluster": {"nodes": 9}, "system": {"dynamo": {"like": "cassandra"}}}
+    file = file_of(services=None, scenarios=None, workload={"register": {"rate": "2/s"}}, **ring)
+    (tmp_path / "ring.yaml").write_text(yaml.safe_dump(file))
+
+    def screen(*options):
+        deploy = ("--set", "scenarios=common", "--scenario", "deploy")
+        return " ".join(
+            splitbrain("run", tmp_path / "ring.yaml", *deploy, *options, store=tmp_path / "runs").out.split()
+        )
+
+    short = screen()
+    assert re.search(r"rolling restart at \d of 9 servers", short)
+    assert "ready" not in short
+    whole = screen("--set", re.search(r"try --set (\S+)", short)[1])
+    assert "rolling restart at all servers" in whole
+    assert "not tested" not in whole
