@@ -76,7 +76,9 @@ def print_group(out: Console, done: Sequence[Finished], group: str, together: Gr
     valid = [name for name in done[0].summary.verdicts if all(_is_valid(run, name) for run in done)] if done else []
     is_complete = sum(run.summary.state == "complete" for run in done) == total
     checks = f"; passed in all: {', '.join(valid)}" if valid and is_complete else ""
-    out.print(f"{ok_count} of {total} runs ok{_interrupted(done)}{group_note}{checks}", soft_wrap=True)
+    short = sum(bool(run.summary.untested_steps) for run in done)
+    untested = f", {short} with a step not tested" * bool(short)
+    out.print(f"{ok_count} of {total} runs ok{untested}{_interrupted(done)}{group_note}{checks}", soft_wrap=True)
     print_untested(out, untested_in((run.plan, run.summary) for run in done))
     print_lines(out, (Text(line, style=YELLOW) for line in remark_lines(side_by_side(done))))
     print_broken_of(out, done, group)

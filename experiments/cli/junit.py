@@ -59,6 +59,7 @@ def xml_of(suite: str, cases: Sequence[Case]) -> bytes:
     from xml.etree.ElementTree import Element, SubElement, indent, tostring  # lazy: few commands write XML
 
     errors = sum(bool(case.problem) and case.is_error for case in cases)
+    skipped = sum(bool(case.skipped) and not case.problem for case in cases)
     totals = {
         "name": printable(suite),
         "tests": str(len(cases)),
@@ -67,13 +68,15 @@ def xml_of(suite: str, cases: Sequence[Case]) -> bytes:
         "time": f"{sum(case.time_s for case in cases):.3f}",
     }
     root = Element("testsuites", totals)
-    parent = SubElement(root, "testsuite", totals, skipped="0")
+    parent = SubElement(root, "testsuite", totals, skipped=str(skipped))
     for case in cases:
         names = {"classname": printable(suite), "name": printable(case.name)}
         element = SubElement(parent, "testcase", names, time=f"{case.time_s:.3f}")
         if case.problem:
             problem = SubElement(element, "error" if case.is_error else "failure", message=printable(case.problem[0]))
-            problem.text = printable("\n".join(case.problem))
+            problem.text = printable("\n".join([*case.problem, *filter(None, [case.skipped])]))
+        elif case.skipped:
+            SubElement(element, "skipped", message=printable(case.skipped))
         if case.output:
             SubElement(element, "system-out").text = printable(case.output)
     indent(root)

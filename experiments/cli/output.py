@@ -48,6 +48,7 @@ class Case(NamedTuple):
     time_s: float = 0.0
     is_error: bool = False  # it could not be checked
     output: str = ""  # a remark that does not fail it
+    skipped: str = ""  # what it did not test; a problem counts first
 
 
 class Answer(NamedTuple):

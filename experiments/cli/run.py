@@ -323,7 +323,8 @@ def _case(done: Finished) -> Case:
         return Case(name, [_outcome(done)], summary.wall_s, is_error=True)
     commands = (replay_of(done.path, fabric=plan.fabric, repeats=known_to_repeat(plan)), look_at(done.path))
     problem = () if summary.ok else (*(broken.text for broken in all_broken(summary)), *commands)
-    return Case(name, problem, summary.wall_s, output=untested_line(summary.untested))
+    skipped = "; ".join(f"not tested: {step.text}" for step in summary.untested_steps)
+    return Case(name, problem, summary.wall_s, output=untested_line(summary.untested), skipped=skipped)
 
 
 def and_twice(answered: Answer, plans: list[Plan], digests: Sequence[str | None] = ()) -> Answer:

@@ -16,6 +16,7 @@ from splitbrain.experiments.cli.output import plain_table, run_label
 from splitbrain.experiments.cli.phases_view import print_phases
 from splitbrain.experiments.cli.services_table import services_table
 from splitbrain.experiments.cli.strips_view import print_strips
+from splitbrain.experiments.harms.table import table_by_fault, untested_count
 from splitbrain.experiments.judge import Judged
 from splitbrain.experiments.judge.claims import JudgedClaim
 from splitbrain.experiments.judge.models import rows_of
@@ -94,7 +95,7 @@ def run_view(out: Console, path: Path, plan: Plan, summary: Summary) -> None:
         if summary.effects.faults:
             out.print()
             out.print(faults_table(summary.effects))
-        for remark in summary.effects.remarks:
+        for remark in summary.remarks_beside_harms:
             out.print(remark, soft_wrap=True)
     out.print()
     print_phases(out, {"": [summary]})
@@ -292,7 +293,7 @@ def _headline(plan: Plan, summary: Summary) -> Text:
     line = Text(plan.title, style="bold")
     line.append(f"  run {summary.run} on {plan.fabric}, seed {plan.seed}, {seconds(plan.duration_ns)}  ", style="none")
     line.append_text(ended(summary))
-    return line
+    return line.append(untested_count(table_by_fault({"": [(plan, summary)]})), YELLOW)
 
 
 def _statistics_line(summary: Summary) -> str:

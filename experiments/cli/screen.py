@@ -13,9 +13,10 @@ from rich.text import Text
 from splitbrain.experiments.cli.group_answer import verdict_in
 from splitbrain.experiments.cli.group_view import more_and_page, side_by_side, store_option_of
 from splitbrain.experiments.cli.harms_view import MOST_SIDE_BY_SIDE, HarmsView, verdict_lines, width_of
-from splitbrain.experiments.cli.run_view import GREEN, RED, replay_of
+from splitbrain.experiments.cli.run_view import GREEN, RED, YELLOW, replay_of
 from splitbrain.experiments.cli.screen_notes import as_expected_lines, problem_lines
 from splitbrain.experiments.cli.strips_view import strip_lines
+from splitbrain.experiments.harms.table import untested_count
 from splitbrain.experiments.judge.group import GroupJudgement
 from splitbrain.experiments.overview.fitting import COLUMNS, LINES, Lines, height, print_lines
 from splitbrain.experiments.overview.metric_lines import metric_lines, metric_rows
@@ -78,7 +79,7 @@ def print_screen(
         has_context, is_short = form < Form.NO_CONTEXT, form >= Form.NO_CHART
         strips = strips_in(has_leaders=form < Form.NO_LEADERS, is_brief=form >= Form.ONE_STRIP and not is_few)
         above: list[Lines] = [
-            [_heading(results, width), *descriptions * has_context, *setup],
+            [_heading(results, untested_count(harms.table), width), *descriptions * has_context, *setup],
             curve,
             () if is_short else chart,
             strips * (is_few or not is_short),
@@ -102,8 +103,8 @@ def _joined(parts: Sequence[Lines], gap: Sequence[str]) -> list[Text | str]:
     return [line for part in parts if part for line in (*gap, *part)][len(gap) :]
 
 
-def _heading(results: Overview, width: int) -> Text:
-    verdict = Text(results.verdict, style=GREEN if results.ok else RED)
+def _heading(results: Overview, untested: str, width: int) -> Text:
+    verdict = Text(results.verdict, style=GREEN if results.ok else RED).append(untested, YELLOW)
     gap = max(2, min(width, COLUMNS) - cell_len(results.title) - len(verdict))
     return Text.assemble((results.title, "bold"), " " * gap, verdict)
 

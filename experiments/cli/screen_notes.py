@@ -160,7 +160,7 @@ def _note_lines(variants: ByVariant, notes_in: Callable[[Finished], Iterable[str
 
 def _remarks(run: Finished) -> Iterator[str]:
     if effects := run.summary.effects:
-        yield from (remark for remark in effects.remarks if remark != effects.recovery_note)
+        yield from (remark for remark in run.summary.remarks_beside_harms if remark != effects.recovery_note)
 
 
 def _notes(run: Finished) -> Iterator[str]:

@@ -8,10 +8,10 @@ from rich.text import Text
 
 from splitbrain.experiments.cli.group_answer import verdict_in
 from splitbrain.experiments.cli.group_view import more_and_page, store_option_of
-from splitbrain.experiments.cli.run_view import GREEN, RED, print_claims
+from splitbrain.experiments.cli.run_view import GREEN, RED, YELLOW, print_claims
 from splitbrain.experiments.harms.layout import table_lines, wrapped
 from splitbrain.experiments.harms.lines import fitted_lines
-from splitbrain.experiments.harms.table import HarmTable
+from splitbrain.experiments.harms.table import HarmTable, untested_count
 from splitbrain.experiments.harms.words import some
 from splitbrain.experiments.judge.group import GroupJudgement
 from splitbrain.experiments.metrics.client_waits import clients_ran_out
@@ -57,7 +57,7 @@ def print_survival(
     width, harms = _width(out), harm_table(table)
     plan = done[0].plan  # with `scenarios`, its description may be about the file's own schedule, and not this table
     descriptions = [plan.description] if plan.description and (is_full or not scenario_of(plan)) else []
-    heading = _heading(table, min(width, COLUMNS), together, total=total)
+    heading = _heading(table, min(width, COLUMNS), together, total=total, untested=untested_count(harms))
     name = shlex.quote(group) + store_option_of(done[0].path.parent)
     commands = [*more, *_commands(table, name, width, is_full=is_full)]
 
@@ -100,10 +100,11 @@ def _cut(lines: list[str], most: int, width: int) -> list[str]:
     return [*first, f"{last if len(last) <= width - 4 else last[: width - 3].rpartition(' ')[0]} ..."]
 
 
-def _heading(table: Survival, width: int, together: GroupJudgement, *, total: int) -> list[Text]:
+def _heading(table: Survival, width: int, together: GroupJudgement, *, total: int, untested: str) -> list[Text]:
     plans, summaries = zip(*table.runs, strict=True)
     title = f"{plans[0].experiment}: {fabrics_text(plans)}, {words.size_text(table)}"
     verdict = Text(verdict_of(summaries, total, is_group_ok=together.is_met), GREEN if together.ok else RED)
+    verdict.append(untested, YELLOW)
     gap = width - len(title) - len(verdict)
     if gap > 1:
         return [Text.assemble((title, "bold"), " " * gap, verdict)]

@@ -21,6 +21,7 @@ from splitbrain.experiments.harms.table import CALM, FAULTS, NOT_CHECKED, Cell, 
 from splitbrain.experiments.overview.fitting import COLUMNS, print_lines
 from splitbrain.experiments.store import StoreError
 
+NOT_TESTED = "a step was not tested"
 NO_HARM = "there is no harm to reduce"
 NO_FILE = "that needs the experiment file of the run; give `why` that file"
 NOT_WANTED = "--no-changes was given"
@@ -55,7 +56,7 @@ def advised(subject: Subject, reruns: Reruns, *, no_changes: bool) -> Answer:
     print_now(_diagnosis_lines(title, cell, events))
     advice = None
     if cell.result is None or worst is None:
-        why_not = NO_HARM
+        why_not = NOT_TESTED if cell.result and cell.result.untested else NO_HARM
     elif no_changes:
         why_not = NOT_WANTED
     elif design:

@@ -13,7 +13,7 @@ from splitbrain.experiments.compare.tables import shown_tables as shown_tables
 
 
 def verdict(comparison: Comparison) -> list[str]:
-    """The sentences on the sides, at most one on what the runs leave open, and one if a side has a single seed."""
+    """The sentences on the sides, and at most one each on an untested step, another doubt, and a single seed."""
     verdicts = verdicts_of(comparison)
     lines = list(sentences(verdicts))
     if all(side.outcome in ("trade", "worse") for side in verdicts):  # more evidence would not make those pass
@@ -21,7 +21,9 @@ def verdict(comparison: Comparison) -> list[str]:
     else:
         gaps = (f"not all was compared: {gap}" for side in verdicts for gap in side.not_compared)
         doubt = doubt_of(comparison, with_seeds=False) or next(gaps, "") or doubt_of(comparison)
-    doubts = dict.fromkeys((doubt, ONE_SEED * any(side.seeds == 1 and side.findings for side in verdicts)))
+    untested = (f"not all was compared: {gap}" for side in verdicts if side.unearned for gap in side.not_tested)
+    one_seed = ONE_SEED * any(side.seeds == 1 and side.findings for side in verdicts)
+    doubts = dict.fromkeys((next(untested, ""), doubt, one_seed))
     return [*lines, *(f"{text[:1].upper()}{text[1:]}." for text in doubts if text)]
 
 

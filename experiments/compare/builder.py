@@ -11,12 +11,13 @@ from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.compare.by_phase.groups import group_rows
 from splitbrain.experiments.compare.cells import Cells
 from splitbrain.experiments.compare.clients import client_warnings
-from splitbrain.experiments.compare.comparison import Comparison, JudgedRow, MetricRow, ShiftRow, Side
+from splitbrain.experiments.compare.comparison import Comparison, JudgedRow, MetricRow, ShiftRow, Side, Spared
 from splitbrain.experiments.compare.faults import (
     LOSSES,
     cut_to_equal_faults,
     has_equal_faults,
     has_unequal_times,
+    spared_steps,
     without_whole_runs,
 )
 from splitbrain.experiments.compare.gaps import (
@@ -55,6 +56,7 @@ from splitbrain.experiments.compare.verdicts import matched_rows
 from splitbrain.experiments.harms.result import whole as result_of
 from splitbrain.experiments.harms.runs import against_calm
 from splitbrain.experiments.harms.severity import worst_first
+from splitbrain.experiments.harms.table import untested_count
 from splitbrain.experiments.metric_name import MetricName
 from splitbrain.experiments.metrics import METRICS, own_among
 from splitbrain.experiments.metrics.phases import faults_among, phase_of
@@ -162,7 +164,7 @@ def compare_sides(
     return msgspec.structs.replace(
         whole,
         sides=tuple(_with_harms_of(side, parts or [whole]) for side in named),
-        heading=_heading([run.plan for run in runs]),
+        heading=_heading([run.plan for run in runs]) + untested_count(*(shown.table for shown in harms if shown.table)),
         harms=harms,
         curve=None if points or metrics else curve_of(ran, named_metrics(run.plan for run in runs)),
         differs=differs,
@@ -260,11 +262,18 @@ def _family(sides: Sequence[Side], points: Mapping[str, Mapping[str, Matched]], 
             named=tuple(scope.shown) if scope.with_groups else (),
             scenario=scenario.name if runs["a"] and (scenario := scenario_of(runs["a"][0].plan)) else "",
             unequal=tuple(letter for letter in matched if not has_equal_faults(matched[letter])),
+            spared=tuple(_spared(matched)),
             first_leaders=_first_leaders(runs),
         )
         part = _judged_by_users(part, matched, scope, pairs=len(pairs)) if scope.with_groups else part
         unequal = [letter for letter in matched if has_unequal_times(matched[letter])]
         yield without_whole_runs(part, unequal) if unequal else part
+
+
+def _spared(matched: Mapping[str, Matched]) -> Iterator[Spared]:
+    for of, pair in matched.items():
+        for side, runs, others in (("a", pair.a, pair.b), (of, pair.b, pair.a)):
+            yield from (Spared(of, side, step) for step in spared_steps(runs, others)[:1])
 
 
 def tables_of(

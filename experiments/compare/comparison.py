@@ -23,6 +23,7 @@ from splitbrain.experiments.over_seeds import OverSeeds
 from splitbrain.experiments.overview.cell import Mark
 from splitbrain.experiments.overview.curve import Curve
 from splitbrain.experiments.store.harms import Harm
+from splitbrain.experiments.store.summary import StepRecord
 from splitbrain.experiments.survival.table import Survival
 
 if TYPE_CHECKING:
@@ -234,6 +235,14 @@ class Section(NamedTuple):
         return f"{self.measure.title} {self.when or 'in the whole run'}"
 
 
+class Spared(NamedTuple):
+    """A step that one of two sides left untested more often than the other."""
+
+    of: str  # the letter of the side that is compared with the baseline
+    side: str  # the letter of the one that was spared: that, or "a"
+    step: StepRecord
+
+
 class SidesTable(NamedTuple):
     """A table of harms with a column for each side that has the same design."""
 
@@ -272,6 +281,7 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     named: tuple[str, ...] = ()  # the metrics that get a row below those tables even without a change
     scenario: str = ""  # its name, if this is a point under scenarios
     unequal: tuple[str, ...] = ()  # the letters of the sides whose faults are not the baseline's
+    spared: tuple[Spared, ...] = ()  # at most one for each side of each pair
     first_leaders: dict[str, tuple[str, ...]] = {}  # by letter: their regions, if only the seeds chose them
     failovers: tuple[Section, ...] = ()  # the outages of the cluster, if they changed
     undecided: dict[str, tuple[str, ...]] = {}  # by letter: the measures of users that the noise leaves open

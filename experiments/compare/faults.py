@@ -3,6 +3,7 @@
 The faults of a scenario grow with the timeouts of its designs, so a change of a setting may change the faults too.
 """
 
+from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
@@ -20,6 +21,7 @@ from splitbrain.experiments.compare.sides import Matched, matrix_point_of
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.recording.span import Span
 from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.store.summary import StepRecord
 from splitbrain.experiments.users.table import Table
 
 LOSSES = ("writes_lost", "writes_missing")
@@ -30,6 +32,24 @@ _TIMES = tuple(name for name in Step.__struct_fields__ if name.endswith("_ns"))
 def has_equal_faults(matched: Matched) -> bool:
     """Whether all partners have the same schedule. Each design has its own nodes at a scenario's place."""
     return all(_schedule(a.plan, b.plan) == _schedule(b.plan, a.plan) for a, b in _partners(matched))
+
+
+def spared_steps(runs: Sequence[StoredRun], others: Sequence[StoredRun]) -> list[StepRecord]:
+    """The untested steps of some runs, of the faults that fell short more often in them than in the others."""
+    here, there = _shortfalls(runs), _shortfalls(others)
+    return [step for step in _untested(runs) if here[step.fault] * len(others) > there[step.fault] * len(runs)]
+
+
+def _untested(runs: Sequence[StoredRun]) -> Iterator[StepRecord]:
+    return (step for run in runs if run.summary for step in run.summary.untested_steps)
+
+
+def _shortfalls(runs: Sequence[StoredRun]) -> Counter[str]:
+    """By fault, the injections that are missing. A step that was injected in vain counts once."""
+    counts: Counter[str] = Counter()
+    for step in _untested(runs):
+        counts[step.fault] += max(1, step.written - step.injected)
+    return counts
 
 
 def has_unequal_times(matched: Matched) -> bool:

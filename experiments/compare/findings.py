@@ -60,6 +60,7 @@ class Finding(NamedTuple):
     has_others: bool = False  # whether it moved the same way for further users
     quote: str = ""  # its clause with the values of a row of the table of harms, if one shows it
     is_calm: bool = False  # whether its runs have no faults
+    is_unearned: bool = False  # whether it favours a side that was spared a step
 
     @property
     def is_confirmed(self) -> bool:
@@ -97,7 +98,8 @@ def findings_of(part: Comparison, of: str) -> Iterator[Finding]:
     findings = list(_findings(part, of))
     if runs and not any(finding.name in LOSSES for finding in findings):
         findings += _of_proven_losses(runs, of, part.point_title)
-    return (finding._replace(is_calm=is_calm) for finding in findings)
+    unearned = {"better" if spared.side == of else "worse" for spared in part.spared if spared.of == of}
+    return (finding._replace(is_calm=is_calm, is_unearned=finding.word in unearned) for finding in findings)
 
 
 def _of_proven_losses(runs: Matched, of: str, point: str) -> Iterator[Finding]:

@@ -22,10 +22,11 @@ def gate_of(comparison: Comparison, fail_on: str) -> Gate:
     """Decide a comparison by its verdicts. `fail_on` is "worse" or "change"."""
     failing, verb = (("worse",), "got worse") if fail_on == "worse" else (CHANGES, "changed")
     verdicts = verdicts_of(comparison)
-    if failed := [(verdict, found) for word in failing for verdict in verdicts if (found := verdict.confirmed(word))]:
+    if failed := [(verdict, found) for word in failing for verdict in verdicts if (found := verdict.gated(word))]:
         verdict, found = failed[0]
         others = list(dict.fromkeys(other.side for other, _ in failed))[1:]
-        reason = f"{verdict.side} {clause(quoted(found)[0], verdict.of)}"
+        first = quoted(found)[0]
+        reason = f"{verdict.side} {clause(first, verdict.of)}" + ", under unequal faults" * first.is_unearned
         return Gate("failed", f"{reason}; {listed(others)} {verb} too" if others else reason)
     if comparison.lost:
         return Gate("failed", "runs are missing")

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from typing import Any, Literal, NamedTuple
 
-from splitbrain.experiments.compare.comparison import CHANGES, UNDECIDED, Comparison, MetricRow
+from splitbrain.experiments.compare.comparison import CHANGES, UNDECIDED, Certainty, Comparison, MetricRow
 from splitbrain.experiments.compare.doubts import FEW_REQUESTS, has_few_requests, lacks_seeds
 from splitbrain.experiments.compare.findings import Finding
 from splitbrain.experiments.compare.quotes import quoted_findings
@@ -25,10 +25,16 @@ class Verdict(NamedTuple):
     may_be_worse: tuple[str, ...]  # those of them that leave room for a loss
     seeds: int  # of the side with fewer
     is_identical: bool
+    not_tested: tuple[str, ...] = ()  # those of `not_compared` that name a step which one side was spared
+    unearned: tuple[Finding, ...] = ()  # confirmed, but in favour of such a side; only a gate counts them
 
     def confirmed(self, word: str) -> tuple[Finding, ...]:
         """The findings with one of CHANGES that are at least probable."""
         return tuple(finding for finding in self.findings if finding.word == word and finding.is_confirmed)
+
+    def gated(self, word: str) -> tuple[Finding, ...]:
+        """The findings with one of CHANGES that fail a gate. An untested step excuses none."""
+        return (*self.confirmed(word), *(finding for finding in self.unearned if finding.word == word))
 
     @property
     def gains(self) -> tuple[Finding, ...]:
@@ -88,17 +94,39 @@ def _verdict(comparison: Comparison, of: str) -> Verdict:
     metrics = [row for part in parts for row in part.shown if row.of == of]
     users = ["what users saw"] * any(lacks_seeds(part, of) for part in parts)
     undecided = [row for row in metrics if row.votes and row.word in UNDECIDED and not row.looks]
+    findings.sort(key=lambda finding: finding.rank)
+    not_tested = tuple(_not_tested(parts, of))
     return Verdict(
         of,
         comparison.title(of),
         comparison.title("a"),
-        tuple(sorted(findings, key=lambda finding: finding.rank)),
-        not_compared=(*comparison.gaps, *_not_compared(parts, of)),
+        _earned(findings),
+        not_compared=(*not_tested, *comparison.gaps, *_not_compared(parts, of)),
         undecided=tuple(dict.fromkeys((*users, *(title_of(row.name) for row in undecided)))),
         may_be_worse=tuple(dict.fromkeys((*users, *(title_of(row.name) for row in undecided if _may_be_worse(row))))),
         seeds=min(len(set(side.seeds)) for side in comparison.sides if side.letter in ("a", of)),
         is_identical={row.word for row in metrics} - {"not comparable"} == {"identical"},
+        not_tested=not_tested,
+        unearned=tuple(finding for finding in findings if finding.is_unearned and finding.is_confirmed),
     )
+
+
+def _earned(findings: list[Finding]) -> tuple[Finding, ...]:
+    """No side wins by a step that it was spared. Beside a gain, a loss to such a baseline remains as possible."""
+    earned = [finding for finding in findings if not finding.is_unearned]
+    if any(finding.word == "better" and finding.is_confirmed for finding in earned):
+        losses = (finding for finding in findings if finding.is_unearned and finding.word == "worse")
+        earned += (loss._replace(certainty=Certainty.POSSIBLE) for loss in losses)
+    return tuple(earned)
+
+
+def _not_tested(parts: list[Comparison], of: str) -> Iterator[str]:
+    """A clause for each of the two sides that was spared a step, with the first such step."""
+    for side in ("a", of):
+        found = [(part, each.step) for part in parts for each in part.spared if (each.of, each.side) == (of, side)]
+        for first, step in found[:1]:
+            where = f" in {listed([part.point_title for part, _ in found], most=2)}" if first.point else ""
+            yield f"{first.title(side)} was not tested{where} ({step.text})"
 
 
 def _not_compared(parts: list[Comparison], of: str) -> Iterator[str]:

@@ -46,7 +46,7 @@ def cell_records(comparison: Comparison) -> Iterator[dict[str, Any]]:
     of_runs: dict[str, list[Finding]] = {}
     for part in comparison.parts:
         for side in part.sides[1:]:
-            changes = [one for one in findings_of(part, side.letter) if one.word != "changed"]
+            changes = [one for one in findings_of(part, side.letter) if one.word != "changed" and not one.is_unearned]
             for run in side.runs:
                 of_runs.setdefault(run, []).extend(changes)
     for side, table in zip(comparison.sides, comparison.survival, strict=False):

@@ -31,7 +31,7 @@ def shown_tables(comparison: Comparison, *, full: bool = False) -> list[tuple[st
         for point, part in parts.items()
         if point not in covered
     )
-    differing = {part.point for part, of in comparison.tables if any(findings_of(part, of))}
+    differing = {part.point for part, of in comparison.tables if part.spared or any(findings_of(part, of))}
     tables, in_verdict = [], list(_quoted(comparison))
     for shown in (*comparison.harms, *bare):
         if shown.points and (full or not shown.title or differing.intersection(shown.points)):

@@ -11,7 +11,7 @@ def has_requests(table: HarmTable) -> bool:
 
 
 def worst_cell(table: HarmTable, column: int, *, names_row: bool = False) -> Cell:
-    """A design's checks that did not pass, its lost writes, and the worst phrase of its worst cell.
+    """A design's checks that did not pass, its lost writes, its worst phrase, and its first untested cell.
 
     Args:
         names_row: name that cell's row even if the table has only one failure.
@@ -22,16 +22,21 @@ def worst_cell(table: HarmTable, column: int, *, names_row: bool = False) -> Cel
         for row in (table.usual, *table.rows)
         if (own := row.cells[column]).result and (first := _worst_phrase(own, own.result))
     ]
+    untested = [
+        phrase._replace(text=f"{row.title}: {phrase.text} ({phrase.note})")
+        for row in table.rows
+        if (result := row.cells[column].result) and (phrase := result.untested)
+    ][:1]
     if not harmful:
-        return Cell(None, tuple(graves) or (NO_HARM,))
+        return Cell(None, (*graves, *untested) or (NO_HARM,))
     *_, title, first = max(harmful)
     where = f"{title}: " * (names_row or len(table.rows) > 1 or (title == table.usual.title and bool(table.rows)))
-    return Cell(None, (*graves, first._replace(text=where + first.text)))
+    return Cell(None, (*graves, first._replace(text=where + first.text), *untested))
 
 
 def _worst_phrase(cell: Cell, result: Result) -> Statement | None:
     kinds = [shown.harm.kind for shown in result.worst_first[:1]]
-    harmful = (statement for statement in cell.statements if statement.aspect in STYLES)
+    harmful = (statement for statement in cell.statements if statement.aspect in STYLES.keys() - {"untested"})
     return max(harmful, key=lambda statement: statement.aspect in kinds, default=None)
 
 

@@ -20,6 +20,7 @@ STYLES = {
     "slow": "yellow",
     "exit": "yellow",
     "unknown": "magenta",
+    "untested": "magenta",
 }
 NO_BREAK = "\N{NO-BREAK SPACE}"
 GAP = 2

@@ -10,14 +10,16 @@ from msgspec.structs import replace
 
 from splitbrain.experiments.harms import words
 from splitbrain.experiments.harms.joined_outages import with_outages_joined
-from splitbrain.experiments.harms.runs import Run
+from splitbrain.experiments.harms.runs import Run, untested_by_name
 from splitbrain.experiments.harms.severity import GRAVE, is_grave, severity, total_severity, worst_first
 from splitbrain.experiments.store.harms import Exit, Harm, Impact, Kind, Outage, Slot
+from splitbrain.experiments.store.summary import StepRecord
 from splitbrain.experiments.store.timeline import UserGroup
 
 Aspect: TypeAlias = Kind | Literal["outage"]
 _Part: TypeAlias = tuple[tuple[Harm, ...], tuple[Outage, ...]]
 
+NOT_TESTED = "not tested"
 TIMED_OUT = "timed-out"
 LONGEST_CAUSE = 26  # characters; a longer one becomes a note
 
@@ -31,6 +33,7 @@ class Seed(NamedTuple):
     exits: tuple[Exit, ...] = ()
     as_usual: int = 0  # failed, refused or stale requests that are in no harm
     has_several_faults: bool = False  # one after another, so `throughout` would be read as during all
+    untested: tuple[StepRecord, ...] = ()
 
     @property
     def impact(self) -> Impact:
@@ -53,7 +56,7 @@ class Statement(NamedTuple):
     """A phrase of a cell."""
 
     text: str
-    aspect: Aspect | Literal["cause", "exit", "unknown", "fine", "usual", "waits", "throughput"]
+    aspect: Aspect | Literal["cause", "exit", "unknown", "untested", "fine", "usual", "waits", "throughput"]
     note: str = ""  # for a footnote
     users: tuple[UserGroup, ...] = ()  # of its harm
     caption: str = ""  # the same in short, for beside a strip; checks, losses and causes have none
@@ -124,11 +127,24 @@ class Result:
         return next((seed.exits for seed in (self.typical, *self.seeds) if seed.exits), ())
 
     @property
+    def untested(self) -> Statement | None:
+        """The phrase if a run did not test some step. Its note has the reasons and remedies of the first such run."""
+        if not (runs := [seed.untested for seed in self.seeds if seed.untested]):
+            return None
+        text = NOT_TESTED + self.in_runs(len(runs))
+        return Statement(text, "untested", words.untested_note(runs[0]))
+
+    @property
+    def shows_nothing(self) -> bool:
+        """Whether it has an untested step and no harm, so that a chart would look like a fault survived."""
+        return bool(self.untested) and not self.shown
+
+    @property
     def gravity(self) -> tuple[float, ...]:
         """A key by which worse results sort later."""
         outage_ms = self.typical.outage.length_ms if self.typical.outage else 0
         graves = sum(is_grave(one.harm) and not one.harm.lacking for one in self.shown)
-        return graves, self.typical.severity, len(self.shown) + bool(self.exits), outage_ms
+        return graves, self.typical.severity, len(self.shown) + bool(self.exits), outage_ms, bool(self.untested)
 
     def statements(self, *, is_whole: bool = False) -> list[Statement]:
         """A phrase for each kind, or with `is_whole` for each harm, and then the causes."""
@@ -137,7 +153,7 @@ class Result:
             first, *others = _listed(kind) if is_whole or kind.harm.kind in GRAVE else [kind]
             shown += [(first, self._caption(kind)), *((other, "") for other in others)]
         outages = self.typical.outages if is_whole else self.outages
-        phrases, causes = list(self._problems()), []
+        phrases, causes = [*self._problems(), *filter(None, [self.untested])], []
         said = {words.cause_text(words.cause_of(outage)) for outage in outages}
         for phrase, caption in shown:
             harm, seed, runs, rest = phrase
@@ -284,5 +300,6 @@ def _result(
         as_usual = sum(usual.count for usual in impact.as_usual if covers(usual.fault) or not impact.steps)
         exits = tuple(ended for ended in impact.exits if covers(ended.fault))
         faults = sum(any(map(covers, steps)) for steps in impact.steps)
-        seeds.append(Seed(run, *part(impact), exits, as_usual, has_several_faults=faults > 1))
+        untested = tuple(step for name, step in untested_by_name(run) if covers(name))
+        seeds.append(Seed(run, *part(impact), exits, as_usual, has_several_faults=faults > 1, untested=untested))
     return Result(tuple(seeds), is_usual)

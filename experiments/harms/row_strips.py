@@ -74,7 +74,7 @@ def _marks(seed: Seed, times: _Times, length_ns: int, steps: int) -> tuple[str, 
 
 
 def _times(cell: Cell, row: Row) -> _Times | None:
-    if cell.result is None:
+    if cell.result is None or cell.result.shows_nothing:
         return None
     seed = cell.result.typical
     plan, summary = seed.run

@@ -113,4 +113,4 @@ def _are_same(one: Result, other: Result) -> bool:
     """Whether two results have the same runs, or at least the same harms and exits."""
     digests = [[seed.run[1].digest or seed.run[1].run for seed in own.seeds] for own in (one, other)]
     harms = [[(*seed.harms, *seed.exits) for seed in own.seeds] for own in (one, other)]
-    return digests[0] == digests[1] or (harms[0] == harms[1] and any(harms[0]))
+    return one.untested == other.untested and (digests[0] == digests[1] or (harms[0] == harms[1] and any(harms[0])))

@@ -5,8 +5,17 @@ from itertools import accumulate
 from typing import NamedTuple
 
 from splitbrain.experiments.harms import words
-from splitbrain.experiments.harms.result import Result, Statement, after, at_the_end, at_the_start, before_faults, whole
-from splitbrain.experiments.harms.runs import Run
+from splitbrain.experiments.harms.result import (
+    NOT_TESTED,
+    Result,
+    Statement,
+    after,
+    at_the_end,
+    at_the_start,
+    before_faults,
+    whole,
+)
+from splitbrain.experiments.harms.runs import Run, untested_by_name
 from splitbrain.experiments.harms.severity import GRAVE, is_grave
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plurals import counted
@@ -19,8 +28,8 @@ START, BEYOND_CALM = "at the start", "beyond the calm run"
 NO_HARM = Statement("no harm", "fine")
 ALL_ANSWERED = Statement("answers as usual", "fine")
 AS_USUAL = Statement("as without a fault", "usual", caption="as usual")
-HIT_NOTHING = Statement("the fault hit nothing", "unknown", caption="hit nothing")
 NOT_READY = Statement("not ready when warm_up ended", "cause")
+NO_STEP = "this design has no such step"
 NOT_CHECKED = "Lost writes were not checked: add `final: {}` to the file."
 OTHERS_NOT_CHECKED = "Other losses were not checked: add `final: {}` to the file."
 
@@ -98,6 +107,13 @@ class HarmTable(NamedTuple):
         return OTHERS_NOT_CHECKED if "lost" in aspects else NOT_CHECKED
 
 
+def untested_count(*tables: HarmTable) -> str:
+    """What a headline adds, such as `, 2 cells not tested`; empty if all were."""
+    results = (cell.result for table in tables for row in table.rows for cell in row.cells)
+    count = sum(bool(result and result.untested) for result in results)
+    return f", {counted(count, 'cell')} {NOT_TESTED}" * bool(count)
+
+
 def cell_of(result: Result | None, usual: Result, *, is_whole: bool = False, why_not: str = "") -> Cell:
     """The cell of a failure. A design that fails anyway is not called unharmed.
 
@@ -111,8 +127,6 @@ def cell_of(result: Result | None, usual: Result, *, is_whole: bool = False, why
     statements = result.statements(is_whole=is_whole)
     if any(one.aspect not in ("outage", "exit") for one in statements):
         return Cell(result, tuple(statements))
-    if all(has_missed(seed.run) for seed in result.seeds):
-        return Cell(result, (HIT_NOTHING, *statements))
     if statements and not result.typical.impact.users:  # without requests, only the cluster's time says anything
         return Cell(result, tuple(statements))
     is_as_usual = usual.is_broken or any(seed.as_usual for seed in result.seeds)
@@ -126,12 +140,6 @@ def start_row(designs: Sequence[Result], *, is_whole: bool = False) -> Row | Non
         for start in designs
     )
     return Row((START,), tuple(cells)) if any(start.shown for start in designs) else None
-
-
-def has_missed(run: Run) -> bool:
-    """Whether a run has a schedule, and none of its faults hit anything."""
-    plan, summary = run
-    return bool(plan.chaos and summary.effects and summary.effects.injected <= summary.effects.missed)
 
 
 def usual_impact(usual: Result) -> Impact:
@@ -184,7 +192,7 @@ def table_by_fault(designs: Mapping[str, Sequence[Run]], *, is_whole: bool = Fal
     return HarmTable(
         designs=tuple(designs),
         usual=Row((CALM,), tuple(usual_cell(one, with_checks=False, is_whole=is_whole) for one in usual)),
-        rows=tuple(rows),
+        rows=(*rows, *_rows_never_injected(columns, usual)),
         checks=checks if any(cell.statements for cell in checks.cells) else None,
         start=start_row(list(map(at_the_start, columns)), is_whole=is_whole),
         checks_losses=all(map(checks_losses, columns)),
@@ -200,6 +208,16 @@ def _episodes(runs: Sequence[Run]) -> list[tuple[str, tuple[str, ...]]]:
         return [*stepless, *((words.some([_title(step, runs) for step in steps]), steps) for steps in schedules[0])]
     steps = tuple(dict.fromkeys(step for one in schedules for together in one for step in together))
     return [*stepless, *[(FAULTS, steps)] * bool(steps)]
+
+
+def _rows_never_injected(columns: Sequence[Sequence[Run]], usual: Sequence[Result]) -> Iterator[Row]:
+    """A row for each untested step that no run injected."""
+    runs = [run for column in columns for run in column]
+    injected = {name for _, run in runs if run.impact for names in run.impact.steps for name in names}
+    for name in dict.fromkeys(name for run in runs for name, _ in untested_by_name(run) if name not in injected):
+        results = zip((after(column, [name]) for column in columns), usual, strict=True)
+        cells = (cell_of(result if result.untested else None, calm, why_not=NO_STEP) for result, calm in results)
+        yield Row((name.replace("_", " "),), tuple(cells), (name,))
 
 
 def _cell_after(runs: Sequence[Run], usual: Result, steps: Sequence[str], is_whole: bool) -> Cell:

@@ -8,6 +8,7 @@ from splitbrain.experiments.metric_titles import digits, short_value
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.printable import one_line
 from splitbrain.experiments.store.harms import DELIVERY, Cause, Exit, Harm, Impact, Outage, Reply
+from splitbrain.experiments.store.summary import StepRecord
 from splitbrain.experiments.store.timeline import UserGroup
 
 FEW = 5  # fewer requests are only counted, since they show no share or length
@@ -258,6 +259,15 @@ def exits_note(exits: Sequence[Exit]) -> str:
     first = min(exits, key=lambda one: one.at_ms)
     how = f"signal {-first.status}" if first.status < 0 else f"status {first.status}"
     return f"{first.server} ended with {how}" + f", after {one_line(first.line)}" * bool(first.line)
+
+
+def untested_note(steps: Sequence[StepRecord]) -> str:
+    """Why some steps were not tested, and what to add. Of those with one remedy, the first stands for the others."""
+    alike: dict[tuple[str, str], list[StepRecord]] = {}
+    for step in steps:
+        alike.setdefault((step.outcome, step.remedy), []).append(step)
+    texts = (first.text + f" (and {counted(len(rest), 'more step')})" * bool(rest) for first, *rest in alike.values())
+    return ". Also, ".join(texts)
 
 
 def cause_of(outage: Outage) -> Cause:

@@ -50,8 +50,8 @@ class CellCharts:
         return h("p", f"Share of {whole} over time", map(key_entry, keys), cls="harm-legend") if keys else None
 
     def chart(self, row: Row, cell: Cell) -> Markup | None:
-        """None if the row is about no time, or the cell has no run with requests."""
-        if cell.result is None or all(row is not other for other in self._rows):
+        """None if the row is about no time, or the cell has no run with requests, or shows nothing."""
+        if cell.result is None or cell.result.shows_nothing or all(row is not other for other in self._rows):
             return None
         seed, scale = cell.result.typical, _hull(filter(None, (self._scale, self._span(row))))
         if not (scale and _folder(seed) in self._spans and (evidence := self._read(_folder(seed)))):

@@ -9,6 +9,7 @@ from splitbrain.experiments.compare.builder import compare_sides
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.designs import verdict_on_designs
 from splitbrain.experiments.compare.sides import MOST_SIDES, NewestRuns, Runs, by_point
+from splitbrain.experiments.harms.table import HarmTable, untested_count
 from splitbrain.experiments.metrics.client_waits import clients_ran_out_in
 from splitbrain.experiments.overview.broken import untested_in
 from splitbrain.experiments.overview.leader_groups import leader_lines
@@ -77,7 +78,8 @@ def sides_page(
     title = ", ".join(dict.fromkeys(run.plan.experiment for run in runs))
     caveats = (*caveats_of(columns, comparison), *left_out, *drawn.notes)
     notes = [h("p", with_code(caveat), cls="note caveat") for caveat in caveats]
-    heading = first_screen.heading(title, _facts(results, comparison, outcome), runs)
+    state = state_of(results, outcome, [first_screen.harms_of(columns)])
+    heading = first_screen.heading(title, _facts(results, comparison, state), runs)
     answer = _answer(results, columns, comparison, outcome=outcome, pages=drawn.pages)
     head = h("header", heading, answer, notes, cls="head answer")
     data = {"curves": curves, "overlay": overlay.data(columns, drawn.timelines, drawn.pages), **strip_data}
@@ -137,15 +139,16 @@ def _answer(
     )
 
 
-def _facts(results: Overview, comparison: Comparison | None, outcome: GroupOutcome) -> list[Child]:
+def _facts(results: Overview, comparison: Comparison | None, state: Markup) -> list[Child]:
     sides = changes.sides_text(comparison) if comparison else None
-    return [sides, first_screen.facts_of(results), None if results.checks else "no checks", state_of(results, outcome)]
+    return [sides, first_screen.facts_of(results), None if results.checks else "no checks", state]
 
 
-def state_of(results: Overview, outcome: GroupOutcome) -> Markup:
+def state_of(results: Overview, outcome: GroupOutcome, tables: Sequence[HarmTable | None]) -> Markup:
     """`16 of 16 runs ok`."""
-    state = "bad" if not results.ok else "unsure" if outcome.problems else "ok"
-    return h("b", results.verdict, cls=f"word {state}", id="ok")
+    untested = untested_count(*filter(None, tables))
+    state = "bad" if not results.ok else "unsure" if outcome.problems or untested else "ok"
+    return h("b", results.verdict + untested, cls=f"word {state}", id="ok")
 
 
 def verdict_of(results: Overview, comparison: Comparison | None, outcome: GroupOutcome, lines: Sequence[str]) -> Child:

@@ -59,8 +59,9 @@ def survival_page(
     results = first_screen.overview_of(designs, is_group_ok=outcome.is_met)
     title = ", ".join(dict.fromkeys(run.plan.experiment for run in runs))
     fabrics = "on " + " and ".join(dict.fromkeys(FABRIC_TABLE[run.plan.fabric].title for run in runs))
+    state = state_of(results, outcome, [harms for _, harms in tables])
     head = (
-        first_screen.heading(title, [fabrics, words.size_text(found[-1]), state_of(results, outcome)], runs),
+        first_screen.heading(title, [fabrics, words.size_text(found[-1]), state], runs),
         None if comparison else [h("p", line, cls="note") for line in words.facts(found[0])[:1]],
         verdict_of(results, comparison, outcome, [] if comparison else verdict_on_designs(runs)),
         [_table(design, *pair) for design, pair in zip(by_design, tables, strict=True)],

@@ -11,6 +11,7 @@ from splitbrain.experiments.overview.broken import all_broken
 from splitbrain.experiments.overview.caveats import caveats, of_missing_values
 from splitbrain.experiments.overview.check_results import EXPECTED_FAILURE, checked_text, checker_of
 from splitbrain.experiments.overview.measured import references, value_words
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.reference import glossary
 from splitbrain.experiments.report.markup import Child, Markup, h, with_code
 from splitbrain.experiments.report.words import SIGNS, State, table, word
@@ -80,6 +81,8 @@ def outcome(stored: StoredRun) -> Markup:
         words = f"{words}: {', '.join(names[:NAMED])}{more}"
     elif any(failure.outcome == EXPECTED_FAILURE for failure in broken):
         state, sign, words = "unsure", SIGNS["bad"], EXPECTED_FAILURE.capitalize()
+    if stored.summary is not None and (untested := stored.summary.untested_steps):
+        state, words = "unsure" if state == "ok" else state, f"{words}, {counted(len(untested), 'step')} not tested"
     reasons: list[Child] = [
         h("p", h("b", f"{failure.headline}: "), failure.because)
         for failure in broken

@@ -183,8 +183,19 @@ class Summary(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def untested_steps(self) -> tuple[StepRecord, ...]:
-        """The steps that the run did not test. For a run of an earlier release, call `overview.stored` first."""
-        return tuple(step for step in (self.effects and self.effects.steps) or () if step.is_untested)
+        """The steps that the run did not test, and the optional ones too if no fault hit anything.
+
+        For a run of an earlier release, call `overview.stored` first.
+        """
+        effects = self.effects or Effects()
+        short = (step for step in effects.steps or () if step.outcome != "injected")
+        return tuple(step for step in short if step.is_untested or effects.injected <= effects.missed)
+
+    @property
+    def remarks_beside_harms(self) -> tuple[str, ...]:
+        """The remarks on its faults, without those that a table of harms has as notes."""
+        in_table = {step.note for step in self.untested_steps}
+        return tuple(remark for remark in (self.effects or Effects()).remarks if remark not in in_table)
 
     def contract(self) -> dict[str, Any]:
         """The JSON object of one run that `--json` prints; it has some keys, such as `notes`, only if not empty."""

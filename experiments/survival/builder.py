@@ -7,7 +7,6 @@ from typing import TypeAlias
 from splitbrain.actors.routing import LATE_MARGIN_NS
 from splitbrain.experiments.harms.result import Seed, whole
 from splitbrain.experiments.harms.runs import against_calm
-from splitbrain.experiments.harms.table import has_missed
 from splitbrain.experiments.over_seeds import over_seeds
 from splitbrain.experiments.overview.results import Run
 from splitbrain.experiments.plan import Plan
@@ -112,14 +111,16 @@ def _place(name: str, runs: Sequence[Run], calm: Mapping[int, Run]) -> Place:
 def _downtime_ms(run: Run, calm: Run | None) -> float | None:
     """That of the users who suffer most.
 
-    None if the run ended early or had no users, and in place of a 0 that shows nothing: its faults hit nothing, or all
-    users are down without them too.
+    None if the run ended early or had no users, and in place of a 0 that shows nothing: a step was not tested, its
+    faults hit nothing, or all users are down without them too.
     """
     plan, summary = run
     pools = list(_beside(run, calm))
     time_ms = max((max(0.0, pool.downtime_ms - usual_ms) for pool, usual_ms in pools), default=None)
     is_always_down = calm and not any(is_longer(_measured_ns(plan) / 1e6, usual_ms) for _, usual_ms in pools)
-    shows_nothing = (has_missed(run) and not time_ms) or (is_always_down and not is_longer(time_ms or 0, 0))
+    is_idle = plan.chaos and summary.effects and summary.effects.injected <= summary.effects.missed
+    is_untested = is_idle or summary.untested_steps
+    shows_nothing = (is_untested and not time_ms) or (is_always_down and not is_longer(time_ms or 0, 0))
     return None if summary.state != "complete" or shows_nothing else time_ms
 
 

@@ -159,6 +159,7 @@ def _cell_record(cell: Outcome, gravest: Place) -> dict[str, Any]:
         "start_harms": _plain(impact.start_harms),
         "outages": _plain(impact.outages),
         "exits": _plain(tuple(one for place in cell.places for one in place.result.exits)),
+        "not_tested": _untested(cell.places),
         "run": summary.run,
         "places": list(map(_place_record, cell.places)),
     }
@@ -170,8 +171,13 @@ def _place_record(place: Place) -> dict[str, Any]:
         "downtime_ms": place.median_ms if place.downtime_ms else None,
         "marks": list(place.marks),
         "harms": _plain(_harms(place, [place])),
+        "not_tested": _untested([place]),
         "runs": [summary.run for _, summary in place.runs],
     }
+
+
+def _untested(places: Sequence[Place]) -> Any:
+    return _plain(list(dict.fromkeys(step for place in places for _, run in place.runs for step in run.untested_steps)))
 
 
 def _harms(place: Place, places: Sequence[Place]) -> tuple[Harm, ...]:

@@ -8,10 +8,12 @@ from flask import g
 from splitbrain.experiments.compare.designs import verdict_on_designs
 from splitbrain.experiments.harms import answer
 from splitbrain.experiments.harms.runs import Run, against_calm
-from splitbrain.experiments.harms.table import NO_HARM, HarmTable, table_by_fault
+from splitbrain.experiments.harms.table import NO_HARM, HarmTable, table_by_fault, untested_count
+from splitbrain.experiments.overview.stored import with_users
 from splitbrain.experiments.plan import point_name
 from splitbrain.experiments.plan.scenarios import has_designs
 from splitbrain.experiments.plan.short_names import short_names
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.report.markup import Child, h
 from splitbrain.experiments.store import StoredRun, StoreError, open_run
 from splitbrain.experiments.survival.fault_variants import shown_survival
@@ -46,10 +48,10 @@ def outcome_of(group: Row) -> Child:
 
 
 def _outcome(stored: Sequence[StoredRun]) -> Child:
-    runs = [(run.plan, run.summary) for run in stored if run.summary and run.summary.impact]
-    if len(runs) < len(stored):  # the harms of an earlier release's run take reading its whole history
+    # The harms of an earlier release's run take reading its whole history.
+    if not all(run.summary and run.summary.impact for run in stored):
         return NO_OUTCOME
-    table = _table(against_calm(runs))
+    table = _table(against_calm((run.plan, run.summary) for run in map(with_users, stored) if run.summary))
     return [*_verdict(stored), *(h("p", text) for text in _worst_harms(table))] or NO_OUTCOME
 
 
@@ -79,3 +81,5 @@ def _worst_harms(table: HarmTable) -> Iterator[str]:
             yield "worst for both: " * (len(texts) > 1 and texts[0] != NO_HARM.text) + texts[0]
         else:
             yield from (f"worst for {name}: {text}" for name, text in zip(table.designs, texts, strict=True))
+    elif untested := untested_count(table):
+        yield counted(len(table.designs), "design") + untested
