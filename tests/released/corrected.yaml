@@ -48,6 +48,10 @@
   step: ^run first\.yaml$
   fact: ^\.runs\[\]\.harms\[\]\.is_unknown\b
   why: In the starter with services, stale reads of a cache counted as writes that may be lost.
+- until: 90b72ae
+  step: ^defaults$
+  fact: Controller\.first_voters$
+  why: A learner or a removed server counted as down, so a step was skipped although all voters were up.
 
 # A later release already differed in these, before there was a test. Add none.
 - until: d2d33dd

@@ -15,7 +15,7 @@ from support.debugging import session_of, written
 from support.releases import DIGESTS, FINDINGS, RELEASED, RELEASES, digest_of, relocated, runs_program
 
 from splitbrain.experiments.debugger.session import Played
-from splitbrain.experiments.defaults import CHANGES, CURRENT, FIRST, values_at
+from splitbrain.experiments.defaults import CHANGES, COUNTS_VOTERS, CURRENT, FIRST, values_at
 from splitbrain.experiments.plan.actors import CATCHES_UP, DECLARES_READS, DECLARES_WAITS
 from splitbrain.experiments.run.runner import RECORDS_UNSEEN, STRICT_INVARIANTS
 from splitbrain.experiments.run.sweep import SHARES_TIMES
@@ -73,6 +73,7 @@ def test_each_changed_default_is_recorded():
     assert {change.setting for change in CHANGES} <= changeable | NESTED | {
         REFUSES_IN_STEPS,
         RECORDS_UNSEEN,
+        COUNTS_VOTERS,
         *(CATCHES_UP, DECLARES_READS, DECLARES_WAITS),
         ROLES_OF,
         STRICT_INVARIANTS,
