@@ -28,7 +28,7 @@ MEANINGS = {
     "n": "replicas replication replication_factor rf",
     "r": "read_quorum",
     "w": "write_quorum",
-    "conflicts": "conflict_resolution resolution",
+    "conflicts": "conflict_resolution resolution versioning",
     "register": "kv key_value read_write rw",
     "rate": "qps rps ops_per_second",
     "retry": "retries max_retries",
@@ -48,6 +48,8 @@ MEANINGS = {
     "stale_reads_share": "stale_reads",
     "latency_p50_ms": "p50 p50_latency latency_p50",
     "latency_p99_ms": "p99 p99_latency latency_p99",
+    "downtime_ms": "downtime",
+    "down": "downtime",
     "ok_fraction": "success_rate",
     "ms": "msec millis",
     "s": "sec secs seconds",
@@ -107,13 +109,16 @@ def comes_near(word: str, names: Collection[str]) -> list[str]:
 
 
 def did_you_mean(word: str, known: Iterable[str], all_of_them: str = "") -> str:
-    """The end of an error message about an unknown word: similar names, or else the known names.
+    """The end of an error message about an unknown word: the name that is surely meant, or else the known names.
+
+    A word that is only a part of several names means none of them for sure.
 
     Args:
         all_of_them: the command that lists all names; mentioned if there are too many for the message.
     """
     names = list(known)
-    if near := comes_near(word, names):
+    near = comes_near(word, names)
+    if len(near) == 1 or meanings(word, near) or same_or_mistyped(word, near):
         return f"did you mean {' or '.join(near)}?"
     return there_are(names, all_of_them, word)
 

@@ -12,11 +12,12 @@ from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.claims.terms import explained
 from splitbrain.experiments.cli.output import Answer, answering, is_json_output, plain_table
 from splitbrain.experiments.folding import screen_width
-from splitbrain.experiments.near_words import did_you_mean
+from splitbrain.experiments.near_words import comes_near
 from splitbrain.experiments.reference import glossary
 from splitbrain.experiments.spec.hints.samples import sample_step
 from splitbrain.experiments.spec.hints.values import flow
 from splitbrain.experiments.spec.messages import SIMILAR_SYSTEMS
+from splitbrain.experiments.spec.short_forms import WORKLOAD_ALIASES
 
 MOST_SHOWN = 3  # experiments that use a name
 
@@ -34,6 +35,7 @@ def explain(term: str) -> Answer:
     splitbrain explain linearizable
     splitbrain explain unanswered
     """
+    term = WORKLOAD_ALIASES.get(term, term)
     entries = explained(term) or glossary.find(term)
     if not entries and "." in term:  # a path, as --set takes it
         entries = glossary.find(term.rpartition(".")[2])
@@ -41,8 +43,9 @@ def explain(term: str) -> Answer:
         entries = next(filter(None, map(glossary.find, glossary.inflections(term))), [])
         term = entries[0].name if entries else term
     if not entries:
-        advice = did_you_mean(term, glossary.names())
-        if not advice.startswith("did you mean"):  # the first few of a thousand names are no help
+        near = comes_near(term, glossary.names())
+        advice = f"did you mean {' or '.join(near)}?"
+        if not near:  # the first few of a thousand names are no help
             advice = "`splitbrain list terms` and `splitbrain list keys` show the words that are explained"
         if similar := SIMILAR_SYSTEMS.get(term.lower()):
             advice = f"the most similar built-in system is {similar}: `splitbrain explain {similar}`"

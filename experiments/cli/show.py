@@ -27,7 +27,7 @@ from splitbrain.experiments.survival.calm_runs import measured_in_group
 @click.command
 @click.argument("run", metavar="[RUN|GROUP]", required=False)
 @click.option("--labels", is_flag=True, help="Show metrics by region and function too.")
-@click.option("--variant", multiple=True, help="With --scenario: the variant of the cell.")
+@click.option("--variant", multiple=True, help="Show only this variant's runs; with --scenario, its cell.")
 @click.option(
     "--scenario", multiple=True, metavar="NAME[@PLACE]", help="Show this cell and its run; default: at its worst place."
 )
@@ -58,11 +58,22 @@ def show(
     is_cell = variant is not None or scenario is not None
     if len(group) == 1 and not (lacks_others(group[0], run) or is_cell or markdown):
         return _run(measured_in_group(group[0]), labels=labels)
-    from splitbrain.experiments.cli.show_group import cell_and_run, show_group, show_markdown  # lazy: only for groups
+    from splitbrain.experiments.cli.show_group import (  # lazy: only for groups
+        cell_and_run,
+        has_one_cell,
+        of_variant,
+        show_group,
+        show_markdown,
+    )
     from splitbrain.experiments.cli.survival_screen import print_cell
 
     if is_cell and markdown:
         raise BadRequest("--markdown prints the whole table; leave out --variant and --scenario")
+    if variant is not None and scenario is None and not has_one_cell(group, variant):
+        runs = of_variant(run, group, variant)
+        if len(runs) == 1:
+            return _run(measured_in_group(runs[0]), labels=labels)
+        return show_group(run, group, labels=labels, only=runs)
     if is_cell:
         cell, stored = cell_and_run(run, group, variant, scenario)
         answer = _run(stored, labels=labels)

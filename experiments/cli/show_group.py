@@ -15,6 +15,7 @@ from splitbrain.experiments.harms.markdown import paragraphs
 from splitbrain.experiments.harms.runs import with_harms
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.overview.stored import with_users
+from splitbrain.experiments.plan.scenarios import design_of
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.store import StoredRun
 from splitbrain.experiments.store.lost import lost_runs
@@ -22,14 +23,20 @@ from splitbrain.experiments.store.naming import some
 from splitbrain.experiments.survival.calm_runs import measured_together
 from splitbrain.experiments.survival.fault_variants import shown_survival
 from splitbrain.experiments.survival.markdown import group_lines
+from splitbrain.experiments.survival.names import design_names
 from splitbrain.experiments.survival.table import Place, Survival
 
 _Choice = TypeVar("_Choice")
 
 
-def show_group(name: str, runs: Sequence[StoredRun], *, labels: bool = False) -> Answer:
-    """Show the runs of a group or tag, and name those that are lost. `labels` adds a table of all metrics."""
-    lost, runs = lost_runs(runs), _with_harms(_without_repeated(runs))
+def show_group(name: str, runs: Sequence[StoredRun], *, labels: bool = False, only: Sequence[StoredRun] = ()) -> Answer:
+    """Show the runs of a group or tag, and name those that are lost.
+
+    Args:
+        labels: add a table of all metrics.
+        only: those of the runs to show; by default all.
+    """
+    lost, runs = lost_runs(runs), _with_harms(_without_repeated(only or runs))
     done = _finished(runs)
     groups = {run.origin.group for run in runs}
     name = groups.pop() if len(groups) == 1 else name  # unlike @last-group, an id does not change later
@@ -59,11 +66,29 @@ def show_markdown(name: str, runs: Sequence[StoredRun]) -> Answer:
     return show_group(name, runs)._replace(view=lambda out: print(*lines, sep="\n", file=out.file))
 
 
+def of_variant(name: str, runs: Sequence[StoredRun], variant: str) -> list[StoredRun]:
+    """The runs of a variant, or of one of its points in a matrix. Raises BadRequest."""
+    by_name: dict[str, list[StoredRun]] = {}
+    designs = design_names([run.plan for run in runs])
+    for run in runs:
+        for called in filter(None, dict.fromkeys((run.plan.variant, designs[design_of(run.plan)]))):
+            by_name.setdefault(called, []).append(run)
+    if variant not in by_name:
+        raise BadRequest(f"--variant {variant}: {name} has no such variant; {did_you_mean(variant, by_name)}")
+    return by_name[variant]
+
+
+def has_one_cell(runs: Sequence[StoredRun], variant: str) -> bool:
+    """Whether a group has a table of one scenario, in which a variant alone selects a cell."""
+    table = _survival(runs)
+    return table is not None and variant in table.designs and len(table.rows) == 1
+
+
 def cell_and_run(
     name: str, runs: Sequence[StoredRun], variant: str | None, scenario: str | None
 ) -> tuple[Survival, StoredRun]:
     """A table with only one cell, and the run that stands for it or for one of its places. Raises BadRequest."""
-    table = _table(name, runs, "--variant" if scenario is None else "--scenario")
+    table = _table(name, runs, "--scenario")
     column = _chosen("--variant", variant, {design: index for index, design in enumerate(table.designs)})
     places: dict[str, tuple[str, Place]] = {}
     for row in table.rows:
@@ -86,9 +111,13 @@ def _chosen(option: str, name: str | None, choices: Mapping[str, _Choice]) -> _C
     return choices[min(choices) if name is None else name]
 
 
-def _table(name: str, runs: Sequence[StoredRun], option: str) -> Survival:
+def _survival(runs: Sequence[StoredRun]) -> Survival | None:
     done = _finished(list(map(with_users, _with_harms(_without_repeated(runs)))))
-    if table := shown_survival([(run.plan, run.summary) for run in done]):
+    return shown_survival([(run.plan, run.summary) for run in done])
+
+
+def _table(name: str, runs: Sequence[StoredRun], option: str) -> Survival:
+    if table := _survival(runs):
         return table
     raise BadRequest(f"{option} needs a group that ran under several scenarios, and {name} is none; leave it out")
 

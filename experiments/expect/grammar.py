@@ -227,6 +227,9 @@ class _Reader(ArithmeticReader[Expression]):
         return _number(match["number"], match["apart"] or match["unit"] or "")
 
     def name(self, match: re.Match[str]) -> Expression:
+        words = re.match(r"\w+( +[A-Za-z]\w*)+(?= *[<>=!])", match.string[match.start("name") :])
+        if words and match["name"] not in METRICS:  # a hint for the first word alone would mislead
+            raise MalformedExpectation(f"there is no metric {words[0]!r}; `splitbrain list metrics` shows them")
         return _reference(match["name"], match["labels"] or "", self.own)
 
     def combined(self, sign: str, left: Expression, right: Expression) -> Expression:

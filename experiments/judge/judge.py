@@ -88,12 +88,17 @@ def judge_run(
     expected = tuple(_expected(line, trusted_metrics, verdicts, reasons) for line in plan.expect)
     unnamed = [verdict for name, verdict in verdicts.items() if name not in named]
     is_met = all(line.holds is True for line in expected) and all(verdict.valid is True for verdict in unnamed)
+    notes = [*one_client.notes_on(ordinary_operations(recording)), *filter(None, [clients_ran_out(measured)])]
+    if failed := [line.text for line in expected if line.holds is False]:
+        from splitbrain.experiments.judge.first_election import warm_up_notes  # lazy: most expectations hold
+
+        notes += warm_up_notes(failed, recording, trusted_metrics)
     judged = Judged(
         verdicts=verdicts,
         metrics={name: value for name, value in measured.items() if value is not None and math.isfinite(value)},
         expect=expected,
         ok=is_met and not check_errors(verdicts) and not metric_errors(no_value),
-        notes=(*one_client.notes_on(ordinary_operations(recording)), *filter(None, [clients_ran_out(measured)])),
+        notes=tuple(notes),
         no_value=no_value,
         untested=_untested(plan, recording, verdicts),
     )

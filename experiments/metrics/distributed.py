@@ -201,6 +201,7 @@ DISTRIBUTED = (
         "orders that have no event in the end",
         summed("orders", _events_lost),
         of_final_state=True,
+        models=("orders",),
     ),
     _of_orders(
         "events_phantom",
@@ -208,6 +209,7 @@ DISTRIBUTED = (
         "events whose order does not exist in the end",
         summed("orders", _events_phantom),
         of_final_state=True,
+        models=("orders",),
     ),
     _of_orders(
         "events_doubled",
@@ -215,5 +217,6 @@ DISTRIBUTED = (
         "orders whose event had its effect more than once",
         summed("orders", _events_doubled),
         of_final_state=True,
+        models=("orders",),
     ),
 )

@@ -137,5 +137,6 @@ EVENT_STORES = (
         "lower",
         events=(Replayed,),
         of_run=True,
+        models=("ledger",),
     ),
 )

@@ -9,6 +9,7 @@ from splitbrain.actors.history import Operation
 from splitbrain.experiments.checkers.final_reads import why_unfinished
 from splitbrain.experiments.checkers.functions import READS
 from splitbrain.experiments.metrics import stale_reads
+from splitbrain.experiments.metrics.missed_writes import MODELS
 from splitbrain.experiments.metrics.once_per_run import once_per_history
 from splitbrain.experiments.metrics.sample import Metric, NoValue, Sample, total
 from splitbrain.experiments.metrics.stale_reads import has_registers_or_sets, histories_by_store
@@ -104,5 +105,6 @@ FINAL_READS = (
         more="It needs `final`, and values that are written once. A register lacks the writes that began after the "
         "write of its final value had ended, so a lost write that was overwritten later does not count.",
         of_final_state=True,
+        models=MODELS,
     ),
 )

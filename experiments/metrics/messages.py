@@ -119,6 +119,7 @@ MESSAGES = (
         "lower",
         more=_WHOLE_RUN,
         of_final_state=True,
+        models=("messages",),
     ),
     Metric(
         "undelivered_messages",
@@ -128,6 +129,7 @@ MESSAGES = (
         "lower",
         more=_WHOLE_RUN,
         of_final_state=True,
+        models=("messages",),
     ),
     Metric(
         "doubled_messages",
@@ -137,6 +139,7 @@ MESSAGES = (
         "lower",
         more=_WHOLE_RUN,
         of_final_state=True,
+        models=("messages",),
     ),
     Metric(
         "rebalances",

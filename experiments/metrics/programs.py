@@ -53,6 +53,7 @@ PROGRAMS = (
             f"{share} of the times until all reads of a program's set or broadcast have an element",
             partial(_stable_latency_ms, share=share),
             more=STABLE,
+            models=("linearizable-set",),
         )
         for share in SHARES
     ),

@@ -141,7 +141,7 @@ def _rto(sample: Sample) -> float | None:
     return in_ms(max(recoveries_ns(sample.recording), default=None))
 
 
-_of_items = partial(Metric, better="lower", of_run=True)
+_of_items = partial(Metric, better="lower", of_run=True, models=("carts",))
 _of_changes = partial(Metric, better="lower", least=0.05, events=(ChangeHeld,))
 _of_failover = partial(Metric, better="lower", least=0.1, events=(RegionMarked,), of_run=True)
 

@@ -18,6 +18,7 @@ from splitbrain.experiments.checkers.internal.membership import detections
 from splitbrain.experiments.metrics import replication
 from splitbrain.experiments.metrics.false_conflicts import false_conflicts
 from splitbrain.experiments.metrics.final_reads import lost_writes, shows_all_losses
+from splitbrain.experiments.metrics.missed_writes import MODELS
 from splitbrain.experiments.metrics.once_per_run import once_per_history
 from splitbrain.experiments.metrics.operations import P99_NEEDS
 from splitbrain.experiments.metrics.percentiles import percentile, sorted_ns
@@ -229,6 +230,7 @@ REPLICAS = (
         more="Without `final`, a read proves a loss only if the write had time to reach it. A register hides a lost "
         "write once it is overwritten; a set with final reads shows all of them.",
         of_final_state=True,
+        models=(*MODELS, *SIBLINGS),
     ),
     Metric(
         "writes_lost_is_bound",
@@ -238,6 +240,7 @@ REPLICAS = (
         _writes_lost_is_bound,
         "lower",
         of_final_state=True,
+        models=MODELS,
     ),
     Metric(
         "siblings_false",
@@ -246,6 +249,7 @@ REPLICAS = (
         _certain(lambda judged: judged.false_siblings),
         "lower",
         of_final_state=True,
+        models=SIBLINGS,
     ),
     Metric(
         "resurrected",
@@ -254,6 +258,7 @@ REPLICAS = (
         _certain(lambda judged: judged.resurrected),
         "lower",
         of_final_state=True,
+        models=SIBLINGS,
     ),
     Metric(
         "false_conflicts",
@@ -261,6 +266,7 @@ REPLICAS = (
         "gets that return a value together with one that had replaced it",
         _false_conflicts,
         "lower",
+        models=SIBLINGS,
     ),
     Metric(
         "siblings_max",
@@ -268,6 +274,7 @@ REPLICAS = (
         "most siblings of a get",
         _siblings_max,
         "lower",
+        models=SIBLINGS,
     ),
     Metric(
         "stale_reads_share",
@@ -279,6 +286,7 @@ REPLICAS = (
         "lower",
         0.001,
         "absolute",
+        models=(*MODELS, *SIBLINGS),
     ),
     Metric(
         "stale_age_max_ms",
@@ -288,6 +296,7 @@ REPLICAS = (
         lambda sample: _staleness(sample)[1],
         "lower",
         0.1,
+        models=(*MODELS, *SIBLINGS),
     ),
     Metric(
         "clock_entries_mean",
@@ -432,6 +441,7 @@ REPLICAS = (
         lambda sample: replication.scan_shards(sample.operations),
         "lower",
         0.05,
+        functions=("scan",),
     ),
     Metric(
         "keys_moved_share",

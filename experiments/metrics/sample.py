@@ -201,6 +201,8 @@ class Metric(NamedTuple):
     of_run: bool = False  # whether it exists only for the whole run, not per service
     more: str = ""  # a longer explanation, if the formula is not enough
     of_final_state: bool = False  # whether it includes the final phase; other metrics end before that phase's wait
+    models: tuple[str, ...] = ()  # it has a value only with a workload of one of these models; (): of any
+    functions: tuple[str, ...] = ()  # the same for the functions that a workload calls
 
     def of(self, sample: Sample) -> float | None:
         """The metric's value; None without data, or if its assumptions don't hold."""
@@ -218,6 +220,11 @@ class Metric(NamedTuple):
     def is_told(self, events: Collection[type[Event]]) -> bool:
         """Whether a system that emits these events has this metric."""
         return not self.events or not set(self.events).isdisjoint(events)
+
+    def fits(self, model: str, functions: Collection[str]) -> bool:
+        """Whether a workload may give it a value. One that declares no functions may call any."""
+        is_called = not self.functions or not functions or not set(self.functions).isdisjoint(functions)
+        return is_called and (not self.models or model in self.models)
 
     @property
     def of_performance(self) -> bool:

@@ -14,6 +14,8 @@ from typing import NamedTuple
 from splitbrain.actors.events.replicas import Configured, Trips
 from splitbrain.actors.history import Operation
 from splitbrain.actors.message import NodeId
+from splitbrain.experiments.checkers.checker import SIBLINGS
+from splitbrain.experiments.metrics.missed_writes import MODELS
 from splitbrain.experiments.metrics.replication import trips_by_link, with_siblings
 from splitbrain.experiments.metrics.sample import Metric, NoValue, Outcome
 from splitbrain.experiments.metrics.stale_reads import EDGES_MS, stale_reads
@@ -179,6 +181,7 @@ STALENESS = (
         0.01,
         "absolute",
         labels=("age",),
+        models=(*MODELS, *SIBLINGS),
     ),
     Metric(
         "pbs_stale_share",
@@ -186,5 +189,6 @@ STALENESS = (
         "what PBS predicts of the same gets, by Monte Carlo over the run's own round trips",
         lambda sample: _overall(sample.recording, "pbs_stale_share"),
         labels=("age",),
+        models=SIBLINGS,
     ),
 )

@@ -139,18 +139,21 @@ TRANSACTIONS = (
         "committed transactions that read what was rolled back, or replaced by its own writer (P1)",
         _counted(Anomalies.dirty_reads),
         more=OF_VALUES,
+        functions=("txn",),
     ),
     _row(
         "nonrepeatable_reads",
         "count",
         "committed transactions that read a key twice and got different values, or found it deleted (P2)",
         _counted(Anomalies.nonrepeatable_reads),
+        functions=("txn",),
     ),
     _row(
         "phantom_reads",
         "count",
         "committed transactions that read a range twice and got different keys (P3)",
         _counted(Anomalies.phantom_reads),
+        functions=("txn",),
     ),
     _row(
         "lost_updates",
@@ -158,6 +161,7 @@ TRANSACTIONS = (
         "committed updates that read and replaced the same value as an earlier one, so that only one lasts (P4)",
         _counted(Anomalies.lost_updates),
         more=OF_VALUES,
+        functions=("txn",),
     ),
     _row(
         "write_skews",
@@ -165,6 +169,7 @@ TRANSACTIONS = (
         "pairs of committed transactions that each read what the other read and replaced, and share no write (A5B)",
         _counted(Anomalies.write_skews),
         more=OF_VALUES,
+        functions=("txn",),
     ),
     _row("oversold", "count", "acknowledged orders of an item that was already sold", _oversold, labels=BY),
     _row(
@@ -174,11 +179,13 @@ TRANSACTIONS = (
         _sale_latency_p50_ms,
         least=0.05,
         labels=BY,
+        functions=("txn", "buy"),
     ),
     _row(
         "wrong_totals",
         "count",
         "reports in which the number of orders differs from the number of items sold",
         _counted(_wrong_totals),
+        functions=("txn",),
     ),
 )

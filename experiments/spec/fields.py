@@ -5,6 +5,7 @@ it. The same model is used for parsing, error messages, the JSON Schema and the 
 """
 
 import inspect
+import os
 import types
 from collections.abc import Callable, Container, Mapping
 from functools import cache
@@ -171,8 +172,8 @@ def seeds(value: Any) -> tuple[int, ...]:
 
 def capacity(value: Any) -> Capacity:
     """Read a machine's costs from the file that `value` names."""
-    if not isinstance(value, str):
-        raise ValueError(f"{value!r} is not a file; `splitbrain calibrate machine.yaml` makes one")
+    if not isinstance(value, str) or (value[:1].isdigit() and not os.path.exists(local_path(value))):
+        raise ValueError(f"{value!r} is not a file of `splitbrain calibrate`; the key that limits a server is `cpu`")
     try:
         return read_capacity(local_path(value))
     except CapacityError as error:

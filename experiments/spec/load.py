@@ -42,7 +42,7 @@ from splitbrain.experiments.spec.problem import Finding, InvalidFile, Problem, p
 from splitbrain.experiments.spec.products import Like, origin_of, problem_at, resolved
 from splitbrain.experiments.spec.real_checks import fabric_for
 from splitbrain.experiments.spec.relative_paths import experiment_folders, file_in, resolve_paths
-from splitbrain.experiments.spec.short_forms import expanded
+from splitbrain.experiments.spec.short_forms import expanded, long_path
 from splitbrain.experiments.spec.warning_checks import named_warnings, warnings_for_code
 from splitbrain.experiments.spec.warning_table import Named, Warn
 
@@ -453,6 +453,7 @@ def why_overridden(path: str, points: Sequence[Point]) -> str:
 
 def _overlap(path: str, other: str) -> bool:
     """Whether two dotted paths are equal, or one lies inside the other."""
+    path, other = long_path(path), long_path(other)
     return f"{path}.".startswith(f"{other}.") or f"{other}.".startswith(f"{path}.")
 
 

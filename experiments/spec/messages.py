@@ -4,6 +4,7 @@ from collections.abc import Iterable, Sequence
 from typing import Any
 
 from splitbrain.actors.settings import file_key
+from splitbrain.chaos.faults import FAULTS
 from splitbrain.experiments.near_words import meanings, parts_of, same_or_mistyped, there_are
 from splitbrain.experiments.spec.problem import Path
 
@@ -76,6 +77,21 @@ _PRODUCTS = {
 }
 SIMILAR_SYSTEMS = {product: system for system, products in _PRODUCTS.items() for product in products.split()}
 """Well-known products and protocols, each with the built-in system that is most like it."""
+SKIPPED_SYNCS = (
+    "to skip syncs and then lose power, use the step {at: 5s, lost_writes: {nodes: all}, for: 5s, max_affected: all}"
+)
+_SYNC = "fsync sync no_fsync no_sync skip_fsync unsafe_no_fsync durable"
+_OTHER_WAYS = (
+    (_SYNC, "sync_every", "to answer before the sync, write sync_every: 1s; with 0s each write is synced first"),
+    (_SYNC, "pre_vote", f"Raft always syncs; {SKIPPED_SYNCS}"),
+    (
+        "leader_transfer leadership_transfer transfer_leadership handover",
+        "pre_vote",
+        "the step decides that: in rolling_restart, a leader hands over with stop: drain, and not with stop: kill",
+    ),
+    ("backoff exponential_backoff", "retry", "it is a factor in retry: {backoff: 2}, the default; write 1 for none"),
+)
+"""Other tools' settings that no renamed key replaces: their names, a key of the mapping they fit, and the remedy."""
 LIKE = "like"
 SYSTEM_OF_PRODUCT = {"cassandra": "dynamo", "etcd": "raft"}
 """The values of `like`, each with the system that takes it. Their settings are in experiments/products."""
@@ -120,6 +136,10 @@ def unknown_key(key: str, known: Iterable[str], parent: Path = ()) -> str:
         )
     if near := meanings(key, known) or same_or_mistyped(key, known):
         return f"unknown key {key!r}; did you mean {' or '.join(near)}?"
+    if way := other_way(key, known):
+        return f"unknown key {key!r}; {way}"
+    if above[:1] == ["chaos"] and (keys := _fault_keys(key, above, known)):
+        return f"unknown key {key!r}; {keys}"
     if above == ["chaos"]:
         return f"unknown key {key!r}; steps of the schedule go in a list, as in - {{at: 5s, crash: {{nodes: n1}}}}"
     if others := _systems_with(key) if above[:1] == ["system"] and len(above) == 2 else []:
@@ -129,27 +149,24 @@ def unknown_key(key: str, known: Iterable[str], parent: Path = ()) -> str:
         return f"unknown key {key!r}; did you mean {near[0]}? It is written as {near[0]}: {UNFOLDED[near[0]]}"
     is_choice = above[-1:] in (["system"], ["workload"]) or "until" in known
     remedy = "" if is_choice else "leave it out, or use another: "
-    if not is_choice and "chaos" not in above and (places := _places_with(key)):
-        remedy = f"it is a key of {' and of '.join(places)}; here "
     listed = sorted(known, key=lambda name: name not in USUAL)
     return f"unknown key {key!r}; {remedy}{there_are(listed, _shown_by(above), key)}"
 
 
-def _places_with(key: str) -> list[str]:
-    """The parts of a file that have a key of this name, each with its meaning there, which may not be the guess."""
-    from splitbrain.experiments.spec import file_model, models, schedule  # lazy: they import this module
+def _fault_keys(key: str, above: Sequence[str], known: Sequence[str]) -> str:
+    """The keys of the fault that an unknown key of a step is in, or that it means; empty if there is none."""
+    from splitbrain.experiments.spec.hints.steps import explained_keys, fault_meant  # lazy: it imports this module
 
-    places = {
-        "the top level": models.file_model(),
-        "cluster": models.cluster_model(),
-        "a step in chaos": schedule.step_model(),
-    }
-    return [
-        f"{place} ({field.key.description})" if field.key.description else place
-        for place, model in places.items()
-        for field in file_model.fields_of(model).values()
-        if field.name == key
-    ]
+    if above[-1] in FAULTS:
+        return f"leave it out, or use another: {explained_keys(above[-1])}"
+    fault = fault_meant(key)
+    return f"did you mean {fault}? It has {explained_keys(fault)}" if fault and fault in known else ""
+
+
+def other_way(key: str, known: Sequence[str]) -> str:
+    """How a file does what other tools do by a setting of this name; empty if that is not known here."""
+    word = "_".join(parts_of(key))
+    return next((way for words, beside, way in _OTHER_WAYS if word in words.split() and beside in known), "")
 
 
 def _systems_with(key: str) -> list[str]:

@@ -234,7 +234,7 @@ def _end(path: Path, step: Any, duration_ns: int) -> Iterator[Finding]:
         yield from _condition((*path, "until"), step.until)
     elif step.until is not None and step.at is not None and step.until <= step.at:
         yield (*path, "until"), "that is no later than at: the fault would last no time"
-    elif step.until is not None and step.for_ is not None:
+    elif step.until is not None and step.for_ is not None and all(getattr(step, kind) is None for kind in BLOCKS):
         remedy = ", or write `end` to stop the injections" if step.every or step.random else ""
         yield (*path, "until"), f"`for` says how long already; leave one out{remedy}"
 
@@ -244,7 +244,10 @@ def _block(path: Path, step: Any, kind: str, duration_ns: int, topology: Topolog
         yield (*path, "max_affected"), f"a {kind} takes no server down itself; say max_affected in the steps that do"
     for key in ("for_", "until"):
         if getattr(step, key) is not None:
-            yield (*path, key.rstrip("_")), f"a {kind} ends with what is in it; say {key.rstrip('_')} there"
+            remedy = "leave it out" if kind == "wait" else f"move `{key.rstrip('_')}` into each of its steps"
+            if key == "until" and isinstance(step.until, int) and (step.every or step.random):
+                remedy = "to stop the repetitions, write `end` in place of `until`"
+            yield (*path, key.rstrip("_")), f"a {kind} ends with what is in it; {remedy}"
     for index, child in enumerate(getattr(step, kind) if kind != "wait" else ()):
         here = (*path, kind, index)
         for name in (*STARTS, *NEEDS):

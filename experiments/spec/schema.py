@@ -10,7 +10,7 @@ from splitbrain.chaos.faults import FAULTS
 from splitbrain.experiments.spec import mixes
 from splitbrain.experiments.spec.models import file_model
 from splitbrain.experiments.spec.overrides import REPLACE
-from splitbrain.experiments.spec.short_forms import bare_key, has_two_ends
+from splitbrain.experiments.spec.short_forms import WORKLOAD_ALIASES, bare_key, has_two_ends
 from splitbrain.experiments.workloads import WORKLOADS
 
 DIALECT = "https://json-schema.org/draft/2020-12/schema"
@@ -47,7 +47,7 @@ def json_schema() -> dict[str, Any]:
         "description": "dotted paths with the values that they take; every combination is run",
     }
     properties["system"] = _or_a_name(properties["system"], SYSTEMS)
-    properties["workload"]["oneOf"].append({"enum": list(WORKLOADS)})
+    properties["workload"]["oneOf"].append({"enum": [*WORKLOADS, *WORKLOAD_ALIASES]})
     if mixes.names():
         properties["chaos"]["oneOf"].append({"enum": mixes.names()})
     _allow_short_forms(schema)
@@ -67,6 +67,9 @@ def _allow_short_forms(schema: dict[str, Any]) -> None:
     schema["properties"]["chaos"]["oneOf"].append({"type": "string", "pattern": r"\.ya?ml$"})
     for name in ("ClusterFile", "Service"):
         parts[name]["properties"]["regions"]["anyOf"].append({"type": "array", "items": {"type": "string"}})
+    for name in ("Workload", "NamedWorkload"):
+        workloads = parts[name]["properties"]
+        workloads |= {alias: deepcopy(workloads[workload]) for alias, workload in WORKLOAD_ALIASES.items()}
     for fault in FAULTS:
         written = parts["Step"]["properties"][fault]
         forms = written.get("oneOf", [written])[-1]["anyOf"]

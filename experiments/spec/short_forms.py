@@ -14,6 +14,7 @@ from splitbrain.experiments.spec.document import Tree
 
 REPLACE = "$replace"  # no setting, service or variant can have this name
 NESTING = ("sequence", "together", "one_of")
+WORKLOAD_ALIASES = {"kv": "register"}
 _USUAL_KEYS = {"crash": "nodes", "partition": "isolate"}  # of the faults that take one of several keys
 
 Keys: TypeAlias = tuple[str, ...]
@@ -48,6 +49,7 @@ def has_two_ends(fault: str) -> bool:
 
 def expanded(tree: Tree, path: Keys = (), *, is_override: bool = False) -> Tree:
     """The value at a path of a file, in long forms. Raises InvalidFile for a schedule's file that can't be read."""
+    tree = _without_aliases(tree, path)
     match path:
         case ("variants" | "scenarios", _, *inner) if inner:
             return expanded(tree, tuple(inner), is_override=True)
@@ -67,9 +69,40 @@ def expanded(tree: Tree, path: Keys = (), *, is_override: bool = False) -> Tree:
             return _settings(key, tree) if key in FAULTS else tree
         case ("hunt", "vary", *inner):
             return expanded(tree, ("matrix", *inner))
-        case () | ("variants" | "scenarios" | "matrix" | "cluster" | "services" | "chaos" | "hunt", *_):
+        case () | ("variants" | "scenarios" | "matrix" | "cluster" | "services" | "chaos" | "hunt" | "workload", *_):
             return _each(tree, lambda keys, value: expanded(value, (*path, *keys), is_override=is_override))
     return tree
+
+
+def long_path(dotted: str, place: Keys = ()) -> str:
+    """A key at a place of a file, or a dotted path, with a workload's name in place of its alias."""
+    keys = dotted.split(".")
+    return ".".join(
+        WORKLOAD_ALIASES[key] if key in WORKLOAD_ALIASES and _names_a_workload((*place, *keys[:index])) else key
+        for index, key in enumerate(keys)
+    )
+
+
+def _names_a_workload(place: Keys) -> bool:
+    match place:
+        case ("variants" | "scenarios", _, *inner) | ("matrix", *inner) | ("hunt", "vary", *inner):
+            return _names_a_workload(tuple(inner))
+        case ("workload", index):
+            return index.isdecimal()
+    return place == ("workload",)
+
+
+def _without_aliases(tree: Tree, place: Keys) -> Tree:
+    """An alias beside the name itself stays, and is reported as an unknown key."""
+    if isinstance(tree.value, str) and _names_a_workload(place):
+        return replace(tree, value=WORKLOAD_ALIASES.get(tree.value, tree.value))
+    if not isinstance(tree.value, dict):
+        return tree
+    names = {key: name for key in tree.value if (name := long_path(key, place)) not in tree.value}
+    if not names:
+        return tree
+    value = {names.get(key, key): inner for key, inner in tree.value.items()}
+    return replace(tree, value=value, keys={names.get(key, key): mark for key, mark in tree.keys.items()})
 
 
 def _each(tree: Tree, change: Callable[[Keys, Tree], Tree]) -> Tree:

@@ -1,18 +1,21 @@
 """Finds settings that are legal but probably unintended. They are reported as warnings, never as errors."""
 
 from collections import Counter, defaultdict
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import TypeAlias
 
 from splitbrain.actors.client import client_of
 from splitbrain.actors.settings import file_key
 from splitbrain.actors.systems import SYSTEMS
+from splitbrain.actors.workload import Workload
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.models.distributions import longest_ns
 from splitbrain.experiments import expect
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.checkers.checker import split_check_name
 from splitbrain.experiments.checkers.final_state.delays import SETTLE_NS
+from splitbrain.experiments.metric_name import MetricName
+from splitbrain.experiments.metrics import SERVICE, metric_definition
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.spec.client_pools import apportion, given_regions
@@ -44,6 +47,7 @@ from splitbrain.experiments.spec.setting_text import duration_text
 from splitbrain.experiments.spec.systems import short_name
 from splitbrain.experiments.spec.units import unfitting_units
 from splitbrain.experiments.spec.warning_table import Named, Warn
+from splitbrain.experiments.workloads import WORKLOADS
 
 Oddity: TypeAlias = tuple[Path, str]
 
@@ -70,7 +74,9 @@ def named_warnings(file: ExperimentFile, variant: str | None) -> Iterator[Named]
         if name in file.cluster.model_fields_set and getattr(file.cluster, "transport", None) != "tcp":
             yield Warn.IDLE_SETTING.at(("cluster", name), "this has no effect without `transport: tcp`")
     yield from Warn.ROUND_TRIPS.of(_odd_round_trips(file))
-    yield from Warn.NO_VALUE.of(_unknown_labels(file), unknown_phases(file, variant))
+    yield from Warn.NO_VALUE.of(
+        _unknown_labels(file), unknown_phases(file, variant), _metrics_of_other_workloads(file, variant)
+    )
     yield from Warn.UNITS.of(unfitting_units(file))
     for system, servers in zip(systems_of(file).values(), placed(file).values(), strict=True):
         for field, message in system.settings.misfits(len(servers)):
@@ -162,6 +168,32 @@ def _unknown_labels(file: ExperimentFile) -> Iterator[Oddity]:
                         ("expect", number),
                         f"{problem} {value!r}, so this has no value; {did_you_mean(value, values)}",
                     )
+
+
+def _metrics_of_other_workloads(file: ExperimentFile, variant: str | None) -> Iterator[Oddity]:
+    """Find expectations on a metric that no workload of this variant gives a value."""
+    workloads = {workload.called: workload.kind for workload in workloads_of(file)}
+    model = checks_of(file).get("linearizable", {}).get("model")
+    for number, line in enumerate(map(expect.parse, file.expect)):
+        for reference in line.references if not line.variants or variant in line.variants else ():
+            if reference.variant in (None, variant) and (reason := why_no_value(reference, workloads, model)):
+                yield ("expect", number), reason
+
+
+def why_no_value(reference: expect.Reference, workloads: Mapping[str, type[Workload]], model: str | None = None) -> str:
+    """Why a metric can have no value with these workloads, and the remedy; empty if it may have one.
+
+    Args:
+        model: the one that the file names in place of those of its workloads.
+    """
+    metric = metric_definition(reference.name)
+    if not workloads or MetricName.parse(reference.name + reference.labels).get(SERVICE):  # services call it too
+        return ""
+    if any(metric.fits(model or kind.model, kind.functions) for kind in workloads.values()):
+        return ""
+    fitting = [name for name, kind in WORKLOADS.items() if kind.functions and metric.fits(kind.model, kind.functions)]
+    cause = f"the model {model}" if model and metric.models else f"the workload {' or '.join(workloads)}"
+    return f"{metric.name} has no value with {cause}; workloads that measure it: {', '.join(fitting)}"
 
 
 def idle_mutant(file: ExperimentFile) -> str | None:

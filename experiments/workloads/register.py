@@ -13,7 +13,10 @@ from splitbrain.actors.workload import Call, Workload
 
 
 class Register(Workload, frozen=True):
-    """Read, write and compare-and-set registers; most compares expect the value that this pool saw last."""
+    """Read, write and compare-and-set registers; most compares expect the value that this pool saw last.
+
+    A file may also call it `kv`.
+    """
 
     functions: ClassVar = ("read", "write", "cas")
 

@@ -223,6 +223,13 @@ def test_the_printed_command_names_the_worst_cell(group, store):
     assert "needs --variant" in command("show", group.group, "--scenario", "cut", store=store).err
 
 
+def test_a_variant_alone_shows_its_runs(group, store):
+    runs = command("show", group.group, "--json", store=store).document["runs"]
+    shown = command("show", group.group, "--variant", "both", "--json", store=store).document["runs"]
+    assert [run["run"] for run in shown] == [run["run"] for run in runs if run["variant"] == "both"]
+    assert "did you mean both?" in command("show", group.group, "--variant", "btoh", store=store).err
+
+
 def test_an_opened_cell_has_all_harms_of_its_run(group, store):
     (cell,) = (one for one in group.scenarios() if (one["design"], one["scenario"]) == ("both", "cut"))
     shown = command("show", group.group, "--variant", "both", "--scenario", "cut", store=store).out

@@ -6,6 +6,7 @@ from itertools import permutations, product
 from typing import Any, NamedTuple
 
 from splitbrain.actors.systems import SYSTEMS
+from splitbrain.experiments import expect
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.metrics import METRICS
 from splitbrain.experiments.near_words import MEANINGS, comes_near, meanings, parts_of, same_or_mistyped
@@ -16,6 +17,7 @@ from splitbrain.experiments.spec.kinds import Kind, Mistake
 from splitbrain.experiments.spec.messages import SYNONYMS
 from splitbrain.experiments.spec.problem import Path
 from splitbrain.experiments.spec.short_forms import NESTING
+from splitbrain.experiments.spec.warning_checks import why_no_value
 from splitbrain.experiments.workloads import WORKLOADS
 
 ABSENT: Any = object()
@@ -77,6 +79,13 @@ def edits_for(mistake: Mistake, file: dict[str, Any]) -> Iterator[Edit]:
     elif path[-2:-1] == ("mix",):
         names = meanings(str(path[-1]), MEANINGS)
         yield from (Edit(path, (*path[:-1], name), value) for name in names if name not in value_at(file, path[:-1]))
+    elif path == ("cluster", "capacity"):
+        rate = re.fullmatch(r"([1-9]\d{0,5})/s", str(value))
+        if rate and "cpu" not in file["cluster"]:
+            cpu = {"request": f"{round(1e6 / int(rate[1]))}us"}
+            yield Edit(path, ("cluster", "cpu"), cpu, f"a server then handles {rate[1]} requests a second")
+    elif path[:-1] == ("expect",):
+        yield from (Edit(path, path, line, _no_value(line, file)) for line in _values(path, value, file))
     elif path:
         yield from (Edit(path, path, meant) for meant in (*_values(path, value, file), *mistake.guesses))
 
@@ -224,6 +233,27 @@ def _round_trips(value: Any, regions: Any) -> Iterator[Any]:
     yield trips
 
 
+def _metrics(words: str) -> Iterator[tuple[str, str]]:
+    """The one metric that some words mean, and its labels. One of the words may be a function, as in `write p99`."""
+    parts = parts_of(words)
+    readings = {"": words} | {f"[op={part}]": "_".join(other for other in parts if other != part) for part in parts[:3]}
+    for labels, name in readings.items():
+        if len(near := comes_near(name, METRICS)) == 1:
+            yield near[0], labels
+
+
+def _no_value(line: Any, file: dict[str, Any]) -> str:
+    """Why a suggested expectation can have no value with the file's built-in workload; else empty."""
+    given = file.get("workload")
+    names = list(given) if isinstance(given, dict) else [str(given)]
+    workloads = {name: WORKLOADS[name] for name in names if name in WORKLOADS}
+    try:
+        references = expect.parse(str(line)).references
+    except expect.MalformedExpectation:
+        return ""
+    return next(filter(None, (why_no_value(reference, workloads) for reference in references)), "")
+
+
 def _expectations(text: str, file: dict[str, Any]) -> Iterator[str]:
     variant, colon, claim = text.partition(": ")
     splits = [("", text), *([(variant + colon, claim)] if colon else [])]
@@ -239,6 +269,5 @@ def _expectations(text: str, file: dict[str, Any]) -> Iterator[str]:
             line = f"{line[3:]} == 0"
         if compared := re.fullmatch(r"([\w .-]+?) ?(<=|>=|==|!=|<|>|=| is ) ?(.+)", line):
             sign = "==" if compared[2] in ("=", " is ") else compared[2]
-            near = comes_near(compared[1], METRICS)
-            for name in near if len(near) == 1 else ():
-                yield from (f"{head}{name} {sign} {bound}" for bound in spellings(scalar(compared[3]), name))
+            for name, labels in _metrics(compared[1]):
+                yield from (f"{head}{name}{labels} {sign} {bound}" for bound in spellings(scalar(compared[3]), name))

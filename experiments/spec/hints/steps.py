@@ -67,7 +67,10 @@ def _described(parts: set[str]) -> list[str]:
 
 
 def rewritten(written: dict[str, Any], *, needs_start: bool) -> tuple[dict[str, Any], list[str]] | None:
-    """A step as it was probably meant, and notes on what it drops or adds; None if it names no single fault."""
+    """A step as it was probably meant, and notes on what it adds.
+
+    None if it names no single fault, or has a value that no key takes.
+    """
     own = {field.name: field for field in fields_of(step_model()).values() if field.name not in FAULTS}
     rest = dict(written)
     if rest.keys() & {*BLOCKS, "with"} or (named := _take_fault(rest, own)) is None:
@@ -93,9 +96,9 @@ def rewritten(written: dict[str, Any], *, needs_start: bool) -> tuple[dict[str, 
         given["nodes"] = ["follower"] * int(given.pop("count"))  # each word draws another server
     if "count" in given and given.get("nodes", "random") != "random":  # without the count it would hit them all
         return None
-    settings, notes = _settings(fault, given)
-    if notes and not given.keys().isdisjoint(rest):
-        notes += _explained({key: own[key] for key in ("for", "count", "repeat", "probability") if key not in step})
+    if (found := _settings(fault, given)) is None:
+        return None
+    settings, notes = found
     if "for" in sample_step(fault) and step.keys().isdisjoint(("for", "until", "random")):
         notes.append("it lasts to the end of the run, unless you add for: 5s")
     if {"repeat", "every"} <= step.keys():
@@ -150,7 +153,7 @@ def _step_key(key: str, step: dict[str, Any], own: dict[str, Field]) -> str:
     return next(iter(same_or_mistyped(key, own) or meanings(key, own)), STEP_SYNONYMS.get(key, key))
 
 
-def _settings(fault: str, given: dict[str, Any]) -> tuple[dict[str, Any], list[str]]:
+def _settings(fault: str, given: dict[str, Any]) -> tuple[dict[str, Any], list[str]] | None:
     fields, sample = keys_of_fault(fault), sample_step(fault)[fault]
     settings: dict[str, Any] = {}
     notes = []
@@ -163,10 +166,9 @@ def _settings(fault: str, given: dict[str, Any]) -> tuple[dict[str, Any], list[s
         given = {"between": list(given.values())}
     for key, value in sorted(given.items(), key=lambda item: item[0] not in fields):
         found = _targets(fault, key, value) or _setting(fault, key, value, settings)
-        if found and settings.keys().isdisjoint(found):
-            settings |= found
-        else:
-            notes.append(f"without your {key}: {flow(value)}" if key else f"without your {flow(value)}")
+        if not found or not settings.keys().isdisjoint(found):
+            return None
+        settings |= found
     if fault == "partition" and "peers" in settings:
         settings["between"] = [settings.pop("isolate", "rest"), settings.pop("peers")]
     if has_two_ends(fault):
@@ -176,6 +178,11 @@ def _settings(fault: str, given: dict[str, Any]) -> tuple[dict[str, Any], list[s
         settings[key] = sample[key]
         notes.append(f"{key}: {flow(sample[key])} is an example")
     return {key: settings[key] for key in fields if key in settings}, notes and notes + _explained(unused)
+
+
+def explained_keys(fault: str) -> str:
+    """A fault's keys, each with its meaning."""
+    return "; ".join(_explained(keys_of_fault(fault)))
 
 
 def _explained(fields: dict[str, Field]) -> list[str]:

@@ -9,12 +9,16 @@ from contextlib import suppress
 from copy import deepcopy
 from typing import Any, NamedTuple, TypeAlias
 
-from splitbrain.experiments.near_words import meanings, same_or_mistyped
+from splitbrain.actors.workload import Workload
+from splitbrain.experiments.near_words import meanings, same_or_mistyped, there_are
 from splitbrain.experiments.spec.document import Tree, tree_of
+from splitbrain.experiments.spec.fields import settings_model
+from splitbrain.experiments.spec.file_model import fields_of
 from splitbrain.experiments.spec.hints.edits import ABSENT, SECTIONS, Edit, edits_for, renaming, step_of, value_at
 from splitbrain.experiments.spec.hints.values import flow
 from splitbrain.experiments.spec.kinds import Mistake
-from splitbrain.experiments.spec.messages import UNFOLDED
+from splitbrain.experiments.spec.messages import SKIPPED_SYNCS, UNFOLDED, other_way
+from splitbrain.experiments.spec.models import cluster_model
 from splitbrain.experiments.spec.problem import Finding, InvalidFile, Path
 from splitbrain.experiments.spec.relative_paths import files_named, map_paths
 
@@ -46,12 +50,28 @@ def with_hints(file: File, mistakes_of: MistakesOf, overridden: Collection[str])
     """
     file, corrections, left = corrected(file, lambda each: list(_by_setting(mistakes_of(each), each)))
     for index, correction in enumerate(corrections):
+        if len(correction.edit.new) == 1 and correction.edit.new[0] in SECTIONS:
+            continue  # no file has that part; each of its settings gets an error of its own
         earlier = corrections[:index]
         if not any(each.covers(correction.edit.old) and each.covers(correction.edit.new) for each in earlier):
             is_valid = not any(correction.covers(mistake.path) for mistake in left)
             message = _new_path(correction, overridden) or _message(correction, file, is_valid=is_valid)
             yield _as_written(correction.mistake.path, earlier), message
-    yield from ((_as_written(mistake.path, corrections), mistake.message) for mistake in left)
+    yield from ((_as_written(mistake.path, corrections), _without_line(mistake, file)) for mistake in left)
+
+
+def _without_line(mistake: Mistake, file: File) -> str:
+    """The message for a mistake that no edit removes."""
+    match mistake.path:
+        case ("cluster" | "disk", "fsync") if str(value_at(file, mistake.path)) in ("False", "off", "never", "none"):
+            return f"{mistake.message}; even 0ms is only a fast disk: {SKIPPED_SYNCS}"
+        case (str(section), str(key)) if section in SECTIONS:
+            part = SECTIONS[section]
+            model = cluster_model() if part == "cluster" else settings_model(Workload)
+            known = [field.name for field in fields_of(model).values()]
+            keys = there_are(known, f"`splitbrain explain {part}`", key)
+            return f"{mistake.message}; in {part} {other_way(key, known) or keys}"
+    return mistake.message
 
 
 def once_unfolded(tree: Tree, load: Callable[[Tree], object]) -> InvalidFile | None:

@@ -22,7 +22,7 @@ from splitbrain.experiments.spec.hints.samples import sample_step
 from splitbrain.experiments.spec.hints.trial import MOST_REPORTED
 from splitbrain.experiments.spec.load import spec_of
 from splitbrain.experiments.spec.models import file_model
-from splitbrain.experiments.spec.parts import topology_of
+from splitbrain.experiments.spec.parts import topology_of, workloads_of
 from splitbrain.experiments.spec.schedule_checks import check_step
 
 CLUSTER = {"regions": {"us-east-1": 2, "eu-west-1": 1}}
@@ -50,7 +50,7 @@ LINES = {
     "final: true": "final: {}",
     "warm_up: 2": "warm_up: 2s",
     "system: {dynamo: {replicas: 3, sloppy_quorum: false}}": "system: {dynamo: {n: 3, quorum: strict}}",
-    "workload: {kv: {mix: {get: 4, put: 1}}}": "workload: {register: {mix: {read: 80%, write: 20%}}}",
+    "workload: {key_value: {mix: {get: 4, put: 1}}}": "workload: {register: {mix: {read: 80%, write: 20%}}}",
     "cluster: {nodes: 3, regions: [us-east-1, eu-west-1]}": f"cluster: {CLUSTER}",
     "expect: [p99 < 1s, linearizable passes]": "expect: [latency_p99_ms < 1s, linearizable is valid]",
     "check: linearizability": "check: [linearizable]",
@@ -153,6 +153,39 @@ def test_any_guess_is_accepted_or_refused_with_a_reason(change):
     assert all(problem.message for problem in problems(BASE | change))
 
 
+def test_no_hint_leads_to_a_part_that_no_file_has():
+    (problem,) = problems(BASE | {"cluster": {"nodes": 3, "disk": {"fsync": "10ms"}}})
+    assert problem.message.endswith("move it to cluster: {fsync: 10ms}")
+
+
+def test_a_part_of_several_names_gets_the_list():
+    assert "did you mean" not in said("expect: [write < 1]")
+    assert "read_repairs" not in said("expect: [read p99 < 1s]")
+    assert "there are write" in said("expect: [write < 1]")
+
+
+@pytest.mark.parametrize(
+    ("line", "sets"),
+    [
+        ("workload: NAME", {}),
+        ("workload: [{NAME: {keys: 2}}, {set: {}}]", {}),
+        ("workload: {NAME: {keys: 2}}", {"workload.register.rate": "5/s"}),
+        ("variants: {a: {workload.register.keys: 2}}", {"workload.NAME.keys": "3"}),
+        ("variants: {a: {workload.NAME.keys: 2}, kv: {workload: {NAME: {keys: 3}}}}", {}),
+        ("matrix: {workload.NAME.keys: [2, 3]}", {}),
+        ("matrix: {workload: [NAME, set]}", {}),
+    ],
+)
+def test_kv_means_register(line, sets):
+    def workloads(name):
+        tree = tree_of(BASE | mapping(line.replace("NAME", name)), "s")
+        overrides = {path.replace("NAME", name): text for path, text in sets.items()}
+        spec = spec_of(tree, Path("s"), overrides, chosen="a")
+        return [(point.variant, workloads_of(point.file)) for point in spec.points]
+
+    assert workloads("kv") == workloads("register")
+
+
 def test_a_misplaced_key_names_its_place():
     (problem,) = problems({key: BASE[key] for key in BASE if key != "cluster"} | {"nodes": 3})
     (timeout,) = problems(BASE | {"clients": {"timeout": "1s"}})
@@ -198,7 +231,16 @@ def said(line):
 @pytest.mark.parametrize(
     ("line", "expected"),
     [
-        ("chaos: [{at: 1s, rolling_restart: {nodes: all, downtime: 1s}}]", "`down`: how long"),
+        ("chaos: [{at: 1s, rolling_restart: {nodes: all, downtime: 1s}}]", "did you mean down?"),
+        ("chaos: [{at: 1s, rolling_restart: {nodes: all, interval: 1s}}]", "`down`: how long"),
+        ("chaos: [{at: 1s, slow_disk: {nodes: n1, factor: 3}}]", "did you mean slow_fsync? It has `nodes`"),
+        ("chaos: [{every: 4s, until: 9s, one_of: [{kill: n1}, {pause: n1}]}]", "write `end` in place of `until`"),
+        ("expect: [write p99 < 1s]", "latency_p99_ms[op=write] < 1s"),
+        ("expect: [max_siblings < 9]", "no value with the workload register"),
+        ("cluster: {nodes: 3, capacity: 250/s}", "write cpu: {request: 4000us}"),
+        ("cluster: {nodes: 3, fsync: false}", "lost_writes"),
+        ("system: {dynamo: {fsync: false}}", "sync_every"),
+        ("clients: {colour: red}", "in workload there are clients, rate"),
         ("chaos: [{every: 4s, times: 3, kill: n1, for: 1s}]", "count: 3"),
         ("chaos: [{at: 1s, wipe_disk: n1}]", "lasts to the end"),
         ("chaos: [{at: 1s, kill_follower: true}]", "kill: {nodes: follower}"),
@@ -207,7 +249,7 @@ def said(line):
         ("chaos: [{at: 1s, add_node: n4}]", "raft: {voters: 3}"),
         ("system: {raft: {read_mode: read_index}}", "write reads: read-index"),
         ("system: {dynamo: {resolution: clocks}}", "(default: dvv)"),
-        ("system: {raft: {fsync: true}}", "a key of cluster (how long a disk takes"),
+        ("system: {raft: {fsync: true}}", "lost_writes"),
         ("system: {raft: {hinted_handoff: true}}", "`splitbrain explain raft`"),
         ("sweep: {duration: [3s, 7s]}", "write matrix: {duration: [3s, 7s]}"),
         ("sweep: {duration: [3s, 7]}", "did you mean matrix?"),
@@ -226,6 +268,7 @@ def test_the_first_round_says_what_is_needed(line, expected):
     [
         *(f"chaos: [{{at: 1s, {name}: n1}}]" for name in ("kill_non_leader", "stop_partition", "memory_spike")),
         "chaos: [{at: 1s, kill: {count: 2, nodes: eu-west-1}}]",
+        "chaos: [{at: 1s, kill: {nodes: n1, signal: 9}}]",
         "expect: [unavailability < 1%]",
         "expect: [recovery_ms < 3s]",
         "expect: [leader changes <= 1]",  # `elections` counts the first leader too
