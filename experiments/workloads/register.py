@@ -1,4 +1,7 @@
-"""Single registers, many keys: read, write, compare-and-set. Every written value is unique in the run."""
+"""Single registers, many keys: read, write, compare-and-set. Every written value is unique in the run.
+
+A file may also call it `kv`.
+"""
 
 import random
 from collections.abc import Iterable, Mapping
@@ -13,10 +16,7 @@ from splitbrain.actors.workload import Call, Workload
 
 
 class Register(Workload, frozen=True):
-    """Read, write and compare-and-set registers; most compares expect the value that this pool saw last.
-
-    A file may also call it `kv`.
-    """
+    """Read, write and compare-and-set registers; most compares expect the value that this pool saw last."""
 
     functions: ClassVar = ("read", "write", "cas")
 

@@ -25,6 +25,7 @@ from splitbrain.experiments.spec.relative_paths import files_named, map_paths
 MOST_TRIED = 40  # mistakes; each edit for one validates the whole file
 MOST_REPORTED = 2_000  # mistakes, summed over those validations, whose work grows with them
 MOST_CHARACTERS = 20_000  # of a file that gets hints
+RETRY_NOTE = "set `after` to the timeout of one attempt, and `timeout` to that of all attempts together"
 
 File: TypeAlias = dict[str, Any]
 MistakesOf: TypeAlias = Callable[[File], list[Mistake]]
@@ -211,7 +212,8 @@ def _message(correction: Correction, file: File, *, is_valid: bool) -> str:
         message += f"; did you mean {near[0]}?" if value_at(file, (*mistake.path[:-1], near[0])) is not ABSENT else ""
     if not is_valid and step_of(edit.new):  # the step's other errors follow
         return f"{message}; this step may be meant, but has another error: {flow(value)}"
-    notes = edit.note if is_valid else "it has another error"
+    note = RETRY_NOTE if edit.new[-1] == "retry" and isinstance(before, int) else edit.note
+    notes = note if is_valid else "it has another error"
     advice = _advice(edit, value) + (f" ({notes})" if notes else "")
     return f"{message} {advice[0].upper()}{advice[1:]}" if message.endswith("?") else f"{message}; {advice}"
 
