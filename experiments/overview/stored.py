@@ -23,7 +23,7 @@ def _with_steps(run: StoredRun) -> StoredRun:
         return run
     if not run.plan.chaos or (effects.injected and not effects.remarks):
         return run
-    from splitbrain.experiments.run.step_records import released_records  # lazy: only old runs need them
+    from splitbrain.experiments.judge.step_records import released_records  # lazy: only old runs need them
     from splitbrain.experiments.store.recorded import recording_of
 
     try:

@@ -6,6 +6,7 @@ from typing import Any
 import msgspec
 
 from splitbrain.experiments.decoding import decoded
+from splitbrain.experiments.judge.step_records import step_records
 from splitbrain.experiments.overview.caveats import of_recoveries
 from splitbrain.experiments.overview.formatting import at, duration, plain, recovery_text
 from splitbrain.experiments.plan import Step, encode, timeline
@@ -16,7 +17,6 @@ from splitbrain.experiments.recording.fault_details import shown_detail
 from splitbrain.experiments.report.bands import FaultImpact
 from splitbrain.experiments.report.markup import Child, Markup, h, with_code
 from splitbrain.experiments.report.words import table
-from splitbrain.experiments.run.step_records import step_records
 from splitbrain.experiments.store import StoredRun, checksums
 from splitbrain.experiments.store.folder import EXPERIMENT
 from splitbrain.experiments.store.summary import notes_on

@@ -94,7 +94,7 @@ def effects_of(plan: Plan, recording: Recording) -> Effects:
 def _steps(plan: Plan, recording: Recording, hits: Sequence[Hit]) -> tuple[StepRecord, ...]:
     if not plan.chaos:
         return ()
-    from splitbrain.experiments.run.step_records import step_records  # lazy: only for runs with faults
+    from splitbrain.experiments.judge.step_records import step_records  # lazy: only for runs with faults
 
     return step_records(plan, recording, hits)
 

@@ -4,6 +4,7 @@ from pathlib import Path
 
 import pytest
 import yaml
+from msgspec.structs import replace
 from support.command import splitbrain, write
 
 from splitbrain.actors.settings import SECOND
@@ -73,7 +74,9 @@ def test_the_timeline_shows_the_times_that_the_run_draws():
 def test_the_shrinker_gets_the_same_faults_by_name_and_time():
     written = document(NEW_FORMS, cluster=REGIONS, seed=1)
     explicit = explicit_document(written)
-    assert recorded(explicit).faults == recorded(written).faults
+    # Each injection has become a step of its own, with another key.
+    resolved, original = ([replace(fault, key="") for fault in recorded(file).faults] for file in (explicit, written))
+    assert resolved == original
     assert not any(word in str(explicit["chaos"]) for word in ("..", "%", "random", "leader"))
     assert len(ending_at(written, 7 * SECOND)["chaos"]) == 2
     assert list(neighbours(written))

@@ -1,4 +1,4 @@
-"""Each written step was injected as often as written, or its record and the screen say otherwise.
+"""Each written step was injected as often as written, or its record and its views say otherwise.
 
 The generator counts what it writes, and SQL counts the injections in the events, by the steps' names.
 """
@@ -6,6 +6,7 @@ The generator counts what it writes, and SQL counts the injections in the events
 from random import Random
 
 import pytest
+from support import command
 
 import splitbrain
 from splitbrain.experiments.store.query import query
@@ -51,8 +52,13 @@ def drawn_schedule(seed):
 @pytest.mark.parametrize("seed", range(20))
 def test_a_step_was_injected_as_often_as_written_or_is_untested(seed, tmp_path):
     chaos, written = drawn_schedule(seed)
-    (run,) = splitbrain.run(FILE | {"seed": seed, "chaos": chaos}, store=tmp_path, jobs=1).runs
+    runs = splitbrain.run(FILE | {"seed": seed, "scenarios": {"calm": [], "mixed": chaos}}, store=tmp_path, jobs=1).runs
+    (run,) = (run for run in runs if run.stored.plan.chaos)
     injected = dict.fromkeys(written, 0) | dict(query(tmp_path, INJECTIONS).rows)
     recorded = [(step.written, step.injected, step.is_untested) for step in run.stored.summary.effects.steps]
     assert recorded == [(times, injected[name], injected[name] < times) for name, times in written.items()]
     assert all(step.why and step.remedy for step in run.stored.summary.untested_steps)
+    for arguments in (["drawn"], ["drawn", "--markdown"], [run.stored.path]):
+        shown = command.splitbrain("show", *arguments, store=tmp_path)
+        assert shown.out, shown.err
+        assert ("not tested" in shown.out.lower()) == (injected != written), shown.out

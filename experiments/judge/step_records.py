@@ -20,11 +20,11 @@ from splitbrain.chaos.harmless import Design, why_harmless
 from splitbrain.chaos.schedule import Step, every_step, fault_of
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.cluster.journal import FaultSkipped, RunStopped
+from splitbrain.experiments.judge.shortfalls import LONGER, Shortfall, of_injections, of_skip
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import system_in_plan, workloads_of
 from splitbrain.experiments.recording import FaultRecord, Recording, of_kinds
 from splitbrain.experiments.recording.fault_hits import Hit
-from splitbrain.experiments.run.shortfalls import LONGER, Shortfall, of_injections, of_skip
 from splitbrain.experiments.store.summary import StepRecord
 
 
