@@ -15,8 +15,9 @@ from splitbrain.experiments.harms.markdown import paragraphs
 from splitbrain.experiments.harms.runs import with_harms
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.overview.stored import with_users
-from splitbrain.experiments.plan.scenarios import design_of
+from splitbrain.experiments.plan.scenarios import RETITLED, design_of
 from splitbrain.experiments.run.execute import Finished
+from splitbrain.experiments.scenario import OWN, UNTITLED
 from splitbrain.experiments.store import StoredRun
 from splitbrain.experiments.store.lost import lost_runs
 from splitbrain.experiments.store.naming import some
@@ -95,7 +96,8 @@ def cell_and_run(
         if worst := row.cells[column].gravest:
             places[row.name] = row.name, worst
             places |= {f"{row.name}@{one.name}": (row.name, one) for one in row.cells[column].places if one.name}
-    selector = next((row.name for row in table.rows if scenario == row.title and scenario not in places), scenario)
+    titled = [(row.name, row.title) for row in table.rows] + [*RETITLED, (OWN, UNTITLED)]  # released titles still work
+    selector = next((row for row, title in titled if scenario == title and scenario not in places), scenario)
     row_name, place = _chosen("--scenario", selector, places)
     _, summary = place.shown
     run = next(run for run in runs if run.origin.run == summary.run)

@@ -8,6 +8,7 @@ from operator import attrgetter
 from pathlib import Path
 
 import msgspec
+from msgspec.structs import replace
 
 from splitbrain.experiments.decoding import decode_json
 from splitbrain.experiments.plan import Plan, encode
@@ -61,8 +62,10 @@ class PlanIndex:
 
 
 def _identity(plan: Plan) -> bytes:
-    """Without the description, which changes no run, and which a release may reword in a built-in experiment."""
-    return msgspec.json.encode(msgspec.structs.replace(with_all_settings(plan), description=""), order="deterministic")
+    """Without the texts that change no run, and that a release may reword: the description and scenarios' titles."""
+    scenario = plan.scenario and replace(plan.scenario, title="", left_out=())
+    bare = replace(with_all_settings(plan), description="", scenario=scenario)
+    return msgspec.json.encode(bare, order="deterministic")
 
 
 def _is_written_as(run: StoredRun, plan: Plan) -> bool:

@@ -111,16 +111,15 @@ def _place(name: str, runs: Sequence[Run], calm: Mapping[int, Run]) -> Place:
 def _downtime_ms(run: Run, calm: Run | None) -> float | None:
     """That of the users who suffer most.
 
-    None if the run ended early or had no users, and in place of a 0 that shows nothing: a step was not tested, its
-    faults hit nothing, or all users are down without them too.
+    None if the run ended early or had no users, and in place of a 0 that shows nothing: its faults hit nothing, or all
+    users are down without them too.
     """
     plan, summary = run
     pools = list(_beside(run, calm))
     time_ms = max((max(0.0, pool.downtime_ms - usual_ms) for pool, usual_ms in pools), default=None)
     is_always_down = calm and not any(is_longer(_measured_ns(plan) / 1e6, usual_ms) for _, usual_ms in pools)
-    is_idle = plan.chaos and summary.effects and summary.effects.injected <= summary.effects.missed
-    is_untested = is_idle or summary.untested_steps
-    shows_nothing = (is_untested and not time_ms) or (is_always_down and not is_longer(time_ms or 0, 0))
+    has_missed = plan.chaos and summary.effects and summary.effects.injected <= summary.effects.missed
+    shows_nothing = (has_missed and not time_ms) or (is_always_down and not is_longer(time_ms or 0, 0))
     return None if summary.state != "complete" or shows_nothing else time_ms
 
 

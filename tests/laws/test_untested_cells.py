@@ -60,6 +60,7 @@ def test_every_view_of_a_scenario_has_the_remedy(tmp_path):
     assert ["not tested" in view and REMEDY in view and "no harm" not in view.lower() for view in views] == [True] * 5
     cells = json.loads(screen(tmp_path, "show", "@last-group", "--json"))["scenarios"]["cells"]
     assert [[step["outcome"] for step in cell["not_tested"]] for cell in cells] == [[], ["skipped"]]
+    assert [cell["downtime_ms"] for cell in cells] == [0, 0]
 
 
 def test_a_named_step_that_never_happened_has_its_own_row(tmp_path):

@@ -7,18 +7,21 @@ from pathlib import Path
 
 import pytest
 import yaml
-from msgspec.structs import replace
+from msgspec.structs import asdict, replace
 from support.command import splitbrain
 
 from splitbrain.cluster.journal import NodeStopped
 from splitbrain.experiments.overview.fault_words import fault_title
+from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.scenarios import RETITLED, row_title
 from splitbrain.experiments.plan.unfold import unfold
 from splitbrain.experiments.recording import of_kinds
 from splitbrain.experiments.run.in_memory import InMemoryRun
+from splitbrain.experiments.run.stored_sweeps import PlanIndex
 from splitbrain.experiments.scenario import title_at
 from splitbrain.experiments.spec.document import tree_of
 from splitbrain.experiments.spec.load import spec_of
+from splitbrain.experiments.store import find_runs
 
 FILE = {
     "name": "titles",
@@ -98,6 +101,18 @@ def test_stored_runs_get_todays_titles():
     for name, title in RETITLED:
         stored = replace(plans[name], scenario=replace(plans[name].scenario, title=title))
         assert row_title([stored]) == row_title([stored, plans[name]]) == plans[name].scenario.title
+
+
+def test_released_titles_select_a_cell_and_resume_a_sweep(tmp_path):
+    (tmp_path / "file.yaml").write_text(yaml.safe_dump(file_of(chaos=[CRASH]), sort_keys=False))
+    store, scenarios = tmp_path / "runs", ("--scenario", "link-cut", "--scenario", "own")
+    splitbrain("run", tmp_path / "file.yaml", *scenarios, "--jobs", "1", store=store)
+    for names in (("link-cut", "one link cut"), ("own", "own schedule")):
+        by_name, by_title = (splitbrain("show", "@last-group", "--scenario", name, store=store) for name in names)
+        assert (by_title.code, by_title.out) == (0, by_name.out)
+    run = find_runs(store, "@last-group")[0]
+    retitled = Plan(**asdict(run.plan) | {"scenario": replace(run.plan.scenario, title="other words")})
+    assert PlanIndex([retitled]).index_of(run) == 0
 
 
 def test_a_load_change_names_the_rates_of_the_phases_that_began(tmp_path):
