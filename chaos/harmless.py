@@ -1,4 +1,4 @@
-"""Finds faults that can't hurt a design, whatever its code does. `validate` warns of them, and runs record them."""
+"""Finds faults that can't hurt a design. `validate` warns of them, and runs record them."""
 
 from collections.abc import Iterable, Mapping
 from typing import Any, NamedTuple
@@ -49,10 +49,10 @@ def _has_capacity(design: Design) -> bool:
 
 
 def _limits_itself(kind: type[Actor], settings: Mapping[str, Any]) -> bool:
-    """Real processes may have limits that no file shows. So may built-in services, such as locks and partitions."""
-    modules = {base.__module__ for base in kind.__mro__} - {f"{SERVICES}replicated"}
+    """Real processes, users' classes and built-in services, such as locks, may have limits that no file shows."""
+    modules = {base.__module__ for base in kind.__mro__ if issubclass(base, Actor)} - {f"{SERVICES}replicated"}
     return (
         system_kind(kind, settings.get("clock")) is not EMULATED
-        or any(module.startswith(SERVICES) for module in modules)
+        or any(module.startswith(SERVICES) or not module.startswith("splitbrain.") for module in modules)
         or any(map(settings.get, LIMITING_SETTINGS))
     )

@@ -14,7 +14,7 @@ import msgspec
 
 from splitbrain.actors.routing import LATE_MARGIN_NS
 from splitbrain.chaos.faults import FAULTS
-from splitbrain.chaos.schedule import Step
+from splitbrain.chaos.schedule import Step, every_step
 from splitbrain.experiments.compare.comparison import CHANGES, Comparison, JudgedRow, MetricRow
 from splitbrain.experiments.compare.periods import SAME_TIME_NS
 from splitbrain.experiments.compare.sides import Matched, matrix_point_of
@@ -102,14 +102,8 @@ def _partners(matched: Matched) -> Iterator[tuple[StoredRun, StoredRun]]:
     return ((a, b) for b in matched.b for a in baseline.get(key(b), ()))
 
 
-def _steps(steps: Sequence[Step]) -> Iterator[Step]:
-    for step in steps:
-        yield step
-        yield from _steps(step.children)
-
-
 def _times(plan: Plan) -> list[list[int | None]]:
-    return [[getattr(step, name) for name in _TIMES] for step in _steps(plan.chaos)]
+    return [[getattr(step, name) for name in _TIMES] for step in every_step(plan.chaos)]
 
 
 def _schedule(plan: Plan, partner: Plan) -> list[tuple[Step, int, int, int]]:
@@ -124,7 +118,7 @@ def _schedule(plan: Plan, partner: Plan) -> list[tuple[Step, int, int, int]]:
             step, settings=settings, max_affected=most, label="", key="", sequence=(), together=(), one_of=()
         )
 
-    return [(bare(step), len(step.sequence), len(step.together), len(step.one_of)) for step in _steps(plan.chaos)]
+    return [(bare(step), len(step.sequence), len(step.together), len(step.one_of)) for step in every_step(plan.chaos)]
 
 
 def _settings(step: Step) -> Mapping[str, Any]:

@@ -15,7 +15,6 @@ from splitbrain.experiments.recording import FaultRecord, Recording, of_kinds
 from splitbrain.experiments.recording.fault_hits import Hit
 from splitbrain.experiments.store.summary import StepOutcome
 
-LONGER = "write a longer duration"
 ALLOW = "if that may be, write allow_empty: true"
 
 
@@ -42,12 +41,19 @@ def of_skip(skip: FaultSkipped) -> Shortfall:
     return Shortfall("skipped", skip.planned_ns, skip.reason)
 
 
+def longer_run(plan: Plan, needed_ns: int | None = None) -> str:
+    """The remedy for a run that was too short. A scenario with places ignores the file's `duration`."""
+    scope = f"scenarios.{plan.scenario.name}." if plan.scenario and not plan.scenario.is_own else ""
+    if needed_ns is None:
+        return f"set a longer {scope}duration"
+    return f"try --set {scope}duration={(needed_ns // (10 * SECOND) + 1) * 10}s"
+
+
 def of_injections(plan: Plan, recording: Recording, hits: Sequence[Hit]) -> dict[int, Shortfall]:
     """By the number of the injection. Of several findings, the later one in this function counts."""
     idle = _of_hits(hits, is_real=has_real_servers(plan))
-    return dict(
-        chain(idle, _of_syncs(recording), _of_rollouts(plan, recording), _of_commands(recording), _of_shells(recording))
-    )
+    unfinished = chain(_of_rollouts(plan, recording), _of_commands(plan, recording))
+    return dict(chain(idle, _of_syncs(recording), unfinished, _of_shells(recording)))
 
 
 def _of_hits(hits: Sequence[Hit], *, is_real: bool) -> ByInjection:
@@ -85,26 +91,21 @@ def _of_rollouts(plan: Plan, recording: Recording) -> ByInjection:
             why = f"it restarted {len(reached):,} of {len(fault.nodes):,} servers"
             if end_ns >= recording.asked_until_ns:
                 turn_ns = (end_ns - fault.injected_ns) // max(len(reached) - 1, 1)  # the last turn may have just begun
-                remedy = _longer_run(plan, fault.injected_ns + turn_ns * len(fault.nodes))
+                remedy = longer_run(plan, fault.injected_ns + turn_ns * len(fault.nodes))
                 yield fault.number, Shortfall("never reached", fault.injected_ns, why, remedy)
             else:
                 yield fault.number, Shortfall("skipped", fault.injected_ns, why, "write a longer for, or fewer nodes")
 
 
-def _longer_run(plan: Plan, needed_ns: int) -> str:
-    """The option for a run of at least that length. A scenario with places ignores the file's `duration`."""
-    scope = f"scenarios.{plan.scenario.name}." if plan.scenario and not plan.scenario.is_own else ""
-    return f"try --set {scope}duration={(needed_ns // (10 * SECOND) + 1) * 10}s"
-
-
-def _of_commands(recording: Recording) -> ByInjection:
+def _of_commands(plan: Plan, recording: Recording) -> ByInjection:
     """An operator's commands that no server carried out."""
     events = (seen.event for seen in of_kinds(recording.events, CommandGiven))
     given = {event.command: (event.fault, event.detail) for event in events if isinstance(event, CommandGiven)}
     for undone in undone_commands(recording):
         alike = [fault for fault in recording.faults if (fault.fault, fault.detail) == given[undone.command]]
         if fault := _last_begun(alike, undone.given_ns):
-            yield fault.number, Shortfall("skipped", undone.given_ns, undone.why, LONGER if undone.ignored else ALLOW)
+            remedy = longer_run(plan) if undone.ignored else ALLOW
+            yield fault.number, Shortfall("skipped", undone.given_ns, undone.why, remedy)
 
 
 def _of_shells(recording: Recording) -> ByInjection:

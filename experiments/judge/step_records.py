@@ -20,7 +20,7 @@ from splitbrain.chaos.harmless import Design, why_harmless
 from splitbrain.chaos.schedule import Step, every_step, fault_of
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.cluster.journal import FaultSkipped, RunStopped
-from splitbrain.experiments.judge.shortfalls import LONGER, Shortfall, of_injections, of_skip
+from splitbrain.experiments.judge.shortfalls import Shortfall, longer_run, of_injections, of_skip
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import system_in_plan, workloads_of
 from splitbrain.experiments.recording import FaultRecord, Recording, of_kinds
@@ -63,7 +63,8 @@ def step_records(plan: Plan, recording: Recording, hits: Sequence[Hit]) -> tuple
     for written in _written(plan):
         if written.step.fault:
             injections = [shortfalls.get(fault.number) for fault in faults[written.keys[-1]]]
-            record = _record(written, injections, skips[written.keys[-1]], _unreached(written, skips, recording))
+            unreached = _unreached(written, skips, plan, recording)
+            record = _record(written, injections, skips[written.keys[-1]], unreached)
             records.append(_unless_harmless(record, written.step, design))
     return tuple(records)
 
@@ -78,7 +79,7 @@ def released_records(plan: Plan, recording: Recording) -> tuple[StepRecord, ...]
         records.append(replace(record, **of_skip(skip)._asdict()))
     named = {fault.fault for fault in recording.faults} | {skip.fault for skip in recording.skipped}
     unnamed = (written for written in steps if written.step.fault and written.step.name not in named)
-    return (*records, *(_record(written, (), (), _unreached(written, {}, recording)) for written in unnamed))
+    return (*records, *(_record(written, (), (), _unreached(written, {}, plan, recording)) for written in unnamed))
 
 
 def _record(
@@ -104,7 +105,9 @@ def _record(
     return replace(record, **(shortfalls or remarks)[0]._asdict()) if shortfalls or remarks else record
 
 
-def _unreached(written: Written, skips: Mapping[str, Sequence[FaultSkipped]], recording: Recording) -> Shortfall:
+def _unreached(
+    written: Written, skips: Mapping[str, Sequence[FaultSkipped]], plan: Plan, recording: Recording
+) -> Shortfall:
     """Why a step's turn did not come, if it did not."""
     for key in ("", *written.keys):
         for skip in skips.get(key, ()):
@@ -115,7 +118,7 @@ def _unreached(written: Written, skips: Mapping[str, Sequence[FaultSkipped]], re
         return Shortfall("never reached", at_ns, "the run was stopped before its turn")
     if written.is_by_chance:
         return Shortfall("never reached", at_ns, "it was not drawn before the run ended")
-    return Shortfall("never reached", at_ns, "the run ended before its turn", LONGER)
+    return Shortfall("never reached", at_ns, "the run ended before its turn", longer_run(plan))
 
 
 def _unless_harmless(record: StepRecord, step: Step, design: Design) -> StepRecord:

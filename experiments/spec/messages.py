@@ -80,18 +80,7 @@ SIMILAR_SYSTEMS = {product: system for system, products in _PRODUCTS.items() for
 SKIPPED_SYNCS = (
     "to skip syncs and then lose power, use the step {at: 5s, lost_writes: {nodes: all}, for: 5s, max_affected: all}"
 )
-_SYNC = "fsync sync no_fsync no_sync skip_fsync unsafe_no_fsync durable"
-_OTHER_WAYS = (
-    (_SYNC, "sync_every", "to answer before the sync, write sync_every: 1s; with 0s each write is synced first"),
-    (_SYNC, "pre_vote", f"Raft always syncs; {SKIPPED_SYNCS}"),
-    (
-        "leader_transfer leadership_transfer transfer_leadership handover",
-        "pre_vote",
-        "the step decides that: in rolling_restart, a leader hands over with stop: drain, and not with stop: kill",
-    ),
-    ("backoff exponential_backoff", "retry", "it is a factor in retry: {backoff: 2}, the default; write 1 for none"),
-)
-"""Other tools' settings that no renamed key replaces: their names, a key of the mapping they fit, and the remedy."""
+_SYNC_SWITCHES = frozenset(("fsync", "sync", "no_fsync", "no_sync", "skip_fsync", "unsafe_no_fsync", "durable"))
 LIKE = "like"
 SYSTEM_OF_PRODUCT = {"cassandra": "dynamo", "etcd": "raft"}
 """The values of `like`, each with the system that takes it. Their settings are in experiments/products."""
@@ -136,8 +125,9 @@ def unknown_key(key: str, known: Iterable[str], parent: Path = ()) -> str:
         )
     if near := meanings(key, known) or same_or_mistyped(key, known):
         return f"unknown key {key!r}; did you mean {' or '.join(near)}?"
-    if way := other_way(key, known):
-        return f"unknown key {key!r}; {way}"
+    if "_".join(parts_of(key)) in _SYNC_SWITCHES and ("sync_every" in known or above[-1:] == ["raft"]):
+        remedy = "to answer before the sync, write sync_every: 1s" if "sync_every" in known else SKIPPED_SYNCS
+        return f"unknown key {key!r}; {remedy}"
     if above[:1] == ["chaos"] and (keys := _fault_keys(key, above, known)):
         return f"unknown key {key!r}; {keys}"
     if above == ["chaos"]:
@@ -161,12 +151,6 @@ def _fault_keys(key: str, above: Sequence[str], known: Sequence[str]) -> str:
         return f"leave it out, or use another: {explained_keys(above[-1])}"
     fault = fault_meant(key)
     return f"did you mean {fault}? It has {explained_keys(fault)}" if fault and fault in known else ""
-
-
-def other_way(key: str, known: Sequence[str]) -> str:
-    """How a file does what other tools do by a setting of this name; empty if that is not known here."""
-    word = "_".join(parts_of(key))
-    return next((way for words, beside, way in _OTHER_WAYS if word in words.split() and beside in known), "")
 
 
 def _systems_with(key: str) -> list[str]:

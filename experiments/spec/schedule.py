@@ -199,7 +199,7 @@ def servers_of(limit: int | str | None, servers: int) -> int | None:
 class SteadyFile(FileModel):
     """The condition that must hold before chaos starts."""
 
-    condition: str = key(description="such as: a leader")
+    condition: str = key(description="such as: leader elected")
     timeout: Duration = key(default=10_000_000_000, written="10s", description="how long to wait for it")
 
 

@@ -17,7 +17,7 @@ from splitbrain.experiments.spec.file_model import fields_of
 from splitbrain.experiments.spec.hints.edits import ABSENT, SECTIONS, Edit, edits_for, renaming, step_of, value_at
 from splitbrain.experiments.spec.hints.values import flow
 from splitbrain.experiments.spec.kinds import Mistake
-from splitbrain.experiments.spec.messages import SKIPPED_SYNCS, UNFOLDED, other_way
+from splitbrain.experiments.spec.messages import SKIPPED_SYNCS, UNFOLDED
 from splitbrain.experiments.spec.models import cluster_model
 from splitbrain.experiments.spec.problem import Finding, InvalidFile, Path
 from splitbrain.experiments.spec.relative_paths import files_named, map_paths
@@ -71,7 +71,7 @@ def _without_line(mistake: Mistake, file: File) -> str:
             model = cluster_model() if part == "cluster" else settings_model(Workload)
             known = [field.name for field in fields_of(model).values()]
             keys = there_are(known, f"`splitbrain explain {part}`", key)
-            return f"{mistake.message}; in {part} {other_way(key, known) or keys}"
+            return f"{mistake.message}; in {part} {keys}"
     return mistake.message
 
 

@@ -5,6 +5,8 @@ from msgspec.structs import replace
 
 import splitbrain
 from splitbrain.experiments.overview.stored import with_users
+from splitbrain.experiments.spec.file_model import fields_of
+from splitbrain.experiments.spec.schedule import SteadyFile
 
 FILE = {
     "name": "steps",
@@ -70,7 +72,32 @@ def test_a_surge_is_tested_on_servers_with_a_capacity(tmp_path):
     assert step.outcome == "injected"
 
 
+def test_the_steady_state_that_the_reference_suggests_is_reached(tmp_path):
+    condition = fields_of(SteadyFile)["condition"].key.description.removeprefix("such as: ")
+    assert stored(tmp_path, {"steady_state": {"condition": condition}, "steps": [DOWN]}).summary.untested_steps == ()
+
+
 def test_a_summary_without_the_record_gets_its_skips_from_the_events(tmp_path):
     run = stored(tmp_path, [DOWN, {"at": "2s", **PAUSE}])
     old = replace(run, summary=replace(run.summary, effects=replace(run.summary.effects, steps=None)))
     assert [step.text for step in with_users(old).summary.untested_steps] == [run.summary.untested_steps[0].text]
+
+
+def test_a_users_class_may_have_a_capacity_in_its_code(tmp_path):
+    (tmp_path / "mine.py").write_text(
+        "from splitbrain.actors.systems import SYSTEMS\n\nclass Mine(SYSTEMS['raft']): ...\n"
+    )
+    assert stored(tmp_path / "runs", [SURGE], system={"use": f"{tmp_path}/mine.py:Mine"}).summary.untested_steps == ()
+
+
+PAUSES = [{"every": "1500ms", "count": 3, **PAUSE}]
+
+
+@pytest.mark.parametrize("scenario", [PAUSES, {"chaos": PAUSES, "duration": "4s"}])
+def test_the_remedy_names_a_duration_that_the_scenario_obeys(tmp_path, scenario):
+    def untested(changes):
+        runs = splitbrain.run(FILE | {"scenarios": {"pauses": scenario}}, sets=changes, store=tmp_path, jobs=1).runs
+        return [step for run in runs for step in run.stored.summary.untested_steps]
+
+    (step,) = untested({})
+    assert untested({step.remedy.split()[-1]: "6s"}) == []
