@@ -39,7 +39,7 @@ def why_harmless(name: str, settings: Mapping[str, Any], design: Design) -> Harm
     if name == "surge" and not design.has_rate:
         return Harmless("no workload has a rate to multiply", "give it one, as rate: 100/s")
     if name == "surge" and settings["factor"] > 1 and not _has_capacity(design):
-        return Harmless("simulated servers have no capacity limit", "set one, as cluster.cpu: {message: 100us}")
+        return Harmless("no capacity is set for the servers", "set one, as cluster.cpu: {message: 100us}")
     return None
 
 
@@ -49,10 +49,10 @@ def _has_capacity(design: Design) -> bool:
 
 
 def _limits_itself(kind: type[Actor], settings: Mapping[str, Any]) -> bool:
-    """Real processes, users' classes and built-in services, such as locks, may have limits that no file shows."""
+    """Real processes and built-in services, such as locks, may have limits that no file shows."""
     modules = {base.__module__ for base in kind.__mro__ if issubclass(base, Actor)} - {f"{SERVICES}replicated"}
     return (
         system_kind(kind, settings.get("clock")) is not EMULATED
-        or any(module.startswith(SERVICES) or not module.startswith("splitbrain.") for module in modules)
+        or any(module.startswith(SERVICES) for module in modules)
         or any(map(settings.get, LIMITING_SETTINGS))
     )

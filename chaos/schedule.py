@@ -43,7 +43,7 @@ class Step(msgspec.Struct, frozen=True, omit_defaults=True):
     label: str = ""  # its name in the file
     key: str = ""  # names its random streams, so that removing another step changes none; by default its index
     jitter_ns: int = 0  # each time of `at` or `every` is delayed by a random part of this
-    count: Annotated[int, Meta(ge=1)] | None = None  # how often at most; with when: once by default
+    count: Annotated[int, Meta(ge=1)] | None = None  # how often (when: 1 by default; random, end: at most)
     between_ns: int | None = None  # random: the mean time from the last heal to the next injection
     heal_ns: int | None = None  # random: the mean time to the heal
     when: str | None = None  # inject it when this becomes true: leader changes, each MembersChanged, term > 5, ...

@@ -108,9 +108,14 @@ class HarmTable(NamedTuple):
 
 
 def untested_count(*tables: HarmTable) -> str:
-    """What a headline adds, such as `, 2 cells not tested`; empty if all were."""
+    """What a headline adds, such as `, 2 cells not tested`; empty if all were.
+
+    Cells of the same runs count once, since the rows into which a schedule is split depend on the other columns.
+    """
     results = (cell.result for table in tables for row in table.rows for cell in row.cells)
-    count = sum(bool(result and result.untested) for result in results)
+    count = len(
+        {frozenset(seed.run[1].run for seed in result.seeds) for result in results if result and result.untested}
+    )
     return f", {counted(count, 'cell')} {NOT_TESTED}" * bool(count)
 
 

@@ -1,13 +1,13 @@
 """Finds the turns of steps that did not go as written: skips, unfinished rollouts, commands that were not done."""
 
 from collections import defaultdict
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from itertools import chain
-from typing import NamedTuple, TypeAlias
+from typing import Any, NamedTuple, TypeAlias
 
 from splitbrain.actors.real.events import FsyncFaultMissed, ShellStarted
 from splitbrain.actors.settings import SECOND
-from splitbrain.cluster.journal import CommandGiven, FaultSkipped
+from splitbrain.cluster.journal import CommandGiven, FaultSkipped, NodeStopped
 from splitbrain.experiments.checkers.internal.commands import undone_commands
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.real_servers import has_real_servers
@@ -16,6 +16,7 @@ from splitbrain.experiments.recording.fault_hits import Hit
 from splitbrain.experiments.store.summary import StepOutcome
 
 ALLOW = "if that may be, write allow_empty: true"
+END_EARLIER = "end the earlier fault sooner, with for"
 
 
 class Shortfall(NamedTuple):
@@ -28,6 +29,7 @@ class Shortfall(NamedTuple):
 
 
 ByInjection: TypeAlias = Iterator[tuple[int, Shortfall]]
+SettingsByKey: TypeAlias = Mapping[str, Mapping[str, Any]]  # a step's key -> the settings of its fault
 
 
 def of_skip(skip: FaultSkipped) -> Shortfall:
@@ -49,11 +51,13 @@ def longer_run(plan: Plan, needed_ns: int | None = None) -> str:
     return f"try --set {scope}duration={(needed_ns // (10 * SECOND) + 1) * 10}s"
 
 
-def of_injections(plan: Plan, recording: Recording, hits: Sequence[Hit]) -> dict[int, Shortfall]:
+def of_injections(
+    plan: Plan, recording: Recording, hits: Sequence[Hit], settings: SettingsByKey
+) -> dict[int, Shortfall]:
     """By the number of the injection. Of several findings, the later one in this function counts."""
     idle = _of_hits(hits, is_real=has_real_servers(plan))
-    unfinished = chain(_of_rollouts(plan, recording), _of_commands(plan, recording))
-    return dict(chain(idle, _of_syncs(recording), unfinished, _of_shells(recording)))
+    unfinished = chain(_of_rollouts(plan, recording, settings), _of_commands(plan, recording))
+    return dict(chain(idle, _of_stops(recording, settings), _of_syncs(recording), unfinished, _of_shells(recording)))
 
 
 def _of_hits(hits: Sequence[Hit], *, is_real: bool) -> ByInjection:
@@ -63,6 +67,19 @@ def _of_hits(hits: Sequence[Hit], *, is_real: bool) -> ByInjection:
             yield fault.number, Shortfall("injected", fault.injected_ns, "it met no message, operation or node")
         elif fault.fault == "failed_fsync" and not (is_real or hit.nodes):  # a real server may continue after one
             yield fault.number, Shortfall("hit nobody", fault.injected_ns, "its servers made no sync call", ALLOW)
+
+
+def _of_stops(recording: Recording, settings: SettingsByKey) -> ByInjection:
+    """Faults that only stop servers, all of which earlier faults kept down. A server that drains may still be up."""
+    down_until_ns: dict[int, int] = defaultdict(int)
+    for fault in recording.faults:
+        is_down = bool(fault.nodes) and all(fault.injected_ns < down_until_ns[node] for node in fault.nodes)
+        if is_down and fault.fault in ("crash", "kill", "restart"):
+            why = f"already down: {recording.topology.names(fault.nodes)}"
+            yield fault.number, Shortfall("hit nobody", fault.injected_ns, why, END_EARLIER)
+        if fault.traits.keeps_down and not settings.get(fault.key, {}).get("grace_ns"):
+            for node in fault.nodes:
+                down_until_ns[node] = max(down_until_ns[node], recording.fault_end_ns(fault))
 
 
 def _of_syncs(recording: Recording) -> ByInjection:
@@ -83,18 +100,43 @@ def _of_syncs(recording: Recording) -> ByInjection:
                 yield fault.number, Shortfall("injected", fault.injected_ns, why)
 
 
-def _of_rollouts(plan: Plan, recording: Recording) -> ByInjection:
+def _of_rollouts(plan: Plan, recording: Recording, settings: SettingsByKey) -> ByInjection:
     """Rollouts that ended before the turn of their last server."""
     for fault in recording.faults:
         if (reached := recording.restarted_by(fault)) is not None and reached != fault.nodes:
             end_ns = recording.fault_end_ns(fault)
             why = f"it restarted {len(reached):,} of {len(fault.nodes):,} servers"
-            if end_ns >= recording.asked_until_ns:
+            down = _down_at_end(fault, recording)
+            names = recording.topology.names(sorted(down))
+            if down and _is_stalled(fault, recording, settings.get(fault.key, {})):
+                why += f", and waited for {names} to come back"
+                yield fault.number, Shortfall("skipped", fault.injected_ns, why, END_EARLIER)
+            elif down.issuperset(set(fault.nodes) - set(reached)):
+                yield (
+                    fault.number,
+                    Shortfall("skipped", fault.injected_ns, f"{why}; already down: {names}", END_EARLIER),
+                )
+            elif end_ns >= recording.asked_until_ns:
                 turn_ns = (end_ns - fault.injected_ns) // max(len(reached) - 1, 1)  # the last turn may have just begun
                 remedy = longer_run(plan, fault.injected_ns + turn_ns * len(fault.nodes))
                 yield fault.number, Shortfall("never reached", fault.injected_ns, why, remedy)
             else:
                 yield fault.number, Shortfall("skipped", fault.injected_ns, why, "write a longer for, or fewer nodes")
+
+
+def _down_at_end(rollout: FaultRecord, recording: Recording) -> set[int]:
+    """The servers that other faults kept down or paused when a rollout ended."""
+    end_ns = min(recording.fault_end_ns(rollout), recording.asked_until_ns)
+    outages = (fault for fault in recording.faults if fault.traits.is_plain_outage)
+    in_force = (fault for fault in outages if fault.injected_ns < end_ns <= recording.fault_end_ns(fault))
+    return {node for fault in in_force for node in fault.nodes if node in recording.topology.servers}
+
+
+def _is_stalled(rollout: FaultRecord, recording: Recording, settings: Mapping[str, Any]) -> bool:
+    """Whether a rollout's next restart was overdue at its end."""
+    end_ns, turn_ns = recording.fault_end_ns(rollout), int(settings.get("down_ns", 0) + settings.get("pause_ns", 0))
+    stops_ns = (stop.time_ns for stop in of_kinds(recording.events, NodeStopped) if stop.node in rollout.nodes)
+    return all(stop_ns + turn_ns < end_ns for stop_ns in stops_ns if rollout.earliest_ns <= stop_ns <= end_ns)
 
 
 def _of_commands(plan: Plan, recording: Recording) -> ByInjection:

@@ -5,19 +5,20 @@ message: a design that does not use a link has survived the cut of that link. `s
 were not as written.
 
 A step is due `count` times `repeat` times. One that recurs without a `count` is due as often as its turn came, and at
-least once, so the run's end may cut off its last round. Steps that chance decides, and those with `allow_empty`, are
-optional.
+least once, so the run's end may cut off its last round. A step that chance decides is due whenever it is drawn. A
+`random` step may skip some of its turns, but not all. Steps with `allow_empty` are optional.
 """
 
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from msgspec.structs import asdict, replace
 
+from splitbrain.actors.settings import settings_from
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.harmless import Design, why_harmless
-from splitbrain.chaos.schedule import Step, every_step, fault_of
+from splitbrain.chaos.schedule import Step, every_step
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.cluster.journal import FaultSkipped, RunStopped
 from splitbrain.experiments.judge.shortfalls import Shortfall, longer_run, of_injections, of_skip
@@ -43,10 +44,14 @@ class Written(NamedTuple):
         return self.is_by_chance or self.step.allow_empty
 
     @property
+    def is_at_random_times(self) -> bool:
+        return self.is_by_chance and bool(self.top.between_ns or self.top.after)
+
+    @property
     def rounds(self) -> int | None:
-        """How often `top` must begin; None if the run decides. Beside `when` or `end`, a count is only a maximum."""
+        """How often `top` must begin; None if the run decides. Beside `random` or `end`, a count is a maximum."""
         top = self.top
-        return 1 if top.at_ns is not None else top.count if top.every_ns and top.end_ns is None else None
+        return 1 if top.at_ns is not None else top.count if not top.between_ns and top.end_ns is None else None
 
 
 def step_records(plan: Plan, recording: Recording, hits: Sequence[Hit]) -> tuple[StepRecord, ...]:
@@ -59,13 +64,17 @@ def step_records(plan: Plan, recording: Recording, hits: Sequence[Hit]) -> tuple
         faults[fault.key].append(fault)
     for skip in recording.skipped:
         skips[skip.key].append(skip)
-    shortfalls, design, records = of_injections(plan, recording, hits), _design(plan), []
-    for written in _written(plan):
-        if written.step.fault:
-            injections = [shortfalls.get(fault.number) for fault in faults[written.keys[-1]]]
-            unreached = _unreached(written, skips, plan, recording)
-            record = _record(written, injections, skips[written.keys[-1]], unreached)
-            records.append(_unless_harmless(record, written.step, design))
+    steps = {written.keys[-1]: written for written in _written(plan) if written.step.fault}
+    settings = {key: _settings(written.step) for key, written in steps.items() if faults[key]}
+    shortfalls, design, records = of_injections(plan, recording, hits, settings), _design(plan), []
+    missed = {number for number, found in shortfalls.items() if found.outcome != "injected"}
+    injected_tops = {steps[key].keys[0] for key in steps for fault in faults[key] if fault.number not in missed}
+    for key, written in steps.items():
+        injections = [shortfalls.get(fault.number) for fault in faults[key]]
+        may_skip = written.is_at_random_times and written.keys[0] in injected_tops
+        unreached = _unreached(written, skips, plan, recording)
+        record = _record(written, injections, skips[key], unreached, may_skip=may_skip)
+        records.append(_unless_harmless(record, written.step, settings.get(key, {}), design))
     return tuple(records)
 
 
@@ -83,7 +92,12 @@ def released_records(plan: Plan, recording: Recording) -> tuple[StepRecord, ...]
 
 
 def _record(
-    written: Written, injections: Sequence[Shortfall | None], skips: Sequence[FaultSkipped], unreached: Shortfall
+    written: Written,
+    injections: Sequence[Shortfall | None],
+    skips: Sequence[FaultSkipped],
+    unreached: Shortfall,
+    *,
+    may_skip: bool = False,
 ) -> StepRecord:
     """`injections` has an entry for each injection of the step: None if there is nothing to say of it."""
     if written.rounds is None and None in injections:
@@ -93,12 +107,13 @@ def _record(
     shortfalls = sorted((found for found in remarks if found.outcome != "injected"), key=lambda found: found.at_ns or 0)
     turns = len(injections) + len(refused)
     due = 1 if written.is_by_chance else written.repeats * (written.rounds or 1)
+    is_excused = written.step.allow_empty or may_skip or (written.is_by_chance and not shortfalls)
     record = StepRecord(
         place=written.place,
         fault=written.step.name,
         written=max(due, turns),
         injected=turns - len(shortfalls),
-        is_optional=written.is_optional and not any(skip.error for skip in skips),
+        is_optional=is_excused and not any(skip.error for skip in skips),
     )
     if turns < due:
         shortfalls.append(unreached)
@@ -118,12 +133,22 @@ def _unreached(
         return Shortfall("never reached", at_ns, "the run was stopped before its turn")
     if written.is_by_chance:
         return Shortfall("never reached", at_ns, "it was not drawn before the run ended")
+    if written.top.when and (written.top.count or 1) > 1:
+        why = f"the run ended before {written.top.count:,} rounds of when: {written.top.when}"
+        return Shortfall("never reached", None, why, "write a lower count, or allow_empty: true beside the fault")
     return Shortfall("never reached", at_ns, "the run ended before its turn", longer_run(plan))
 
 
-def _unless_harmless(record: StepRecord, step: Step, design: Design) -> StepRecord:
-    fault = fault_of(step) if step.fault in FAULTS and record.injected else None
-    if fault is None or (harmless := why_harmless(step.name, asdict(fault), design)) is None:
+def _settings(step: Step) -> dict[str, Any]:
+    """Those of a built-in fault, with its defaults. A user's fault has none here: a reader must not load its class."""
+    if step.fault is None or step.fault not in FAULTS:
+        return {}
+    kind = FAULTS[step.fault]
+    return asdict(step.settings if isinstance(step.settings, kind) else settings_from(step.settings, kind))
+
+
+def _unless_harmless(record: StepRecord, step: Step, settings: Mapping[str, Any], design: Design) -> StepRecord:
+    if not (settings and record.injected) or (harmless := why_harmless(step.name, settings, design)) is None:
         return record
     shortfall = Shortfall("unable to hurt", step.at_ns, harmless.why, harmless.remedy)
     return replace(record, is_optional=step.allow_empty, **shortfall._asdict())

@@ -46,6 +46,10 @@ _LIKE_CLIENTS = re.compile(r"c[0-9]+|clients?( .*)?")
 REGION = re.compile(r"[a-z]+-[a-z]+-[0-9]")
 
 DURING_NEEDS_NODES = "during goes with a fault that names its nodes, such as power_loss: {nodes: leader}"
+LATER_CONDITION = (
+    "when watches from the start of the run, so use it alone with a condition that first holds later, such as"
+    " leader changes or crashes > 0, or put this step in a sequence, behind a fault that has until: and the condition"
+)
 STARTS = ("at", "every", "random", "when", "after")
 NEEDS = {
     "jitter": ("every",),
@@ -159,10 +163,13 @@ def _start(path: Path, step: Any, duration_ns: int) -> Iterator[Finding]:
         hint = f"here are {' and '.join(given)}" if given else "such as at: 10s or every: 20s"
         if given in (["at", "every"], ["at", "random"]):
             hint += "; write start instead of at"
+        elif given in (["at", "when"], ["when", "after"]):
+            hint += f"; {LATER_CONDITION}"
         yield path, f"say when, by one of {', '.join(STARTS)}; {hint}"
     for key, needed in NEEDS.items():
         if _given(step, key) and not set(needed) & set(given):
-            yield (*path, key), f"{key} goes with {' or '.join(needed)}"
+            remedy = f"; {LATER_CONDITION}" if key == "start" and given == ["when"] else ""
+            yield (*path, key), f"{key} goes with {' or '.join(needed)}{remedy}"
     if step.end is not None and step.end <= (step.start or 0):
         yield (*path, "end"), "that is no later than the start; end is a time of the run, not a length"
     duration_ns = _window_ns(step, duration_ns)

@@ -200,7 +200,8 @@ class Summary(msgspec.Struct, frozen=True, kw_only=True):
     def contract(self) -> dict[str, Any]:
         """The JSON object of one run that `--json` prints; it has some keys, such as `notes`, only if not empty."""
         plain = msgspec.to_builtins(self)
-        optional = (name for name in ("notes", "no_value", "untested", "machines") if plain[name])
+        plain["not_tested"] = msgspec.to_builtins(self.untested_steps)
+        optional = (name for name in ("notes", "no_value", "untested", "not_tested", "machines") if plain[name])
         impact = plain["impact"] or {}
         return {name: plain[name] for name in (*CONTRACT, *optional)} | {key: impact.get(key, []) for key in OF_IMPACT}
 

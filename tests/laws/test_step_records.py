@@ -1,6 +1,7 @@
 """Each written step was injected as often as written, or its record and its views say otherwise.
 
 The generator counts what it writes, and SQL counts the injections in the events, by the steps' names.
+The crash of a server that is already down does not count.
 """
 
 from random import Random
@@ -11,7 +12,17 @@ from support import command
 import splitbrain
 from splitbrain.experiments.store.query import query
 
-INJECTIONS = "SELECT fields->>'step', count(*) FROM events WHERE kind = 'FaultInjected' GROUP BY 1"
+INJECTIONS = """
+    WITH injected AS (
+        SELECT time_ns, (fields->>'number')::INT AS number, fields->>'step' AS step,
+            CASE WHEN (fields->>'fault') = 'crash' THEN fields->>'nodes' END AS crashed
+        FROM events WHERE kind = 'FaultInjected'
+    ), healed AS (SELECT time_ns, (fields->>'number')::INT AS number FROM events WHERE kind = 'FaultHealed')
+    SELECT step, count(*) FROM injected later WHERE NOT EXISTS (
+        FROM injected earlier JOIN healed USING (number)
+        WHERE earlier.crashed = later.crashed AND earlier.number < later.number AND healed.time_ns > later.time_ns
+    ) GROUP BY step
+"""
 FILE = {
     "name": "drawn",
     "cluster": {"nodes": 3},
@@ -27,6 +38,7 @@ TRIGGERS = [
     {"every": "1s", "count": 2},
     {"every": "1500ms", "count": 4},
     {"when": "leader elected"},
+    {"when": "node recovers", "count": 2},
     {"when": "term > 99"},
 ]
 

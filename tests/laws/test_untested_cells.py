@@ -15,7 +15,7 @@ from splitbrain.experiments.compare.gate import gate_of
 from splitbrain.experiments.compare.outcome import verdicts_of
 from splitbrain.experiments.compare.sides import by_design
 from splitbrain.experiments.harms.answer import worst_cell
-from splitbrain.experiments.harms.table import table_by_fault
+from splitbrain.experiments.harms.table import table_by_fault, untested_count
 from splitbrain.experiments.store import find_runs
 from splitbrain.experiments.store.summary import StepRecord
 
@@ -99,6 +99,7 @@ def test_a_cell_is_untested_exactly_if_one_of_its_seeds_is(sides, skipped):
             for side, seeds in zip(sides, columns, strict=True)
         }
     )
+    assert untested_count(table) == ["", ", 1 cell not tested", ", 2 cells not tested"][sum(map(any, columns))]
     for column, seeds in enumerate(columns):
         marked = [row for row in table.rows if "not tested" in row.cells[column].text]
         assert {name for row in marked for name in row.names} == set().union(*seeds)

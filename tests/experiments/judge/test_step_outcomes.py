@@ -26,7 +26,9 @@ TESTED = {
     "the last round is cut off": [{"every": "1800ms", "sequence": [PAUSE, PAUSE]}],
     "the last rollout is cut off": [{"every": "1900ms", "rolling_restart": QUICK}],
     "a rollout that kills": [{"at": "1s", "rolling_restart": QUICK | {"stop": "kill"}}],
-    "random skips": [DOWN, {"random": {"between": "200ms"}, "start": "1s", **PAUSE}],
+    "a count that is excused": [{"when": "leader elected", "count": 3, "allow_empty": True, **PAUSE}],
+    "kills in a row": [{"every": "1s", "count": 3, "kill": "n2", "for": "1s"}],
+    "random skips": [DOWN | {"for": "1s"}, {"random": {"between": "200ms"}, "start": "1s", **PAUSE}],
     "after a draw": [{"name": "rare", "at": "1s", "probability": "0.01%", **PAUSE}, {"after": "rare", **PAUSE}],
     "one of": [{"at": "1s", "one_of": [PAUSE, {"crash": "n2"}]}],
     "redrawn": [{"every": "1s", "count": 2, "redraw": True, "one_of": [PAUSE, PAUSE, PAUSE]}],
@@ -44,6 +46,11 @@ UNTESTED = [
     ({"steady_state": {"condition": "term > 99"}, "steps": [DOWN]}, "never reached", "term > 99"),
     ([{"at": "1s", "rolling_restart": {"nodes": "all"}}], "never reached", "2 of 3 servers"),
     ([DOWN, {"at": "2s", "transfer": {"to": "n3"}}], "skipped", "the command"),
+    ([DOWN, {"at": "2s", "redraw": True, "one_of": [PAUSE, PAUSE]}], "skipped", "max_affected"),
+    ([DOWN, {"random": {"between": "200ms"}, "start": "1s", **PAUSE}], "skipped", "max_affected"),
+    ([DOWN | {"for": "1s"}, {"when": "node recovers", "count": 3, **PAUSE}], "never reached", "lower count"),
+    ([{"every": "1s", "count": 3, "kill": "n2"}], "hit nobody", "1 of 3 times): already down: n2"),
+    ([DOWN, {"at": "2s", "rolling_restart": QUICK}], "skipped", "waited for n3"),
     ([SURGE], "unable to hurt", "cluster.cpu"),
 ]
 
@@ -62,7 +69,9 @@ def test_a_schedule_that_ran_as_written_has_no_untested_step(tmp_path, chaos):
 
 @pytest.mark.parametrize(("chaos", "outcome", "words"), UNTESTED)
 def test_an_untested_step_says_why(tmp_path, chaos, outcome, words):
-    (step,) = stored(tmp_path, chaos).summary.untested_steps
+    summary = stored(tmp_path, chaos).summary
+    (step,), (printed,) = summary.untested_steps, summary.contract()["not_tested"]
+    assert (printed["place"], printed["why"], printed["remedy"]) == (step.place, step.why, step.remedy)
     assert step.outcome == outcome
     assert words in step.text
 
@@ -83,11 +92,26 @@ def test_a_summary_without_the_record_gets_its_skips_from_the_events(tmp_path):
     assert [step.text for step in with_users(old).summary.untested_steps] == [run.summary.untested_steps[0].text]
 
 
-def test_a_users_class_may_have_a_capacity_in_its_code(tmp_path):
+def test_a_surge_on_a_users_class_needs_a_capacity(tmp_path):
     (tmp_path / "mine.py").write_text(
         "from splitbrain.actors.systems import SYSTEMS\n\nclass Mine(SYSTEMS['raft']): ...\n"
     )
-    assert stored(tmp_path / "runs", [SURGE], system={"use": f"{tmp_path}/mine.py:Mine"}).summary.untested_steps == ()
+    (step,) = stored(tmp_path / "runs", [SURGE], system={"use": f"{tmp_path}/mine.py:Mine"}).summary.untested_steps
+    assert "no capacity is set" in step.why
+
+
+@pytest.mark.parametrize(
+    "advised",
+    [
+        [{"at": "1s", "crash": "n1"}, {"when": "leader changes", **PAUSE}],
+        [{"at": "1s", "sequence": [{"crash": "n1", "until": "leader elected"}, PAUSE]}],
+    ],
+)
+def test_the_advice_for_a_later_condition_works(tmp_path, advised):
+    with pytest.raises(Exception, match=r"leader changes.*sequence.*until"):
+        stored(tmp_path, [{"at": "1s", "when": "leader elected", **PAUSE}])
+    crash, pause = stored(tmp_path, advised, max_affected="all").summary.effects.faults
+    assert crash.injected_ns < pause.injected_ns
 
 
 PAUSES = [{"every": "1500ms", "count": 3, **PAUSE}]
