@@ -9,6 +9,7 @@ after their lifetime; anti-entropy then delivers the writes. An owner gets one b
 acknowledged the last, so that a node that comes back isn't flooded.
 """
 
+from math import inf
 from typing import ClassVar
 
 import msgspec
@@ -56,7 +57,10 @@ class HintedHandoff(Reads):
         "_hint_files": HintFiles,
         "_hinted_since_ns": dict[NodeId, int],
     }
-    __slots__ = ("_hint_files", "_hinted_since_ns", "handing", "hints", "stand_in_epochs", "wall_began_ns")
+    __slots__ = (
+        "_hint_files", "_hinted_since_ns", "_may_have_strays", "_no_hint_before_ns", "handing", "hints",
+        "stand_in_epochs", "wall_began_ns",
+    )  # fmt: skip
 
     def __init__(self, node: Node, settings: DynamoSettings) -> None:
         super().__init__(node, settings)
@@ -66,6 +70,9 @@ class HintedHandoff(Reads):
         self.stand_in_epochs: dict[str, int] = {}  # epochs of this node's events for keys that it doesn't own
         self._hint_files = HintFiles()
         self._hinted_since_ns: dict[NodeId, int] = {}  # by owner: since when it has had hints without a break
+        # Without these two, each period of a long outage would visit all hints.
+        self._may_have_strays = True
+        self._no_hint_before_ns = -inf
 
     def start(self) -> None:
         """Load the hints from disk."""
@@ -82,6 +89,14 @@ class HintedHandoff(Reads):
             self.node.set_timer("handoff", phases.randrange(self.settings.handoff_every_ns))
         elif self.hints:
             self.node.set_timer("handoff", self.settings.handoff_every_ns)
+
+    def restore(self, state: object) -> None:
+        super().restore(state)
+        self._no_hint_before_ns = -inf
+
+    def rings_changed(self) -> None:
+        super().rings_changed()
+        self._may_have_strays = True
 
     # storing hints
 
@@ -130,6 +145,8 @@ class HintedHandoff(Reads):
         elif held is not None:
             hint = self.joined(held, hint)
         self.hints.setdefault(owner, {})[key] = hint
+        self._may_have_strays |= self.has_lost(owner, self.partition(key))
+        self._no_hint_before_ns = min(self._no_hint_before_ns, hint.since_ns)
         self._hinted_since_ns.setdefault(owner, hint.since_ns)
         self._write(f"{HINT}{owner} {key}", hint)
         self.node.emit(Hinted(owner, 1))
@@ -183,8 +200,12 @@ class HintedHandoff(Reads):
 
     def pass_on_strays(self) -> None:
         """Redirect the hints for former owners: those that came late, or were held during an absence."""
+        if not self._may_have_strays:
+            return
+        self._may_have_strays = self.away
         for owner in sorted(self.hints):
             for key in sorted(key for key in self.hints[owner] if self.is_stray(owner, key)):
+                self._may_have_strays = True  # it stays if its key has no owner
                 self.pass_on(owner, key)
 
     def pass_on(self, former: NodeId, key: str) -> None:
@@ -269,9 +290,13 @@ class HintedHandoff(Reads):
 
     def expire_hints(self) -> None:
         before_ns = self.oldest_hint_ns()
+        if before_ns <= self._no_hint_before_ns:
+            return
         for owner in sorted(self.hints):
             for key in [key for key, hint in self.hints[owner].items() if hint.since_ns < before_ns]:
                 self.drop_hint(owner, key)
+        times_ns = (hint.since_ns for held in self.hints.values() for hint in held.values())
+        self._no_hint_before_ns = min(times_ns, default=inf)
 
     def hand_over(self, owner: NodeId) -> None:
         """Send one batch of hints, and note that it awaits an acknowledgement."""

@@ -6,6 +6,9 @@ only decides who is asked first, so an error in it costs time, but no guarantee.
 Source: Cassandra's dynamic snitch, which counts replies and expired requests (`RequestCallbacks.onExpired`).
 """
 
+from collections.abc import Iterator, Sequence
+from itertools import filterfalse
+
 import msgspec
 
 from splitbrain.actors.message import NodeId
@@ -38,6 +41,12 @@ class Ranking(msgspec.Struct):
             latency_ns = self.latency_ns[node] + (latency_ns - self.latency_ns[node]) // SMOOTHING
         self.latency_ns[node], self.replied_ns[node] = latency_ns, now_ns
         self.waiting_since_ns.pop(node, None)
+
+    def by_last_request(self, nodes: Sequence[NodeId]) -> Iterator[NodeId]:
+        """The nodes that have had no request, then the others from the oldest request on. Ties keep their order."""
+        was_requested = self.requested_ns.__contains__
+        yield from filterfalse(was_requested, nodes)
+        yield from sorted(filter(was_requested, nodes), key=self.requested_ns.__getitem__)
 
     def expected_ns(self, node: NodeId) -> int:
         return self.latency_ns.get(node, UNMEASURED_NS)

@@ -5,6 +5,7 @@ With `sync_every` it goes to the `commit_log` instead, and the reply does not wa
 """
 
 from collections.abc import Iterable
+from itertools import islice
 from typing import ClassVar, NamedTuple, cast
 
 import msgspec
@@ -222,8 +223,8 @@ class Replica(RingView):
 
     def on_poll_round(self) -> None:
         """Poll the replicas that have had no request for longest: a forwarded put has no second attempt."""
-        healthy = sorted(filter(self.is_up, self.others), key=lambda node: self.ranking.requested_ns.get(node, -1))
-        for node in healthy[: max(1, POLLS_PER_ROUND // len(self.node.peers))]:
+        healthy = filter(self.is_up, self.ranking.by_last_request(self.others))
+        for node in list(islice(healthy, max(1, POLLS_PER_ROUND // len(self.node.peers)))):
             self._poll(node)
         self.node.set_timer("poll_round", POLL_EVERY_NS)
 
