@@ -69,15 +69,27 @@ def windows_of(measured: Span, faults: Sequence[FaultSpan]) -> list[Window]:
         for at_ns in {measured.begin_ns, *changes_ns, *recovered_ns}
         if measured.begin_ns <= at_ns <= measured.end_ns
     )
-    return [Window(Span(*edges), *_stage_at(edges[0], faults)) for edges in pairwise(edges_ns)]
+    return list(_windows_between(edges_ns, faults))
 
 
-def _stage_at(at_ns: int, faults: Sequence[FaultSpan]) -> tuple[Stage, tuple[FaultSpan, ...]]:
-    begun = [fault for fault in faults if fault.span.begin_ns <= at_ns]
-    if not begun:
-        return "before", ()
-    if active := tuple(fault for fault in begun if at_ns < fault.span.end_ns):
-        return "during", active
-    healed_ns = max(fault.span.end_ns for fault in begun)
-    last = tuple(fault for fault in begun if fault.span.end_ns == healed_ns)
-    return "recovery" if at_ns < healed_ns + RECOVERY_NS else "after", last
+def _windows_between(edges_ns: Sequence[int], faults: Sequence[FaultSpan]) -> Iterator[Window]:
+    """A sweep over time. Faults are held by their index, so that a window lists them in the given order."""
+    waiting = sorted(range(len(faults)), key=lambda index: faults[index].span.begin_ns, reverse=True)
+    current: list[int] = []  # those that are active, or else were healed last
+    for begin_ns, end_ns in pairwise(edges_ns):
+        while waiting and faults[waiting[-1]].span.begin_ns <= begin_ns:
+            current.append(waiting.pop())
+        healed_ns = max((faults[index].span.end_ns for index in current), default=None)
+        current = sorted(
+            index for index in current if faults[index].span.end_ns > begin_ns or faults[index].span.end_ns == healed_ns
+        )
+        yield Window(Span(begin_ns, end_ns), _stage_at(begin_ns, healed_ns), tuple(faults[index] for index in current))
+
+
+def _stage_at(at_ns: int, healed_ns: int | None) -> Stage:
+    """The stage, given the latest heal of the faults that have begun, if any."""
+    if healed_ns is None:
+        return "before"
+    if at_ns < healed_ns:
+        return "during"
+    return "recovery" if at_ns < healed_ns + RECOVERY_NS else "after"

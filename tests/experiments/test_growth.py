@@ -36,6 +36,8 @@ from splitbrain.experiments.metrics.sample import Sample
 from splitbrain.experiments.recording import FaultRecord, HeldEvents, Observed, Recording, Unsent
 from splitbrain.experiments.recording.error_replies import uncaught
 from splitbrain.experiments.recording.fault_hits import hits
+from splitbrain.experiments.recording.span import Span
+from splitbrain.experiments.users.windows import fault_spans, windows_of
 
 TOPOLOGY = Topology(("us-east-1", "eu-west-1", "eu-west-1", "us-east-1"), 3)
 CLIENT, ROUND_NS = 3, 10 * SECOND
@@ -144,6 +146,7 @@ WORK: dict[str, Callable[[Recording], object]] = {
     "reelections": lambda run: Sample(run, ()).reelections_ns,
     "recoveries": recoveries,
     "hits": lambda run: list(hits(run)),
+    "windows": lambda run: windows_of(Span(0, run.end_ns), list(fault_spans(run))),
     "uncaught": uncaught,
     "doubts": lambda run: with_doubts(run, lambda _: True),
     "failure-detector, short episodes": partial(failure_detector, within_ns=SECOND // 2),

@@ -184,6 +184,9 @@ def test_windows_cover_the_run_and_no_fault_begins_or_ends_in_one(measured, span
     windows = windows_of(measured, [FaultSpan("crash", number, span) for number, span in enumerate(spans, 1)])
     edges_ns = sorted({*measured, *(window.span.begin_ns for window in windows)})
     assert [window.span for window in windows] == list(pairwise(edges_ns))
-    for (begin_ns, end_ns), stage, _ in windows:
+    for (begin_ns, end_ns), stage, faults in windows:
+        begun = [span for span in spans if span.begin_ns <= begin_ns]
+        last = [span for span in begun if all(other.end_ns <= span.end_ns for other in begun)]
+        assert [fault.span for fault in faults] == ([span for span in begun if span.end_ns > begin_ns] or last)
         assert not any(begin_ns < at_ns < end_ns for span in spans for at_ns in span)
         assert (stage == "during") == any(span.cut(begin_ns, end_ns) for span in spans)
