@@ -412,6 +412,19 @@ CHANGES: tuple[Change, ...] = (
     ),
     Change(
         6,
+        "actors.protocols.dynamo.settings:DynamoSettings.partitions",
+        64,
+        "`partitions` of `dynamo` is unset instead of 64, or 256 with `like: cassandra`: from ten servers on, each "
+        "token has a partition",
+    ),
+    Change(
+        6,
+        "actors.protocols.dynamo.settings:DynamoSettings.tokens",
+        16,
+        "`tokens` of `dynamo` is unset instead of 16: from ten servers on, `like: cassandra` has 16 instead of 256",
+    ),
+    Change(
+        6,
         COUNTS_VOTERS,
         False,
         "a learner or a removed server does not count against the default limit on servers that are down",

@@ -20,7 +20,7 @@ class Merkle:
     def __init__(self, depth: int = 2) -> None:
         self.depth = depth
         self._mask: int = FANOUT**depth - 1
-        self._levels = [[0] * FANOUT**level for level in range(depth + 1)]
+        self._levels: list[list[int]] = []  # built when first needed: most trees of a large ring stay empty
         self._hashes: dict[str, int] = {}
         self._buckets: defaultdict[int, set[str]] = defaultdict(set)
         self._pending: dict[str, int] = {}  # changed keys -> the fingerprint that the levels still have
@@ -30,7 +30,7 @@ class Merkle:
         """0 if there are no keys."""
         if self._pending:  # tested here, because anti-entropy reads many unchanged roots
             self._apply_pending()
-        return self._levels[0][0]
+        return self._levels[0][0] if self._levels else 0
 
     def __len__(self) -> int:
         return len(self._hashes)
@@ -51,6 +51,8 @@ class Merkle:
 
     def _apply_pending(self) -> None:
         """Apply the changes since the last read."""
+        if not self._levels:
+            self._levels = [[0] * FANOUT**level for level in range(self.depth + 1)]
         for key, former in self._pending.items():
             key_hash, fingerprint = hash_of(key), self._hashes.get(key, 0)
             bucket = key_hash & self._mask

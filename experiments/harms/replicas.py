@@ -1,6 +1,6 @@
 """Whether the keys of a Dynamo-style store have the replicas that their consistency levels need."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from splitbrain.actors.message import NodeId
@@ -13,7 +13,6 @@ from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.harms.conditions import Condition, Nodes
 from splitbrain.experiments.plan import Plan
 
-MOST_PARTITIONS = 1024  # that are examined
 _READS, _WRITES = {"read", "get", "scan"}, {"write", "put", "delete"}
 
 
@@ -24,8 +23,7 @@ class Replicas:
         self._servers, self._regions, self._settings = topology.services[service], topology.regions, settings
         regions = tuple(self._regions[server] for server in self._servers)
         members = members_of(regions, len(regions) - settings.spares, settings.racks, (NORMAL,), (), self._servers[0])
-        self._ring = ring_of(members, settings.layout())
-        self._partitions = range(0, settings.partitions, -(-settings.partitions // MOST_PARTITIONS))
+        self._ring = ring_of(members, settings._layout_for(self._servers))
         callers = [one.settings for one in plan.workloads if (one.service or plan.parts[0].name) == service]
         self._levels = {level for caller in callers or [{}] for level in _levels(caller, settings)} - {"any"}
 
@@ -35,28 +33,53 @@ class Replicas:
         for server in frozenset(self._servers) - condition.silent:
             sides = (server in side for cut in condition.cuts for side in cut)
             alike.setdefault((self._regions[server], *sides), []).append(server)
-        missing = [(servers, self._missing(servers[0], condition)) for servers in alike.values()]
-        short = set.intersection(*(own for _, own in missing)) if missing else set()
-        return short, frozenset(server for servers, own in missing if not own for server in servers)
+        short: set[tuple[int, Level]] | None = None
+        serving: list[NodeId] = []
+        for servers in alike.values():
+            reached, region = condition.reached_by(servers[0], self._servers), self._regions[servers[0]]
+            missing = self._missing(self._affected(reached), reached, region)
+            if (first := next(missing, None)) is None:
+                short = set()
+                serving += servers
+            elif short is None:
+                short = {first, *missing}
+            else:
+                short.intersection_update(self._missing({partition for partition, _ in short}, reached, region))
+        return short or set(), frozenset(serving)
 
     def are_all_keys(self, short: set[tuple[int, Level]]) -> bool:
-        return len({partition for partition, _ in short}) == len(self._partitions)
+        return len({partition for partition, _ in short}) == self._ring.layout.partitions
 
-    def _missing(self, coordinator: NodeId, condition: Condition) -> set[tuple[int, Level]]:
-        """The partitions and levels that a coordinator can't serve."""
-        reached, here = condition.reached_by(coordinator, self._servers), self._regions[coordinator]
-        return {
-            (partition, level)
-            for partition in self._partitions
-            if not reached.issuperset(owners := self._ring.owners(partition))
-            for level in self._levels
-            if not met(requirements(level, owners, self._regions, here), set(self._covered(partition, reached)))
-        }
+    def _affected(self, reached: Nodes) -> Iterator[int]:
+        """The partitions of each server that is not reached."""
+        for server in self._servers:
+            if server not in reached:
+                yield from self._ring.owned_by(server)
+
+    def _missing(self, partitions: Iterable[int], reached: Nodes, region: str) -> Iterator[tuple[int, Level]]:
+        """Those of the partitions, with their levels, that a coordinator in this region can't serve."""
+        states = {server: (self._regions[server], server in reached) for server in self._servers}
+        unmet: dict[tuple[object, ...], list[Level]] = {}  # by the owners' states, which many partitions share
+        for partition in partitions:
+            owners = self._ring.owners(partition)
+            if reached.issuperset(owners):
+                continue
+            if (levels := unmet.get(pattern := tuple(map(states.get, owners)))) is None:
+                levels = unmet[pattern] = self._unmet(owners, reached, region)
+            if levels and self._settings.quorum == "sloppy":
+                levels = self._unmet(owners, frozenset(self._covered(partition, reached)), region)
+            for level in levels:
+                yield partition, level
+
+    def _unmet(self, owners: tuple[NodeId, ...], answered: Nodes, region: str) -> list[Level]:
+        return [
+            level for level in self._levels if not met(requirements(level, owners, self._regions, region), answered)
+        ]
 
     def _covered(self, partition: int, reached: Nodes) -> Iterator[NodeId]:
         """The owners that answer, or for which a fallback node of a sloppy quorum does."""
         settings, regions = self._settings, self._regions
-        free = [node for node in self._ring.stand_ins(partition) if node in reached and settings.quorum == "sloppy"]
+        free = [node for node in self._ring.stand_ins(partition) if node in reached]
         for owner in self._ring.owners(partition):
             if owner in reached:
                 yield owner

@@ -11,8 +11,7 @@ system:
     timeout: 2s # write_request_timeout
     read_timeout: 5s # read_request_timeout
     drop_expired: true # internode_timeout
-    tokens: 256 # even shares of the keys, which Cassandra gets by placing its 16 tokens well
-    partitions: 256
+    small_ring: 256 # even shares for up to nine servers; more servers have 16 tokens each, as with num_tokens
     relay: random
     ask: needed
     digest_reads: true
@@ -37,5 +36,7 @@ cluster:
 workload:
   routing:
     failover: region # the drivers stay in one data centre
-since_defaults: # files with lower `defaults` don't get these settings
-  forward_lww: 6
+before_defaults: # what files with lower `defaults` get instead; null: not this key
+  6:
+    system:
+      dynamo: {forward_lww: null, small_ring: null, tokens: 256, partitions: 256}

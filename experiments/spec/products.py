@@ -4,8 +4,8 @@ The law: a file with `like` has the plans of the file in which the product's key
 its own. They are pasted last, after all overrides, so a variant that replaces the system inherits nothing.
 
 A product's file has up to four keys. `system` has its settings under the system's name, `cluster` is as in any file,
-and `workload` has the keys for each workload that calls the system. `since_defaults` maps each setting of the system
-that was added after a release to the first `defaults` that have it, so that a pinned file keeps its run.
+and `workload` has the keys for each workload that calls the system. `before_defaults` maps a number of `defaults` to
+what these three had before it, with null for a key that they lacked, so that a pinned file keeps its run.
 """
 
 import copy
@@ -90,11 +90,11 @@ def resolved(document: dict[str, Any]) -> Resolved:
     own_cluster, document = document.get("cluster", {}), copy.deepcopy(document)
     likes = []
     for path, product in named:
-        settings, keys = document, _keys_of(product)
+        settings, keys = document, _keys_at(product, document.get(defaults.KEY))
         for key in path:
             settings = settings[key]
         del settings[LIKE]
-        inherited = _paste(settings, _system_keys(keys, path[-1], document), path)
+        inherited = _paste(settings, keys["system"][path[-1]], path)
         for where, kind, own in _workloads_calling(document, path):
             inherited |= _paste(own, _taken_by(kind, keys.get("workload", {})), where)
         if (cluster := _cluster_keys(keys, document)) and isinstance(own_cluster, dict):
@@ -153,11 +153,27 @@ def _long_form(key: str, value: Any) -> Any:
     return {SHORT_FORMS[key]: value} if key in SHORT_FORMS and isinstance(value, str) else value
 
 
-def _system_keys(keys: Mapping[str, Any], system: str, document: Mapping[str, Any]) -> dict[str, Any]:
-    """A product's settings for its system, without those that are newer than the file's defaults."""
-    number = written if isinstance(written := document.get(defaults.KEY), int) else defaults.CURRENT
-    newer = {key for key, since in keys.get("since_defaults", {}).items() if since > number}
-    return {key: value for key, value in keys["system"][system].items() if key not in newer}
+def _keys_at(product: str, pinned: object) -> dict[str, Any]:
+    """A product's keys for a file with this value of `defaults`."""
+    keys = _keys_of(product)
+    changes = keys.get("before_defaults", {})
+    for number in sorted(changes, key=int, reverse=True):
+        if isinstance(pinned, int) and pinned < int(number):
+            keys = _patched(keys, changes[number])
+    return keys
+
+
+def _patched(keys: Mapping[str, Any], patch: Mapping[str, Any]) -> dict[str, Any]:
+    """A copy with the patch's values, at any depth. None removes a key."""
+    patched = dict(keys)
+    for key, value in patch.items():
+        if value is None:
+            del patched[key]
+        elif isinstance(value, dict) and isinstance(keys.get(key), dict) and key not in ONE_VALUE:
+            patched[key] = _patched(keys[key], value)
+        else:
+            patched[key] = value
+    return patched
 
 
 def _cluster_keys(keys: Mapping[str, Any], document: Mapping[str, Any]) -> dict[str, Any]:

@@ -25,6 +25,10 @@
   fact: \.forward_lww( = false)?$
   why: Files that switch `avoid_silent` off, such as 8cb6d9d's `pbs-production`, no longer forwarded their writes.
 - until: 90b72ae
+  step: ^(defaults|preview .*)$
+  fact: (DynamoSettings\.(partitions|tokens)|\.settings\.(partitions = (64|256)|tokens = (16|256)))$
+  why: With a fixed number of partitions, 13 of 100 Dynamo servers owned no key, and too few servers shared keys.
+- until: 90b72ae
   step: 'compare.*@last-group.* # exact$'
   fact: ^\.sides\[\]\((us|eu)\)\.harms\[\]\(.*\)\.(length_ms|spans_ms\[\]\[\]|share) =
   why: A total outage ended with its last failed request. It lasts until the next answer, so it has the stalled ones too.

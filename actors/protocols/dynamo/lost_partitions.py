@@ -59,7 +59,8 @@ class LostPartitions(RingChanges):
             me = self.node.id
             planned = (self.next_ring, *self.rings_between())
             gaining = {p for ring in planned for p in ring.owned_by(me) if me not in self.ring.owners(p)}
-            owned = [p for p in range(self.layout.partitions) if self.keeps(p) and p not in gaining]
+            written = {p for ring in self.write_rings() for p in ring.owned_by(me)}
+            owned = sorted(filter(self.keeps, written - gaining))
             self.absence = Absence(tuple(owned), tuple(sorted(gaining)), self.changes())
             self.stop_reading(owned)
         super().ask_for_ring()

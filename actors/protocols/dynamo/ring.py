@@ -89,7 +89,7 @@ class RingView(PhiDetector):
 
     def __init__(self, node: Node, settings: DynamoSettings) -> None:
         super().__init__(node, settings)
-        self.layout = settings.layout()
+        self.layout = settings._layout_for(node.peers)
         regions = node.regions
         self.here = regions[node.id]
         self._needs: dict[tuple[Level | str, tuple[NodeId, ...]], Requirements] = {}

@@ -39,7 +39,7 @@ from splitbrain.actors.protocols.dynamo.tombstones import Tombstones
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.actors.state.consistency import met
 from splitbrain.actors.state.fingerprint import fingerprint_of
-from splitbrain.actors.state.ring import Ring
+from splitbrain.actors.state.ring import Ring, changed_partitions
 
 FETCH_AGAIN_NS = 500 * MS  # the retry interval for a batch that did not arrive
 CLEAN_EVERY_NS = 20 * MS
@@ -358,7 +358,7 @@ class RingChanges(Tombstones):
 
     def awaited(self) -> set[NodeId]:
         """The nodes that fetch partitions, and have not reported yet that they hold them."""
-        owned = ((node, p) for p in range(self.layout.partitions) for node in self.next_ring.owners(p))
+        owned = ((node, p) for p in changed_partitions(self.ring, self.next_ring) for node in self.next_ring.owners(p))
         return {node for node, partition in owned if self.must_fetch(node, partition)} - set(self.moved)
 
     def move_dead(self, record: Rumour, place: int) -> None:

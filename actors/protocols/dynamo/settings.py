@@ -1,10 +1,12 @@
 """The settings of a Dynamo-style store."""
 
-from typing import Annotated, ClassVar, Literal, TypeAlias
+from collections.abc import Sequence
+from typing import Annotated, Any, ClassVar, Literal, TypeAlias
 
 import msgspec
 
 from splitbrain.actors.alternatives import HALF, Alternative, Alternatives
+from splitbrain.actors.message import NodeId
 from splitbrain.actors.protocols.dynamo.swim import SwimSettings
 from splitbrain.actors.settings import MS, SECOND, DurationNs, Most, MutantName, Share
 from splitbrain.actors.state.consistency import Named
@@ -12,6 +14,8 @@ from splitbrain.actors.state.ring import Layout, Partitioner, Spread
 
 HOUR = 3600 * SECOND
 _MOST_REPLICAS = 300_000_000
+_SMALL_RING_SERVERS = 9
+_PARTITIONS, _TOKENS = 64, 16
 _ByRegion: TypeAlias = dict[str, Annotated[int, msgspec.Meta(le=_MOST_REPLICAS)]]
 
 
@@ -36,6 +40,8 @@ class DynamoKeywordSettings(SwimSettings, frozen=True, kw_only=True):
 
     timestamps: Literal["server", "client"] = "server"  # who stamps a write for `lww`; a client's retry keeps its stamp
     clients: Literal["rerouting", "pinned"] = "rerouting"  # pinned: each keeps a server, even if that is `unavailable`
+
+    small_ring: Annotated[int, Most(100_000)] = 0  # up to nine servers: the default of both `partitions` and `tokens`
 
 
 class DynamoSettings(DynamoKeywordSettings, frozen=True):
@@ -72,8 +78,8 @@ class DynamoSettings(DynamoKeywordSettings, frozen=True):
 
     detector: Literal["swim", "phi", "gossip", "none"] = "swim"
     phi_threshold: float = 8.0
-    partitions: Annotated[int, Most(100_000_000)] = 64
-    tokens: int = 16
+    partitions: Annotated[int, Most(100_000_000)] | None = None
+    tokens: int | None = None
     spread: Spread = "racks"
     racks: int = 1  # the racks in each region; servers are spread over them in turn
     partitioner: Partitioner = "ring"
@@ -145,9 +151,17 @@ class DynamoSettings(DynamoKeywordSettings, frozen=True):
         return self.conflicts != "lww" or (forwards_lww and not self.avoid_silent)
 
     def layout(self) -> Layout:
-        """The layout of keys over partitions and servers."""
-        by_region = tuple(self.by_region.items())
-        return Layout(self.replicas, self.partitions, self.tokens, self.spread, self.partitioner, by_region)
+        """The layout of keys over partitions, for up to nine servers. A server's own `layout` fits its cluster."""
+        partitions = _PARTITIONS_SLOT.__get__(self) or self.small_ring or _PARTITIONS
+        tokens = _TOKENS_SLOT.__get__(self) or self.small_ring or _TOKENS
+        return Layout(self.replicas, partitions, tokens, self.spread, self.partitioner, tuple(self.by_region.items()))
+
+    def _layout_for(self, servers: Sequence[NodeId]) -> Layout:
+        """The layout for all of a store's servers, including its spares."""
+        if len(servers) <= _SMALL_RING_SERVERS:
+            return self.layout()
+        layout = msgspec.structs.replace(self, small_ring=0).layout()
+        return layout if _PARTITIONS_SLOT.__get__(self) else layout.scaled_to(servers)
 
     def problems(self) -> list[tuple[str, str]]:
         problems = [
@@ -170,14 +184,15 @@ class DynamoSettings(DynamoKeywordSettings, frozen=True):
             problems.append(("read_timeout_ns", "it must be above 0"))
         if self.speculative_percentile is not None and not 0 < self.speculative_percentile < 1:
             problems.append(("speculative_percentile", "it must be between 0% and 100%, such as 99%"))
-        if self.partitioner == "range" and self.partitions > 26:
+        if self.partitioner == "range" and (self.partitions or 0) > 26:
             problems.append(("partitions", "by first letter there are at most 26"))
         if self.r == "any":
             problems.append(("r", "any is for writes; a read needs at least one replica"))
         if self.transfer_bytes_s < 0:
             problems.append(("transfer_bytes_s", "bytes a second, or 0 for no limit"))
-        if self.spares < 0 or self.leavers < 0:
-            problems.append(("spares" if self.spares < 0 else "leavers", "it can't be below 0"))
+        for field in ("spares", "leavers", "small_ring"):
+            if getattr(self, field) < 0:
+                problems.append((field, "it can't be below 0"))
         return problems
 
     def misfits(self, servers: int) -> list[tuple[str, str]]:
@@ -198,8 +213,20 @@ class DynamoSettings(DynamoKeywordSettings, frozen=True):
         return misfits
 
 
-# Subclasses compute with `speculative_retry_ns`, so it reads as 0 if it is unset. Plans and copies must still tell
-# unset from 0s, and they do, because msgspec reads the slot and not the attribute.
-_RETRY_SLOT = vars(DynamoSettings)["speculative_retry_ns"]
-_RETRY_NS = property(lambda settings: _RETRY_SLOT.__get__(settings) or 0, _RETRY_SLOT.__set__)
-setattr(DynamoSettings, "speculative_retry_ns", _RETRY_NS)  # noqa: B010 - mypy refuses to assign to a frozen field
+def _read_unset_as(field: str, number: int) -> Any:
+    """Make a field read as a number if it is unset, because subclasses compute with it. Returns the field's slot.
+
+    Plans and copies must still tell unset from that number, and they do: msgspec reads the slot, not the attribute.
+    """
+    slot = vars(DynamoSettings)[field]
+
+    def read(settings: DynamoSettings) -> Any:
+        return number if (value := slot.__get__(settings)) is None else value
+
+    setattr(DynamoSettings, field, property(read, slot.__set__))
+    return slot
+
+
+_RETRY_SLOT = _read_unset_as("speculative_retry_ns", 0)
+_PARTITIONS_SLOT = _read_unset_as("partitions", _PARTITIONS)
+_TOKENS_SLOT = _read_unset_as("tokens", _TOKENS)

@@ -125,11 +125,21 @@ def test_a_file_has_the_plan_of_the_product_pasted_under_its_own_keys(tmp_path, 
 @pytest.mark.parametrize(("product", "system"), SYSTEM_OF_PRODUCT.items())
 def test_a_product_has_only_keys_that_apply_and_causes_no_warning(product, system):
     keys = yaml.safe_load(products.file_of(product).read_text())
-    assert keys.keys() <= {"system", "cluster", "workload", "since_defaults"}
-    assert keys.get("since_defaults", {}).keys() <= keys["system"][system].keys()
+    assert keys.keys() <= {"system", "cluster", "workload", "before_defaults"}
+    for number in keys.get("before_defaults", {}):
+        assert spec(system={system: {"like": product}}, defaults=number - 1).warnings == ()
     assert list(keys["system"]) == [system]
     plans(system=system, workload={"register": keys.get("workload", {})})  # a misspelt key would be left out silently
     assert spec(system={system: {"like": product}}).warnings == ()
+
+
+@pytest.mark.parametrize(
+    ("number", "cluster"), [(6, {"fsync": "3ms"}), (5, {"fsync": "2ms"}), (4, {"fsync": "2ms"}), (3, {"nodes": 5})]
+)
+def test_a_pinned_file_gets_the_keys_that_the_product_had_then(changed, number, cluster):
+    earlier = {4: {"cluster": {"fsync": None, "nodes": 5}}, 6: {"cluster": {"fsync": "2ms"}}}
+    changed("etcd", cluster={"fsync": "3ms"}, before_defaults=earlier)
+    assert products.pasted({"system": ETCD, "defaults": number})["cluster"] == cluster
 
 
 def test_each_file_is_a_product():

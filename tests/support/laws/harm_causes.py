@@ -54,11 +54,13 @@ def assert_outage_holds(history, outage):
 def assert_short_keys_are_not_served(run, outage):
     """Of Dynamo: no request begins and succeeds while its key is said to lack the replicas for its level."""
     settings = settings_from(run.plan.parts[0].system.settings, DynamoSettings)
-    (states,) = states_of(run.plan, recording_of(run.stored)).values()
+    recording = recording_of(run.stored)
+    layout = settings._layout_for(recording.topology.services[run.plan.parts[0].name])
+    (states,) = states_of(run.plan, recording).values()
     for since_ms, until_ms in outage.spans_ms:
         for state in states:
             begin_ms, end_ms = max(since_ms, state.span.begin_ns / 1e6), min(until_ms, state.span.end_ns / 1e6)
             for key, function in run.history.rows(SERVED, begin_ms=begin_ms, end_ms=end_ms):
-                needed = partition_of(key, settings.layout()), settings.r if function == "read" else settings.w
+                needed = partition_of(key, layout), settings.r if function == "read" else settings.w
                 is_short = needed in state.short_keys if state.short_keys else function == "write"
                 assert not is_short, f"a {function} of {key} succeeds in {outage}"
