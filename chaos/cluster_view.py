@@ -2,6 +2,7 @@
 
 import copy
 from collections import Counter
+from collections.abc import Iterable
 
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.errors import is_answered
@@ -22,7 +23,7 @@ class ClusterView:
         self._roles_of = roles_of
         self.now_ns = 0  # the time of the last event
         self.node: NodeId | None = None  # the node that emitted it
-        self.members: tuple[NodeId, ...] = ()  # only in the view of a group or a region: its servers
+        self.members: tuple[NodeId, ...] = ()  # only in the view of a group, a region or a rack: its servers
         self.event_counts: dict[str, int] = {}  # number of events, by class name
         self.leaders: list[NodeId] = []  # nodes that believe they are leader, most recently elected last
         self.elections = self.changes = 0  # a change: the elected node differs from the previous one
@@ -52,10 +53,10 @@ class ClusterView:
         """The view in which a role without `of` is resolved: that of the service `roles_of`, or else this one."""
         return self.of(self._roles_of)
 
-    def within(self, region: str) -> "ClusterView":
-        """A snapshot of the servers in one region, for resolving a target."""
+    def within(self, servers: Iterable[NodeId]) -> "ClusterView":
+        """A snapshot of the servers in one region or rack, for resolving a target."""
         view = copy.copy(self)
-        view.members = tuple(node for node in self.servers if self.topology.regions[node] == region)
+        view.members = tuple(sorted(set(self.servers).intersection(servers)))
         view.leaders = [node for node in self.leaders[-1:] if node in view.members]
         view.heard = {node: self.heard[node] for node in view.members if node in self.heard}
         return view

@@ -37,7 +37,7 @@ TARGET_WORDS: dict[str, str] = {
 """Word -> its description.
 
 A target may also be a node's name (n1), a range (n1..n3), a region's name, `random 3`, a share drawn at random (40%),
-`not X` (all servers but X), `X in REGION` (X among that region's servers), or a list.
+`not X` (all servers but X), `X in REGION` or `X in RACK` (X among the servers there), or a list.
 
 With several services, a service's name means its servers, and `X of SERVICE` applies X to them alone. A minority or a
 majority without `of` is one of each service. A role without `of` is that of the service that has roles and several
@@ -52,6 +52,14 @@ CLIENT_WORDS: dict[str, str] = {
     "select some",
 }
 """These are not reserved: a service or a region of the same name comes first."""
+
+RANDOM_RACK = "random rack"
+RACK_WORDS: dict[str, str] = {
+    "rack1": "the servers of the first rack of each region, in a system with `racks`; `rack2 in REGION` and "
+    "`random in rack2` select fewer",
+    RANDOM_RACK: "all servers of one rack of one region, drawn at random",
+}
+"""These are not reserved either: a server, a service or a region of the same name comes first."""
 
 TELLER = "teller"
 HOTTEST = "hottest"  # needs all events
@@ -125,7 +133,7 @@ def resolve(words: tuple[str, ...], aim: TargetResolver) -> tuple[NodeId, ...]:
     """The nodes that these words select now, in order of id.
 
     Args:
-        words: at least one of TARGET_WORDS, CLIENT_WORDS, node names, regions, `random k`, `not X`.
+        words: at least one of TARGET_WORDS, CLIENT_WORDS, RACK_WORDS, node names, regions, `random k`, `not X`.
 
     Raises:
         NobodyToHit if a word has no target now.
@@ -213,8 +221,10 @@ def may_select(word: str, topology: Topology) -> tuple[NodeId, ...]:
         return ()
     word, service = _split_service(word, topology)
     topology = topology if service is None else topology.only(service)
-    if in_region := _split_region(word, topology):
-        return topology.servers_in(in_region[1])
+    if in_place := _split_place(word, topology):
+        return _rack_named(word, topology) or in_place[1]
+    if racks := _drawn_racks(word, topology.servers, topology):
+        return tuple(sorted(node for rack in racks for node in rack))
     if word.startswith(_NOT):
         spared = _always_selected(word.removeprefix(_NOT), topology)
         return tuple(node for node in topology.servers if node not in spared)
@@ -243,10 +253,41 @@ def region_mates(nodes: Iterable[NodeId], topology: Topology) -> tuple[NodeId, .
 
 
 def _named(word: str, servers: Sequence[NodeId], topology: Topology) -> tuple[NodeId, ...]:
-    """The servers of a name, a range or a region."""
+    """The servers of a name, a range, a region or a rack."""
     in_range = _range_named(word, topology)
     named = tuple(node for node in servers if node in in_range or topology.name(node) == word)
-    return named or topology.servers_in(word)
+    return named or topology.servers_in(word) or tuple(node for node in _rack_named(word, topology) if node in servers)
+
+
+def _rack_named(word: str, topology: Topology) -> tuple[NodeId, ...]:
+    """The servers of `rack2` or `rack2 in eu`; () for any other word."""
+    rack, _, region = word.partition(_IN)
+    if not topology.racks or _is_name(rack, topology):
+        return ()
+    servers = topology.servers_in(region) if region else topology.servers
+    return tuple(node for node in servers if topology.racks.get(node) == rack)
+
+
+def _drawn_racks(word: str, servers: Sequence[NodeId], topology: Topology) -> list[list[NodeId]]:
+    """The racks of these servers, of which `random rack` draws one; none for any other word."""
+    if word != RANDOM_RACK or _is_name(word, topology):
+        return []
+    racks: dict[tuple[str, str], list[NodeId]] = {}
+    for node in servers:
+        if node in topology.racks:
+            racks.setdefault((topology.regions[node], topology.racks[node]), []).append(node)
+    return list(racks.values())
+
+
+def is_rack(word: str, topology: Topology) -> bool:
+    """Whether a word selects whole racks, as `rack2` and `random rack in eu` do."""
+    rack = _split_service(word, topology)[0].partition(_IN)[0].removeprefix(_NOT)
+    return bool(_rack_named(rack, topology) or _drawn_racks(rack, topology.servers, topology))
+
+
+def _is_name(word: str, topology: Topology) -> bool:
+    """Whether a server, a service or a region has this name."""
+    return _server_named(word, topology) >= 0 or word in topology.services or word in topology.regions
 
 
 def _range_named(word: str, topology: Topology) -> range:
@@ -257,15 +298,22 @@ def _range_named(word: str, topology: Topology) -> range:
     return range(first, last + 1)
 
 
-def _split_region(word: str, topology: Topology) -> tuple[str, str] | None:
-    """Split `random in eu` into target and region; None for any other word."""
-    target, _, region = word.partition(_IN)
-    return (target, region) if region and topology.servers_in(region) else None
+def servers_at(place: str, topology: Topology) -> tuple[NodeId, ...]:
+    """The servers of a region or a named rack; () for any other word."""
+    return topology.servers_in(place) or _rack_named(place, topology)
 
 
-def _region_alone(region: str, topology: Topology) -> Topology:
-    """A topology as large as a region, in which no server can be named; for counting."""
-    return Topology.of({"": [""] * len(topology.servers_in(region))})
+def _split_place(word: str, topology: Topology) -> tuple[str, tuple[NodeId, ...]] | None:
+    """Split `random in eu` or `random in rack2` into the target and the servers there; None for any other word."""
+    target, _, place = word.partition(_IN)
+    return (target, servers) if place and (servers := servers_at(place, topology)) else None
+
+
+def _alone(servers: Sequence[NodeId], topology: Topology) -> Topology:
+    """A topology of only these servers, in which racks can be named, but no server or region; for counting."""
+    usable = {rack for rack in set(topology.racks.values()) if not _is_name(rack, topology)}
+    racks = {index: topology.racks[node] for index, node in enumerate(servers) if topology.racks.get(node) in usable}
+    return msgspec.structs.replace(Topology.of({"": [""] * len(servers)}), racks=racks)
 
 
 def _drawn_count(word: str, servers: int) -> int | None:
@@ -293,11 +341,11 @@ def _resolve_in(word: str, aim: TargetResolver, view: ClusterView) -> tuple[Node
     if in_group := _OF_GROUP.fullmatch(word):
         group = view.groups.get(int(in_group[2]))
         return _resolve_in(in_group[1], aim, group) if group is not None else ()
-    if in_region := _split_region(word, view.topology):
-        inside = view.within(in_region[1])
-        if not inside.members or (in_region[0] == "follower" and inside.members == (inside.leader,)):
+    if in_place := _split_place(word, view.topology):
+        inside = view.within(in_place[1])
+        if not inside.members or (in_place[0] == "follower" and inside.members == (inside.leader,)):
             return ()
-        return _resolve_in(in_region[0], aim, inside)
+        return _resolve_in(in_place[0], aim, inside)
     topology, servers, leader = view.topology, view.servers, view.leader
     groups = (servers,) if view.members else _groups(topology)
     match word:
@@ -323,6 +371,8 @@ def _resolve_in(word: str, aim: TargetResolver, view: ClusterView) -> tuple[Node
             regions = {topology.regions[node] for node in servers}
             free = regions - {topology.regions[node] for node in aim.taken}
             return topology.servers_in(aim.rng.choice(sorted(free or regions)))
+    if racks := _drawn_racks(word, servers, topology):
+        return tuple(aim.rng.choice([rack for rack in racks if aim.taken.isdisjoint(rack)] or racks))
     if word in LEADER_WORDS:
         return () if leader is None else (leader,)
     if (count := _drawn_count(word, len(servers))) is not None:
@@ -381,14 +431,16 @@ def is_known(word: str, topology: Topology) -> bool:
         return is_known(word, topology.only(service))
     if in_group := _OF_GROUP.fullmatch(word):
         return is_known(in_group[1], topology)
-    if in_region := _split_region(word, topology):
-        return is_known(in_region[0], _region_alone(in_region[1], topology))
+    if in_place := _split_place(word, topology):
+        return is_known(in_place[0], _alone(in_place[1], topology))
     if (count := _drawn_count(word, len(topology.servers))) is not None:
         return 1 <= count <= len(topology.servers)
     if in_range := _range_named(word, topology):
         return in_range[0] in topology.servers
     if word.startswith(_NOT):
         return word != "not all" and is_known(word.removeprefix(_NOT), topology)
+    if _rack_named(word, topology) or _drawn_racks(word, topology.servers, topology):
+        return True
     fits = word in TARGET_WORDS and not (word.endswith("minority") and not any(map(_minority_size, _groups(topology))))
     servers = topology.servers
     return fits or _server_named(word, topology) in servers or word in topology.regions[servers.start : servers.stop]
@@ -414,15 +466,17 @@ def _count(word: str, topology: Topology) -> int:
     servers = len(topology.servers)
     if in_group := _OF_GROUP.fullmatch(word):
         return _count(in_group[1], topology)
-    if in_region := _split_region(word, topology):
-        return _count(in_region[0], _region_alone(in_region[1], topology))
+    if in_place := _split_place(word, topology):
+        return _count(in_place[0], _alone(in_place[1], topology))
     if count := _drawn_count(word, servers) or len(_range_named(word, topology)):
         return count
     if word.startswith(_NOT):
         return servers - _count(word.removeprefix(_NOT), topology)
+    if racks := _drawn_racks(word, topology.servers, topology):
+        return max(map(len, racks))
     groups = _groups(topology)
     sizes = {"all": servers, "majority": sum(map(_majority_size, groups)), "minority": sum(map(_minority_size, groups))}
-    return sizes.get(word.removeprefix("random "), 0) or len(topology.servers_in(word)) or 1
+    return sizes.get(word.removeprefix("random "), 0) or len(servers_at(word, topology)) or 1
 
 
 def split_halves(topology: Topology, how: str, rng: Random) -> tuple[tuple[NodeId, ...], tuple[NodeId, ...]]:

@@ -25,6 +25,7 @@ class Topology(msgspec.Struct, frozen=True):
     spares_clients: bool = False  # whether network faults leave the links of client nodes alone, as for programs
     manual_clients: tuple[NodeId, ...] = ()  # the client nodes that send only the requests of the schedule
     nearest: dict[str, str] = {}  # a region with only clients -> the nearest one with servers
+    racks: dict[NodeId, str] = {}  # a server -> the name of its rack within its region, if its system has racks
 
     def __post_init__(self) -> None:
         if not self.services:
@@ -107,3 +108,16 @@ class Topology(msgspec.Struct, frozen=True):
         region = self.nearest.get(self.regions[client], self.regions[client])
         near = sum(self.regions[node] == region for node in side if node < self.server_count)
         return near, min(side, default=len(self.regions)) == 0
+
+
+def with_racks(topology: Topology, service: str, system: type, racks: object) -> Topology:
+    """The topology with the racks by which a service places replicas, if it has several.
+
+    Args:
+        racks: the system's setting of that name, which may mean anything in a user's own system.
+    """
+    rack_of = getattr(system, "_rack_of", None)
+    if rack_of is None or not isinstance(racks, int) or racks < 2:
+        return topology
+    added = {node: rack_of(index, racks) for index, node in enumerate(topology.services[service])}
+    return msgspec.structs.replace(topology, racks=topology.racks | added)

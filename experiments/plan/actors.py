@@ -30,7 +30,7 @@ from splitbrain.cluster.fabric import ActorSpec
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.cluster.journal import KEPT
 from splitbrain.cluster.models.latency import profile_of
-from splitbrain.cluster.topology import Topology
+from splitbrain.cluster.topology import Topology, with_racks
 from splitbrain.experiments import expect
 from splitbrain.experiments.checkers.functions import ONLY_READS, ONLY_WRITES
 from splitbrain.experiments.defaults import COUNTS_VOTERS, is_on, values_at
@@ -323,6 +323,9 @@ def topology_of(plan: Plan) -> Topology:
         services[part.name] = tuple(islice(regions, part.servers))
     targets, pools = _target_services(plan), _pools(plan)
     topology = Topology.of(services, [(region, targets[workload]) for workload, region in pools])
+    for part in plan.parts:
+        if racks := part.system.settings.get("racks"):
+            topology = with_racks(topology, part.name, system_in_plan(plan, part.system), racks)
     nodes = zip(topology.clients, pools, strict=True)
     manual = tuple(client for client, (workload, _) in nodes if workload_type(plan, plan.workloads[workload]).is_manual)
     served = dict.fromkeys(plan.cluster.regions)

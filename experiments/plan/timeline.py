@@ -11,9 +11,8 @@ from splitbrain.chaos.fault import Fault
 from splitbrain.chaos.faults.partition import Partition
 from splitbrain.chaos.schedule import Occurrence, fault_of, keyed, length_ns, occurrences, steps_in_turn
 from splitbrain.chaos.targets import LEADER_WORDS, TELLER, how_many, is_drawn
-from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.plan import Plan, Step
-from splitbrain.experiments.plan.abilities import kind_of
+from splitbrain.experiments.plan.actors import topology_of
 from splitbrain.experiments.plan.parameters import system_names
 from splitbrain.experiments.plan.stored import stand_in
 from splitbrain.experiments.spec.fitted import why_left_out
@@ -113,8 +112,7 @@ def _moves_ns(plan: Plan, step: Step) -> int:
     fault = _fault_of(step, plan)
     if fault is None or not fault.ends_with_its_moves:
         return 0
-    topology = Topology(plan.cluster.regions, len(plan.cluster.regions), first_number=kind_of(plan).first_number)
-    return fault.moves_ns(how_many(tuple(word for _, word in targets_in(fault)), topology))
+    return fault.moves_ns(how_many(tuple(word for _, word in targets_in(fault)), topology_of(plan)))
 
 
 def _fault_of(step: Step, plan: Plan | None) -> Fault | None:

@@ -1,6 +1,7 @@
 """Extracts the parts of a file: the chosen systems, workloads and faults, their settings, and where nodes are."""
 
 from collections.abc import Collection, Iterable, Iterator, Mapping
+from contextlib import suppress
 from functools import cache, lru_cache
 from typing import Any, Literal, NamedTuple, TypeAlias, TypeVar, cast, get_args
 
@@ -18,7 +19,7 @@ from splitbrain.chaos.user_fault import load
 from splitbrain.cluster.control import DuringCall
 from splitbrain.cluster.models.latency import Profile, UnknownProfile, profile_of
 from splitbrain.cluster.system_kinds import EMULATED, SystemKind, system_kind
-from splitbrain.cluster.topology import ALONE, Topology
+from splitbrain.cluster.topology import ALONE, Topology, with_racks
 from splitbrain.cluster.user_class import NoSuchClass, place_of
 from splitbrain.experiments.defaults import CURRENT
 from splitbrain.experiments.spec.client_pools import is_sizable, pool_shares
@@ -305,7 +306,12 @@ def topology_of(file: ExperimentFile) -> Topology | None:
     """The servers of a file; None if their placement is invalid."""
     names = [] if file.system is None else chosen(file.system, SYSTEMS)  # its settings may be invalid
     kind = system_kind(SYSTEMS[names[0]]) if names else EMULATED
-    return _topology(_counts(file), kind.first_number)
+    if (topology := _topology(_counts(file), kind.first_number)) is None:
+        return None
+    with suppress(AttributeError, ValueError):  # other checks report an invalid system
+        for service, system in systems_of(file).items():
+            topology = with_racks(topology, service, system.kind, getattr(system.settings, "racks", None))
+    return topology
 
 
 def pools_of(file: ExperimentFile) -> list[tuple[NamedWorkload, str]]:

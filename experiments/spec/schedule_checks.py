@@ -12,7 +12,17 @@ from splitbrain.chaos import conditions
 from splitbrain.chaos.fault import Fault
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.faults.partition import Partition
-from splitbrain.chaos.targets import LEADER_WORDS, REST, TARGET_WORDS, TELLER, clients_named, is_known, service_named
+from splitbrain.chaos.targets import (
+    LEADER_WORDS,
+    REST,
+    TARGET_WORDS,
+    TELLER,
+    clients_named,
+    is_known,
+    is_rack,
+    servers_at,
+    service_named,
+)
 from splitbrain.cluster.control import DuringCall
 from splitbrain.cluster.topology import Topology
 from splitbrain.cluster.user_class import NoSuchClass
@@ -43,6 +53,8 @@ _SPARE = (
     "cluster: {nodes: 4} with raft: {voters: 3} or dynamo: {spares: 1}"
 )
 _LIKE_CLIENTS = re.compile(r"c[0-9]+|clients?( .*)?")
+_LIKE_RACK = re.compile(r"\brack(?:s|[-_]?[0-9]+)?\b", re.IGNORECASE)
+_FOR_RACKS = {"region_outage": "crash: {{nodes: {}}}", "region_cut": "partition: {{isolate: {}}}"}
 REGION = re.compile(r"[a-z]+-[a-z]+-[0-9]")
 
 DURING_NEEDS_NODES = "during goes with a fault that names its nodes, such as power_loss: {nodes: leader}"
@@ -333,6 +345,10 @@ def targets(path: Path, settings: Settings, topology: Topology) -> Iterator[Find
     """Find targets that can't match any node of this cluster, or that match clients which the fault can't hit."""
     for field, word in targets_in(settings):
         here = (*path, file_key(field))
+        if field == "region" and is_rack(word, topology):
+            for name, remedy in _FOR_RACKS.items():
+                if type(settings) is FAULTS[name]:
+                    yield here, f"{name} hits whole regions; for a rack write {remedy.format(word)}"
         if is_known(word, topology) or (word == REST and isinstance(settings, Partition) and field == "between"):
             continue
         if clients_named(word, topology):
@@ -354,7 +370,7 @@ def _target_hint(word: str, topology: Topology) -> str:
     if word in TARGET_WORDS:
         group = f"a cluster of {topology.server_count}" if len(topology.services) == 1 else "a service of 1 or 2"
         return f": {group} has no minority; use 3 servers or more, or the target random"
-    if (hint := _form_hint(word, topology)) is not None:
+    if (hint := _rack_hint(word, topology) or _form_hint(word, topology)) is not None:
         return f"; {hint}"
     several = word.replace(",", " ").split()
     if len(several) > 1 and all(is_known(part, topology) for part in several):
@@ -370,6 +386,27 @@ def _target_hint(word: str, topology: Topology) -> str:
     return f"; {did_you_mean(word, candidates, '`splitbrain list targets`')}"
 
 
+def _rack_hint(word: str, topology: Topology) -> str | None:
+    """A hint for a word that speaks of a rack, unless the file gives such names to regions or services."""
+    if not _LIKE_RACK.search(word) or any(map(_LIKE_RACK.search, (*topology.regions, *topology.services))):
+        return None
+    service = service_named(word, topology)
+    servers = [node for node in topology.racks if service in (None, topology.service_of(node))]
+    if not servers:
+        remedy = "Dynamo has them with a setting such as racks: 3; for other systems, list the racks as regions"
+        return f"{service or 'the system'} has no racks. {remedy}"
+    if " " in word and _LIKE_RACK.fullmatch(last := word.split()[-1]) and is_known(last, topology):
+        return None  # the mistake is in the words before the rack
+    region = word.rpartition(" in ")[2]
+    if " in " in word and not _LIKE_RACK.search(region) and not is_known(region, topology):
+        return None  # the mistake is in the region
+    inside = [node for node in servers if topology.regions[node] == region]
+    racks = sorted({topology.racks[node] for node in inside or servers}, key=lambda rack: (len(rack), rack))
+    listed = ", ".join(racks if len(racks) <= 5 else (racks[0], "...", racks[-1]))
+    where = f" in {region}" if inside else ""
+    return f"the racks{where} are {listed}; write a target such as {racks[0]}, random rack or random in {racks[0]}"
+
+
 def _form_hint(word: str, topology: Topology) -> str | None:
     """A hint for a word that resembles `rest`, a share, a range or `X in REGION`."""
     target, _, region = word.rpartition(" ")
@@ -378,7 +415,7 @@ def _form_hint(word: str, topology: Topology) -> str | None:
         return "rest is a group in a partition's between; elsewhere write not X"
     if word == "followers":
         return "write not leader for all of them, or follower for one"
-    if (inside := topology.servers_in(region)) and is_known(f"{target} in {region}", topology):
+    if (inside := servers_at(region, topology)) and is_known(f"{target} in {region}", topology):
         return f"write {target} in {region}"
     if " in " in word and inside:
         return f"{region} has {len(inside)} of the servers; write a target such as random in {region}"

@@ -56,6 +56,11 @@ class SavedRings(msgspec.Struct, frozen=True):
     formers: tuple[tuple[Move, ...], ...]
 
 
+def rack_of(index: int, racks: int) -> str:
+    """The name of a server's rack within its region, by the server's index in its service."""
+    return f"rack{index % racks + 1}"
+
+
 @lru_cache(maxsize=64)
 def members_of(
     regions: tuple[str, ...],
@@ -75,7 +80,7 @@ def members_of(
         place, seat = moved.get(node, (NORMAL if node - first < founders else OUT, -1))
         tokens = node if seat < 0 else seat
         if place in places and (place == JOINING or tokens not in by_tokens):
-            by_tokens[tokens] = Member(node, tokens, region, f"rack{(node - first) % racks}")
+            by_tokens[tokens] = Member(node, tokens, region, rack_of(node - first, racks))
     return tuple(sorted(by_tokens.values()))
 
 
@@ -83,6 +88,7 @@ class RingView(PhiDetector):
     """The layer that computes the rings from the membership records."""
 
     settings: DynamoSettings
+    _rack_of = staticmethod(rack_of)  # so that faults can target racks
     settings_type: ClassVar = DynamoSettings
     volatile: ClassVar = {**PhiDetector.volatile, "formers": list[FormerRing], "away": bool}
     __slots__ = ("_needs", "_write_rings", "away", "formers", "here", "layout", "moves", "next_ring", "ring")
