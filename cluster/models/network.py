@@ -77,7 +77,9 @@ class Link:
         self.lost = self.held_up = self.doubled = self.impaired = 0  # message counts since the last `settle`
         self.spoils: int | None = None  # the draw of the last message, if it arrives corrupted
         self.impairments: LinkImpairments | None = None  # the rarer kinds, besides loss, duplicates and delay
-        self.judge(())
+        self.rules: tuple[LinkRule, ...] = ()
+        self.delay_ns = self.loss = self.duplicate = 0
+        self.plain_below = min(trip.spikes_from, _LARGEST_DRAW)
 
     def judge(self, rules: tuple[LinkRule, ...]) -> None:
         """Combine the rules on this link: drops win, delays add up, losses combine as probabilities."""
@@ -323,7 +325,8 @@ class Network:
             link.use(one_way, has_client=False, in_whole_ms=False)
         else:
             link = Link(seed, (source, target), trip)
-        self._judge(link, source, target)
+        if self._rules or self._minute:  # in a large cluster, most messages are the first on their link
+            self._judge(link, source, target)
         return link
 
     def _one_way(self, source: str, target: str) -> Distribution | None:

@@ -10,6 +10,7 @@ Source: Das, Gupta, Motivala, "SWIM: scalable weakly-consistent infection-style 
 2002, §4.1-4.2.
 """
 
+from functools import lru_cache
 from typing import ClassVar
 
 from splitbrain.actors.events.members import Health, HealthChanged, Place, PlaceChanged
@@ -58,6 +59,12 @@ class Exchange(Message, frozen=True):
     question: int = 0  # the request number, echoed in the reply
 
 
+@lru_cache(maxsize=16)
+def _shared_ids(first: NodeId, count: int) -> tuple[NodeId, ...]:
+    """Consecutive ids. Cached, or each of a thousand nodes would allocate a thousand integers."""
+    return tuple(range(first, first + count))
+
+
 class Gossip(Actor):
     """The layer that keeps a record of each node. No record means alive, in incarnation 0 and the initial state."""
 
@@ -71,8 +78,9 @@ class Gossip(Actor):
 
     def __init__(self, node: Node, settings: Settings) -> None:
         super().__init__(node, settings)
-        self.others = tuple(peer for peer in node.peers if peer != node.id)
         self.rank = node.id - node.peers[0]  # of this server among its peers, from 0
+        peers = _shared_ids(node.peers[0], len(node.peers))
+        self.others = peers[: self.rank] + peers[self.rank + 1 :]
         self.records: dict[NodeId, Rumour] = {}
         self.spread: dict[NodeId, int] = {}  # how often a node's record was forwarded; absent: no longer spread
         self.spread_limit = SPREAD * len(node.peers).bit_length()

@@ -289,11 +289,11 @@ class RingView(PhiDetector):
         moved = [record for record in self.records.values() if self.has_moved(record)]
         self.moves: tuple[Move, ...] = tuple(sorted((record.node, record.place, record.seat) for record in moved))
         self.ring = self.ring_with((NORMAL, LEAVING), self.moves)
-        self.next_ring = self.ring_with((NORMAL, JOINING), self.moves)
+        self.next_ring = self.ring_with((NORMAL, JOINING), self.moves) if self.moves else self.ring
         formers = [self.ring_with((NORMAL, LEAVING), former.moves) for former in self.formers]
         self._keeps: dict[int, bool] = {}
         rings = (self.ring, self.next_ring, *self.rings_between(), *formers)
-        self._write_rings = tuple({ring.members: ring for ring in rings}.values())
+        self._write_rings = tuple(dict.fromkeys(rings))  # `ring_of` gives equal members the same ring
 
     def rings_between(self) -> list[Ring]:
         """If several changes seem to be under way, the ring that each of them alone would produce.
