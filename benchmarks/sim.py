@@ -95,7 +95,7 @@ def figures(progress: Callable[[str], None], *, small: bool = False) -> dict[str
             "checked": simulator(raft, CheckedLoop),
         }, progress, small=small)  # fmt: skip
         results |= _raft_figures(rates)
-    return results | sim_scale.node_figures(progress, small=small)
+    return results | sim_scale.node_figures(progress, small=small) | sim_scale.dynamo_figures(progress, small=small)
 
 
 def _ring_figures(rates: dict[str, Rate]) -> dict[str, float]:

@@ -31,6 +31,15 @@ MESSAGES = 100_000  # messages over which a cost is measured
 ROUNDS = 3
 BLOCK_US = 0.4  # per block of a bar
 
+DYNAMO_SERVERS = 1_000
+DYNAMO = """
+name: large
+system: {dynamo: {n: 3}}
+workload: {register: {rate: 100/s, keys: 1000}}
+duration: 20s
+chaos: [{at: 5s, for: 5s, crash: {nodes: n2}}]
+"""
+
 
 class Spread(msgspec.Struct, frozen=True):
     """The cost of spreading a rumour to every node."""
@@ -50,6 +59,18 @@ def node_figures(progress: Callable[[str], None], *, small: bool = False) -> dic
         "gossip_s": spread.cpu_s,
         "nodes_in_a_minute": nodes * 60 / spread.cpu_s,
     }
+
+
+def dynamo_figures(progress: Callable[[str], None], *, small: bool = False) -> dict[str, float]:
+    """The CPU time of a whole `splitbrain run` of DYNAMO_SERVERS servers, with its start and its analysis."""
+    from splitbrain.benchmarks.store import cpu_s_of  # imported here: `in_fresh_process` should start lean
+
+    servers, options = (3, ["--set=workload.register.rate=1/s"]) if small else (DYNAMO_SERVERS, [])
+    progress(f"a whole run of Dynamo with {servers:,} servers")
+    with tempfile.TemporaryDirectory(prefix="splitbrain-bench-") as folder:
+        file = Path(folder) / "large.yaml"
+        file.write_text(f"{DYNAMO}cluster: {{nodes: {servers}}}")
+        return {"large_dynamo_cpu_s": cpu_s_of(("run", str(file), "--quiet", *options), Path(folder) / "runs")}
 
 
 def scale(progress: Callable[[str], None], *, small: bool = False) -> dict[str, float]:
