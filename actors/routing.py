@@ -1,13 +1,14 @@
 """The settings that describe callers: where a workload's clients are, and how they and services choose a server."""
 
 from inspect import get_annotations
-from typing import Literal, TypeAlias
+from typing import Annotated, Literal, TypeAlias
 
-from splitbrain.actors.settings import SECOND, DurationNs, Settings, Share
+from splitbrain.actors.settings import SECOND, DurationNs, Most, Settings, Share
 
 Choice: TypeAlias = Literal["auto", "leader", "nearest", "spread", "session"]
 
 LATE_MARGIN_NS = SECOND
+MAX_ZIPF = 5  # the first key then gets 96% of the draws
 
 
 class Routing(Settings, kw_only=True, frozen=True):
@@ -28,6 +29,7 @@ class ClientModel(Settings, kw_only=True, frozen=True):
     client_regions: dict[str, Share] | None = None  # each region's share of the load; none: the servers' regions alike
     routing: Routing | None = Routing()  # none: the clients of releases up to 0.9.5
     late_margin_ns: DurationNs = LATE_MARGIN_NS  # an answer that takes this much longer than usual counts as downtime
+    key_zipf: Annotated[float, Most(MAX_ZIPF)] | None = None  # draw keys by Zipf's law with this exponent; YCSB: 0.99
 
     def problems(self) -> list[tuple[str, str]]:
         return [("late_margin_ns", "a margin must be above 0")] if late_margin_of(self) <= 0 else []

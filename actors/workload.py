@@ -4,8 +4,9 @@ import random
 from collections.abc import Iterable, Mapping
 from typing import Annotated, ClassVar, Literal, NamedTuple
 
+from splitbrain.actors.draws import between, zipf
 from splitbrain.actors.message import Value
-from splitbrain.actors.routing import ClientModel
+from splitbrain.actors.routing import MAX_ZIPF, ClientModel
 from splitbrain.actors.settings import MS, SECOND, DurationNs, Most, Rate, Settings, Share
 
 MAX_CLIENTS = 100_000  # processes; an open loop needs its rate times its time-out
@@ -70,6 +71,7 @@ class Workload(ClientModel, frozen=True):
     read_only_functions: ClassVar[tuple[str, ...]] = ("read",)  # those that clients may resend after a reset
     model: ClassVar[str] = "kv"  # the model of these functions; checkers list it in `Checker.models`
     is_manual: ClassVar[bool] = False  # whether its clients start an operation only on `StartOperation`
+    _follows_key_zipf: ClassVar[bool] = False
 
     clients: Annotated[int, Most(MAX_CLIENTS)] = 10  # processes in total, spread over the regions in turn
     rate: Rate | None = None  # operations a second of the whole workload; without it the loop is closed
@@ -82,6 +84,10 @@ class Workload(ClientModel, frozen=True):
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
         """Choose the next operation. `unique` is an integer unique in this run; `seen` is the last result by key."""
         raise NotImplementedError
+
+    def _draw_key_index(self, rng: random.Random, count: int) -> int:
+        """Draw one of `count` keys, numbered from 0: uniformly, or by `key_zipf` with 0 as the most frequent."""
+        return zipf(rng, count, self.key_zipf) - 1 if self.key_zipf else between(rng, 0, count - 1)
 
     def final_calls(self) -> Iterable[Call]:
         """The reads that cover everything that `call` may have written.
@@ -108,6 +114,10 @@ class Workload(ClientModel, frozen=True):
             problems.append(("timeout_ns", "a time-out must be above 0"))
         if self.retry_pause_ns <= 0:
             problems.append(("retry_pause_ns", "a pause must be above 0"))
+        if self.key_zipf is not None and not self._follows_key_zipf:
+            problems.append(("key_zipf", "only built-in workloads that draw keys have this setting; leave it out"))
+        elif not 0 <= (self.key_zipf or 0) <= MAX_ZIPF:
+            problems.append(("key_zipf", f"an exponent lies between 0 (uniform) and {MAX_ZIPF}; YCSB's is 0.99"))
         if self.phases and self.rate is not None:
             problems.append(("rate", "the phases set the rate; leave this one out"))
         if self.retry.attempts > 1 and self.retry.after_ns >= self.timeout_ns:

@@ -31,6 +31,8 @@ MEANINGS = {
     "conflicts": "conflict_resolution resolution versioning",
     "register": "kv key_value read_write rw",
     "rate": "qps rps ops_per_second",
+    "key_zipf": "zipf zipfian zipf_exponent zipfian_constant theta skew key_skew distribution key_distribution "
+    "key_dist request_distribution requestdistribution",
     "retry": "retries max_retries",
     "client_regions": "region regions from",
     "read": "get reads",

@@ -199,10 +199,13 @@ def service_plans(file: ExperimentFile) -> tuple[ServicePlan, ...]:
 
 def workload_plan(workload: NamedWorkload) -> WorkloadPlan:
     """The plan of a workload, with all its settings."""
+    settings = planned_values(workload.settings)
+    if workload.settings.key_zipf is None:
+        settings.pop("key_zipf", None)  # so that the plan equals those from before this setting
     return WorkloadPlan(
         called=workload.called,
         name=workload.name,
-        settings=planned_values(workload.settings),
+        settings=settings,
         service=workload.service or "",
         keyspace=workload.keyspace or "",
     )

@@ -17,13 +17,14 @@ class Append(RotatingWorkload, frozen=True):
     """Read lists and append to them."""
 
     functions: ClassVar = ("read", "append")
+    _follows_key_zipf: ClassVar = True
 
     keys: int = 8
     mix: Annotated[dict[str, float], Unit.MIX] = msgspec.field(default_factory=lambda: {"read": 0.5, "append": 0.5})
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
         function = pick(self.mix, rng)
-        key = current_key(f"k{rng.randrange(self.keys) + 1}", seen)
+        key = current_key(f"k{self._draw_key_index(rng, self.keys) + 1}", seen)
         return Call(function, key, None if function == "read" else unique)
 
     def final_calls(self) -> Iterable[Call]:

@@ -19,6 +19,7 @@ class Bank(TransactionWorkload, frozen=True):
     """Transfers between accounts, and reads of all of them, each in one transaction."""
 
     model: ClassVar = "bank"
+    _follows_key_zipf: ClassVar = True
 
     accounts: Annotated[int, Most(_MAX_ACCOUNTS)] = 4  # how many accounts there are; fewer give more conflicts
     balance: int = 100  # the initial balance of each account
@@ -30,7 +31,16 @@ class Bank(TransactionWorkload, frozen=True):
         names = tuple(f"a{number + 1}" for number in range(self.accounts))
         if draws.random() < self.reads:
             return names, 0
-        return tuple(draws.sample(names, 2)), draws.randint(1, self.largest)
+        return tuple(names[index] for index in self._draw_two_accounts(draws)), draws.randint(1, self.largest)
+
+    def _draw_two_accounts(self, draws: random.Random) -> list[int]:
+        """Draw the indices of a source and a different target."""
+        if not self.key_zipf:
+            return draws.sample(range(self.accounts), 2)
+        pair: set[int] = set()
+        while len(pair) < 2:
+            pair.add(self._draw_key_index(draws, self.accounts))
+        return draws.sample(sorted(pair), 2)  # in either direction, or the hottest account would run dry
 
     def steps(self, plan: Any, done: tuple[Step, ...], unique: Callable[[], int]) -> tuple[Step, ...]:
         names, amount = plan

@@ -1,11 +1,11 @@
-"""Calls to arbitrary functions of a service, with uniformly drawn keys. Every value is unique in the run."""
+"""Calls to arbitrary functions of a service, with random keys. Every value is unique in the run."""
 
 # A field replaces a class variable, and the comment on its line is its description.
 # mypy: disable-error-code="misc"
 
 import random
 from collections.abc import Mapping
-from typing import Annotated
+from typing import Annotated, ClassVar
 
 import msgspec
 
@@ -25,12 +25,13 @@ class Calls(_KeywordSettings, frozen=True):
     """Call functions of a service by name, each with a key and a unique number."""
 
     model = ""  # the meaning of these functions is unknown, so checkers of operations need a model to be named
+    _follows_key_zipf: ClassVar = True
 
     mix: Annotated[dict[str, float], Unit.MIX] = msgspec.field(default_factory=dict)
     keys: int = 8
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
-        key = f"k{rng.randrange(self.keys) + 1}"
+        key = f"k{self._draw_key_index(rng, self.keys) + 1}"
         return Call(pick(self.mix, rng), key, unique)
 
     def problems(self) -> list[tuple[str, str]]:

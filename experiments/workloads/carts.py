@@ -15,13 +15,14 @@ class Carts(SettlingWorkload, frozen=True):
 
     functions: ClassVar = ("add", "remove", "read")
     model: ClassVar = "carts"
+    _follows_key_zipf: ClassVar = True
 
     keys: int = 20  # number of carts; fewer give more conflicts
     removes: Share = 0.1  # the share of the operations that remove an item
     reads: Share = 0.4  # the share of the operations that read
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
-        key, drawn = f"k{rng.randrange(self.keys) + 1}", rng.random()
+        key, drawn = f"k{self._draw_key_index(rng, self.keys) + 1}", rng.random()
         if drawn < self.reads:
             return Call("read", key, None)
         last = seen.get(key)

@@ -19,12 +19,13 @@ class Changes(SettlingWorkload, frozen=True):
 
     functions: ClassVar = ("change", "read")
     model: ClassVar = "changes"
+    _follows_key_zipf: ClassVar = True
 
     type: TypeName = "add-wins-set"  # the type of the keys, as set in the service
     keys: int = 4  # number of keys; fewer give more conflicts
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
-        key = f"k{rng.randrange(self.keys) + 1}"
+        key = f"k{self._draw_key_index(rng, self.keys) + 1}"
         if rng.random() < 0.2:
             return Call("read", key, None)
         return Call("change", key, DRAWN[self.type](rng, unique))

@@ -21,6 +21,7 @@ class FlashSale(TransactionWorkload, frozen=True):
     """
 
     model: ClassVar = "flash-sale"
+    _follows_key_zipf: ClassVar = True
 
     products: int = 1  # how many products are on sale
     stock: int = 50  # items of each product
@@ -28,7 +29,7 @@ class FlashSale(TransactionWorkload, frozen=True):
 
     def plan(self, draws: random.Random) -> Value:
         """Draw the product to buy."""
-        return f"p{draws.randrange(self.products) + 1}"
+        return f"p{self._draw_key_index(draws, self.products) + 1}"
 
     def steps(self, plan: Any, done: tuple[Step, ...], unique: Callable[[], int]) -> tuple[Step, ...]:
         counter = SOLD + plan

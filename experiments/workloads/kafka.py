@@ -16,6 +16,7 @@ class Kafka(Workload, frozen=True):
 
     functions: ClassVar = ("txn",)
     model: ClassVar = "kafka"
+    _follows_key_zipf: ClassVar = True
 
     partitions: int = 6  # the partitions that it sends to; the log must have as many
     longest: Annotated[int, Most(_MAX_STEPS)] = 4  # most steps of a transaction
@@ -25,7 +26,7 @@ class Kafka(Workload, frozen=True):
         steps: list[Any] = []
         for index in range(rng.randrange(self.longest) + 1):
             if rng.random() < self.sends:
-                steps.append(("send", str(rng.randrange(self.partitions)), unique * self.longest + index))
+                steps.append(("send", str(self._draw_key_index(rng, self.partitions)), unique * self.longest + index))
             else:
                 steps.append(("poll",))
         return Call("txn", "", tuple(steps))

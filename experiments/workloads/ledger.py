@@ -18,6 +18,7 @@ class Ledger(Workload, frozen=True):
     functions: ClassVar = ("move", "balance", "past", "look")
     read_only_functions: ClassVar = ("balance", "past", "look")
     model: ClassVar = "ledger"
+    _follows_key_zipf: ClassVar = True
 
     accounts: int = 20  # number of accounts; fewer give more conflicts
     most: Int64 = 50  # largest amount of a move
@@ -26,7 +27,7 @@ class Ledger(Workload, frozen=True):
     mix: Annotated[dict[str, float], Unit.MIX] = msgspec.field(default_factory=lambda: {"move": 0.8, "balance": 0.2})
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
-        function, account = pick(self.mix, rng), f"k{rng.randrange(self.accounts) + 1}"
+        function, account = pick(self.mix, rng), f"k{self._draw_key_index(rng, self.accounts) + 1}"
         if function == "move":
             amount = rng.randint(1, self.most)
             return Call(function, account, amount if rng.random() < self.deposits else -amount)

@@ -14,11 +14,12 @@ class Messages(SettlingWorkload, frozen=True):
 
     functions: ClassVar = ("send", "read")
     model: ClassVar = "messages"
+    _follows_key_zipf: ClassVar = True
 
     keys: int = 50  # number of keys; messages with the same key keep their order
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
-        return Call("send", f"k{rng.randrange(self.keys) + 1}", unique)
+        return Call("send", f"k{self._draw_key_index(rng, self.keys) + 1}", unique)
 
     def settled_call(self, number: int) -> Call:
         return Call("read", "", None)

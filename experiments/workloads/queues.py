@@ -22,13 +22,14 @@ class Queues(Workload, frozen=True):
 
     functions: ClassVar = ("enqueue", "dequeue")
     model: ClassVar = "fifo-queue"
+    _follows_key_zipf: ClassVar = True
 
     keys: int = 1  # how many queues there are
     mix: Annotated[dict[str, float], Unit.MIX] = msgspec.field(default_factory=lambda: {"enqueue": 0.5, "dequeue": 0.5})
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
         function = pick(self.mix, rng)
-        return Call(function, f"k{rng.randrange(self.keys) + 1}", unique if function == "enqueue" else None)
+        return Call(function, f"k{self._draw_key_index(rng, self.keys) + 1}", unique if function == "enqueue" else None)
 
     def final_calls(self) -> Iterable[Call]:
         # A drain is a series of single dequeues, so that a lost answer leaves only one element in doubt.

@@ -9,7 +9,6 @@ from typing import Annotated, ClassVar
 
 import msgspec
 
-from splitbrain.actors.draws import between
 from splitbrain.actors.message import Value
 from splitbrain.actors.settings import Unit
 from splitbrain.actors.workload import Call, Workload
@@ -19,13 +18,14 @@ class Register(Workload, frozen=True):
     """Read, write and compare-and-set registers; most compares expect the value that this pool saw last."""
 
     functions: ClassVar = ("read", "write", "cas")
+    _follows_key_zipf: ClassVar = True
 
     keys: int = 8
     mix: Annotated[dict[str, float], Unit.MIX] = msgspec.field(default_factory=lambda: {"read": 0.5, "write": 0.5})
     wrong_compares: bool = True  # whether three compares in seven expect no value, an older one or a newer one
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
-        key = f"k{between(rng, 1, self.keys)}"
+        key = f"k{self._draw_key_index(rng, self.keys) + 1}"
         function = pick(self.mix, rng)
         value: Value = None if function == "read" else unique
         if function == "cas":

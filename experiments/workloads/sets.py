@@ -18,13 +18,14 @@ class Sets(RotatingWorkload, frozen=True):
 
     functions: ClassVar = ("add", "read")
     model: ClassVar = "linearizable-set"
+    _follows_key_zipf: ClassVar = True
 
     keys: int = 1
     mix: Annotated[dict[str, float], Unit.MIX] = msgspec.field(default_factory=lambda: {"add": 0.9, "read": 0.1})
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
         function = pick(self.mix, rng)
-        key = current_key(f"k{rng.randrange(self.keys) + 1}", seen)
+        key = current_key(f"k{self._draw_key_index(rng, self.keys) + 1}", seen)
         return Call(function, key, None if function == "read" else unique)
 
     def final_calls(self) -> Iterable[Call]:

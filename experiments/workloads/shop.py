@@ -27,6 +27,7 @@ class Shop(TransactionWorkload, frozen=True, kw_only=True):
     """
 
     model: ClassVar = "flash-sale"
+    _follows_key_zipf: ClassVar = True
 
     method: Method  # the method that these clients call
     customers: int = 20  # how many customers there are, each with an account
@@ -34,7 +35,11 @@ class Shop(TransactionWorkload, frozen=True, kw_only=True):
 
     def plan(self, draws: random.Random) -> Value:
         """Draw (customer, product, price)."""
-        return draws.randrange(self.customers), draws.randrange(self.products), draws.randrange(1, 100)
+        return (
+            self._draw_key_index(draws, self.customers),
+            self._draw_key_index(draws, self.products),
+            draws.randrange(1, 100),
+        )
 
     def steps(self, plan: Any, done: tuple[Step, ...], unique: Callable[[], int]) -> tuple[Step, ...]:
         customer, product, price = plan

@@ -17,12 +17,13 @@ class Siblings(ContextWorkload, frozen=True):
     """Each process reads and writes all keys. A write replaces only what its process last saw of that key."""
 
     functions: ClassVar = ("get", "put", "delete")
+    _follows_key_zipf: ClassVar = True
 
     keys: int = 8
     mix: Annotated[dict[str, float], Unit.MIX] = msgspec.field(default_factory=lambda: {"get": 0.5, "put": 0.5})
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
-        key = f"k{rng.randrange(self.keys) + 1}"
+        key = f"k{self._draw_key_index(rng, self.keys) + 1}"
         function = pick(self.mix, rng)
         return Call(function, key, unique if function == "put" else None)
 

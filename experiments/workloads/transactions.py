@@ -21,6 +21,7 @@ class _RandomTransactions(TransactionWorkload, frozen=True):
     """Transactions of random length, with random steps."""
 
     known_before: ClassVar = True
+    _follows_key_zipf: ClassVar = True
 
     keys: int = 8  # how many keys are in use at a time
     writes_per_key: int = 100  # roughly how many writes a key gets until a new one replaces it
@@ -34,7 +35,7 @@ class _RandomTransactions(TransactionWorkload, frozen=True):
     def drawn_step(self, draws: random.Random) -> tuple[str, int]:
         """Draw one step: its function, and the index of its key among the keys in use."""
         f = "w" if draws.random() < self.writes else "r"
-        return f, draws.randrange(self.keys)
+        return f, self._draw_key_index(draws, self.keys)
 
     def steps(self, plan: Any, done: tuple[Step, ...], unique: Callable[[], int]) -> tuple[Step, ...]:
         if done:

@@ -18,6 +18,7 @@ class Transfers(SettlingWorkload, frozen=True):
 
     functions: ClassVar = ("transfer", "read")
     model: ClassVar = "transfers"
+    _follows_key_zipf: ClassVar = True
 
     customers: int = 100  # number of customers; fewer give more conflicts
     places: tuple[str, ...] = ("east", "west")  # the services where each has an account
@@ -25,7 +26,7 @@ class Transfers(SettlingWorkload, frozen=True):
     reads: Share = 0.5  # the share of the operations that read
 
     def call(self, rng: random.Random, unique: int, seen: Mapping[str, Value]) -> Call:
-        key = f"k{rng.randrange(self.customers) + 1}"
+        key = f"k{self._draw_key_index(rng, self.customers) + 1}"
         if rng.random() < self.reads:
             return self.read(key)
         receiver, amount = rng.choice(self.places), rng.randint(1, self.most)

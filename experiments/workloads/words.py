@@ -24,6 +24,7 @@ class Words(ContextWorkload, frozen=True):
     """Reads and writes of words drawn by their first letter; a scan counts the words of one letter."""
 
     functions: ClassVar = ("get", "put", "scan")
+    _follows_key_zipf: ClassVar = True
 
     keys: int = 1000
     value_bytes: Annotated[int, Most(_MAX_VALUE_BYTES)] = 16
@@ -37,7 +38,7 @@ class Words(ContextWorkload, frozen=True):
         if function == "scan":
             return Call("scan", letter, chr(ord(letter) + 1))
         most = self._count(letter)
-        key = f"{letter}{rng.randrange(most)}"
+        key = f"{letter}{self._draw_key_index(rng, most)}"
         return Call(function, key, f"{unique:0{self.value_bytes}}" if function == "put" else None)
 
     def settled_call(self, number: int) -> Call:

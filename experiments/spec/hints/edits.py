@@ -22,6 +22,7 @@ from splitbrain.experiments.workloads import WORKLOADS
 
 ABSENT: Any = object()
 ATTEMPTS = 3
+YCSB_EXPONENT = 0.99
 SECTIONS = {"client": "workload", "clients": "workload", "network": "cluster", "disk": "cluster"}
 """Guessed parts of a file, each with the part that has their settings."""
 NEEDED = {
@@ -79,6 +80,8 @@ def edits_for(mistake: Mistake, file: dict[str, Any]) -> Iterator[Edit]:
     elif path[-2:-1] == ("mix",):
         names = meanings(str(path[-1]), MEANINGS)
         yield from (Edit(path, (*path[:-1], name), value) for name in names if name not in value_at(file, path[:-1]))
+    elif path[-1:] == ("key_zipf",):
+        yield from (Edit(path, path, exponent) for exponent in _exponents(value))
     elif path == ("cluster", "capacity"):
         rate = re.fullmatch(r"([1-9]\d{0,5})/s", str(value))
         if rate and "cpu" not in file["cluster"]:
@@ -127,7 +130,18 @@ def _under(name: str, key: str, value: Any) -> Iterator[Any]:
     """The value of a guessed key, as one of our keys may take it."""
     if name == "retry" and isinstance(value, int) and value:
         yield _retry(value)
+    if name == "key_zipf":
+        yield from _exponents(value)
     yield from spellings(value, key)
+
+
+def _exponents(value: Any) -> Iterator[float]:
+    """The exponent of Zipf's law that a guess such as `zipfian` or `{zipf: 1.2}` means, if any."""
+    if value is True or "zipf" in str(value).lower():
+        given = re.search(r"\d+(\.\d+)?", str(value))
+        yield float(given[0]) if given else YCSB_EXPONENT
+    elif value is False or value == "uniform":
+        yield 0
 
 
 def _retry(retries: int) -> dict[str, Any]:

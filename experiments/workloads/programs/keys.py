@@ -1,9 +1,11 @@
 """The keys and values of the workloads that write to keys."""
 
+import math
 import random
 from collections import Counter
 from collections.abc import Iterator
-from typing import Annotated, Any, TypeAlias
+from functools import lru_cache
+from typing import Annotated, Any, ClassVar, TypeAlias
 
 import msgspec
 
@@ -24,12 +26,16 @@ Scalar: TypeAlias = Int64 | float | str | None
 class KeyedWorkload(ProgramWorkload, frozen=True):
     """A workload whose keys are whole numbers, each of which is used for a while and then replaced by a new one."""
 
+    _follows_key_zipf: ClassVar = True
+
     key_count: Annotated[int, Most(MAX_KEYS)] = 10  # keys in use at a time, each twice as likely as the next
     max_writes_per_key: int = 16  # the writes that a key gets on average until a new one replaces it
     values_per_key: bool = True  # whether each key counts its own values, so that they repeat across keys
 
     def key(self, rng: random.Random, writes: float) -> int:
         """Draw one of the keys that are in use after this many writes to all keys."""
+        if self.key_zipf is not None:
+            return self._key_of(self._draw_key_index(rng, self.key_count), writes)
         rank = 0
         while rng.random() < 0.5:
             rank += 1
@@ -41,12 +47,23 @@ class KeyedWorkload(ProgramWorkload, frozen=True):
             yield from range(rank, self._key_of(rank, writes) + 1, self.key_count)
 
     def _key_of(self, rank: int, writes: float) -> int:
-        share = (1 << self.key_count - rank - 1) / ((1 << self.key_count) - 1)
+        if self.key_zipf is None:
+            share = (1 << self.key_count - rank - 1) / ((1 << self.key_count) - 1)
+        else:
+            share = _zipf_shares(self.key_count, self.key_zipf)[rank]
         return int(writes * share) // self.max_writes_per_key * self.key_count + rank
 
     def problems(self) -> list[tuple[str, str]]:
         too_low = [name for name in ("key_count", "max_writes_per_key") if getattr(self, name) < 1]
         return super().problems() + [(name, "it must be at least 1") for name in too_low]
+
+
+@lru_cache(maxsize=16)
+def _zipf_shares(count: int, exponent: float) -> tuple[float, ...]:
+    """Each key's share of the draws by Zipf's law, the largest first."""
+    weights = [rank**-exponent for rank in range(1, count + 1)]
+    total = math.fsum(weights)
+    return tuple(weight / total for weight in weights)
 
 
 class MultiKeyWorkload(KeyedWorkload, frozen=True):
