@@ -29,6 +29,10 @@
   fact: (DynamoSettings\.(partitions|tokens)|\.settings\.(partitions = (64|256)|tokens = (16|256)))$
   why: With a fixed number of partitions, 13 of 100 Dynamo servers owned no key, and too few servers shared keys.
 - until: 90b72ae
+  step: ^preview catalog/failure-detectors\.yaml$
+  fact: ^digest =
+  why: Its 30 servers had that fixed number of partitions.
+- until: 90b72ae
   step: 'compare.*@last-group.* # exact$'
   fact: ^\.sides\[\]\((us|eu)\)\.harms\[\]\(.*\)\.(length_ms|spans_ms\[\]\[\]|share) =
   why: A total outage ended with its last failed request. It lasts until the next answer, so it has the stalled ones too.
