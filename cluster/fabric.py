@@ -144,6 +144,7 @@ class Progress(msgspec.Struct, frozen=True):
     boot: str = ""  # what the run is waiting for, before time 0
     warnings: tuple[str, ...] = ()  # all that the hosts on Ray have sent so far
     leaders: dict[str, str | None] = {}  # by service, for each that has had one
+    is_over: bool = False  # the run is being analysed; the other values are those of its last report
 
     @classmethod
     def before_start(cls, duration_ns: int, boot: str) -> "Progress":

@@ -1,26 +1,44 @@
 """Compact lists of nodes: n2..n5 instead of n2,n3,n4,n5."""
 
 import re
+from collections.abc import Sequence
 
 LISTED = re.compile(r"\b([a-z]+)\d+(?:,\1\d+){2,}\b")
 FEWEST = 3  # the fewest consecutive nodes that are written as a range
+MOST_PARTS, FIRST_PARTS = 8, 3  # a list with more names and ranges shows only its first
+_NAME = re.compile(r"(.*?)(\d+)")
+_NAMES = re.compile(r"(?<![\w.-])[a-z][\w-]*\d(?:,[a-z][\w-]*\d){9,}\b")  # up to nine are easy to read
+
+
+def short_list(names: Sequence[str], separator: str = ",") -> str:
+    """Nodes for a reader: "n1..n100", or "n1,n4,n7 and 97 more" if they are scattered."""
+    parts = _parts(names)
+    shown = parts if len(parts) <= MOST_PARTS else parts[:FIRST_PARTS]
+    more = len(names) - sum(map(len, shown))
+    return separator.join(map(_written, shown)) + f" and {more:,} more" * bool(more)
+
+
+def short_lists(text: str) -> str:
+    """A recorded text with each long list of nodes as `short_list` writes it. Digests and JSON keep all names."""
+    return _NAMES.sub(lambda match: short_list(match[0].split(",")), text)
 
 
 def with_ranges(text: str) -> str:
-    """A text with each list of nodes in it shortened: "n1 | n2,n3,n4,n6" becomes "n1 | n2..n4,n6"."""
-    return LISTED.sub(lambda match: _ranges(match[0], match[1]), text)
+    """A text with ranges in all lists, and no node left out: "n1 | n2,n3,n4,n6" becomes "n1 | n2..n4,n6"."""
+    return LISTED.sub(lambda match: ",".join(map(_written, _parts(match[0].split(",")))), text)
 
 
-def _ranges(listed: str, prefix: str) -> str:
-    runs: list[list[int]] = []
-    for number in (int(name.removeprefix(prefix)) for name in listed.split(",")):
-        if runs and number == runs[-1][-1] + 1:
-            runs[-1].append(number)
-        else:
-            runs.append([number])
-    return ",".join(
-        f"{prefix}{run[0]}..{prefix}{run[-1]}"
-        if len(run) >= FEWEST
-        else ",".join(f"{prefix}{number_in_run}" for number_in_run in run)
-        for run in runs
-    )
+def _parts(names: Sequence[str]) -> list[list[str]]:
+    """The names in their order, as ranges and single nodes."""
+    runs: list[list[str]] = []
+    successor = None
+    for name in names:
+        if name != successor:
+            runs.append([])
+        runs[-1].append(name)
+        successor = f"{match[1]}{int(match[2]) + 1}" if (match := _NAME.fullmatch(name)) else None
+    return [part for run in runs for part in ([run] if len(run) >= FEWEST else [[name] for name in run])]
+
+
+def _written(part: Sequence[str]) -> str:
+    return f"{part[0]}..{part[-1]}" if part[1:] else part[0]

@@ -5,6 +5,7 @@ import msgspec
 SCENARIO, PLACE = "scenario", "place"  # their keys in a plan's point of the matrix
 OWN = "own"  # the name of the scenario that has the file's own schedule
 UNTITLED = "own schedule"  # its title in a plan; a row names its faults instead
+MAX_PLACES = "max_places"  # the key under `scenarios` that limits the places of each
 LINKS_CUT = "links cut"  # the title of the common scenario whose places are two sides, as in front/back
 
 
@@ -29,6 +30,7 @@ class ScenarioPlan(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True
     left_out: tuple[LeftOut, ...] = ()  # the scenarios that this run's design lacks
     setup: str = ""  # what it changes in its design, such as over-tcp, or spread for the clients' routing
     is_baseline: bool = False  # it is no row, but the calm run for those with the same `setup`
+    places_in_all: int = 0  # how many places its design has, if `max_places` leaves some of them out
 
     @property
     def point(self) -> dict[str, str]:

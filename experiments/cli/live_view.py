@@ -34,14 +34,15 @@ class LiveView:
         self._bars = timeline.bars(plan) if plan is not None else []
         self._waiting = list(timeline.waiting(plan)) if plan is not None else []
         self._progress: Progress | None = None
+        self._time_left = ""
         self._last_point = (0, 0)  # time and number of responses at the last point
         self._rates: deque[float] = deque(maxlen=KEPT)
         self._p50_ms: deque[float] = deque(maxlen=KEPT)
         self._p99_ms: deque[float] = deque(maxlen=KEPT)
 
-    def update(self, progress: Progress) -> None:
-        """Record a progress report."""
-        self._progress = progress
+    def update(self, progress: Progress, time_left: str = "") -> None:
+        """Record a progress report, and the text that ends the headline."""
+        self._progress, self._time_left = progress, time_left
         since_ns, answered = self._last_point
         if progress.now_ns <= since_ns:
             return
@@ -69,7 +70,7 @@ class LiveView:
 
     def _headline(self, progress: Progress, width: int) -> Text:
         passed = min(1.0, progress.now_ns / max(1, progress.duration_ns))
-        right = f"{progress.now_ns / SECOND:.1f} of {progress.duration_ns / SECOND:g} s"
+        right = f"{progress.now_ns / SECOND:.1f} of {progress.duration_ns / SECOND:g} s{self._time_left}"
         room = max(0, width - len(right) - 2)
         line = Text(f"{self._title[:room]:<{room}}  {right}", no_wrap=True, overflow="crop")
         line.stylize("reverse", 0, round(passed * width))  # the headline doubles as the progress bar

@@ -3,7 +3,8 @@
 import os
 import threading
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager, nullcontext
 from functools import partial
 from types import TracebackType
 from typing import TYPE_CHECKING
@@ -16,18 +17,22 @@ from splitbrain.cluster.fabric import Progress
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.cluster.ray_job import cluster_address
 from splitbrain.experiments.cli.live_view import LiveView, format_number, leader_words
+from splitbrain.experiments.node_ranges import short_lists
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.scenarios import has_fault_variants, scenario_of
+from splitbrain.experiments.plurals import rough_time
 from splitbrain.experiments.run.watched_director import ClusterSnapshot
 
 if TYPE_CHECKING:
     from splitbrain.experiments.cli.live_metrics import LiveMetrics
 
 SECOND = 1_000_000_000
+MOST_FAULTS = 3  # in a line; more are counted
 REDRAW_S = 0.1
-COUNT_EVERY_S = 1.0  # while a run in real time starts
+COUNT_EVERY_S = 1.0  # while a run in real time starts, and during analysis
 PAUSE_PER_DRAW = 30  # after a redraw, wait this many times as long as it took
 LINE_EVERY_S = 5.0  # when the output is not a terminal
+ESTIMATE_AFTER_S = 2.0  # the pace of a shorter time says little
 
 
 def has_screen(console: Console, environment: Mapping[str, str] = os.environ) -> bool:
@@ -72,6 +77,7 @@ class ProgressDisplay:
         self._mark = (0, 0)  # time and operation count at the start of the current rate window
         self._rate = 0.0
         self._stopwatch: _Stopwatch | None = None
+        self._left = TimeLeft([plan.duration_ns for plan in plans], time.monotonic())
 
     def __call__(self, place: int, progress: Progress) -> None:
         """Record the progress of the run with this index, and redraw if a redraw is due."""
@@ -79,13 +85,28 @@ class ProgressDisplay:
             self._stopwatch.stage = progress.boot
             return
         self._stop_counting()
+        if progress.is_over:
+            self._stopwatch = _Stopwatch("analysing", partial(self._show, place))
+            return
+        if not progress.boot:
+            self._left.advance(place, time.monotonic(), progress.now_ns)
         self._measure(progress)
         if self._endpoint is not None and isinstance(progress.told, ClusterSnapshot):
             self._endpoint.show(progress.told.metrics)
         if self._live is not None:
             self._draw(self._live, place, progress)
         else:
-            self._show(place, line_of(progress, self._rate))
+            self._show(place, line_of(progress, self._rate) + self._left.suffix)
+
+    @contextmanager
+    def counting(self, stage: str) -> Iterator[None]:
+        """In place of entering the display: show the first title with a stage, and the seconds that it has taken."""
+        with self._live or nullcontext():
+            self._stopwatch = _Stopwatch(stage, partial(self._show, 0))
+            try:
+                yield
+            finally:
+                self._stop_counting()
 
     def _show(self, index: int, line: str) -> None:
         """Draw one line, or without a screen print it if one is due."""
@@ -95,12 +116,17 @@ class ProgressDisplay:
             self._next_s = time.monotonic() + LINE_EVERY_S
             self._console.print(f"{self._titles[index]}  {line}", soft_wrap=True)
 
-    def say(self, place: int, line: str) -> None:
+    def say(self, place: int, line: str, *, is_reused: bool = False) -> None:
         """Print a permanent line for a finished run, and reset the rate for the next one.
 
         Scenarios are many runs, whose table follows, so their lines are only shown as progress.
         """
         self._stop_counting()
+        if is_reused:
+            self._left.skip(place)
+        else:
+            self._left.advance(place, time.monotonic())
+        line += self._left.suffix
         if self._has_scenarios:
             self._show(place, line)
         elif not self._quiet:
@@ -115,7 +141,7 @@ class ProgressDisplay:
         if index is None:
             return
         if self._live is not None:
-            self._show(index, "starting")
+            self._show(index, f"starting{self._left.suffix}")
         if self._plans and (fabric := FABRIC_TABLE[self._plans[index].fabric]).is_real_time:
             self._stopwatch = _Stopwatch(f"{self._first_stage} {fabric.title}", partial(self._show, index))
 
@@ -131,7 +157,7 @@ class ProgressDisplay:
         if self._view is None or self._view[0] != index:
             plan = self._plans[index] if self._plans else None
             self._view = (index, LiveView(self._titles[index], plan))
-        self._view[1].update(progress)
+        self._view[1].update(progress, self._left.suffix)
         began_s = time.monotonic()
         if began_s < self._next_s:
             return
@@ -163,8 +189,43 @@ class ProgressDisplay:
             self._live.stop()
 
 
+class TimeLeft:
+    """Estimates the time that runs still take, from the pace at which their emulated time has passed.
+
+    If runs report before they end, the pace counts from the first report, which leaves out Ray's start.
+    """
+
+    def __init__(self, durations_ns: Sequence[int], now_s: float) -> None:
+        self._durations_ns = dict(enumerate(durations_ns))
+        self._left_ns = dict(self._durations_ns)
+        self._began_s, self._has_report = now_s, False
+        self._taken_s, self._passed_ns = 0.0, 0
+
+    def advance(self, index: int, now_s: float, reached_ns: int | None = None) -> None:
+        """Record how far a run has come by a time of the wall clock; None for its end."""
+        left_ns = 0 if reached_ns is None else max(0, self._durations_ns.get(index, 0) - reached_ns)
+        if reached_ns is not None and not self._has_report:
+            self._began_s = now_s
+        else:
+            self._passed_ns += max(0, self._left_ns.get(index, 0) - left_ns)
+        self._left_ns[index], self._taken_s = left_ns, now_s - self._began_s
+        self._has_report = True
+
+    def skip(self, index: int) -> None:
+        """Leave out a run that took no time."""
+        self._left_ns[index] = 0
+
+    @property
+    def suffix(self) -> str:
+        """The end of a line of progress; empty if the pace is not known yet, or nothing is left."""
+        left_ns = sum(self._left_ns.values())
+        if self._taken_s < ESTIMATE_AFTER_S or not (self._passed_ns and left_ns):
+            return ""
+        return f"  about {rough_time(self._taken_s * left_ns / self._passed_ns)} left"
+
+
 class _Stopwatch:
-    """Shows a stage with the seconds that have passed. It has a thread, since a fabric blocks while it starts."""
+    """Shows a stage with the seconds that have passed. It has a thread, since the stage blocks the main one."""
 
     def __init__(self, stage: str, show: Callable[[str], None]) -> None:
         self.stage = stage
@@ -197,5 +258,7 @@ def line_of(progress: Progress, rate: float) -> str:
     if progress.failed:
         parts.append(f"{progress.failed:,} unanswered")
     if progress.faults:
-        parts.append("faults: " + "; ".join(progress.faults))
+        parts.append("faults: " + "; ".join(map(short_lists, progress.faults[:MOST_FAULTS])))
+    if more := progress.faults[MOST_FAULTS:]:
+        parts.append(f"and {len(more):,} more")
     return "  ".join(parts)

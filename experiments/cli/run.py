@@ -3,8 +3,9 @@
 import contextlib
 import shlex
 import sys
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager, nullcontext
+from functools import partial
 from itertools import zip_longest
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -43,6 +44,8 @@ from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.abilities import require
 from splitbrain.experiments.plan.real_servers import check_machine
 from splitbrain.experiments.plan.repeatable import known_to_repeat, why_not_repeatable
+from splitbrain.experiments.plan.scenarios import table_estimate
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.run.batch import Batch, ends_batch, run_batch
 from splitbrain.experiments.run.beginning import begin_group, is_table
 from splitbrain.experiments.run.execute import Finished
@@ -123,7 +126,7 @@ def run(
         warn(f"--fabric {changes['fabric']} does not apply here; real servers run on Ray without `clock: virtual`")
     check_machine(request.plans, address)  # a refusal must leave no store behind
     with begin_group(request, Changes(**changes), store, may_continue=not twice) as (group, request, before, notes):
-        for note in () if quiet else notes:
+        for note in () if quiet else filter(None, (table_estimate(request.plans), *notes)):
             print_to_stderr(note)
         finished = run_all(
             request,
@@ -139,10 +142,27 @@ def run(
         )
     if not quiet:
         print_reused(sum(done.is_reused for done in finished), len(request.plans))
-    result = answer(finished, group, total=len(request.plans), is_full=full)
+    analyse = partial(answer, finished, group, total=len(request.plans), is_full=full)
+    result = analyse() if quiet else _with_progress(analyse, len(finished))
     if not twice or result.code not in (OK, NOT_OK):
         return result
     return and_twice(result, [done.plan for done in finished], [done.summary.digest for done in finished])
+
+
+def _with_progress(analyse: Callable[[], Answer], runs: int) -> Answer:
+    """Count the seconds while an answer is computed, and while its view is, which makes the table and the verdict."""
+    from splitbrain.experiments.cli.progress import ProgressDisplay, has_screen  # lazy: a quiet run does not need it
+
+    errors = console(sys.stderr)
+    display = ProgressDisplay(errors, [f"{counted(runs, 'run')}:"], screen=has_screen(errors) and not is_json_output())
+    with display.counting("analysing"):
+        result = analyse()
+
+    def view(out: "Console") -> None:
+        with out, display.counting("summarising"):  # `out` holds its text back until the progress is erased
+            result.view(out)
+
+    return result._replace(view=view)
 
 
 def _require_real_time(plans: Sequence[Plan], metrics_port: int | None, remote_write: str | None) -> None:
@@ -212,7 +232,7 @@ def run_all(
             finished[missing[index]] = done
             if metrics is not None:
                 metrics.finish(done.summary, wanted.plans)
-            watch.say(index, _outcome(done))
+            watch.say(index, _outcome(done), is_reused=done.is_reused)
     return [finished[index] for index in sorted(finished)]
 
 
@@ -222,7 +242,7 @@ class _NoWatch(contextlib.nullcontext[Any]):
     def __enter__(self) -> "_NoWatch":
         return self
 
-    def say(self, *_: object) -> None:
+    def say(self, *_: object, is_reused: bool) -> None:
         """Print nothing."""
 
 
@@ -354,8 +374,8 @@ def and_twice(answered: Answer, plans: list[Plan], digests: Sequence[str | None]
 
 def _title(plan: Plan, name: str, number: int, total: int) -> str:
     """A run's title in the progress display."""
-    counted = f"[{number}/{total}] " if total > 1 else ""
-    return f"{counted}{name} on {plan.fabric}, seed {plan.seed}:"
+    position = f"[{number}/{total}] " if total > 1 else ""
+    return f"{position}{name} on {plan.fabric}, seed {plan.seed}:"
 
 
 def _outcome(done: Finished) -> str:

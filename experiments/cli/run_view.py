@@ -26,7 +26,7 @@ from splitbrain.experiments.metrics import CONSISTENCY_METRICS, metric_definitio
 from splitbrain.experiments.metrics.client_waits import clients_ran_out
 from splitbrain.experiments.metrics.reading import is_lower_bound
 from splitbrain.experiments.metrics.staleness_curves import HEAD, staleness_curves
-from splitbrain.experiments.node_ranges import with_ranges
+from splitbrain.experiments.node_ranges import short_lists, with_ranges
 from splitbrain.experiments.over_seeds import bounded
 from splitbrain.experiments.overview import caveats
 from splitbrain.experiments.overview.broken import all_broken
@@ -101,7 +101,7 @@ def run_view(out: Console, path: Path, plan: Plan, summary: Summary) -> None:
     print_phases(out, {"": [summary]})
     print_staleness(out, {"": [summary.metrics]})
     out.print(_statistics_line(summary), soft_wrap=True)
-    for note in summary.notes:
+    for note in map(short_lists, summary.notes):
         if note != ran_out:
             out.print(f"note: {note}", soft_wrap=True)
     if summary.verdicts or summary.expect:
@@ -251,7 +251,7 @@ def faults_table(effects: Effects) -> Table:
     for fault in effects.faults:
         lasted = "not healed" if fault.healed_ns is None else seconds(fault.healed_ns - fault.injected_ns)
         cells = (lasted, recovery_text(fault), f"{fault.messages:,}", f"{fault.operations:,}")
-        hit = with_ranges(plain_detail(fault.fault, fault.detail))
+        hit = with_ranges(short_lists(plain_detail(fault.fault, fault.detail)))
         name = fault.label or fault.fault
         if name.partition("#")[0] != fault.fault:
             name = f"{fault.fault} ({name})"

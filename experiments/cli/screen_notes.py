@@ -11,6 +11,7 @@ from splitbrain.experiments.judge.claims import JudgedClaim
 from splitbrain.experiments.judge.group import GroupJudgement
 from splitbrain.experiments.metrics import own_among
 from splitbrain.experiments.metrics.client_waits import clients_ran_out, clients_ran_out_in
+from splitbrain.experiments.node_ranges import short_lists
 from splitbrain.experiments.overview import caveats
 from splitbrain.experiments.overview.broken import Broken, all_broken, untested_in
 from splitbrain.experiments.overview.check_results import (
@@ -171,7 +172,7 @@ def _notes(run: Finished) -> Iterator[str]:
         part.system.settings.get("avoid_silent") for part in run.plan.parts
     ):
         yield "if the expectations rely on Dynamo's routes before 0.12 (`avoid_silent`), add `defaults: 3`"
-    yield from (note for note in summary.notes if note != clients_ran_out(summary.metrics))
+    yield from (short_lists(note) for note in summary.notes if note != clients_ran_out(summary.metrics))
     explained = {broken.because for broken in all_broken(summary)}
     named = (*named_metrics([run.plan]), *own_among(summary.no_value))
     for name in dict.fromkeys(name for name in named if name in summary.no_value):

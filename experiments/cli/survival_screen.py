@@ -15,6 +15,7 @@ from splitbrain.experiments.harms.table import HarmTable, untested_count
 from splitbrain.experiments.harms.words import some
 from splitbrain.experiments.judge.group import GroupJudgement
 from splitbrain.experiments.metrics.client_waits import clients_ran_out
+from splitbrain.experiments.node_ranges import short_lists
 from splitbrain.experiments.overview.broken import Broken, all_broken
 from splitbrain.experiments.overview.check_results import EXPECTED_FAILURE, other_expectations, result_word
 from splitbrain.experiments.overview.expectations import expectation_words
@@ -148,7 +149,7 @@ def _limits(table: Survival) -> Iterator[str]:
     if untested := [text for text in runs[0].untested if all(text in run.untested for run in runs)]:
         yield untested_line(untested)
     notes = {note: where for where, run in noted for note in run.notes if note != clients_ran_out(run.metrics)}
-    yield from (f"note: {where}: {note}" for note, where in notes.items())
+    yield from (f"note: {where}: {short_lists(note)}" for note, where in notes.items())
 
 
 def _passed(table: Survival, together: GroupJudgement) -> Iterator[str]:

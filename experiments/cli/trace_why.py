@@ -7,6 +7,7 @@ from splitbrain.experiments.cli.output import Answer, plain_table
 from splitbrain.experiments.diagnosis.portions import WaitSite
 from splitbrain.experiments.diagnosis.why import Diagnosis, why
 from splitbrain.experiments.diagnosis.words import SPENT, spent_on
+from splitbrain.experiments.node_ranges import short_list
 from splitbrain.experiments.store import StoredRun
 
 
@@ -18,7 +19,7 @@ def diagnosed(stored: StoredRun, from_ns: int | None, to_ns: int | None) -> Answ
 
 
 def _view(out: Console, diagnosis: Diagnosis) -> None:
-    where = f" in {', '.join(diagnosis.servers) or diagnosis.service}" if diagnosis.service else ""
+    where = f" in {short_list(diagnosis.servers, ', ') or diagnosis.service}" if diagnosis.service else ""
     out.print(f"{diagnosis.cause}{where}", soft_wrap=True)
     for sentence in diagnosis.evidence:
         out.print(sentence, soft_wrap=True)

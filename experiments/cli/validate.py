@@ -13,6 +13,7 @@ from rich.console import Console
 from splitbrain.experiments.cli.output import Answer, answering, experiment_argument, text
 from splitbrain.experiments.judge.untested import steps_left_out
 from splitbrain.experiments.plan import Plan, encode, timeline
+from splitbrain.experiments.plan.scenarios import table_estimate
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.run.request import Changes, load_changed, overrides
 from splitbrain.experiments.selection import Selection, as_options
@@ -68,6 +69,8 @@ def validate(
         for warning in warnings:
             out.print(f"{text(warning)} (warning)", soft_wrap=True)
         out.print(f"{file}: valid; {len(plans)} {'run' if len(plans) == 1 else 'runs'}", soft_wrap=True)
+        if estimate := table_estimate(plans):
+            out.print(estimate, soft_wrap=True)
         if untested and not show_plan:
             out.print(f"{untested_line(untested)} (--plan says why)", soft_wrap=True)
         for plan in _different(plans)[:PLANS_SHOWN] if show_plan else ():

@@ -18,6 +18,7 @@ from splitbrain.experiments.compare.sentences import clause, quoted, sentence
 from splitbrain.experiments.harms.layout import GAP, Notes, cell_lines, side_by_side, wrapped
 from splitbrain.experiments.harms.result import Result
 from splitbrain.experiments.harms.table import CALM, FAULTS, NOT_CHECKED, Cell, cell_of, checks_losses, usual_cell
+from splitbrain.experiments.node_ranges import short_lists
 from splitbrain.experiments.overview.fitting import COLUMNS, print_lines
 from splitbrain.experiments.store import StoreError
 
@@ -86,7 +87,7 @@ def advised(subject: Subject, reruns: Reruns, *, no_changes: bool) -> Answer:
 def _diagnosis_lines(title: str, cell: Cell, events: Iterable[Event]) -> list[str]:
     width = min(console(sys.stdout).width, COLUMNS)
     notes = dict.fromkeys(f"  ({statement.note})" for statement in cell.statements if statement.note)
-    texts = [f"{title}: {cell.text}", *notes, *(f"{at_ms / 1e3:7.2f} s  {text}" for at_ms, text in events)]
+    texts = [f"{title}: {cell.text}", *notes, *(f"{at_ms / 1e3:7.2f} s  {short_lists(text)}" for at_ms, text in events)]
     return [*(line for text in texts for line in wrapped(text, width, " " * 6)), ""]
 
 

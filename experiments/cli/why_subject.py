@@ -99,6 +99,7 @@ def _subject(plan: Plan, cell: Cell, file: Path | None, sets: Mapping[str, str] 
     title = design_of(plan)
     if scenario := scenario_of(plan):
         title += f", {title_at(row_title([plan]), scenario.place)}"
+        title += f" (not all of its {scenario.places_in_all:,} places were tried)" * bool(scenario.places_in_all)
     if reason := why_no_changes(plan):
         return Subject(title, cell, None, reason)
     is_readable = (

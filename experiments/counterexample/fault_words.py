@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from splitbrain.chaos.sentences import BEGINS, ENDS, NOUNS
 from splitbrain.cluster.journal import NodeStarted
 from splitbrain.cluster.topology import Topology
+from splitbrain.experiments.node_ranges import short_lists
 from splitbrain.experiments.recording import FaultRecord, Recording
 from splitbrain.experiments.recording.fault_details import plain_detail
 
@@ -27,7 +28,7 @@ def beginning(fault: FaultRecord, topology: Topology) -> str:
     if (sides := fault.sides) is not None:
         if sides.others:
             return f"a partition splits the network into {len(sides.groups)} groups: {_spaced(fault.detail)}"
-        return CUTS[sides.sign].format(", ".join(sides.first), ", ".join(sides.second))
+        return CUTS[sides.sign].format(_spaced(",".join(sides.first)), _spaced(",".join(sides.second)))
     return _filled(BEGINS.get(fault.fault, "the {noun} begins: {detail}"), fault, topology)
 
 
@@ -77,4 +78,4 @@ def _filled(sentence: str, fault: FaultRecord, topology: Topology) -> str:
 
 def _spaced(text: str) -> str:
     """A text with a space after each comma between names."""
-    return re.sub(r",(?=[^\W\d])", ", ", text)
+    return re.sub(r",(?=[^\W\d])", ", ", short_lists(text))

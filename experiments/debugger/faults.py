@@ -9,6 +9,7 @@ from splitbrain.cluster.journal import FaultHealed, FaultInjected, NodePaused, N
 from splitbrain.cluster.order_steps import OrderStep
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.counterexample.fault_words import beginning, ending
+from splitbrain.experiments.node_ranges import short_lists
 from splitbrain.experiments.recording import FaultRecord
 from splitbrain.experiments.recording.recorder import fault_record
 
@@ -51,7 +52,7 @@ class FaultLog:
         if isinstance(event, FaultInjected):
             record = self._records[event.number] = fault_record(event, now_ns, self._topology)
             sentence = "" if record.fault in PLAIN_CRASHES else beginning(record, self._topology)
-            self.spans[event.number] = Span(f"{event.fault} {event.detail}", step + bool(sentence))
+            self.spans[event.number] = Span(f"{event.fault} {short_lists(event.detail)}", step + bool(sentence))
             return sentence
         record, span = self._records[event.number], self.spans[event.number]
         span.last = span.last or step

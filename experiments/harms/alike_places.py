@@ -21,7 +21,8 @@ def joined_places(rows: Sequence[Row]) -> Iterator[Row]:
             else:
                 sets.append([row])
         for first, *others in sorted(sets, key=len):
-            names = "all" if len(sets) == 1 else ", ".join(name for row in others for name in row.place_names)
+            is_everywhere = len(sets) == 1 and not first.is_sampled
+            names = "all" if is_everywhere else ", ".join(name for row in others for name in row.place_names)
             yield first._replace(where=f"{first.where}; {names} alike") if others else first
 
 

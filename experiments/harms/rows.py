@@ -30,6 +30,7 @@ class Failure(NamedTuple):
     title: str
     places: Sequence[Places]  # for each design; empty if it lacks the scenario
     why_not: Sequence[str]  # and then the reason
+    is_sampled: bool = False  # some of its places were not tried
 
 
 def table_by_failure(
@@ -44,7 +45,9 @@ def table_by_failure(
     """
     rows: list[Row] = []
     by_failure = (list(_rows(failure, list(usual.values()), place_names)) for failure in failures)
-    for _, alike in groupby(by_failure, lambda places: [(row.where, _phrases(row.cells)) for row in places]):
+    for _, alike in groupby(
+        by_failure, lambda places: [(row.where, row.is_sampled, _phrases(row.cells)) for row in places]
+    ):
         for same in zip(*alike, strict=True):
             titles, names = zip(*((*row.titles, *row.names) for row in same), strict=True)
             rows.append(same[0]._replace(titles=titles, names=names))
@@ -76,10 +79,12 @@ def _rows(failure: Failure, usual: Sequence[Result], place_names: Mapping[str, s
         cells = tuple(cell_of(_at(place, places, failure, every), calm, why_not=why) for places, calm, why in designs)
         alike.setdefault(_phrases(cells), {})[place] = cells
     for by_place in alike.values():
-        names = tuple(by_place) * (len(alike) > 1)
+        names = tuple(by_place) * (len(alike) > 1 or failure.is_sampled)
         short = tuple(sorted(place_names.get(name, name) for name in names))
         where = f"at {words.some(short, 'or')}" * bool(short)
-        yield Row((failure.title,), next(iter(by_place.values())), (failure.name,), names, where, short)
+        yield Row(
+            (failure.title,), next(iter(by_place.values())), (failure.name,), names, where, short, failure.is_sampled
+        )
 
 
 def _shared_places(failure: Failure) -> list[str]:

@@ -63,6 +63,7 @@ class Row(NamedTuple):
     places: tuple[str, ...] = ()  # at which the failure does this, unless it does so at all; the first is shown
     where: str = ""  # those in words: `at ap`
     place_names: tuple[str, ...] = ()  # their short names
+    is_sampled: bool = False  # some places of the failure were not tried
 
     @property
     def title(self) -> str:
@@ -92,6 +93,7 @@ class HarmTable(NamedTuple):
     start: Row | None = None  # only if requests failed before a cluster's first answer
     checks_losses: bool = True  # false: some run would not show a lost write
     harmless: tuple[str, ...] = ()  # sentences that stand for rows which a long view has taken out
+    sampled: str = ""  # sentences on the failures that were tried at only some of their places
 
     @property
     def all_rows(self) -> tuple[Row, ...]:
@@ -101,6 +103,10 @@ class HarmTable(NamedTuple):
     @property
     def summary(self) -> str:
         """The line below the rows; it may be empty."""
+        return " ".join(filter(None, (self.sampled, self._losses)))
+
+    @property
+    def _losses(self) -> str:
         if self.checks_losses:
             return "No write was lost." * self.has_all_writes
         aspects = {statement.aspect for row in self.all_rows for cell in row.cells for statement in cell.statements}

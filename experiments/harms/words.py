@@ -5,6 +5,7 @@ from typing import NamedTuple
 
 from splitbrain.experiments.harms.user_names import requests_text, short_region, singular
 from splitbrain.experiments.metric_titles import digits, short_value
+from splitbrain.experiments.node_ranges import short_lists
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.printable import one_line
 from splitbrain.experiments.store.harms import DELIVERY, Cause, Exit, Harm, Impact, Outage, Reply
@@ -267,7 +268,7 @@ def untested_note(steps: Sequence[StepRecord]) -> str:
     for step in steps:
         alike.setdefault((step.outcome, step.remedy), []).append(step)
     texts = (first.text + f" (and {counted(len(rest), 'more step')})" * bool(rest) for first, *rest in alike.values())
-    return ". Also, ".join(texts)
+    return short_lists(". Also, ".join(texts))
 
 
 def cause_of(outage: Outage) -> Cause:

@@ -11,6 +11,7 @@ from typing import NamedTuple
 from splitbrain.actors.history import Operation
 from splitbrain.cluster.whole_files import write_output
 from splitbrain.experiments.metrics.percentiles import percentile, sorted_ns
+from splitbrain.experiments.node_ranges import short_lists
 from splitbrain.experiments.over_seeds import bounded, over_seeds
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.recording.answers import answered_in
@@ -186,7 +187,7 @@ def _bands(frame: Frame, run: Recording) -> Iterator[Markup]:
     for fault in run.faults:
         end_ns = run.fault_end_ns(fault)
         left, right = frame.x(fault.injected_ns), frame.x(end_ns)
-        about = h("title", f"{fault.fault} {fault.detail}")
+        about = h("title", f"{fault.fault} {short_lists(fault.detail)}")
         height = frame.height - TOP - BOTTOM
         width = max(1.0, round(right - left, 1))
         yield h("rect", about, x=left, y=TOP, width=width, height=height, fill="#c2452d", fill_opacity=0.13)

@@ -1,14 +1,18 @@
 """Splits a plan's point into its design, which the user chooses, and its scenario, which happens to the design."""
 
+from collections import Counter
 from collections.abc import Iterable, Sequence
 from typing import Any
 
 from splitbrain.chaos.schedule import every_step
 from splitbrain.experiments.plan.plan import Plan, matrix_label
-from splitbrain.experiments.scenario import LINKS_CUT, OWN, UNTITLED, ScenarioPlan, is_under_chaos
+from splitbrain.experiments.plurals import rough_time
+from splitbrain.experiments.scenario import LINKS_CUT, MAX_PLACES, OWN, UNTITLED, ScenarioPlan, is_under_chaos
 
 CHAOS = "chaos"
 MOST_KINDS = 3  # of faults in a title; more are counted
+LONG_TABLE = 100  # runs from which a table gets an estimate
+FEW_PLACES = 4  # the limit that the estimate suggests
 RETITLED = {  # the name and the title of a standard scenario in the plans of earlier releases -> its title
     ("crash-loop", "crash loop"): "all servers crash-loop",
     ("one-way-cut", "one-way cut"): "outbound traffic dropped",
@@ -92,3 +96,15 @@ def has_fault_variants(plans: Sequence[Plan]) -> bool:
         and any(plan.chaos != plans[0].chaos for plan in plans)
         and all(own == settings[0] for own in settings)
     )
+
+
+def table_estimate(plans: Sequence[Plan]) -> str:
+    """The size of a long table, and how to shrink it if it has many places; empty for any other plans."""
+    cells = Counter((design_of(plan), plan.scenario.name, plan.seed) for plan in plans if plan.scenario)
+    if cells.total() < LONG_TABLE:
+        return ""
+    size = f"the {len(plans):,} runs emulate {rough_time(sum(plan.duration_ns for plan in plans) / 1e9)} in all"
+    if (limit := min(FEW_PLACES, max(cells.values()) // 2)) < 2:
+        return size
+    fewer = sum(min(count, limit) for count in cells.values())
+    return f"{size}; --set scenarios.{MAX_PLACES}={limit} tries each failure at {limit} places, in about {fewer:,} runs"

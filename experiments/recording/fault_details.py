@@ -1,7 +1,7 @@
 """Plain words for the details of faults. The recorded text enters a run's digest, so only its display changes."""
 
 from splitbrain.cluster.journal import FaultInjected
-from splitbrain.experiments.node_ranges import with_ranges
+from splitbrain.experiments.node_ranges import short_lists, with_ranges
 from splitbrain.experiments.recording.recording import FaultRecord
 
 PLAIN = {
@@ -27,4 +27,4 @@ def plain_detail(fault: str, detail: str) -> str:
 
 def shown_detail(fault: FaultRecord | FaultInjected) -> str:
     """A fault's detail for a table: in plain words, and with ranges of nodes."""
-    return with_ranges(plain_detail(fault.fault, fault.detail))
+    return with_ranges(short_lists(plain_detail(fault.fault, fault.detail)))

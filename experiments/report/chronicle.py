@@ -10,7 +10,7 @@ from typing import NamedTuple
 from splitbrain.actors.message import NodeId
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.metrics.phases import MEASURED, labelled_faults
-from splitbrain.experiments.node_ranges import with_ranges
+from splitbrain.experiments.node_ranges import short_lists, with_ranges
 from splitbrain.experiments.overview.fault_words import (
     NAMED,
     cut_off,
@@ -84,7 +84,7 @@ def _detail(fault: FaultRecord, topology: Topology) -> str:
     if fault.fault in ("region_cut", "region_outage", "half_open"):
         return ""
     names = "" if fault.traits.is_command else topology.names(fault.nodes)
-    return with_ranges(plain_detail(fault.fault, fault.detail).removeprefix(names).strip())
+    return with_ranges(short_lists(plain_detail(fault.fault, fault.detail).removeprefix(names).strip()))
 
 
 def _leader_lines(run: Recording, held: Sequence[Belief]) -> Iterator[Line]:
@@ -120,7 +120,7 @@ def _group_lines(run: Recording, held: Sequence[Belief]) -> Iterator[Line]:
 def _other_lines(run: Recording) -> Iterator[Line]:
     """Faults that were skipped, and servers that stopped outside any fault on them."""
     for skipped in run.skipped:
-        yield Line(skipped.planned_ns, "other", f"{skipped.fault} is skipped: {skipped.reason}")
+        yield Line(skipped.planned_ns, "other", f"{skipped.fault} is skipped: {short_lists(skipped.reason)}")
     for node, state, start_ns, _ in absences(run):
         on_node = (fault for fault in run.faults if node in fault.nodes and fault.traits.stops is not False)
         if state == "down" and not any(each.earliest_ns <= start_ns <= run.fault_end_ns(each) for each in on_node):

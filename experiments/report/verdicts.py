@@ -7,6 +7,7 @@ from types import MappingProxyType
 from splitbrain.experiments.judge import named_checkers
 from splitbrain.experiments.metrics import METRICS
 from splitbrain.experiments.metrics.client_waits import clients_ran_out
+from splitbrain.experiments.node_ranges import short_lists
 from splitbrain.experiments.overview.broken import all_broken
 from splitbrain.experiments.overview.caveats import caveats, of_missing_values
 from splitbrain.experiments.overview.check_results import EXPECTED_FAILURE, checked_text, checker_of
@@ -111,7 +112,9 @@ def section(summary: Summary | None, commands: dict[str, str]) -> Markup:
         parts.append(h("p", "The file names no checks and no expectations.", cls="empty"))
     if summary is not None:
         in_header = clients_ran_out(summary.metrics)
-        parts += [h("p", with_code(f"Note: {note}"), cls="note") for note in summary.notes if note != in_header]
+        parts += [
+            h("p", with_code(f"Note: {short_lists(note)}"), cls="note") for note in summary.notes if note != in_header
+        ]
         parts += [h("p", f"Note: {line}.", cls="note") for line in of_missing_values(summary.no_value, labelled=True)]
     if summary is not None and summary.too_small:
         small = "The machine was too small for this run. Its metrics show the machine's limits, not the system's."
@@ -125,7 +128,7 @@ def _checks(summary: Summary) -> Markup:
             name,
             word(verdict.valid),
             [
-                verdict.reason or f"{checked_text(name, verdict)}.",
+                short_lists(verdict.reason or "") or f"{checked_text(name, verdict)}.",
                 h("span", _checker_lines().get(name, ""), cls="more"),
             ],
         ]

@@ -108,6 +108,21 @@ def execute(
     return on_best_clock(plan, partial(execution.run, may_fall_back=True))
 
 
+class _LastProgress(msgspec.Struct):
+    """Passes a run's progress on, and keeps the last report."""
+
+    watch: Callable[[Progress], None]
+    last: Progress | None = None
+
+    def __call__(self, progress: Progress) -> None:
+        self.last = progress
+        self.watch(progress)
+
+    def report_end(self) -> None:
+        if self.last is not None and not self.last.boot:
+            self.watch(msgspec.structs.replace(self.last, is_over=True))
+
+
 class _Execution(msgspec.Struct, frozen=True):
     """The arguments of `execute`, which may need a second run for programs."""
 
@@ -143,10 +158,11 @@ class _Execution(msgspec.Struct, frozen=True):
             _written(folder, plan),
             closing(RunRecorder(folder.path, plan, second_core=second_core)) as recorder,
         ):
-            result, failed = NOTHING, None
+            result, failed, watch = NOTHING, None, _LastProgress(self.watch)
             try:
-                result = self._on_fabric(plan, folder, recorder.follow)
+                result = self._on_fabric(plan, folder, recorder.follow, watch)
                 result = msgspec.structs.replace(result, wall_s=result.wall_s - recorder.took_s)
+                watch.report_end()
             except KeyboardInterrupt:
                 pass  # the interrupt came outside the fabric; NOTHING marks the run as interrupted
             except Exception as error:
@@ -167,7 +183,9 @@ class _Execution(msgspec.Struct, frozen=True):
         again = msgspec.structs.replace(self, simulated=None, watch=unwatched)
         return finished if repetition is None else shared_state.instead_of(finished, repetition, again.run)
 
-    def _on_fabric(self, plan: Plan, folder: OpenRun, follow: Follow) -> FabricResult:
+    def _on_fabric(
+        self, plan: Plan, folder: OpenRun, follow: Follow, watch: Callable[[Progress], None]
+    ) -> FabricResult:
         if has_programs(plan):
             from splitbrain.experiments.run.program_hashes import keep_hashes  # lazy: few runs have programs
 
@@ -187,14 +205,14 @@ class _Execution(msgspec.Struct, frozen=True):
 
         def on_progress(progress: Progress) -> None:
             folder.reached(progress.now_ns)
-            self.watch(progress)
+            watch(progress)
 
         # A simulator that is watched must count operations, so its time is taken from its journal.
-        watch = self.watch if plan.fabric == SIMULATOR else on_progress
+        of_simulator = unwatched if self.watch is unwatched else watch
         return runner.run_plan(
             plan,
             folder.path,
-            watch=watch,
+            watch=of_simulator if plan.fabric == SIMULATOR else on_progress,
             address=self.address,
             machines=self.machines,
             about=labels,

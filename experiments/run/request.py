@@ -19,6 +19,7 @@ from splitbrain.experiments.plan.abilities import kind_of
 from splitbrain.experiments.plan.plan import plain_text, with_own_defaults
 from splitbrain.experiments.plan.scenarios import design_point, is_baseline, scenario_of, setup_of
 from splitbrain.experiments.plan.unfold import unfold
+from splitbrain.experiments.scenario import MAX_PLACES
 from splitbrain.experiments.selection import Selection, selected, selects
 from splitbrain.experiments.spec import InvalidFile, Problem, Spec, load_spec
 from splitbrain.experiments.spec.catalogue import CATALOG, experiment_file
@@ -197,7 +198,9 @@ def _of_scenario(plans: list[Plan], wanted: str, source: str) -> list[int]:
     if reasons:
         problem = f"it is left out: {reasons[0]}"
     elif places := dict.fromkeys(scenario.selector for _, scenario in cells if scenario.name == name):
-        problem = f"there is no such place; choose from {_some(list(places))}"
+        is_sampled = any(scenario.places_in_all for _, scenario in cells if scenario.name == name)
+        unless = f" under `{MAX_PLACES}`, which --set scenarios.{MAX_PLACES}=null lifts" * is_sampled
+        problem = f"there is no such place{unless}; choose from {_some(list(places))}"
     elif names := dict.fromkeys(scenario.name for _, scenario in cells):
         problem = f"{source} has no such scenario; {did_you_mean(name, names)}"
     else:

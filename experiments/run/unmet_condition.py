@@ -5,6 +5,7 @@ from collections.abc import Iterable, Iterator
 
 from splitbrain.cluster.journal import FaultInjected
 from splitbrain.cluster.sim.node_state import NodeState
+from splitbrain.experiments.node_ranges import short_lists
 from splitbrain.experiments.run.stepped_run import SteppedRun
 
 _SHORT = reprlib.Repr()
@@ -20,5 +21,5 @@ def circumstances(run: SteppedRun, inspected: Iterable[NodeState], open_requests
     yield from dict.fromkeys(lines)
     for _, _, event in run.entries():
         if isinstance(event, FaultInjected) and run.controller.is_in_force(event.number):
-            yield f"in force: {event.fault} {event.detail}"
+            yield f"in force: {event.fault} {short_lists(event.detail)}"
     yield from map(repr, open_requests)

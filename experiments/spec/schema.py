@@ -34,7 +34,11 @@ def json_schema() -> dict[str, Any]:
             base,
             {
                 "type": "object",
-                "properties": {"extends": base, "longest_wait": {"type": "string"}},
+                "properties": {
+                    "extends": base,
+                    "longest_wait": {"type": "string"},
+                    "max_places": {"type": ["integer", "null"], "minimum": 1},
+                },
                 "additionalProperties": {"anyOf": [{"type": "array"}, overrides, NULL]},
             },
             NULL,

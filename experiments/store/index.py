@@ -33,7 +33,7 @@ LOCK = "lock"
 FOLDER_NAME = re.compile(r"(\d{8}-\d{6})-.+-([0-9a-f]{8})")  # when the run began, and its id
 OF_ONE_RUN = ("origin", "seed", "place", "params", "defaults")  # a plan's keys that may differ if its settings don't
 LABELS = ("origin", "description", "matrix", "params", "place")  # a plan's keys that change no result
-SCENARIO_LABELS = ("name", "title", "place", "row", "left_out")
+SCENARIO_LABELS = ("name", "title", "place", "row", "left_out", "places_in_all")
 
 State: TypeAlias = Literal["running", "complete", "cut off", "failed", "interrupted", "unreadable"]
 Stamp: TypeAlias = tuple[int, ...]

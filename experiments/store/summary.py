@@ -194,8 +194,11 @@ class Summary(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def remarks_beside_harms(self) -> tuple[str, ...]:
         """The remarks on its faults, without those that a table of harms has as notes."""
+        from splitbrain.experiments.node_ranges import short_lists  # lazy: only views need it
+
         in_table = {step.note for step in self.untested_steps}
-        return tuple(remark for remark in (self.effects or Effects()).remarks if remark not in in_table)
+        remarks = (self.effects or Effects()).remarks
+        return tuple(short_lists(remark) for remark in remarks if remark not in in_table)
 
     def contract(self) -> dict[str, Any]:
         """The JSON object of one run that `--json` prints; it has some keys, such as `notes`, only if not empty."""

@@ -18,7 +18,24 @@ def harm_table(table: Survival) -> HarmTable:
             row.title,
             [{place.name: place.result for place in cell.places} for cell in row.cells],
             [cell.why_not for cell in row.cells],
+            is_sampled=any(cell.places_in_all for cell in row.cells),
         )
         for row in table.failures
     ]
-    return table_by_failure(usual, failures, table.short_places, has_calm=table.calm is not None)
+    harms = table_by_failure(usual, failures, table.short_places, has_calm=table.calm is not None)
+    return harms._replace(sampled=_sampled(table))
+
+
+def _sampled(table: Survival) -> str:
+    """`Tried at only 4 of 20 places: machine down, region down.`; empty if no place was left out."""
+    titles: dict[str, list[str]] = {}
+    for row in table.failures:
+        designs: dict[str, list[str]] = {}
+        for design, cell in zip(table.designs, row.cells, strict=True):
+            if cell.places_in_all:
+                designs.setdefault(f"{len(cell.places):,} of {cell.places_in_all:,} places", []).append(design)
+        shares = (
+            share + f" for {', '.join(names)}" * (len(names) < len(table.designs)) for share, names in designs.items()
+        )
+        titles.setdefault(" and ".join(shares), []).append(row.title)
+    return " ".join(f"Tried at only {share}: {', '.join(names)}." for share, names in titles.items() if share)

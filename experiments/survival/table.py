@@ -66,6 +66,13 @@ class Outcome(NamedTuple):
     why_not: str = ""  # and then the reason
 
     @property
+    def places_in_all(self) -> int:
+        """How many places the design has, if `max_places` left some of them out; else 0."""
+        plans = (plan for place in self.places for plan, _ in place.runs)
+        total = max((plan.scenario.places_in_all for plan in plans if plan.scenario), default=0)
+        return total if total > len(self.places) else 0
+
+    @property
     def worst(self) -> Place | None:
         """The place with the longest median downtime; None if no place has one."""
         return max((one for one in self.places if one.downtime_ms), key=lambda one: one.median_ms, default=None)
@@ -162,7 +169,7 @@ def _cell_record(cell: Outcome, gravest: Place) -> dict[str, Any]:
         "not_tested": _untested(cell.places),
         "run": summary.run,
         "places": list(map(_place_record, cell.places)),
-    }
+    } | ({"places_in_all": cell.places_in_all} if cell.places_in_all else {})
 
 
 def _place_record(place: Place) -> dict[str, Any]:

@@ -23,7 +23,7 @@ from splitbrain.actors.protocols.raft.raft import Raft
 from splitbrain.chaos.controller import Controller
 from splitbrain.cluster.fabric import Progress
 from splitbrain.experiments.cli.live_view import BARS, PLAIN_BARS, LiveView, sparkline
-from splitbrain.experiments.cli.progress import ProgressDisplay, has_screen
+from splitbrain.experiments.cli.progress import ProgressDisplay, TimeLeft, has_screen, line_of
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.run.request import Changes, plans_of_mapping
 from splitbrain.experiments.run.watched_director import ClusterSnapshot, FaultView, NodeView, WatchedDirector
@@ -176,6 +176,41 @@ def test_the_seconds_are_counted_while_ray_and_the_nodes_start(monkeypatch) -> N
         until(lambda: re.search(r"one:  starting the nodes, \d+ s", screen.getvalue()))
         watch(0, progress(3, scene()))
         assert threading.active_count() <= threads
+
+
+def test_the_time_left_follows_the_pace_and_leaves_out_reused_runs():
+    left = TimeLeft([10 * S, 10 * S, 30 * S], 0.0)
+    left.skip(0)
+    left.advance(1, 50.0, 0)
+    assert left.suffix == ""
+    left.advance(1, 60.0, 5 * S)
+    assert left.suffix == "  about 70 s left"
+    left.advance(1, 70.0)
+    left.advance(2, 130.0)
+    assert left.suffix == ""
+
+
+def test_runs_in_a_pool_give_the_time_left_by_their_ends():
+    left = TimeLeft([10 * S] * 20, 0.0)
+    left.advance(1, 20.0)
+    left.advance(0, 20.0)
+    assert left.suffix == "  about 3 min left"
+
+
+def test_the_seconds_of_the_analysis_are_counted_in_a_pipe(monkeypatch):
+    monkeypatch.setattr("splitbrain.experiments.cli.progress.COUNT_EVERY_S", 0.01)
+    monkeypatch.setattr("splitbrain.experiments.cli.progress.LINE_EVERY_S", 0)
+    pipe = io.StringIO()
+    with ProgressDisplay(Console(file=pipe), ["one:"]) as watch:
+        watch(0, Progress(S, S, 0, 0, None, (), is_over=True))
+        until(lambda: "one:  analysing, " in pipe.getvalue())
+    with ProgressDisplay(Console(file=pipe), ["9 runs:"]).counting("summarising"):
+        until(lambda: "9 runs:  summarising, " in pipe.getvalue())
+
+
+def test_a_line_stays_short_with_many_servers_and_faults():
+    faults = ("kill " + ",".join(f"n{node}" for node in range(1, 101)), *(f"pause n{node}" for node in range(1, 50)))
+    assert line_of(Progress(S, S, 0, 0, None, faults), 0).endswith("kill n1..n100; pause n1; pause n2  and 47 more")
 
 
 def test_quiet_says_nothing_on_standard_error(tmp_path: Path) -> None:

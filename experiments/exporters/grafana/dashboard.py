@@ -13,6 +13,7 @@ from splitbrain.experiments.exporters.about import point_label
 from splitbrain.experiments.exporters.grafana.panels import Panel, Query, panel_json, panels_of
 from splitbrain.experiments.exporters.grafana.promql import ANY_AGE, MAX_LOOKBACK_S, Scope, named
 from splitbrain.experiments.exporters.grafana.selection import SOURCE, annotation_queries, variables
+from splitbrain.experiments.node_ranges import short_lists
 from splitbrain.experiments.plan import Plan, point_name
 from splitbrain.experiments.printable import printable
 from splitbrain.experiments.recording import FaultRecord
@@ -156,7 +157,7 @@ def annotation(fault: FaultRecord, run: str, uid: str, *, start_ns: int, end_ns:
         run_name: the run's variant and seed, which precede the text.
     """
     healed_ns = fault.healed_ns if fault.healed_ns is not None else max(end_ns, fault.injected_ns)
-    text = ": ".join(filter(None, (run_name, f"{fault.fault} {fault.detail}".strip())))
+    text = ": ".join(filter(None, (run_name, f"{fault.fault} {short_lists(fault.detail)}".strip())))
     return {
         "dashboardUID": uid,
         "time": (start_ns + fault.injected_ns) // 1_000_000,

@@ -1,6 +1,7 @@
 """Fits scenarios to designs: fills in places and times, and leaves out what a design can't run."""
 
 import re
+from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import reduce
@@ -41,6 +42,8 @@ class Case(NamedTuple):
     place: str  # "" if the row has no places
     over: Tree  # the overrides of the design's tree
     setup: Setup | None = None  # it is part of the overrides
+    priority: int = 0  # that of its place
+    places_in_all: int = 0  # as in `ScenarioPlan`
 
 
 def cases_of(
@@ -61,6 +64,27 @@ def cases_of(
     return [
         [case for row, places, times in timed for case in _cases(row, places, file, times, fabric)] for file in files
     ]
+
+
+def at_few_places(designs: Sequence[Sequence[Case | LeftOut]], limit: int) -> list[list[Case | LeftOut]]:
+    """The cases of each design, with each row at `limit` of its places."""
+    from splitbrain.experiments.spec.scenarios.sample import sampled_places  # lazy: few files limit their places
+
+    places: dict[str, list[dict[str, int]]] = defaultdict(lambda: [{} for _ in designs])
+    for index, cases in enumerate(designs):
+        for case in cases:
+            if isinstance(case, Case):
+                places[case.row.name][index][case.place] = case.priority
+    chosen = {row: sampled_places(by_design, limit) for row, by_design in places.items()}
+
+    def kept(index: int) -> Iterator[Case | LeftOut]:
+        for case in designs[index]:
+            if isinstance(case, LeftOut) or places[case.row.name][index].keys() <= chosen[case.row.name]:
+                yield case
+            elif case.place in chosen[case.row.name]:
+                yield case._replace(places_in_all=len(places[case.row.name][index]))
+
+    return [list(kept(index)) for index in range(len(designs))]
 
 
 def _setup(row: Row, design: ExperimentFile) -> Setup | None:
@@ -126,7 +150,7 @@ def _cases(
     for place in every:
         over = _filled(sized, {**times, "$place": place.target} | ({"$peer": place.peer} if place.peer else {}))
         if (why := _why_left_out(design, over, fabric)) is None:
-            yield Case(row, place.name, over, setup)
+            yield Case(row, place.name, over, setup, place.priority)
         else:
             refused[place.name] = why
     if len(refused) < len(every):

@@ -12,9 +12,9 @@ from splitbrain.experiments.spec import overrides
 from splitbrain.experiments.spec.document import Tree
 from splitbrain.experiments.spec.points import MAX_POINTS, Combination, variant_names
 from splitbrain.experiments.spec.problem import InvalidFile, Problem
-from splitbrain.experiments.spec.scenarios.cases import KEY, SIZES, Case, cases_of
+from splitbrain.experiments.spec.scenarios.cases import KEY, SIZES, Case, at_few_places, cases_of
 from splitbrain.experiments.spec.scenarios.names import scenario_for
-from splitbrain.experiments.spec.scenarios.rows import WAIT, Row, entries_of, longest_wait_ns, rows_of
+from splitbrain.experiments.spec.scenarios.rows import OPTIONS, Row, entries_of, longest_wait_ns, max_places, rows_of
 
 ANY_DURATION = overrides.assigned("duration", "1min")  # a scenario with places sets its own
 
@@ -37,6 +37,8 @@ def under_scenarios(
         if problems := next(filter(None, map(errors_of, trees)), []):
             raise InvalidFile(problems)
     all_cases = cases_of(rows, trees, fabric, longest_wait_ns(tree))
+    if limit := max_places(tree):
+        all_cases = at_few_places(all_cases, limit)
     _check_count(tree, sum(map(len, all_cases)) // sweep_points)
     for schedules, cases in zip(designs, all_cases, strict=True):
         design = _without_schedule_axes(schedules[0]) if has_own else schedules[0]
@@ -59,7 +61,7 @@ def _misnamed(tree: Tree, names: Sequence[str]) -> Iterator[Problem]:
     """Errors for expectations that name an unknown scenario, or a scenario in place of a variant."""
     lines, known = (
         tree.plain().get("expect"),
-        dict.fromkeys(name for name in names if name not in (overrides.EXTENDS, WAIT)),
+        dict.fromkeys(name for name in names if name not in (overrides.EXTENDS, *OPTIONS)),
     )
     for number, text in enumerate(lines if isinstance(lines, list) else ()):
         try:
@@ -84,7 +86,7 @@ def _scenario(case: Case, design: Tree) -> ScenarioPlan:
     row = case.row
     is_calm = row.tree.plain().keys() <= {"chaos", KEY} and not has_schedule(_applied(design, case.over))
     scenario = ScenarioPlan(name=row.name, title=row.title, place=case.place, is_calm=is_calm, is_own=row.name == OWN)
-    return replace(scenario, setup=case.setup.name if case.setup else "")
+    return replace(scenario, setup=case.setup.name if case.setup else "", places_in_all=case.places_in_all)
 
 
 def _baseline(design: Tree, cases: Sequence[Case]) -> Iterator[tuple[ScenarioPlan, Tree]]:

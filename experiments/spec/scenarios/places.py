@@ -4,14 +4,17 @@ Servers are alike if they have the same service, region and role, and one of the
 the seed, so the leader is a place of its own, which the run resolves.
 """
 
+from collections import Counter
 from collections.abc import Callable, Iterator, Mapping
 from itertools import combinations, product
 from typing import NamedTuple
 
 from splitbrain.experiments.spec.models import ExperimentFile
 from splitbrain.experiments.spec.parts import placed, regions_of, systems_of, topology_of, workloads_of
-from splitbrain.experiments.spec.scenarios.roles import Layout, is_built_in, layouts_of
+from splitbrain.experiments.spec.scenarios.roles import BUSIEST, Alike, Layout, is_built_in, layouts_of
 from splitbrain.experiments.workloads.transfers import Transfers
+
+LEADS, LARGEST = 2, 1  # the priorities of a place with a leader, and of a busiest server or a largest region
 
 
 class Place(NamedTuple):
@@ -20,6 +23,7 @@ class Place(NamedTuple):
     name: str
     target: str
     peer: str | None = None  # the other end of a link, or the second of two servers
+    priority: int = 0  # under `max_places`, the higher are tried first
 
 
 class Places(NamedTuple):
@@ -44,20 +48,24 @@ def _dependencies(file: ExperimentFile) -> Iterator[Place]:
 
 
 def _leader(layout: Layout) -> Place:
-    return Place(layout.name("leader"), layout.target("leader"))
+    return Place(layout.name("leader"), layout.target("leader"), priority=LEADS)
+
+
+def _server(layout: Layout, alike: Alike) -> Place:
+    return Place(layout.name(alike.name), alike.one, priority=LARGEST * (alike.name == BUSIEST))
 
 
 def _servers(file: ExperimentFile) -> Iterator[Place]:
     for layout in layouts_of(file):
         if layout.elects:
             yield _leader(layout)
-        yield from (Place(layout.name(alike.name), alike.one) for alike in layout.groups if not alike.is_leader)
+        yield from (_server(layout, alike) for alike in layout.groups if not alike.is_leader)
 
 
 def _replicated(file: ExperimentFile) -> Iterator[Place]:
     """In each service with several servers its leader, or else each distinct server. The peer is the whole service."""
     for layout, regions in zip(layouts_of(file), placed(file).values(), strict=True):
-        servers = (Place(layout.name(alike.name), alike.one) for alike in layout.groups)
+        servers = (_server(layout, alike) for alike in layout.groups)
         if len(regions) > 1:
             for place in [_leader(layout)] if layout.elects else servers:
                 yield place._replace(peer=layout.target("all"))
@@ -70,15 +78,18 @@ def _pairs(file: ExperimentFile) -> Iterator[Place]:
     for layout, (service, system) in zip(layouts_of(file), systems_of(file).items(), strict=True):
         names = list(map(topology.name, topology.services[service]))
         if layout.elects and len(system.kind.deciders(system.settings, len(names))) == len(names):
-            yield Place(layout.name("leader+follower"), layout.target("leader"), layout.target("follower"))
+            yield Place(layout.name("leader+follower"), layout.target("leader"), layout.target("follower"), LEADS)
         elif len(names) > 1:
-            yield Place(layout.name("+".join(names[:2])), *names[:2])
+            yield Place(layout.name("+".join(names[:2])), names[0], names[1])
 
 
 def _regions(file: ExperimentFile) -> Iterator[Place]:
     if any(part.regions for part in (file.cluster, *(file.services or {}).values())):
-        yield from (Place(region, region) for region in dict.fromkeys(regions_of(file)))
-        yield from (_leader(layout) for layout in layouts_of(file) if len(layout.leader_regions) > 1)
+        layouts, sizes = list(layouts_of(file)), Counter(regions_of(file))
+        for region, size in sizes.items():
+            leads = any(layout.leader_regions == {region} for layout in layouts)
+            yield Place(region, region, priority=LEADS if leads else LARGEST * (size == max(sizes.values())))
+        yield from (_leader(layout) for layout in layouts if len(layout.leader_regions) > 1)
 
 
 def _links(file: ExperimentFile) -> Iterator[Place]:
@@ -92,7 +103,7 @@ def _links(file: ExperimentFile) -> Iterator[Place]:
     for layout, callee in product(layouts_of(file), regions):  # one server loses a service that its peers still reach
         if layout.service != callee and (layout.service, callee) in calls and len(regions[layout.service]) > 1:
             caller = _leader(layout) if layout.elects else Place(layout.name("one"), layout.groups[0].one)
-            yield Place(f"{caller.name}/{callee}", caller.target, f"all of {callee}")
+            yield Place(f"{caller.name}/{callee}", caller.target, f"all of {callee}", caller.priority)
 
 
 def _links_within(layout: Layout) -> Iterator[Place]:
@@ -102,15 +113,16 @@ def _links_within(layout: Layout) -> Iterator[Place]:
         for name, target in (
             {alike.name: alike.one for alike in near} or {"follower": layout.target("follower")}
         ).items():
-            yield Place(f"leader/{name}", layout.target("leader"), target)
+            yield Place(f"leader/{name}", layout.target("leader"), target, LEADS)
     for ends in combinations(dict.fromkeys(alike.region for alike in layout.groups), 2):
-        yield Place("/".join(ends), *map(layout.target, ends))
+        leads = any(layout.leader_regions == {end} for end in ends)
+        yield Place("/".join(ends), layout.target(ends[0]), layout.target(ends[1]), LEADS * leads)
     for one, other in combinations(layout.groups, 2):
         if one.region == other.region:
-            yield Place(f"{one.name}/{other.name}", one.one, other.one)
+            yield Place(f"{one.name}/{other.name}", one.one, other.one, LEADS * (one.is_leader or other.is_leader))
     for alike in layout.groups:
         if alike.pair:
-            yield Place("/".join((alike.name, alike.name) if alike.name else alike.pair), *alike.pair)
+            yield Place("/".join((alike.name, alike.name) if alike.name else alike.pair), alike.pair[0], alike.pair[1])
 
 
 def _calls(file: ExperimentFile) -> Iterator[tuple[str, str]]:

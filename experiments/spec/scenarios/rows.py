@@ -5,7 +5,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from splitbrain.experiments.near_words import did_you_mean
-from splitbrain.experiments.scenario import OWN
+from splitbrain.experiments.scenario import MAX_PLACES, OWN
 from splitbrain.experiments.spec import overrides
 from splitbrain.experiments.spec.document import Tree, read_tree
 from splitbrain.experiments.spec.overrides import EXTENDS, SCENARIOS
@@ -16,6 +16,7 @@ from splitbrain.experiments.spec.relative_paths import file_in, resolve_paths
 from splitbrain.experiments.spec.short_forms import expanded
 
 WAIT = "longest_wait"
+OPTIONS = (WAIT, MAX_PLACES)  # the keys beside `extends` that are no scenarios
 FORMS = "write common, thorough, a file, or names with their steps, such as down: [{at: 5s, crash: {nodes: random}}]"
 
 
@@ -60,10 +61,19 @@ def longest_wait_ns(tree: Tree) -> int | None:
     return wait_ns
 
 
+def max_places(tree: Tree) -> int | None:
+    """At how many places a file asks to try each scenario; None for all. Raises InvalidFile."""
+    limit = entries_of(tree).get(MAX_PLACES, overrides.NOTHING).plain()
+    if limit is None or (type(limit) is int and limit > 0):
+        return limit
+    raise InvalidFile([tree.problem((SCENARIOS, MAX_PLACES), "write a whole number above 0, or null for all places")])
+
+
 def _extended(tree: Tree, above: tuple[Path, ...]) -> dict[str, Tree]:
     entries = entries_of(tree)
-    if entries.pop(WAIT, None) and above:
-        raise InvalidFile([tree.problem((SCENARIOS, WAIT), "it describes the designs; write it in their file")])
+    for option in OPTIONS:
+        if entries.pop(option, None) and above:
+            raise InvalidFile([tree.problem((SCENARIOS, option), "it describes the designs; write it in their file")])
     rows = _base(entries.pop(EXTENDS), above) if EXTENDS in entries else {}
     if problems := [problem for name, entry in entries.items() for problem in _problems(tree, name, entry)]:
         raise InvalidFile(problems)

@@ -52,7 +52,7 @@ def _outcome(stored: Sequence[StoredRun]) -> Child:
     if not all(run.summary and run.summary.impact for run in stored):
         return NO_OUTCOME
     table = _table(against_calm((run.plan, run.summary) for run in map(with_users, stored) if run.summary))
-    return [*_verdict(stored), *(h("p", text) for text in _worst_harms(table))] or NO_OUTCOME
+    return [*_verdict(stored), *(h("p", text) for text in (*_worst_harms(table), table.sampled) if text)] or NO_OUTCOME
 
 
 def _verdict(runs: Sequence[StoredRun]) -> Sequence[Child]:
