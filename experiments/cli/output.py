@@ -203,10 +203,8 @@ def refusal(messages: Sequence[str], *, problems: Sequence[Problem] = (), code: 
 
 def text(problem: Problem) -> str:
     """A problem as editors and compilers write it: `file:line: path: message`."""
-    from splitbrain.experiments.node_ranges import short_lists  # lazy: most commands report no problem
-
     where = f"{problem.file}:{problem.line}" if problem.line else problem.file
-    return one_line(": ".join(str(part) for part in (where, problem.path, short_lists(problem.message)) if part))
+    return one_line(": ".join(str(part) for part in (where, problem.path, problem.message) if part))
 
 
 def run_label(state: str, *, ok: bool | None) -> str:
