@@ -29,8 +29,8 @@
   fact: (DynamoSettings\.(partitions|tokens)|\.settings\.(partitions = (64|256)|tokens = (16|256)))$
   why: With a fixed number of partitions, 13 of 100 Dynamo servers owned no key, and too few servers shared keys.
 - until: 90b72ae
-  step: ^preview catalog/failure-detectors\.yaml$
-  fact: ^digest =
+  step: ^(preview|run) catalog/failure-detectors\.yaml
+  fact: ^(digest|\.runs\[\]\.metrics\.ok) =
   why: Its 30 servers had that fixed number of partitions.
 - until: 90b72ae
   step: 'compare.*@last-group.* # exact$'
