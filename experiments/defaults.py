@@ -425,6 +425,12 @@ CHANGES: tuple[Change, ...] = (
     ),
     Change(
         6,
+        "actors.protocols.multi_raft.settings:MultiRaftKeywordSettings.spread",
+        "nodes",
+        "`spread` of `multi-raft` is regions instead of nodes: no region gets a group's majority, if avoidable",
+    ),
+    Change(
+        6,
         COUNTS_VOTERS,
         False,
         "a learner or a removed server does not count against the default limit on servers that are down",

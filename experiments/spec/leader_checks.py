@@ -115,8 +115,12 @@ def _why_never_leads(file: ExperimentFile, naming: Naming, servers: Sequence[int
 
     settings, count, is_first = naming.settings, len(naming.regions), naming.key == "first_leader"
     if isinstance(settings, MultiRaftSettings):
-        groups = min(settings.groups, count)  # the members of further groups repeat
-        ranges = first_ranges(groups, min(settings.replicas, count), range(count), naming.regions) if is_first else []
+        if not is_first:
+            return None
+        replicas = min(settings.replicas, count)
+        ranges = first_ranges(
+            settings.groups, replicas, range(count), naming.regions, spread=settings.spread, scatter=settings.scatter
+        )
         lacking = next((one.group for one in ranges if set(one.members).isdisjoint(servers)), None)
         return f"it has no replica of group {lacking}; raise replicas, or use leader_priority" if lacking else None
     if not isinstance(settings, RaftSettings):

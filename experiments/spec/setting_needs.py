@@ -183,7 +183,8 @@ NEEDS: dict[str, dict[str, Need]] = {
             Need("", lambda possible: max(possible[SERVERS]) > min(possible["replicas"])),
             COMMANDS,
             text="more servers than replicas",
-        )
+        ),
+        "spread": IN_REGIONS,
     },
     "outbox": REPLICATED | {"poll": _is("publish", "polling")},
     "queue": REPLICATED,

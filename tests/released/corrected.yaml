@@ -33,6 +33,10 @@
   fact: ^(digest|\.runs\[\]\.metrics\.ok) =
   why: Its 30 servers had that fixed number of partitions.
 - until: 90b72ae
+  step: ^defaults$
+  fact: MultiRaftKeywordSettings\.spread$
+  why: Multi-Raft put a group's majority into one region, if regions differed in size or a replica moved.
+- until: 90b72ae
   step: 'compare.*@last-group.* # exact$'
   fact: ^\.sides\[\]\((us|eu)\)\.harms\[\]\(.*\)\.(length_ms|spans_ms\[\]\[\]|share) =
   why: A total outage ended with its last failed request. It lasts until the next answer, so it has the stalled ones too.

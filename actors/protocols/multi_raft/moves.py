@@ -2,14 +2,15 @@
 
 Each leader decides for its own group, from the loads that all servers report in their heartbeats. There is no
 coordination, so two may choose the same server at once; the server with most replicas then gives some away again, one
-at a time.
+at a time. Each move obeys the rule of `placement.py`.
 """
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterable, Mapping
 
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.protocols.multi_raft.messages import Removed
 from splitbrain.actors.protocols.multi_raft.neighbours import Load
+from splitbrain.actors.protocols.multi_raft.placement import RegionLimit
 from splitbrain.actors.protocols.multi_raft.replica_base import ReplicaBase
 from splitbrain.actors.protocols.raft.messages import PreVote, Reconfigure, RequestVote
 
@@ -81,7 +82,7 @@ class Moves(ReplicaBase):
         self.go_on_with_transfer(to, follower)
 
     def replace_missing(self) -> None:
-        """Replace a member that has been silent for too long."""
+        """Replace a member that has been silent for too long, or else one in a region that has a needless majority."""
         neighbours, configuration = self.server.neighbours, self.configuration
         gone = [
             member
@@ -93,9 +94,33 @@ class Moves(ReplicaBase):
         if configuration.learners:  # an earlier leader did not finish a move, or the new server is gone too
             self.aim_at(Reconfigure(configuration.voters))
             return
-        coming = least_loaded(neighbours.steady(), configuration.members)
-        if gone and coming is not None:
-            self.move(gone[0], coming)
+        loads = neighbours.steady()
+        staying = [voter for voter in configuration.voters if voter not in gone[:1]]
+        limit = self.region_limit({*staying, *loads})
+        if leaving := gone or limit.excess(sorted(staying, key=lambda voter: voter != self.node.id)):
+            coming = least_loaded({server: loads[server] for server in self.replacements(leaving[0], loads, limit)})
+            if coming is not None:
+                self.move(leaving[0], coming)
+
+    def better_holder(self, load: Load, loads: Mapping[NodeId, Load]) -> NodeId | None:
+        """The server that should take this replica for the sake of balance, if any.
+
+        Where the limit excludes servers, only the allowed ones are compared: those of a small region always hold more.
+        """
+        members = self.configuration.members
+        allowed = self.replacements(self.node.id, loads, self.region_limit({*members, *loads}))
+        is_limited = bool(loads.keys() - {*members, *allowed})
+        to = next_holder(load, {server: loads[server] for server in allowed} if is_limited else loads)
+        return to if to in allowed else None
+
+    def region_limit(self, available: Iterable[NodeId]) -> RegionLimit:
+        return RegionLimit(self.settings.replicas, available, self.node.regions, self.settings.spread)
+
+    def replacements(self, leaving: NodeId, candidates: Iterable[NodeId], limit: RegionLimit) -> list[NodeId]:
+        """The candidates that may take a member's place."""
+        members = self.configuration.members
+        staying = [voter for voter in self.configuration.voters if voter != leaving]
+        return [server for server in limit.allowed(candidates, staying) if server not in members]
 
     def move(self, leaving: NodeId, coming: NodeId) -> None:
         """Replace a member by another server, which gets all of the log first."""

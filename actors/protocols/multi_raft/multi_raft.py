@@ -11,7 +11,7 @@ Sources: CockroachDB's and TiKV's designs. The system `raft` lists those of Raft
 """
 
 from collections import defaultdict
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Container, Mapping
 from typing import Any, ClassVar, get_args
 
 import msgspec
@@ -33,7 +33,7 @@ from splitbrain.actors.protocols.multi_raft.messages import (
     Stopping,
     ToGroups,
 )
-from splitbrain.actors.protocols.multi_raft.moves import next_holder, next_leader
+from splitbrain.actors.protocols.multi_raft.moves import next_leader
 from splitbrain.actors.protocols.multi_raft.neighbours import Load, Neighbours
 from splitbrain.actors.protocols.multi_raft.ranges import first_ranges
 from splitbrain.actors.protocols.multi_raft.replica import Replica
@@ -87,7 +87,14 @@ class MultiRaft(Router):
         return Raft.bounds(settings)
 
     def __init__(self, node: Node, settings: MultiRaftSettings) -> None:
-        first = first_ranges(settings.groups, settings.replicas, node.peers, node.regions)
+        first = first_ranges(
+            settings.groups,
+            settings.replicas,
+            node.peers,
+            node.regions,
+            spread=settings.spread,
+            scatter=settings.scatter,
+        )
         super().__init__(node, settings, first)
         self.first = {key_range.group: key_range for key_range in first}
         self.neighbours = Neighbours(node, settings)
@@ -97,6 +104,7 @@ class MultiRaft(Router):
         self.beating: set[int] = set()  # groups whose heartbeat goes out with the server's next one
         self.own_load, self.load_changed = Load(), True  # as of the last heartbeat; whether it has changed since
         self.touched: set[int] = set()  # groups whose replicas may have changed since the last check
+        self.ready: set[int] = set()  # groups whose replicas were found caught up, in their current role
         self.made = 0  # groups that this server has numbered since its start
         self.tended_ns = 0  # when `tend` last ran
 
@@ -129,6 +137,7 @@ class MultiRaft(Router):
         """Start a replica from its state on disk."""
         replica = self.replica_type(ReplicaNode(self, group, stored), self.settings, self, self.first.get(group))
         self.replicas[group] = replica
+        self.ready.discard(group)
         replica.start()
         return replica
 
@@ -260,13 +269,12 @@ class MultiRaft(Router):
             if replica.role == "leader":
                 replica.tend_range()
                 replica.replace_missing()
-        to = next_holder(self.own_load, self.neighbours.steady())
-        if to is None:
+        loads = self.neighbours.steady()
+        if all(self.own_load.votes - load.votes < 2 for load in loads.values()):
             return
         for group, replica in self.replicas.items():
-            configuration = replica.configuration
             is_follower = replica.is_member and replica.leader not in (None, self.node.id)
-            if is_follower and to not in configuration.members and replica.has_keys:
+            if is_follower and replica.has_keys and (to := replica.better_holder(self.own_load, loads)) is not None:
                 self.post(group, replica.leader or 0, Move(self.node.id, to))
                 return
 
@@ -294,7 +302,7 @@ class MultiRaft(Router):
         if self.draining_since_ns is None:
             self.draining_since_ns = now_ns
             self.announce_stop()
-        is_drained = self.ask_members(Replica.drain_before_stop) and not self.lost
+        is_drained = all(self.poll(Replica.drain_before_stop).values()) and not self.lost
         last_ns = max((self.draining_since_ns, *(passed.at_ns for passed in self.passed.values())))
         return is_drained and now_ns - last_ns >= self.settings.election_timeout_ns[0]
 
@@ -306,17 +314,21 @@ class MultiRaft(Router):
         self.neighbours.note_stop(server, news.incarnation)
 
     def is_ready_after_restart(self) -> bool:
-        return self.ask_members(Replica.is_ready_after_restart)
+        """Whether all replicas have caught up. One that has is polled again only after its role has changed."""
+        is_ready = self.poll(Replica.is_ready_after_restart, skip=self.ready)
+        self.ready.update(group for group in is_ready if is_ready[group])
+        return all(is_ready.values())
 
-    def ask_members(self, hook: Callable[[Replica], bool]) -> bool:
-        """Call a hook of each replica that is a member of a group with keys. Returns whether all have returned True."""
-        members = {group: one for group, one in self.replicas.items() if one.is_member and one.has_keys}
-        pending = [group for group, replica in members.items() if not hook(replica)]
-        for group in pending:
-            members[group].wake()
-        self.touched.update(members)
+    def poll(self, hook: Callable[[Replica], bool], skip: Container[int] = ()) -> dict[int, bool]:
+        """Call a hook of each member of a group with keys, and wake it on False. Returns the results by group."""
+        replicas = ((group, self.replicas[group]) for group in self.replicas if group not in skip)
+        results = {group: hook(replica) for group, replica in replicas if replica.is_member and replica.has_keys}
+        for group, is_done in results.items():
+            if not is_done:
+                self.replicas[group].wake()
+        self.touched.update(results)
         self.deliver()
-        return not pending
+        return results
 
     # for checks and inspection
 

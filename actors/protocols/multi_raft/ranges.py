@@ -6,10 +6,12 @@ from `first` up to, not including, `end`; all ranges together cover every hash o
 
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator, Sequence
+from functools import lru_cache
 
 import msgspec
 
 from splitbrain.actors.message import Message, NodeId
+from splitbrain.actors.protocols.multi_raft.placement import RegionLimit, Spread, first_members
 from splitbrain.actors.state.ring import hash_of
 
 HASH_SPACE = 1 << 32
@@ -34,25 +36,33 @@ def key_hash(key: str) -> int:
     return hash_of(key) >> 32
 
 
-def first_ranges(groups: int, replicas: int, servers: Sequence[NodeId], regions: Sequence[str]) -> list[Range]:
-    """Equal ranges, whose members are spread evenly over the servers, and over regions if there are several.
+def first_ranges(
+    groups: int,
+    replicas: int,
+    servers: Sequence[NodeId],
+    regions: Sequence[str],
+    *,
+    spread: Spread = "regions",
+    scatter: bool = False,
+) -> list[Range]:
+    """Equal ranges, with the members that `placement.py` gives them.
 
     The first member of each should lead it, so that each server leads some.
 
     Args:
         regions: the region of every node, by id.
     """
-    order = by_turns(servers, regions)
+    return list(_first_ranges(groups, replicas, tuple(servers), tuple(regions), spread=spread, scatter=scatter))
+
+
+@lru_cache(maxsize=4)  # each server needs them at each start
+def _first_ranges(
+    groups: int, replicas: int, servers: tuple[NodeId, ...], regions: tuple[str, ...], *, spread: Spread, scatter: bool
+) -> tuple[Range, ...]:
+    limit = RegionLimit(replicas, servers, regions, spread)
+    members = first_members(groups, replicas, by_turns(servers, regions), limit, scatter=scatter)
     ends = [number * HASH_SPACE // groups for number in range(groups + 1)]
-    return [
-        Range(
-            number + 1,
-            ends[number],
-            ends[number + 1],
-            tuple(order[(number + step) % len(order)] for step in range(replicas)),
-        )
-        for number in range(groups)
-    ]
+    return tuple(Range(number + 1, ends[number], ends[number + 1], members[number]) for number in range(groups))
 
 
 def by_turns(servers: Sequence[NodeId], regions: Sequence[str]) -> list[NodeId]:

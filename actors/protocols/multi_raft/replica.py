@@ -23,8 +23,9 @@ class Replica(Splits, Sleep, Moves):
     """A Raft server for one range of the keys, which can split, merge, sleep and move."""
 
     def on_move(self, _: int, asked: Move) -> None:
-        """Move this group's replica off a server that holds too many."""
-        if self.role == "leader":
+        """Move this group's replica off a server that holds too many. That server may know outdated members."""
+        members = {*self.configuration.voters, asked.coming}
+        if self.role == "leader" and not self.region_limit(members).excess(sorted(members - {asked.leaving})):
             self.move(asked.leaving, asked.coming)
 
     handlers: ClassVar[dict[Any, Any]] = {

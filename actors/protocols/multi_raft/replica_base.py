@@ -98,7 +98,8 @@ class ReplicaBase(Raft):
     @property
     def is_member(self) -> bool:
         """Whether this replica belongs to its group, as far as it knows."""
-        return not self.is_removed and self.node.id in self.configuration.members
+        configuration, server = self.configuration, self.node.id  # `members` would sort, at each poll of a drain
+        return not self.is_removed and (configuration.is_voter(server) or server in configuration.learners)
 
     @property
     def has_keys(self) -> bool:

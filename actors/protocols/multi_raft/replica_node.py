@@ -24,6 +24,7 @@ class Host(Protocol):
     alarms: GroupTimers
     beating: set[int]  # groups whose heartbeat goes out with the server's next one
     touched: set[int]  # groups whose replicas may have changed since the last check
+    ready: set[int]  # groups whose replicas were found caught up, in their current role
     load_changed: bool  # whether the server's load may have changed since the last heartbeat
 
     def post(self, group: int, to: NodeId, message: Any, *, unsaved: bool = False) -> None:
@@ -50,6 +51,7 @@ class ReplicaNode(InnerNode):
         self.server.touched.add(self.group)
         if isinstance(event, RoleChanged | MembersChanged | RangeChanged):
             self.server.load_changed = True
+            self.server.ready.discard(self.group)
         kind = RoleInGroup if isinstance(event, RoleChanged) else InGroup
         self.node.emit(kind(self.group, event))  # type: ignore[arg-type]  # Raft's events are all in the union
 

@@ -1,6 +1,6 @@
 """The settings of multi-Raft: those of Raft, with other defaults, and those of the groups."""
 
-from typing import Annotated, ClassVar
+from typing import Annotated, ClassVar, Literal
 
 from splitbrain.actors.alternatives import Alternative, Alternatives
 from splitbrain.actors.protocols.raft.settings import CheckQuorum, RaftSettings
@@ -9,7 +9,14 @@ from splitbrain.actors.settings import SECOND, DurationNs, Most, Rate
 UNSUPPORTED_SETTINGS = ("voters", "learners", "witnesses", "preferred", "upgrade", "join_as")
 
 
-class MultiRaftSettings(RaftSettings, frozen=True):
+class MultiRaftKeywordSettings(RaftSettings, frozen=True, kw_only=True):
+    """Settings that must not shift the positional arguments of subclasses of `MultiRaftSettings`."""
+
+    spread: Literal["regions", "nodes"] = "regions"  # no region gets a group's majority, if avoidable; nodes: any may
+    scatter: bool = False  # any servers may share a group at the start; false: consecutive ones do
+
+
+class MultiRaftSettings(MultiRaftKeywordSettings, frozen=True):
     """Raft's settings hold for each group. `replicas` servers vote in each."""
 
     groups: Annotated[int, Most(2_000_000)] = 8  # the number of groups that share the keys, each with a log of its own

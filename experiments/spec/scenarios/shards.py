@@ -76,7 +76,11 @@ def _ring(settings: Any, servers: Sequence[NodeId], regions: Sequence[str]) -> _
 def _ranges(settings: Any, servers: Sequence[NodeId], regions: Sequence[str]) -> _Holders:
     from splitbrain.actors.protocols.multi_raft.ranges import Directory, first_ranges, key_hash
 
-    directory = Directory(first_ranges(settings.groups, settings.replicas, servers, regions))
+    directory = Directory(
+        first_ranges(
+            settings.groups, settings.replicas, servers, regions, spread=settings.spread, scatter=settings.scatter
+        )
+    )
     return lambda key: directory.find(key_hash(key)).members[:1]
 
 

@@ -33,7 +33,7 @@ FILE = {
 @given(groups=st.integers(1, 40), replicas=st.integers(1, 5), servers=st.integers(5, 12), regions=st.integers(1, 4))
 def test_ranges_cover_every_place_once_and_give_each_server_its_share(groups, replicas, servers, regions):
     places = [f"region {server * regions // servers}" for server in range(servers)]
-    ranges = first_ranges(groups, replicas, range(servers), places)
+    ranges = first_ranges(groups, replicas, range(servers), places, spread="nodes")
     assert [one.first for one in ranges] == [0, *(one.end for one in ranges[:-1])]
     assert ranges[-1].end == HASH_SPACE
     assert all(len(set(one.members)) == replicas for one in ranges)

@@ -29,7 +29,7 @@ def spec(text):
         ("raft: {leader_priority: [a, c], witnesses: 1}", "leader_priority", "a witness stores no data"),
         ("raft: {first_leader: n4, voters: 3, learners: 1}", "first_leader", "only the first 3 servers vote"),
         ("raft: {leader_priority: [c], voters: 3}", "leader_priority", "only the first 3 servers vote"),
-        ("multi-raft: {first_leader: c}", "first_leader", "no replica of group 4"),
+        ("multi-raft: {first_leader: c, spread: nodes}", "first_leader", "no replica of group 4"),
         ("transactions: {raft: {first_leader: d}}", "first_leader", "'d' is not a server or region"),
         ("bully: {first_leader: a}", "first_leader", "first_leader"),
         ("bully: {leader_priority: [a]}", "leader_priority", "leader_priority"),
