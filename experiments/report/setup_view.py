@@ -7,6 +7,7 @@ import msgspec
 
 from splitbrain.experiments.decoding import decoded
 from splitbrain.experiments.judge.step_records import step_records
+from splitbrain.experiments.node_ranges import short_lists
 from splitbrain.experiments.overview.caveats import of_recoveries
 from splitbrain.experiments.overview.formatting import at, duration, plain, recovery_text
 from splitbrain.experiments.plan import Step, encode, timeline
@@ -40,7 +41,7 @@ def faults_section(rows: list[FaultImpact], stored: StoredRun, recording: Record
         if len(rows) > FAULTS_SHOWN:
             parts.append(h("p", f"And {len(rows) - FAULTS_SHOWN:,} more, not listed here.", cls="note"))
     notes = notes_on(step_records(stored.plan, recording, [row.hit for row in rows]))
-    parts += [h("p", note, cls="note") for note in notes[:FAULTS_SHOWN]]
+    parts += [h("p", short_lists(note), cls="note") for note in notes[:FAULTS_SHOWN]]
     parts += [h("p", f"{line[0].upper()}{line[1:]}.", cls="note") for line in timeline.limits(stored.plan)]
     return h("div", parts)
 
