@@ -45,7 +45,17 @@ OFTEN = 0.3  # how often a setting that need not be said is said
 CONDITIONS = ("leader changes", "node recovers", "each NodeStarted", "elections >= 2", "no leader")
 COMMON = ("partition", "partition", "pause", "kill", "delay", "slow_fsync")  # each file tries one of these faults
 COUNTS = (1, 2, 3, 5, 8, 64, 200)
-NEVER_SAID = ("mutant", "value_bytes", "tokens", "partitions", "racks", "phases", "client_regions", "routing")
+NEVER_SAID = (
+    "mutant",
+    "value_bytes",
+    "tokens",
+    "partitions",
+    "small_ring",
+    "racks",
+    "phases",
+    "client_regions",
+    "routing",
+)
 """Said apart, or what makes a run large."""
 OF_REAL_SERVERS = {("BitRot", key) for key in ("files", "how", "pick", "bits", "by")}
 
