@@ -25,7 +25,7 @@ class Arrivals(msgspec.Struct):
         self.last_ns = now_ns
         if interval_ns > self.longest_ns:
             return
-        self.intervals.append(max(1, interval_ns))
+        self.intervals.append(interval_ns if interval_ns > 0 else 1)
         if len(self.intervals) > WINDOW:
             del self.intervals[0]
 

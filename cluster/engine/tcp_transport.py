@@ -23,6 +23,7 @@ class TcpTransport:
         self._loop = loop
         self._timeout_ns = timeout_ns
         self._connections: dict[tuple[NodeId, NodeId], TcpConnection] = {}
+        self._pairs: dict[NodeId, list[tuple[NodeId, NodeId]]] = {}  # the connections from or to a node, oldest first
         self._wake_ups_ns: dict[tuple[NodeId, NodeId], int] = {}  # the valid heap entry of each connection
         self._broken: dict[tuple[NodeId, NodeId], BrokenConnection] = {}
 
@@ -67,6 +68,8 @@ class TcpTransport:
                 splits=loop.setup.tcp_segments,
                 nic=loop.setup.nic if source < loop.setup.topology.server_count else None,
             )
+            for node in {source, target}:
+                self._pairs.setdefault(node, []).append((source, target))
         connection.send(segment, loop.now_ns)
         self._schedule(source, target, connection.due_ns())
 
@@ -80,9 +83,9 @@ class TcpTransport:
 
     def close(self, *, source: NodeId = NOBODY, target: NodeId = NOBODY) -> None:
         """Close all connections from `source` and all to `target`."""
-        for pair, connection in self._connections.items():
+        for pair in dict.fromkeys(self._pairs.get(source, []) + self._pairs.get(target, [])):
             if pair[0] == source or pair[1] == target:
-                connection.close()
+                self._connections[pair].close()
                 self._wake_ups_ns.pop(pair, None)
         for pair in [pair for pair in self._broken if pair[0] == source or pair[1] == target]:
             self._abandon(*pair)

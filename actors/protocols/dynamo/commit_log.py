@@ -62,6 +62,7 @@ class CommitLog:
 
     def __init__(self, node: Node, sync_every_ns: int) -> None:
         self.node = node
+        self.id, self.peers = node.id, node.peers  # read so often that `__getattr__` would be a tenth of a run
         self.sync_every_ns = sync_every_ns
         self.state = LogState()
 
@@ -146,6 +147,9 @@ class CommitLog:
     def send(self, to: NodeId, message: Message) -> None:
         has_unsynced_saves = self.state.durable_saves < self.state.saves
         (self.node.send if has_unsynced_saves else self.node.send_unsaved)(to, message)
+
+    def monotonic_ns(self) -> int:
+        return self.node.monotonic_ns()
 
     def __getattr__(self, name: str) -> Any:
         """All other calls go to the server's node."""

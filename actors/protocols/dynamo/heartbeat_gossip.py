@@ -9,6 +9,7 @@ and `FailureDetector`.
 """
 
 from collections.abc import Iterator, Sequence
+from operator import itemgetter
 from random import Random
 from typing import Protocol, TypeAlias
 
@@ -72,11 +73,14 @@ class HeartbeatGossip(msgspec.Struct):
         """Only a counter from the peer's next start is a sign of life from now on."""
         self.beats[peer] = self.beats.get(peer, (0, 0))[0], LAST_BEAT
 
+    def counters(self) -> tuple[tuple[NodeId, Beat], ...]:
+        """All counters, in the order of their nodes."""
+        return tuple(sorted(self.beats.items(), key=itemgetter(0)))
+
     def merge(self, beats: tuple[tuple[NodeId, Beat], ...], now_ns: int) -> Iterator[NodeId]:
         """Adopt the higher counters of peers, and yield those peers."""
         for peer, beat in beats:
-            known = self.beats.get(peer, (0, 0))
-            if peer in self.arrivals and beat > known:
+            if beat > self.beats.get(peer, (0, 0)) and peer in self.arrivals:
                 self.beats[peer] = beat
                 self.arrivals[peer].heard(now_ns)
                 yield peer
@@ -88,8 +92,14 @@ class HeartbeatGossip(msgspec.Struct):
         self.checked_ns = now_ns
         if now_ns < self.lenient_until_ns:
             return []
-        unconfirmed, self.unconfirmed = self.unconfirmed, []
-        return [peer for peer, times in self.arrivals.items() if peer in unconfirmed or times.phi(now_ns) > threshold]
+        unconfirmed, self.unconfirmed = set(self.unconfirmed), []
+        # No mean is below the period, so phi can't pass the threshold in as many periods. That spares most estimates.
+        recent_ns = now_ns - threshold * self.every_ns
+        return [
+            peer
+            for peer, times in self.arrivals.items()
+            if peer in unconfirmed or (times.last_ns < recent_ns and times.phi(now_ns) > threshold)
+        ]
 
 
 def partners(up: Sequence[NodeId], down: Sequence[NodeId], choices: Random) -> Iterator[NodeId]:

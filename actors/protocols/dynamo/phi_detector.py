@@ -122,21 +122,19 @@ class PhiDetector(Swim):
         self._gossip.beat(self.node.id, self.node.incarnation)
         for peer in self._gossip.silent(cast(_Choice, self.settings).phi_threshold, self.node.monotonic_ns()):
             self._mark(peer, DEAD)
-        down = [peer for peer in self.others if not self.is_up(peer)]
-        for peer in () if self.periods % RECONNECT_EVERY else down:
+        down = {peer for peer in (*self.records, *self.stopping) if peer != self.node.id and not self.is_up(peer)}
+        for peer in () if self.periods % RECONNECT_EVERY else sorted(down):
             cast(Connections, self.node).reconnect(peer)
-        for peer in partners(list(filter(self.is_up, self.others)), down, self.choices):
+        for peer in partners([peer for peer in self.others if peer not in down], sorted(down), self.choices):
             self.node.send(peer, Beats(1, (), self.rumours_for(peer)))
 
     def _on_beats(self, peer: NodeId, news: Beats) -> None:
         self.hear(news.rumours)
         for node in self._gossip.merge(news.beats, self.node.monotonic_ns()):
-            if self.record_of(node).health != ALIVE:
+            if node in self.records and self.records[node].health != ALIVE:
                 self.node.send(node, Echo())
         if news.step < 3:
-            self.node.send(
-                peer, Beats(news.step + 1, tuple(sorted(self._gossip.beats.items())), self.rumours_for(peer))
-            )
+            self.node.send(peer, Beats(news.step + 1, self._gossip.counters(), self.rumours_for(peer)))
 
     def _on_echo(self, peer: NodeId, echo: Echo) -> None:
         if not echo.is_reply:

@@ -1,8 +1,11 @@
 """The detectors with which each server decides for itself who is down."""
 
+from itertools import accumulate
 from random import Random
 
 import pytest
+from hypothesis import given
+from hypothesis import strategies as st
 from support.dynamo.alone import mark, preference, receivers, server
 from support.fabrics.fake_node import tell
 
@@ -115,3 +118,13 @@ def test_after_a_restart_only_the_peers_that_echo_stay_up():
     for _ in range(2):
         node.fire(actor, "gossip")
     assert list(filter(actor.is_up, actor.others)) == [B]
+
+
+@given(st.lists(st.integers(0, 3 * SECOND), max_size=20), st.floats(0.01, 12), st.integers(1, SECOND))
+def test_a_peer_is_silent_exactly_while_phi_is_above_the_threshold(gaps_ns, threshold, offset_ns):
+    gossip = HeartbeatGossip.begin([B], SECOND, 0, is_restart=False)
+    for count, heard_ns in enumerate(accumulate(gaps_ns), 1):
+        assert list(gossip.merge(((B, (0, count)),), heard_ns)) == [B]
+    gossip.checked_ns, gossip.lenient_until_ns = sum(gaps_ns), 0
+    for now_ns in range(sum(gaps_ns) + offset_ns, sum(gaps_ns) + 60 * SECOND, SECOND):
+        assert gossip.silent(threshold, now_ns) == [B] * (gossip.arrivals[B].phi(now_ns) > threshold)
