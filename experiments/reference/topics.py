@@ -10,7 +10,7 @@ EXPERIMENTS = {
         omni-paxos-scenarios""",
     "Quorums": """quorums quorums-sloppy conflict-detection hinted-handoff anti-entropy deletes dynamo-sets
         sibling-explosion clock-metadata quorums-by-region quorums-linearizable pbs-production""",
-    "Membership": "failure-detectors ring-changes partition-keys ring-dense gossip-dense",
+    "Membership": "failure-detectors ring-changes partition-keys virtual-nodes ring-dense gossip-dense",
     "Regions": "active-active cross-region-replication replicated-types global-payments global-payments-textbook",
     "Clocks": "clock-skew clock-leases lease-drift",
     "Transactions": "isolation-levels flash-sale distributed-transactions outbox consistency-models isolation-strategy",
