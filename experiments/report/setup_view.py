@@ -20,6 +20,7 @@ from splitbrain.experiments.report.markup import Child, Markup, h, with_code
 from splitbrain.experiments.report.words import table
 from splitbrain.experiments.store import StoredRun, checksums
 from splitbrain.experiments.store.folder import EXPERIMENT
+from splitbrain.experiments.store.recorded import recording_of
 from splitbrain.experiments.store.summary import notes_on
 
 FAULTS_SHOWN = 200
@@ -27,8 +28,13 @@ FILE_BYTES = 200_000  # the most bytes of an experiment file that are shown
 WELL_KNOWN = ("experiment", "variant", "fabric", "seed", "duration")  # already in the page's header
 
 
-def faults_section(rows: list[FaultImpact], stored: StoredRun, recording: Recording) -> Markup:
-    """The section on faults: what each one did, which were not injected, and the schedule's limits."""
+def faults_section(
+    rows: list[FaultImpact], stored: StoredRun, skipped: object = None, *, recording: Recording | None = None
+) -> Markup:
+    """The section on faults: what each one did, which were not injected, and the schedule's limits.
+
+    Programs of the first releases pass `skipped`. The skips come from `recording`, by default the stored one.
+    """
     parts: list[Child] = [h("h2", "Faults")]
     if not rows:
         parts.append(h("p", "No fault was injected in this run.", cls="empty"))
@@ -40,7 +46,7 @@ def faults_section(rows: list[FaultImpact], stored: StoredRun, recording: Record
             parts.append(h("p", with_code(f"{timeout_note[0].upper()}{timeout_note[1:]}."), cls="note"))
         if len(rows) > FAULTS_SHOWN:
             parts.append(h("p", f"And {len(rows) - FAULTS_SHOWN:,} more, not listed here.", cls="note"))
-    notes = notes_on(step_records(stored.plan, recording, [row.hit for row in rows]))
+    notes = notes_on(step_records(stored.plan, recording or recording_of(stored), [row.hit for row in rows]))
     parts += [h("p", short_lists(note), cls="note") for note in notes[:FAULTS_SHOWN]]
     parts += [h("p", f"{line[0].upper()}{line[1:]}.", cls="note") for line in timeline.limits(stored.plan)]
     return h("div", parts)
