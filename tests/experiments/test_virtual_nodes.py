@@ -47,12 +47,13 @@ def test_only_two_servers_that_share_keys_cause_an_outage(tmp_path, variant):
 @pytest.mark.parametrize("variant", TOKENS)
 def test_sixty_servers_on_ray_agree_with_the_simulator(tmp_path, variant):
     command = "run", "virtual-nodes", "--variant", variant, "--set", "cluster.nodes=60", "--json"
-    (simulated,) = splitbrain(*command, store=tmp_path).document["runs"]
-    assert simulated["ok"]
-    (live,) = ended(start(*command, "--fabric", "ray", store=tmp_path), timeout_s=600).document["runs"]
+    on_sim = splitbrain(*command, store=tmp_path)
+    assert on_sim.code == 0
+    on_ray = ended(start(*command, "--fabric", "ray", store=tmp_path), timeout_s=600)
+    (simulated,), (live,) = on_sim.document["runs"], on_ray.document["runs"]
     if any("machine too small" in note for note in live["notes"]):
         pytest.skip("this machine is too small or too busy for 60 servers")
-    assert live["ok"]
+    assert on_ray.code == 0
     assert [outage["fault"] for outage in live["outages"]] == [outage["fault"] for outage in simulated["outages"]]
     for step in ("one", "two", "rack"):
         shares = [1 - run["metrics"][f"availability[during={step}]"] for run in (simulated, live)]
