@@ -40,7 +40,7 @@ def test_only_two_servers_that_share_keys_cause_an_outage(tmp_path, variant):
     one, two, rack = (event.nodes for event in load_recording(Path(run["dir"])).faults)
     assert (len(one), len(two), len(rack)) == (1, 2, 100)
     shares_keys = tuple(sorted(two)) in shared_partitions(TOKENS[variant])
-    assert [outage["spans_ms"] for outage in run["outages"]] == [[[8000, 10000]]] * shares_keys
+    assert [outage["spans_ms"] for outage in run.get("outages", ())] == [[[8000, 10000]]] * shares_keys
 
 
 @pytest.mark.ray
@@ -51,10 +51,11 @@ def test_sixty_servers_on_ray_agree_with_the_simulator(tmp_path, variant):
     assert on_sim.code == 0
     on_ray = ended(start(*command, "--fabric", "ray", store=tmp_path), timeout_s=600)
     (simulated,), (live,) = on_sim.document["runs"], on_ray.document["runs"]
-    if any("machine too small" in note for note in live["notes"]):
+    if any("machine too small" in note for note in live.get("notes", ())):
         pytest.skip("this machine is too small or too busy for 60 servers")
     assert on_ray.code == 0
-    assert [outage["fault"] for outage in live["outages"]] == [outage["fault"] for outage in simulated["outages"]]
+    faults = [[outage["fault"] for outage in run.get("outages", ())] for run in (simulated, live)]
+    assert faults[0] == faults[1]
     for step in ("one", "two", "rack"):
         shares = [1 - run["metrics"][f"availability[during={step}]"] for run in (simulated, live)]
         requests = simulated["metrics"][f"operations[during={step}]"]
