@@ -57,7 +57,7 @@ class SavedRings(msgspec.Struct, frozen=True):
 
 
 def rack_of(index: int, racks: int) -> str:
-    """The name of a server's rack within its region, by the server's index in its service."""
+    """The target that names a server's rack within its region, by the server's index in its service."""
     return f"rack{index % racks + 1}"
 
 
@@ -80,7 +80,8 @@ def members_of(
         place, seat = moved.get(node, (NORMAL if node - first < founders else OUT, -1))
         tokens = node if seat < 0 else seat
         if place in places and (place == JOINING or tokens not in by_tokens):
-            by_tokens[tokens] = Member(node, tokens, region, rack_of(node - first, racks))
+            # These racks count from 0, unlike targets: digests cover the members' fingerprint.
+            by_tokens[tokens] = Member(node, tokens, region, f"rack{(node - first) % racks}")
     return tuple(sorted(by_tokens.values()))
 
 
