@@ -25,7 +25,7 @@ class TcpTransport:
         self._connections: dict[tuple[NodeId, NodeId], TcpConnection] = {}
         self._pairs: dict[NodeId, list[tuple[NodeId, NodeId]]] = {}  # the connections from or to a node, oldest first
         self._wake_ups_ns: dict[tuple[NodeId, NodeId], int] = {}  # the valid heap entry of each connection
-        self._broken: dict[tuple[NodeId, NodeId], BrokenConnection] = {}
+        self._broken: dict[NodeId, dict[NodeId, BrokenConnection]] = {}  # by target, and then by source
 
     def send(self, source: NodeId, target: NodeId, message: Message, leaves_ns: int) -> None:
         """Give a message to its connection, which sends it at `leaves_ns` or later."""
@@ -35,16 +35,16 @@ class TcpTransport:
             return
         if loop.recorder is not None:
             segment.note = loop.recorder.buffered(source, target, message, now_ns=loop.now_ns)
-        if not self._broken or not self._intercepts(source, target, segment):
+        if target not in self._broken or not self._intercepts(source, target, segment):
             self._write(source, target, segment)
 
     def _intercepts(self, source: NodeId, target: NodeId, segment: Segment) -> bool:
         """Whether a broken connection queues or loses a message. One that is about to reopen only delays it."""
-        broken = self._broken.get((source, target))
+        broken = self._broken[target].get(source)
         if broken is None:
             return False
         if broken.reopens_ns is not None and broken.reopens_ns <= self._loop.now_ns:
-            del self._broken[source, target]
+            del self._broken[target][source]
             return False
         if broken.first_send_ns is None:
             broken.first_send_ns = self._loop.now_ns
@@ -87,34 +87,37 @@ class TcpTransport:
             if pair[0] == source or pair[1] == target:
                 self._connections[pair].close()
                 self._wake_ups_ns.pop(pair, None)
-        for pair in [pair for pair in self._broken if pair[0] == source or pair[1] == target]:
-            self._abandon(*pair)
-            if pair[1] == target:
-                self._broken.pop(pair, None)
+        for receiver, senders in self._broken.items():
+            if source in senders:
+                self._abandon(source, receiver)
+        for sender, broken in self._broken.pop(target, {}).items():
+            for segment in broken.queue:
+                self._resolve(sender, target, segment, None)
 
     def break_connections(self, target: NodeId, *, is_reset: bool) -> None:
         """With `tcp_reconnect_every`, break the connections of its peers to a server that stops."""
         setup = self._loop.setup
         if not setup.tcp_reconnect_every_ns or target in setup.topology.clients:
             return
+        self._broken.setdefault(target, {})
         for source in setup.topology.peers(target):
             connection = self._connections.get((source, target))
             is_half_open = connection is not None and not is_reset and source in self._loop.nodes
-            self._broken[source, target] = BrokenConnection(connection.rto_ns if connection and is_half_open else None)
+            self._broken[target][source] = BrokenConnection(connection.rto_ns if connection and is_half_open else None)
 
     def _abandon(self, source: NodeId, target: NodeId) -> None:
         """Discard a broken connection and its queue. The next message begins an attempt to connect."""
-        broken = self._broken.pop((source, target))
+        broken = self._broken[target].pop(source)
         for segment in broken.queue:
             self._resolve(source, target, segment, None)
         if broken.reopens_ns is None:
-            self._broken[source, target] = BrokenConnection()
+            self._broken[target][source] = BrokenConnection()
 
     def _reopen(self, source: NodeId, target: NodeId, broken: BrokenConnection) -> None:
         """Send the queue for a restarting server at the sender's next attempt, without what has timed out."""
         every_ns = self._loop.setup.tcp_reconnect_every_ns
         at_ns = broken.next_attempt_ns(self._loop.now_ns, every_ns=every_ns, timeout_ns=self._timeout_ns)
-        self._broken[source, target] = BrokenConnection(broken.rto_ns, reopens_ns=at_ns)
+        self._broken.setdefault(target, {})[source] = BrokenConnection(broken.rto_ns, reopens_ns=at_ns)
         for segment in broken.queue:
             if at_ns - segment.leaves_ns > self._timeout_ns:
                 self._resolve(source, target, segment, None)
@@ -124,7 +127,7 @@ class TcpTransport:
 
     def close_if_stuck(self, source: NodeId, target: NodeId) -> None:
         """Close one connection if it holds messages that have not passed its link."""
-        if (source, target) in self._broken:
+        if source in self._broken.get(target, ()):
             self._abandon(source, target)
         connection = self._connections.get((source, target))
         if connection is not None and connection.held:
@@ -133,15 +136,15 @@ class TcpTransport:
 
     def refuse_old_messages(self, node: NodeId) -> None:
         """Discard the messages that are held for a restarting node, or under way: it doesn't know their connections."""
-        broken = {pair: self._broken.pop(pair) for pair in list(self._broken) if pair[1] == node}
+        broken = self._broken.pop(node, {})
         self.close(target=node)
         heap = self._loop.heap
         kept = [due for due in heap if due[2:4] != (DELIVER, node) or due[4] in (NOBODY, node)]
         self._loop.dropped += len(heap) - len(kept)
         heap[:] = kept
         heapq.heapify(heap)
-        for pair, connection in broken.items():
-            self._reopen(*pair, connection)
+        for source, connection in broken.items():
+            self._reopen(source, node, connection)
 
     def held(self) -> Iterator[tuple[NodeId, NodeId, Message]]:
         """The (source, target, message) of each message whose time of delivery is not known yet."""
@@ -149,9 +152,10 @@ class TcpTransport:
             for segment in connection.held:
                 if segment.is_last:
                     yield source, target, segment.message
-        for (source, target), broken in self._broken.items():
-            for segment in broken.queue:
-                yield source, target, segment.message
+        for target, senders in self._broken.items():
+            for source, broken in senders.items():
+                for segment in broken.queue:
+                    yield source, target, segment.message
 
     def _schedule(self, source: NodeId, target: NodeId, due_ns: int | None) -> None:
         if due_ns is not None and due_ns < self._wake_ups_ns.get((source, target), due_ns + 1):
