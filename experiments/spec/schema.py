@@ -37,7 +37,7 @@ def json_schema() -> dict[str, Any]:
                 "properties": {
                     "extends": base,
                     "longest_wait": {"type": "string"},
-                    "max_places": {"type": ["integer", "null"], "minimum": 1},
+                    "max_places": {"type": ["integer", "null", "array", "object"], "minimum": 1},  # or a scenario
                 },
                 "additionalProperties": {"anyOf": [{"type": "array"}, overrides, NULL]},
             },

@@ -7,14 +7,14 @@ from msgspec.structs import replace
 
 from splitbrain.experiments import expect
 from splitbrain.experiments.near_words import did_you_mean
-from splitbrain.experiments.scenario import OWN, UNTITLED, LeftOut, ScenarioPlan, is_under_chaos
+from splitbrain.experiments.scenario import MAX_PLACES, OWN, UNTITLED, LeftOut, ScenarioPlan, is_under_chaos
 from splitbrain.experiments.spec import overrides
 from splitbrain.experiments.spec.document import Tree
 from splitbrain.experiments.spec.points import MAX_POINTS, Combination, variant_names
 from splitbrain.experiments.spec.problem import InvalidFile, Problem
 from splitbrain.experiments.spec.scenarios.cases import KEY, SIZES, Case, at_few_places, cases_of
 from splitbrain.experiments.spec.scenarios.names import scenario_for
-from splitbrain.experiments.spec.scenarios.rows import OPTIONS, Row, entries_of, longest_wait_ns, max_places, rows_of
+from splitbrain.experiments.spec.scenarios.rows import WAIT, Row, entries_of, longest_wait_ns, max_places, rows_of
 
 ANY_DURATION = overrides.assigned("duration", "1min")  # a scenario with places sets its own
 
@@ -59,9 +59,10 @@ def under_scenarios(
 
 def _misnamed(tree: Tree, names: Sequence[str]) -> Iterator[Problem]:
     """Errors for expectations that name an unknown scenario, or a scenario in place of a variant."""
+    options = (overrides.EXTENDS, WAIT, MAX_PLACES) if max_places(tree) else (overrides.EXTENDS, WAIT)
     lines, known = (
         tree.plain().get("expect"),
-        dict.fromkeys(name for name in names if name not in (overrides.EXTENDS, *OPTIONS)),
+        dict.fromkeys(name for name in names if name not in options),
     )
     for number, text in enumerate(lines if isinstance(lines, list) else ()):
         try:

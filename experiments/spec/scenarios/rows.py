@@ -16,7 +16,6 @@ from splitbrain.experiments.spec.relative_paths import file_in, resolve_paths
 from splitbrain.experiments.spec.short_forms import expanded
 
 WAIT = "longest_wait"
-OPTIONS = (WAIT, MAX_PLACES)  # the keys beside `extends` that are no scenarios
 FORMS = "write common, thorough, a file, or names with their steps, such as down: [{at: 5s, crash: {nodes: random}}]"
 
 
@@ -64,6 +63,8 @@ def longest_wait_ns(tree: Tree) -> int | None:
 def max_places(tree: Tree) -> int | None:
     """At how many places a file asks to try each scenario; None for all. Raises InvalidFile."""
     limit = entries_of(tree).get(MAX_PLACES, overrides.NOTHING).plain()
+    if isinstance(limit, list | dict):  # a scenario of that name
+        return None
     if limit is None or (type(limit) is int and limit > 0):
         return limit
     raise InvalidFile([tree.problem((SCENARIOS, MAX_PLACES), "write a whole number above 0, or null for all places")])
@@ -71,7 +72,7 @@ def max_places(tree: Tree) -> int | None:
 
 def _extended(tree: Tree, above: tuple[Path, ...]) -> dict[str, Tree]:
     entries = entries_of(tree)
-    for option in OPTIONS:
+    for option in (WAIT, MAX_PLACES) if max_places(tree) else (WAIT,):
         if entries.pop(option, None) and above:
             raise InvalidFile([tree.problem((SCENARIOS, option), "it describes the designs; write it in their file")])
     rows = _base(entries.pop(EXTENDS), above) if EXTENDS in entries else {}
@@ -86,7 +87,7 @@ def _extended(tree: Tree, above: tuple[Path, ...]) -> dict[str, Tree]:
             if name in rows and "chaos" in changes.keys:  # the inherited title describes other faults
                 base = overrides.without(base, ("title",))
             rows[name] = overrides.combined(base, changes)
-        elif rows.pop(name, None) is None and name != OWN and not entry.has_replaced:
+        elif rows.pop(name, None) is None and name not in (OWN, MAX_PLACES) and not entry.has_replaced:
             message = f"there is no scenario {name!r} to leave out; {did_you_mean(name, known)}"
             raise InvalidFile([tree.problem((SCENARIOS, name), message)])
     return rows

@@ -79,3 +79,10 @@ def test_the_views_say_how_many_places_ran(tmp_path):
     assert "2 of 8 places" in page.read_text()
     (cell,) = json.loads(splitbrain("show", "mine", "--json", store=store).out)["scenarios"]["cells"]
     assert (len(cell["places"]), cell["places_in_all"]) == (2, 8)
+
+
+@pytest.mark.parametrize("scenario", [KILL, [{"at": "1s", "kill": {"nodes": "n1"}}]])
+def test_a_scenario_may_have_the_name_of_the_limit(scenario):
+    plans = plans_of(scenario, duration="2s", expect=["under max_places: availability >= 50%"])
+    assert {"max_places", "kill"} <= {plan.scenario.name for plan in plans}
+    assert not any(plan.scenario.places_in_all for plan in plans)
