@@ -36,9 +36,7 @@ def screen_width(stream: Any) -> int | None:
 
 def print_to_stderr(message: str) -> None:
     """Print an error, a warning or a notice. In a pipe or a file its lines stay whole, for grep and editors."""
-    from splitbrain.experiments.node_ranges import short_lists  # lazy: most commands print no such message
-
-    print(folded(short_lists(printable(message)), screen_width(sys.stderr)), file=sys.stderr, flush=True)
+    print(folded(printable(message), screen_width(sys.stderr)), file=sys.stderr, flush=True)
 
 
 def folded(text: str, width: int | None, *, hang: int = HANG) -> str:

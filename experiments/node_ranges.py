@@ -1,13 +1,18 @@
 """Compact lists of nodes: n2..n5 instead of n2,n3,n4,n5."""
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from splitbrain.cluster.topology import Topology
 
 LISTED = re.compile(r"\b([a-z]+)\d+(?:,\1\d+){2,}\b")
 FEWEST = 3  # the fewest consecutive nodes that are written as a range
 MOST_PARTS, FIRST_PARTS = 8, 3  # a list with more names and ranges shows only its first
+MOST_IN_FULL = 9  # nodes that are easy to read
 _NAME = re.compile(r"(.*?)(\d+)")
-_NAMES = re.compile(r"(?<![\w.-])[a-z][\w-]*\d(?:,[a-z][\w-]*\d){9,}\b")  # up to nine are easy to read
+_NAMES = re.compile(rf"(?<![\w.-])[a-z][\w-]*\d(?:,[a-z][\w-]*\d){{{MOST_IN_FULL},}}\b")
 
 
 def short_list(names: Sequence[str], separator: str = ",") -> str:
@@ -18,8 +23,17 @@ def short_list(names: Sequence[str], separator: str = ",") -> str:
     return separator.join(map(_written, shown)) + f" and {more:,} more" * bool(more)
 
 
+def listed_nodes(nodes: Iterable[int], topology: "Topology") -> str:
+    """Like `Topology.names`, but many nodes are a `short_list`."""
+    ids = sorted(nodes)
+    return short_list(list(map(topology.name, ids))) if len(ids) > MOST_IN_FULL else topology.names(ids)
+
+
 def short_lists(text: str) -> str:
-    """A recorded text with each long list of nodes as `short_list` writes it. Digests and JSON keep all names."""
+    """A fault's stored detail, or a note that quotes it, with each long list as `short_list` writes it.
+
+    Digests cover the details, so they keep all names. It is not for errors or verdicts, which quote users' text.
+    """
     return _NAMES.sub(lambda match: short_list(match[0].split(",")), text)
 
 

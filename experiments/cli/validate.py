@@ -12,7 +12,6 @@ from rich.console import Console
 
 from splitbrain.experiments.cli.output import Answer, answering, experiment_argument, text
 from splitbrain.experiments.judge.untested import steps_left_out
-from splitbrain.experiments.node_ranges import short_lists
 from splitbrain.experiments.plan import Plan, encode, timeline
 from splitbrain.experiments.plan.scenarios import table_estimate
 from splitbrain.experiments.plurals import counted
@@ -68,7 +67,7 @@ def validate(
 
     def view(out: Console) -> None:
         for warning in warnings:
-            out.print(f"{short_lists(text(warning))} (warning)", soft_wrap=True)
+            out.print(f"{text(warning)} (warning)", soft_wrap=True)
         out.print(f"{file}: valid; {len(plans)} {'run' if len(plans) == 1 else 'runs'}", soft_wrap=True)
         if estimate := table_estimate(plans):
             out.print(estimate, soft_wrap=True)

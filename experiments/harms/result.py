@@ -12,7 +12,6 @@ from splitbrain.experiments.harms import words
 from splitbrain.experiments.harms.joined_outages import with_outages_joined
 from splitbrain.experiments.harms.runs import Run, untested_by_name
 from splitbrain.experiments.harms.severity import GRAVE, is_grave, severity, total_severity, worst_first
-from splitbrain.experiments.node_ranges import short_lists
 from splitbrain.experiments.store.harms import Exit, Harm, Impact, Kind, Outage, Slot
 from splitbrain.experiments.store.summary import StepRecord
 from splitbrain.experiments.store.timeline import UserGroup
@@ -160,7 +159,7 @@ class Result:
             harm, seed, runs, rest = phrase
             cause = "" if _cause_text(harm) in said else _cause_text(harm)
             said.add(cause)
-            note = short_lists(harm.anomaly) * (not harm.is_expected) or cause * (len(cause) > LONGEST_CAUSE)
+            note = harm.anomaly * (not harm.is_expected) or cause * (len(cause) > LONGEST_CAUSE)
             if seed.has_several_faults and not self.is_usual:
                 harm = replace(harm, is_throughout=False)
             text = words.harm_text(harm, seed.impact.users, rest=rest, is_usual=self.is_usual) + self.in_runs(runs)

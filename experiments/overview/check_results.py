@@ -6,7 +6,6 @@ from typing import Any, Literal, NamedTuple
 
 from splitbrain.experiments import expect
 from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.node_ranges import short_lists
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.store import Expected
 
@@ -51,7 +50,7 @@ def check_results(verdicts: Mapping[str, Verdict], expected: Sequence[Expected],
     results = []
     for name, verdict in verdicts.items():
         outcomes = [line.holds for line in expected if checker_of(line.text) == name]
-        result, details = result_word(verdict.valid), short_lists(verdict.reason or "") or checked_text(name, verdict)
+        result, details = result_word(verdict.valid), verdict.reason or checked_text(name, verdict)
         if verdict.valid is False and (ok or (outcomes and False not in outcomes)):
             result = EXPECTED_FAILURE
         elif verdict.valid is True and False in outcomes:

@@ -10,7 +10,6 @@ from splitbrain.experiments.checkers.checker import split_check_name
 from splitbrain.experiments.checkers.verdict import MOST_VIOLATIONS, Verdict
 from splitbrain.experiments.metrics.sample import NoValue
 from splitbrain.experiments.metrics.stale_reads import stale_reads
-from splitbrain.experiments.node_ranges import short_lists
 from splitbrain.experiments.overview.formatting import duration
 from splitbrain.experiments.recording.services import sent_by
 from splitbrain.experiments.store.source import Source, once_per_source
@@ -42,7 +41,7 @@ def _listed(check: str, verdict: Verdict) -> Iterator[Break]:
         if at_ns is None and violation.operations:
             at_ns = violation.operations[-1].invoke_ns
         if at_ns is not None:
-            yield Break(at_ns, check, short_lists(violation.text or verdict.reason))
+            yield Break(at_ns, check, violation.text or verdict.reason)
 
 
 def _recovered(source: Source, check: str, cases: Sequence[Contradiction]) -> list[Break]:

@@ -128,7 +128,7 @@ def _checks(summary: Summary) -> Markup:
             name,
             word(verdict.valid),
             [
-                short_lists(verdict.reason or "") or f"{checked_text(name, verdict)}.",
+                verdict.reason or f"{checked_text(name, verdict)}.",
                 h("span", _checker_lines().get(name, ""), cls="more"),
             ],
         ]

@@ -350,7 +350,9 @@ def _already_down(outage: Outage, active: list[Outage], topology: Topology) -> s
     down = {node for other in covering for node in other.servers}
     if outage.servers and outage.servers <= down:
         cause = next(other.entry for other in covering if other.servers & outage.servers)
-        who = topology.names(outage.servers)
+        from splitbrain.experiments.node_ranges import listed_nodes  # lazy: most files have no such step
+
+        who = listed_nodes(outage.servers, topology)
     elif entry.name == "restart" and (endless := [other for other in covering if other.entry.end_ns == NEVER_NS]):
         names_others = 0 < len(outage.servers) < topology.server_count and not outage.servers & down
         if entry.step.max_affected or names_others:

@@ -5,7 +5,9 @@ import re
 from hypothesis import given
 from hypothesis import strategies as st
 
-from splitbrain.experiments.node_ranges import short_lists, with_ranges
+from splitbrain.cluster.topology import Topology
+from splitbrain.experiments.folding import print_to_stderr
+from splitbrain.experiments.node_ranges import listed_nodes, short_lists, with_ranges
 
 
 def nodes_of(text: str) -> list[int]:
@@ -39,3 +41,14 @@ def test_any_list_is_short_and_accounts_for_all_its_nodes(scattered, in_a_row):
 def test_a_rack_is_counted_and_a_service_keeps_its_name():
     rack, service = (f"n{node}" for node in range(1, 301, 3)), (f"user-db{node}" for node in range(1, 101))
     assert short_lists(f"{','.join(rack)} | {','.join(service)}") == "n1,n4,n7 and 97 more | user-db1..user-db100"
+
+
+def test_only_many_nodes_are_shortened():
+    topology = Topology.of({"n": ["lan"] * 20})
+    assert [listed_nodes(range(count), topology) for count in (0, 3, 10)] == ["nobody", "n1,n2,n3", "n1..n10"]
+
+
+def test_an_error_quotes_a_users_list_whole(capsys):
+    keys = ",".join(f"key{number}" for number in range(0, 40, 2))
+    print_to_stderr(keys)
+    assert capsys.readouterr().err == f"{keys}\n"

@@ -26,6 +26,7 @@ from splitbrain.experiments.checkers.internal.ring_membership import (
 )
 from splitbrain.experiments.checkers.verdict import Verdict, first_in_reason
 from splitbrain.experiments.checkers.violation import Violation
+from splitbrain.experiments.node_ranges import listed_nodes
 from splitbrain.experiments.recording import Recording, of_kinds
 
 WITHIN_NS = 30_000_000_000  # after the command, and after the last fault
@@ -133,7 +134,7 @@ def _done_but_not_forced(recording: Recording) -> Iterator[Violation]:
             case CommandDone(command) if command in given:
                 at_ns, nodes = given.pop(command)
                 if nodes not in since_ns or since_ns[nodes] > observed.time_ns + recording.clock_bound_ns:
-                    server, names = recording.topology.name(observed.node), recording.topology.names(nodes)
+                    server, names = recording.topology.name(observed.node), listed_nodes(nodes, recording.topology)
                     text = (
                         f"force_quorum at {at_ns / 1e9:.3g} s was reported as done by {server} "
                         f"at {observed.time_ns / 1e9:.3g} s, but {names} had not become the voters"

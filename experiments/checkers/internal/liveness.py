@@ -25,6 +25,7 @@ from splitbrain.experiments.checkers.internal.recovery_phase import WITHIN_NS, R
 from splitbrain.experiments.checkers.internal.waits import Waits
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.checkers.violation import MOST_ITEMS, Violation
+from splitbrain.experiments.node_ranges import listed_nodes
 from splitbrain.experiments.recording import FaultRecord, Observed, Recording, of_kinds
 from splitbrain.experiments.recording.in_groups import may_have_groups
 from splitbrain.experiments.recording.leadership import beliefs
@@ -89,7 +90,8 @@ def liveness(
         lasted = f"the period without faults lasted {(phase.end_ns - phase.start_ns) / 1e9:.2f} s"
         return Verdict(valid="unknown", checked=0, reason=f"{lasted}, less than {within_ns / 1e9:g} s")
     if in_groups and phase.ailing:
-        reason = f"a group may have lost its majority: faults lasted to the end on {topology.names(phase.ailing)}"
+        ailing = listed_nodes(phase.ailing, topology)
+        reason = f"a group may have lost its majority: faults lasted to the end on {ailing}"
         return Verdict(valid="unknown", checked=0, reason=reason)
     waits, streaks = Waits(phase, within_ns // PAUSES), Streaks(phase.start_ns, phase.end_ns, within_ns)
     for operation in _not_lost(history, faults, phase.start_ns + within_ns // PAUSES):
@@ -155,7 +157,8 @@ def _of_keys(hung: list[Streak], phase: RecoveryPhase, topology: Topology) -> tu
     if not unexplained:
         return "unknown", f"{described(hung)}. But the service refused them as busy, which load may explain"
     if phase.ailing:
-        return "unknown", f"{described(unexplained)}. But faults lasted to the end on {topology.names(phase.ailing)}"
+        ailing = listed_nodes(phase.ailing, topology)
+        return "unknown", f"{described(unexplained)}. But faults lasted to the end on {ailing}"
     since = f"no fault began or ended after {phase.start_ns / 1e6:.1f} ms"
     return False, f"{described(unexplained)}; other requests were answered, and {since}"
 
@@ -191,7 +194,8 @@ def liveness_of(run: Recording) -> Verdict:
         reason = f"{verdict.reason}. But {lasting[0]} lasted to the end of the run: heal it earlier"
         return replace(verdict, valid="unknown", reason=reason, violations=())
     if verdict.valid is False and (tied := _faulty_tied_servers(run, faults)):
-        reason = f"{verdict.reason}. But `routing.failover` may have kept clients with {run.topology.names(tied)}"
+        servers = listed_nodes(tied, run.topology)
+        reason = f"{verdict.reason}. But `routing.failover` may have kept clients with {servers}"
         return replace(verdict, valid="unknown", reason=f"{reason}: set it to anywhere", violations=())
     if (verdict.valid is True or verdict.reason == NO_REQUESTS) and len(whole.topology.services) > 1:
         require([CallBegan], run.unrecorded)  # the calls of other services may hang
@@ -269,7 +273,7 @@ def _stuck(since_ns: int, longest_ns: int, pending: int, phase: RecoveryPhase, t
     healthy = [node for node in topology.servers if node not in phase.ailing]
     return (
         f"no operation was answered for {longest_ns / 1e6:.1f} ms, starting at {since_ns / 1e6:.1f} ms, though "
-        f"{topology.names(healthy)} {'was' if len(healthy) == 1 else 'were'} healthy since "
+        f"{listed_nodes(healthy, topology)} {'was' if len(healthy) == 1 else 'were'} healthy since "
         f"{phase.start_ns / 1e6:.1f} ms and {pending} operations were pending"
     )
 

@@ -7,6 +7,7 @@ from splitbrain.actors.message import NodeId
 from splitbrain.actors.state.configuration import Configuration
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.checkers.internal.raft_quorums import blocking_learners, in_force, without_a_vote
+from splitbrain.experiments.node_ranges import listed_nodes
 from splitbrain.experiments.recording import FaultRecord, Observed
 
 WITHIN_NS = 10_000_000_000
@@ -61,9 +62,10 @@ def recovery_phase_of(
         if configuration.election(healthy) != "won":
             halves = [half for half in (configuration.voters, configuration.outgoing) if half]
             voters = " and of ".join(map(topology.names, halves))
-            who = f"{topology.names(faulty)} {'is' if len(faulty) == 1 else 'are'} faulty"
+            who = f"{listed_nodes(faulty, topology)} {'is' if len(faulty) == 1 else 'are'} faulty"
             return f"{who} until the end of the run, and the others are not a majority of the voters {voters}"
     blocking = blocking_learners(events, first, healthy, duration_ns=duration_ns)
     if blocking:
-        return f"no leader can be elected: {topology.names(blocking)} is a learner by its log, and refuses all votes"
+        learner = listed_nodes(blocking, topology)
+        return f"no leader can be elected: {learner} is a learner by its log, and refuses all votes"
     return RecoveryPhase(start_ns, duration_ns, frozenset(faulty))
