@@ -31,6 +31,8 @@ class ClientModel(Settings, kw_only=True, frozen=True):
     late_margin_ns: DurationNs = LATE_MARGIN_NS  # an answer that takes this much longer than usual counts as downtime
     key_zipf: Annotated[float, Most(MAX_ZIPF)] | None = None  # draw keys by Zipf's law with this exponent; YCSB: 0.99
 
+    _planned_if_set = ("key_zipf",)
+
     def problems(self) -> list[tuple[str, str]]:
         return [("late_margin_ns", "a margin must be above 0")] if late_margin_of(self) <= 0 else []
 

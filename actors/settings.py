@@ -6,10 +6,10 @@ and its field ends in `_ns`. In a file, the key lacks that suffix and the value 
 """
 
 import math
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from enum import Enum
 from functools import cache
-from typing import Annotated, Any, NamedTuple, TypeAlias, TypeVar, get_args, get_origin
+from typing import Annotated, Any, ClassVar, NamedTuple, Self, TypeAlias, TypeVar, get_args, get_origin
 
 import msgspec
 
@@ -77,6 +77,8 @@ SECOND = 1_000_000_000
 class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     """The base class of settings; a field without a default is required in files."""
 
+    _planned_if_set: ClassVar[tuple[str, ...]] = ()  # plans omit their defaults, and so equal those of earlier releases
+
     def problems(self) -> list[tuple[str, str]]:
         """Validate the values together. Returns: (field, message with a remedy) for each error."""
         return []
@@ -85,6 +87,10 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
         """The settings that don't fit this number of servers, in the format of `problems`. Each is a warning."""
         return []
 
+    def _resolved_for(self, servers: Sequence[int]) -> Self:
+        """These settings with the defaults that depend on the ids of their service's servers. It is idempotent."""
+        return self
+
 
 Kind = TypeVar("Kind", bound=Settings)
 
@@ -92,7 +98,16 @@ Kind = TypeVar("Kind", bound=Settings)
 def planned_values(settings: Settings) -> dict[str, Any]:
     """Settings as a plan stores them. JSON has no infinity and no NaN, so those become strings."""
     values: dict[str, Any] = _mapped(msgspec.to_builtins(settings), float, lambda x: x if math.isfinite(x) else str(x))
+    for field in _fields_planned_if_set(type(settings)):
+        if getattr(settings, field.name) == field.default:
+            values.pop(field.name, None)
     return values
+
+
+@cache
+def _fields_planned_if_set(kind: type[Settings]) -> list[msgspec.structs.FieldInfo]:
+    names = getattr(kind, "_planned_if_set", ())
+    return [field for field in msgspec.structs.fields(kind) if field.name in names] if names else []
 
 
 def settings_from(values: dict[str, Any], kind: type[Kind]) -> Kind:

@@ -23,7 +23,7 @@ class Replicas:
         self._servers, self._regions, self._settings = topology.services[service], topology.regions, settings
         regions = tuple(self._regions[server] for server in self._servers)
         members = members_of(regions, len(regions) - settings.spares, settings.racks, (NORMAL,), (), self._servers[0])
-        self._ring = ring_of(members, settings._layout_for(self._servers))
+        self._ring = ring_of(members, settings.layout())
         callers = [one.settings for one in plan.workloads if (one.service or plan.parts[0].name) == service]
         self._levels = {level for caller in callers or [{}] for level in _levels(caller, settings)} - {"any"}
 

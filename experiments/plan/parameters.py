@@ -9,12 +9,13 @@ import msgspec
 from msgspec.structs import replace
 
 from splitbrain.actors.node import Actor
-from splitbrain.actors.settings import Settings, file_key
+from splitbrain.actors.settings import Settings, file_key, planned_values
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.schedule import Step
 from splitbrain.cluster.models.distributions import Distribution
 from splitbrain.cluster.models.latency import Profile
 from splitbrain.cluster.settings import ClusterSettings
+from splitbrain.cluster.topology import Topology
 from splitbrain.cluster.user_class import NoSuchClass
 from splitbrain.experiments.plan.actors import workload_type
 from splitbrain.experiments.plan.plan import PartPlan, Plan, ServicePlan, WorkloadPlan
@@ -65,15 +66,25 @@ def parameters_of(plan: Plan) -> dict[str, Any]:
 
 def default_parameters_of(plan: Plan) -> dict[str, Any]:
     """The parameters of the plan if its cluster, systems and workloads had their default settings."""
+    servers = Topology.of({part.name: [""] * part.servers for part in plan.parts}).services
+    parts = tuple(replace(part, system=_with_defaults(plan, part.system, servers[part.name])) for part in plan.parts)
     return parameters_of(
         replace(
             plan,
             cluster=ClusterSettings(regions=plan.cluster.regions, latency=plan.cluster.latency),
-            system=replace(plan.system, settings={}),
-            services=tuple(replace(one, system=replace(one.system, settings={})) for one in plan.services),
+            system=parts[0].system,
+            services=parts if plan.services else (),
             workloads=tuple(replace(one, settings={}) for one in plan.workloads),
         )
     )
+
+
+def _with_defaults(plan: Plan, system: PartPlan, servers: Sequence[int]) -> PartPlan:
+    try:
+        settings = msgspec.convert({}, _settings_type(plan, system.name) or Settings)
+    except msgspec.ValidationError:  # a setting has no default
+        return replace(system, settings={})
+    return replace(system, settings=planned_values(settings._resolved_for(servers)))
 
 
 def system_names(plan: Plan) -> str:

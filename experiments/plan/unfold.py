@@ -11,6 +11,7 @@ from splitbrain.actors.routing import routing_of
 from splitbrain.actors.settings import planned_values
 from splitbrain.chaos.final_phase import FinalSettings
 from splitbrain.cluster.fabric_table import SIMULATOR
+from splitbrain.cluster.topology import ALONE, Topology
 from splitbrain.experiments import expect
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.checkers.checker import split_check_name
@@ -32,7 +33,6 @@ from splitbrain.experiments.spec.parts import (
     latency_of,
     placed,
     regions_of,
-    system_of,
     systems_of,
     workloads_of,
 )
@@ -70,7 +70,7 @@ def _plans(point: Point, fabric: str) -> Iterator[Plan]:
         warm_up_ns=file.warm_up,
         final=_final(file),
         cluster=cluster_plan(file),
-        system=system_plan(system_of(file)),
+        system=system_plan(next(iter(_resolved_systems(file).values()))),
         services=service_plans(file),
         workloads=tuple(map(workload_plan, workloads)),
         order=order_of(file),
@@ -87,7 +87,7 @@ def _plans(point: Point, fabric: str) -> Iterator[Plan]:
         safe_with_any_timing=msgspec.UNSET if file.safe_with_any_timing is None else file.safe_with_any_timing,
         fits_density=_fits_density(file, fabric) or msgspec.UNSET,
         scenario=point.scenario or msgspec.UNSET,
-        likes=tuple(_like_plan(like, workloads) for like in point.likes) or msgspec.UNSET,
+        likes=tuple(_like_plan(like, file, workloads) for like in point.likes) or msgspec.UNSET,
     )
     chaos = schedule.planned(file, len(regions_of(file)), seeds(file), fabric)
     for seed, fields in zip(seeds(file), chaos, strict=True):
@@ -116,9 +116,13 @@ def _checks_sessions(point: Point) -> bool:
     return "sequential" in names or any(CHECKERS[name].names_servers for name in names if name in CHECKERS)
 
 
-def _like_plan(like: Like, workloads: list[NamedWorkload]) -> LikePlan:
+def _like_plan(like: Like, file: ExperimentFile, workloads: list[NamedWorkload]) -> LikePlan:
+    """The settings that were resolved from a product's count as inherited too."""
+    service = str(like.path[1]) if file.services else ALONE
+    given, resolved = (planned_values(systems(file)[service].settings) for systems in (systems_of, _resolved_systems))
+    derived = [(*like.path, key) for key, value in resolved.items() if given.get(key) != value]
     called = {workload.path: ("workload", workload.called) for workload in workloads}
-    paths = ((*called.get(path[:-1], path[:-1]), path[-1]) for path in like.inherited)
+    paths = ((*called.get(path[:-1], path[:-1]), path[-1]) for path in (*like.inherited, *derived))
     inherited = tuple(".".join(map(str, path)) for path in paths)
     return LikePlan(path=".".join(map(str, (*like.path, LIKE))), product=like.product, inherited=inherited)
 
@@ -176,6 +180,15 @@ def cluster_plan(file: ExperimentFile) -> ClusterSettings:
     )
 
 
+def _resolved_systems(file: ExperimentFile) -> dict[str, ChosenSystem]:
+    """Service -> its system, with the defaults that depend on its servers."""
+    servers = Topology.of(placed(file)).services
+    return {
+        name: system._replace(settings=system.settings._resolved_for(servers[name]))
+        for name, system in systems_of(file).items()
+    }
+
+
 def system_plan(system: ChosenSystem) -> PartPlan:
     """The plan of a system, with all its settings."""
     settings = planned_values(system.settings)
@@ -193,19 +206,16 @@ def service_plans(file: ExperimentFile) -> tuple[ServicePlan, ...]:
     regions, cpus = placed(file), {name: service.cpu for name, service in file.services.items()}
     return tuple(
         ServicePlan(name=name, system=system_plan(system), servers=len(regions[name]), cpu=cpu and cpu.model())
-        for (name, system), cpu in zip(systems_of(file).items(), cpus.values(), strict=True)
+        for (name, system), cpu in zip(_resolved_systems(file).items(), cpus.values(), strict=True)
     )
 
 
 def workload_plan(workload: NamedWorkload) -> WorkloadPlan:
     """The plan of a workload, with all its settings."""
-    settings = planned_values(workload.settings)
-    if workload.settings.key_zipf is None:
-        settings.pop("key_zipf", None)  # so that the plan equals those from before this setting
     return WorkloadPlan(
         called=workload.called,
         name=workload.name,
-        settings=settings,
+        settings=planned_values(workload.settings),
         service=workload.service or "",
         keyspace=workload.keyspace or "",
     )

@@ -68,7 +68,7 @@ def _merkle_trees(settings: Any, scale: Scale) -> int:
     """The number of Dynamo's Merkle trees: one per replica of a partition; 0 if the run is too short to build all."""
     replicas, rounds = min(settings.replicas, scale.servers), scale.length_ns // settings.anti_entropy_every_ns
     is_compared = settings.anti_entropy != "none" and replicas > 1 and rounds * replicas >= scale.servers
-    return int(settings._layout_for(range(scale.servers)).partitions * replicas) if is_compared else 0
+    return int(settings._resolved_for(range(scale.servers)).partitions * replicas) if is_compared else 0
 
 
 # fmt: off

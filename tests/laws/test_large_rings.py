@@ -12,6 +12,7 @@ from splitbrain.actors.protocols.dynamo.settings import DynamoSettings
 from splitbrain.actors.settings import MS, SECOND, settings_from
 from splitbrain.actors.state.ring import Layout, Member, Ring, hash_of, partition_of
 from splitbrain.experiments.harms.states import states_of
+from splitbrain.experiments.plan.parameters import default_parameters_of, parameters_of
 from splitbrain.experiments.run.trial import plan_of, try_plan
 
 
@@ -39,8 +40,8 @@ def file(servers, settings, **keys):
     return {"name": "ring", "cluster": cluster, "system": system, "workload": "register", "duration": "1s"} | keys
 
 
-def layout_of(plan, servers):
-    return settings_from(plan.system.settings, DynamoSettings)._layout_for(range(servers))
+def layout_of(plan):
+    return settings_from(plan.system.settings, DynamoSettings).layout()
 
 
 @pytest.mark.parametrize("seed", range(8))
@@ -51,7 +52,7 @@ def test_every_member_owns_keys_whoever_has_joined_or_left(partitioner, seed):
     servers = range(first, first + round(10 ** rng.uniform(1, 3)))
     settings = DynamoSettings(n=rng.randint(1, 3), tokens=rng.randint(1, 3), partitioner=partitioner)
     for members in (servers, sorted(rng.sample(servers, rng.randint(3, len(servers))))):
-        placed = ring(members, settings._layout_for(servers), rng.randint(1, 4))
+        placed = ring(members, settings._resolved_for(servers).layout(), rng.randint(1, 4))
         assert all(map(placed.owned_by, members))
 
 
@@ -61,7 +62,7 @@ def test_every_member_owns_keys_whoever_has_joined_or_left(partitioner, seed):
 )
 def test_servers_share_keys_with_as_many_as_the_formula_says(servers, tokens, racks):
     """Lynch and Snyder, "Cassandra Availability with Virtual Nodes": each token draws 2 (N - 1) neighbours."""
-    placed = ring(range(servers), DynamoSettings(tokens=tokens)._layout_for(range(servers)), racks)
+    placed = ring(range(servers), DynamoSettings(tokens=tokens)._resolved_for(range(servers)).layout(), racks)
     sharing = ({owner for part in placed.owned_by(node) for owner in placed.owners(part)} for node in range(servers))
     candidates = servers - 1 if racks == 1 else servers - servers / racks
     expected = candidates * (1 - (1 - 1 / candidates) ** (4 * tokens))
@@ -91,7 +92,7 @@ def test_the_failed_share_and_the_outage_are_of_the_keys_that_lost_their_quorum(
 
     (states,) = states_of(plan, recording).values()
     (state,) = (state for state in states if state.span.begin_ns <= SECOND < state.span.end_ns)
-    layout, short = layout_of(plan, servers), {partition for partition, _ in state.short_keys}
+    layout, short = layout_of(plan), {partition for partition, _ in state.short_keys}
     lost = [len(owners_at(hash_of(read.key)) & dead) >= 2 for read in reads]
     assert failed == lost == [partition_of(read.key, layout) in short for read in reads]
 
@@ -111,10 +112,26 @@ def test_the_failed_share_and_the_outage_are_of_the_keys_that_lost_their_quorum(
     ],
 )
 def test_small_clusters_pinned_files_and_given_partitions_keep_equal_partitions(servers, settings, defaults, layout):
-    assert layout_of(plan_of(file(servers, settings, defaults=defaults)), servers) == layout
+    assert layout_of(plan_of(file(servers, settings, defaults=defaults))) == layout
 
 
 def test_a_small_ring_that_changes_keeps_the_digest_of_release_90b72ae():
     settings = {"racks": 3, "spares": 1, "join_after": "100ms", "ring_delay": "200ms"}
     plan = plan_of(file(7, settings, workload={"register": {"rate": "50/s"}}, duration="2s", seed=1))
     assert try_plan(plan, with_digest=True).digest == "1789967f26d0085a953215ff5fa57431"
+
+
+def test_the_planned_settings_of_a_later_service_describe_its_ring_and_count_as_defaults():
+    services = {"small": {"nodes": 3, "dynamo": {}}, "large": {"nodes": 12, "dynamo": {}}}
+    plan = plan_of({"name": "ring", "services": services, "workload": "register", "duration": "1s"})
+    settings = settings_from(plan.services[1].system.settings, DynamoSettings)
+    assert (settings.partitions, settings.layout()) == (192, Layout(3, 192, 16, seats=(3, 14)))
+    changed = {path for path, value in default_parameters_of(plan).items() if parameters_of(plan)[path] != value}
+    assert not [path for path in changed if path.startswith("services.")]
+
+
+@pytest.mark.parametrize("system", ["dynamo", {"dynamo": {"like": "cassandra"}}, "multi-raft"])
+def test_a_plan_lacks_the_keys_for_large_clusters_that_its_file_does_not_use(system):
+    assert (
+        plan_of(file(5, {}, system=system)).system.settings.keys().isdisjoint({"small_ring", "first_seat", "scatter"})
+    )

@@ -95,8 +95,8 @@ class RingView(PhiDetector):
     __slots__ = ("_needs", "_write_rings", "away", "formers", "here", "layout", "moves", "next_ring", "ring")
 
     def __init__(self, node: Node, settings: DynamoSettings) -> None:
-        super().__init__(node, settings)
-        self.layout = settings._layout_for(node.peers)
+        super().__init__(node, settings._resolved_for(node.peers))  # they need not come from a plan
+        self.layout = self.settings.layout()
         regions = node.regions
         self.here = regions[node.id]
         self._needs: dict[tuple[Level | str, tuple[NodeId, ...]], Requirements] = {}

@@ -1,7 +1,7 @@
 """The settings of a Dynamo-style store."""
 
 from collections.abc import Sequence
-from typing import Annotated, Any, ClassVar, Literal, TypeAlias
+from typing import Annotated, Any, ClassVar, Literal, Self, TypeAlias
 
 import msgspec
 
@@ -42,6 +42,9 @@ class DynamoKeywordSettings(SwimSettings, frozen=True, kw_only=True):
     clients: Literal["rerouting", "pinned"] = "rerouting"  # pinned: each keeps a server, even if that is `unavailable`
 
     small_ring: Annotated[int, Most(100_000)] = 0  # up to nine servers: the default of both `partitions` and `tokens`
+    first_seat: int | None = None  # leave it out: a plan has its first server's id here, if each token has a partition
+
+    _planned_if_set = ("small_ring", "first_seat")
 
 
 class DynamoSettings(DynamoKeywordSettings, frozen=True):
@@ -151,17 +154,21 @@ class DynamoSettings(DynamoKeywordSettings, frozen=True):
         return self.conflicts != "lww" or (forwards_lww and not self.avoid_silent)
 
     def layout(self) -> Layout:
-        """The layout of keys over partitions, for up to nine servers. A server's own `layout` fits its cluster."""
-        partitions = _PARTITIONS_SLOT.__get__(self) or self.small_ring or _PARTITIONS
-        tokens = _TOKENS_SLOT.__get__(self) or self.small_ring or _TOKENS
-        return Layout(self.replicas, partitions, tokens, self.spread, self.partitioner, tuple(self.by_region.items()))
+        """The layout of keys over partitions and servers."""
+        by_region, first = tuple(self.by_region.items()), self.first_seat
+        partitions, tokens = self.partitions or _PARTITIONS, self.tokens or _TOKENS
+        layout = Layout(self.replicas, partitions, tokens, self.spread, self.partitioner, by_region)
+        return layout if first is None else layout.scaled_to(range(first, first + partitions // tokens))
 
-    def _layout_for(self, servers: Sequence[NodeId]) -> Layout:
-        """The layout for all of a store's servers, including its spares."""
-        if len(servers) <= _SMALL_RING_SERVERS:
-            return self.layout()
-        layout = msgspec.structs.replace(self, small_ring=0).layout()
-        return layout if _PARTITIONS_SLOT.__get__(self) else layout.scaled_to(servers)
+    def _resolved_for(self, servers: Sequence[NodeId]) -> Self:
+        is_small = len(servers) <= _SMALL_RING_SERVERS
+        default = self.small_ring if is_small else 0
+        partitions, tokens = _PARTITIONS_SLOT.__get__(self), _TOKENS_SLOT.__get__(self) or default or _TOKENS
+        if self.first_seat is None and (partitions or is_small):
+            partitions, first_seat = partitions or default or _PARTITIONS, None
+        else:
+            partitions, first_seat = len(servers) * tokens, servers[0]
+        return msgspec.structs.replace(self, partitions=partitions, tokens=tokens, first_seat=first_seat, small_ring=0)
 
     def problems(self) -> list[tuple[str, str]]:
         problems = [

@@ -15,6 +15,8 @@ class MultiRaftKeywordSettings(RaftSettings, frozen=True, kw_only=True):
     spread: Literal["regions", "nodes"] = "regions"  # no region gets a group's majority, if avoidable; nodes: any may
     scatter: bool = False  # any servers may share a group at the start; false: consecutive ones do
 
+    _planned_if_set = ("scatter",)
+
 
 class MultiRaftSettings(MultiRaftKeywordSettings, frozen=True):
     """Raft's settings hold for each group. `replicas` servers vote in each."""

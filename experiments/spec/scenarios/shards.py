@@ -69,7 +69,7 @@ def _ring(settings: Any, servers: Sequence[NodeId], regions: Sequence[str]) -> _
 
     own = tuple(regions[server] for server in servers)
     members = members_of(own, len(own) - settings.spares, settings.racks, (NORMAL,), (), servers[0])
-    ring = ring_of(members, settings._layout_for(servers))
+    ring = ring_of(members, settings._resolved_for(servers).layout())
     return lambda key: ring.owners(partition_of(key, ring.layout))
 
 

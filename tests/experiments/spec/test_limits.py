@@ -46,7 +46,7 @@ density disk_size disk_throughput failures faster in_flight_kb indirect keep_fil
 max_affected merge_keys messages min_in_sync min_replicas_to_write most most_receives page poll_records products
 promote_lag queue quorum r racks rate replaces rows rows_in_memory session_entries siblings_most siblings_warn
 snapshot_every spares split_keys stock suspicion_periods to trailing transfer_bytes_s tries uncommitted_kb voters w wait
-waits_for workers writes writes_per_key max_writes_per_key nth order_after rotate_after
+waits_for workers writes writes_per_key max_writes_per_key nth order_after rotate_after first_seat
 """
 """The keys that have only the general limit: each is compared, or is the range of a draw. Before adding one, run it at
 that limit. If memory or time grow with it, give it a `Most`, or a row in `limits.PRODUCTS`."""

@@ -55,7 +55,7 @@ def assert_short_keys_are_not_served(run, outage):
     """Of Dynamo: no request begins and succeeds while its key is said to lack the replicas for its level."""
     settings = settings_from(run.plan.parts[0].system.settings, DynamoSettings)
     recording = recording_of(run.stored)
-    layout = settings._layout_for(recording.topology.services[run.plan.parts[0].name])
+    layout = settings.layout()
     (states,) = states_of(run.plan, recording).values()
     for since_ms, until_ms in outage.spans_ms:
         for state in states:

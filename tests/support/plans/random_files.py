@@ -51,6 +51,7 @@ NEVER_SAID = (
     "tokens",
     "partitions",
     "small_ring",
+    "first_seat",
     "racks",
     "phases",
     "client_regions",
