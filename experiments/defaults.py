@@ -425,6 +425,13 @@ CHANGES: tuple[Change, ...] = (
     ),
     Change(
         6,
+        "actors.protocols.dynamo.settings:DynamoKeywordSettings.poll_first",
+        False,
+        "`poll_first` of `dynamo` is true instead of false: from ten servers on, a write is forwarded only to an owner "
+        "that has replied in the last second",
+    ),
+    Change(
+        6,
         "actors.protocols.multi_raft.settings:MultiRaftKeywordSettings.spread",
         "nodes",
         "`spread` of `multi-raft` is regions instead of nodes: no region gets a group's majority, if avoidable",

@@ -2,8 +2,8 @@
 
 A put is forwarded to one owner only: a silent one may have made its event, and no context would cover both that and a
 second. So silence must be known beforehand. Riak's `riak_kv_put_fsm` polls the owners before it forwards a put. Here
-polls run in the background and beside the put, which waits only if all owners are silent. With `lww` there are no
-events, and any server coordinates, as in Cassandra.
+polls run in the background and beside the put, which waits only if all owners are silent, or if the cluster is too
+large for these polls to be recent. With `lww` there are no events, and any server coordinates, as in Cassandra.
 """
 
 from typing import TYPE_CHECKING
@@ -12,13 +12,14 @@ import msgspec
 
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.protocols.dynamo.messages import Forwarded, Put, StampedPut
+from splitbrain.actors.protocols.dynamo.ranking import OUTDATED_NS, POLLS_PER_ROUND
 
 if TYPE_CHECKING:
     from splitbrain.actors.protocols.dynamo.write import Writes
 
 
 class Forwarding(msgspec.Struct, frozen=True):
-    """A put that waits because all its possible coordinators are silent."""
+    """A put that waits for a possible coordinator to reply to a poll."""
 
     client: NodeId
     put: Put
@@ -41,13 +42,21 @@ def _dispatch(server: "Writes", client: NodeId, put: Put) -> bool:
         server.coordinate_put(client, put)
         return True
     if server.settings.avoid_silent and server._is_new(client, put):
-        if server._is_silent(coordinator):
+        if server._is_silent(coordinator) or _needs_poll(server, coordinator):
             return False
         server._poll(coordinator)  # it answers the put to the client, so only this shows its silence
         server._poll_outdated(_candidates(server, put))
     server.take(client, put, passed_to=coordinator)
     server.node.send(coordinator, Forwarded(client, put))
     return True
+
+
+def _needs_poll(server: "Writes", coordinator: NodeId) -> bool:
+    """Whether a coordinator may have died unnoticed: rounds of polls leave servers out, and it has no recent reply."""
+    if not server.settings.poll_first or len(server.node.peers) * len(server.others) <= POLLS_PER_ROUND:
+        return False
+    replied_ns = server.ranking.replied_ns.get(coordinator)
+    return replied_ns is None or server.node.monotonic_ns() - replied_ns >= OUTDATED_NS
 
 
 def poll_coordinators(server: "Writes", number: int) -> None:

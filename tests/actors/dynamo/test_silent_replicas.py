@@ -136,6 +136,21 @@ def test_a_live_quorum_answers_since_defaults_4(cluster, settings, killed, defau
     assert (outcomes == {"ok"}) == (defaults == 4)
 
 
+@pytest.mark.parametrize("defaults", [5, 6])
+def test_a_large_cluster_forwards_no_write_to_a_long_dead_owner_since_defaults_6(defaults):
+    document = {
+        "name": "large",
+        "defaults": defaults,
+        "cluster": {"nodes": 45},
+        "system": {"dynamo": {"quorum": "strict", "detector": "none", "racks": 3}},
+        "workload": {"register": {"rate": "60/s", "keys": 1000, "clients": 100}},
+        "duration": "4s",
+        "chaos": [{"at": "500ms", "kill": {"nodes": "rack2"}}],
+    }
+    outcomes = {op.outcome for op in run(document).recording.history if 1500 * MS < op.invoke_ns < 3500 * MS}
+    assert (outcomes == {"ok"}) == (defaults == 6)
+
+
 @pytest.mark.parametrize("rate", [1, 3, 30])
 def test_a_forwarded_write_takes_one_round_trip_like_a_read(rate):
     document = {
