@@ -200,6 +200,7 @@ class TimeLeft:
         self._left_ns = dict(self._durations_ns)
         self._began_s, self._has_report = now_s, False
         self._taken_s, self._passed_ns = 0.0, 0
+        self._is_finishing = False  # a run is past its duration: in its drain or final phase, of unknown length
 
     def advance(self, index: int, now_s: float, reached_ns: int | None = None) -> None:
         """Record how far a run has come by a time of the wall clock; None for its end."""
@@ -210,6 +211,7 @@ class TimeLeft:
             self._passed_ns += max(0, self._left_ns.get(index, 0) - left_ns)
         self._left_ns[index], self._taken_s = left_ns, now_s - self._began_s
         self._has_report = True
+        self._is_finishing = reached_ns is not None and index in self._durations_ns and not left_ns
 
     def skip(self, index: int) -> None:
         """Leave out a run that took no time."""
@@ -218,6 +220,8 @@ class TimeLeft:
     @property
     def suffix(self) -> str:
         """The end of a line of progress; empty if the pace is not known yet, or nothing is left."""
+        if self._is_finishing:
+            return "  finishing"
         left_ns = sum(self._left_ns.values())
         if self._taken_s < ESTIMATE_AFTER_S or not (self._passed_ns and left_ns):
             return ""

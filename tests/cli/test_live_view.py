@@ -190,6 +190,15 @@ def test_the_time_left_follows_the_pace_and_leaves_out_reused_runs():
     assert left.suffix == ""
 
 
+def test_no_time_is_promised_while_a_run_is_past_its_duration():
+    left = TimeLeft([10 * S] * 2, 0.0)
+    left.advance(0, 0.0, 0)
+    left.advance(0, 10.0, 10 * S)
+    assert left.suffix == "  finishing"
+    left.advance(0, 50.0)
+    assert left.suffix == "  about 50 s left"
+
+
 def test_runs_in_a_pool_give_the_time_left_by_their_ends():
     left = TimeLeft([10 * S] * 20, 0.0)
     left.advance(1, 20.0)
