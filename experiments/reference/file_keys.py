@@ -42,12 +42,17 @@ BESIDE_THE_MODEL = {
 }
 """Keys that no model has, because they are resolved when a file is expanded into runs."""
 
+_OF_SCENARIOS = (
+    SettingRow("max_places", "a whole number", "none", "the most places at which each design tries a scenario"),
+    SettingRow("longest_wait", "a time such as 30s", "none", "sets `$wait`, in place of the designs' longest wait"),
+)
+
 
 def key_names() -> set[str]:
     """The names of all keys."""
     models = (field.name for model in KEYS_OF.values() for field in fields_of(model()).values())
     settings = (file_key(name) for kind in _settings().values() for name in kind.__struct_fields__)
-    return {LIKE, *BESIDE_THE_MODEL, *models, *settings} - set(FAULTS)
+    return {LIKE, *BESIDE_THE_MODEL, *(row.key for row in _OF_SCENARIOS), *models, *settings} - set(FAULTS)
 
 
 def _settings() -> dict[str, type[Settings]]:
@@ -69,6 +74,8 @@ def _rows() -> Iterator[tuple[str, SettingRow]]:
     """Yield (section, row) for every key."""
     for name, purpose in BESIDE_THE_MODEL.items():
         yield "the file", SettingRow(name, "a path" if name == "extends" else "a mapping", "none", purpose)
+    for row in _OF_SCENARIOS:
+        yield "scenarios", row
     for system in dict.fromkeys(SYSTEM_OF_PRODUCT.values()):
         yield system, SettingRow(LIKE, " or ".join(products_of(system)), "none", PURPOSE)
     for section, model in KEYS_OF.items():

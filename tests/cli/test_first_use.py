@@ -57,3 +57,8 @@ def test_a_setting_is_explained_by_its_path_too():
 def test_the_head_of_a_column_leads_to_its_metric(tmp_path):
     said = splitbrain("validate", write(tmp_path, REGIONS + "expect: [avail > 99%]"))
     assert "availability" in said.out + said.err
+
+
+def test_the_options_of_scenarios_are_explained():
+    for key in ("max_places", "longest_wait"):
+        assert splitbrain("explain", f"scenarios.{key}").out.startswith(f"{key} (key)")
