@@ -36,7 +36,9 @@ def events_of(shown: Shown) -> list[Event]:
     begin_ms, end_ms = (harm.spans_ms[0][0], harm.spans_ms[-1][1]) if harm.spans_ms else (0, run.plan.duration_ns / 1e6)
     faults = [one for one in (summary.effects.faults if summary.effects else ()) if one.injected_ns / 1e6 <= end_ms]
     first = max((at for at, one in enumerate(faults) if one.injected_ns / 1e6 <= begin_ms), default=0)
-    events = [event for fault in faults[first : first + MOST_FAULTS] for event in _of_fault(fault)]
+    events = [
+        event for fault in faults[first : first + MOST_FAULTS] for event in _of_fault(fault, recording.duration_ns)
+    ]
     outages = [one for one in shown.seed.outages if one.spans_ms[0][0] <= end_ms and begin_ms <= one.spans_ms[-1][1]]
     if outage := max(outages, key=lambda one: (words.cause_of(one) == harm.cause, one.length_ms), default=None):
         events += _of_outage(outage, recording)
@@ -46,10 +48,10 @@ def events_of(shown: Shown) -> list[Event]:
     return sorted(events, key=lambda one: one.at_ms)
 
 
-def _of_fault(fault: FaultEffect) -> Iterator[Event]:
+def _of_fault(fault: FaultEffect, duration_ns: int) -> Iterator[Event]:
     name = fault.fault.replace("_", " ")
     yield Event(fault.injected_ns / 1e6, f"{name}: {fault.detail}" if fault.detail else name)
-    if fault.healed_ns is not None:
+    if fault.healed_ns is not None and fault.healed_ns < duration_ns:  # the end of a run heals every fault
         yield Event(fault.healed_ns / 1e6, f"{name} healed")
 
 

@@ -49,6 +49,7 @@ from splitbrain.experiments.compare.sides import (
     match,
     ready,
     unmatched,
+    without_baselines,
 )
 from splitbrain.experiments.compare.stored_tables import classified_table, recorded_table
 from splitbrain.experiments.compare.titles import titled
@@ -67,7 +68,7 @@ from splitbrain.experiments.overview.results import fabrics_text, named_metrics
 from splitbrain.experiments.overview.stored import with_users
 from splitbrain.experiments.plan import Plan, point_name
 from splitbrain.experiments.plan.programs import is_real_time
-from splitbrain.experiments.plan.scenarios import is_baseline, scenario_of
+from splitbrain.experiments.plan.scenarios import scenario_of
 from splitbrain.experiments.plan.short_names import short_names
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.store import StoredRun, StoreError
@@ -140,7 +141,7 @@ def compare_sides(
     plain = [run for entry in checked for run in entry.runs if not scenario_of(run.plan) and not run.plan.chaos]
     checked = [entry._replace(runs=_with_harms(entry.runs, plain)) for entry in checked]
     survival = {} if pooled else tables_of_sides(checked)
-    checked = [entry._replace(runs=[run for run in entry.runs if not is_baseline(run.plan)]) for entry in checked]
+    checked = [entry._replace(runs=without_baselines(entry.runs)) for entry in checked]
     first, others = checked[0], checked[1:]
     matched = {other.side.letter: match(first.runs, other.runs) for other in others}
     runs = [run for entry in checked for run in entry.runs]

@@ -12,7 +12,7 @@ from splitbrain.experiments.plan import Plan, plain_text, point_name
 from splitbrain.experiments.plan.actors import workloads_of
 from splitbrain.experiments.plan.plan import last_word
 from splitbrain.experiments.plan.repeatable import is_repeatable
-from splitbrain.experiments.plan.scenarios import design_of, design_point, scenario_of
+from splitbrain.experiments.plan.scenarios import design_of, design_point, is_baseline, scenario_of
 from splitbrain.experiments.store import StoredRun
 
 MOST_SIDES = len(ascii_lowercase)
@@ -127,6 +127,11 @@ def by_design(runs: Sequence[StoredRun]) -> list[Runs]:
     for run in as_in_file(runs):
         designs.setdefault(design_of(run.plan), []).append(run)
     return [Runs(name, members) for name, members in designs.items()] if len(designs) > 1 else by_point(runs)
+
+
+def without_baselines(runs: Sequence[StoredRun]) -> Sequence[StoredRun]:
+    """Leave out the runs that only serve to measure others, if there are others."""
+    return [run for run in runs if not is_baseline(run.plan)] or runs
 
 
 def as_in_file(runs: Iterable[StoredRun]) -> list[StoredRun]:
