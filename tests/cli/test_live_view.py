@@ -10,6 +10,7 @@ import subprocess
 import sys
 import threading
 import time
+from contextlib import suppress
 from pathlib import Path
 
 import msgspec
@@ -253,6 +254,9 @@ def test_an_interrupt_ends_the_screen_in_order(tmp_path: Path) -> None:
     process.send_signal(signal.SIGINT)
     seen += _read_until(ours, b"\x1b[?25h", process)
     assert process.wait(PATIENCE_S) == 130
+    with suppress(OSError):  # the other end is closed
+        while select.select([ours], [], [], 0)[0] and (rest := os.read(ours, 65536)):
+            seen += rest
     process.stdout.close()  # type: ignore[union-attr]
     os.close(ours)
     assert b"\x1b[?25l" in seen, "the cursor was hidden"
