@@ -34,6 +34,10 @@
   why: Its 30 servers had that fixed number of partitions.
 - until: 90b72ae
   step: ^defaults$
+  fact: \.poll_first$
+  why: In a large ring, writes were forwarded to long dead owners, and failed although their keys had a quorum.
+- until: 90b72ae
+  step: ^defaults$
   fact: MultiRaftKeywordSettings\.spread$
   why: Multi-Raft put a group's majority into one region, if regions differed in size or a replica moved.
 - until: 90b72ae
