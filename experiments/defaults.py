@@ -438,6 +438,18 @@ CHANGES: tuple[Change, ...] = (
     ),
     Change(
         6,
+        "actors.real.server:RealSettings.java_batch",
+        False,
+        "a real server's `java_batch` is true instead of false: in virtual time, each JVM gets `-Xbatch`",
+    ),
+    Change(
+        6,
+        "actors.programs.program:ProgramSettings.java_batch",
+        False,
+        "a program's `java_batch` is true instead of false",
+    ),
+    Change(
+        6,
         COUNTS_VOTERS,
         False,
         "a learner or a removed server does not count against the default limit on servers that are down",

@@ -19,6 +19,7 @@ class Launch(NamedTuple):
     date_ns: int | None = None  # its virtual wall clock at the start of the run; None: as that of emulated nodes
     shuffles_threads: bool = False  # the seed also chooses the order of its threads
     pause_interrupts_waits: bool = False  # in virtual time too, a pause is SIGSTOP, which ends some waits with EINTR
+    java_batch: bool = True  # in virtual time, each JVM gets -Xbatch
 
 
 class Output(NamedTuple):

@@ -63,6 +63,7 @@ class ProgramSettings(Settings, frozen=True):
     distant_exceptions: bool = True  # false: a failure quotes only the last lines of its standard error
     unnamed_exceptions: bool = True  # false: a failure quotes a stack only below a name like IOError
     pause_interrupts_waits: bool = True  # false: in virtual time, no wait ends with EINTR after a pause
+    java_batch: bool = True  # false: in virtual time, a JVM gets no `-Xbatch`, so busy threads stay interpreted
 
     def problems(self) -> list[tuple[str, str]]:
         problems = [
@@ -139,6 +140,7 @@ class Program(ProcessActor):
             date_ns,
             settings.shuffle_threads,
             settings.pause_interrupts_waits,
+            settings.java_batch,
         )
 
     def start(self) -> None:

@@ -91,6 +91,7 @@ class RealSettings(Settings, frozen=True, kw_only=True):
     pause_interrupts_waits: bool = True  # false: in virtual time, no wait ends with EINTR after a pause
     limits_backlog: bool = True  # false: in virtual time, any number of connections can wait for `accept`
     strict_http: bool = True  # false: an HTTP client leaves a server that fails, and may take a cut reply for a result
+    java_batch: bool = True  # false: in virtual time, a JVM gets no `-Xbatch`, so busy threads stay interpreted
 
     _not_waits: ClassVar[tuple[str, ...]] = ("ready_within_ns", "restart_within_ns", "restart_ns")
 

@@ -152,6 +152,7 @@ class SteppedProcess(Child):
 
     def __init__(self, launch: Launch, errors: logs.Output, kept: KeptFolder | None) -> None:
         flags = ["-s"] * launch.shuffles_threads + ["-i"] * launch.pause_interrupts_waits
+        flags += [] if launch.java_batch else ["-j"]
         super().__init__([str(LOCKSTEP), *flags, str(launch.seed), *shlex.split(launch.command)], launch, errors, kept)
         self._ahead_ns = 0 if launch.date_ns is None else launch.date_ns - WALL_CLOCK_AT_START_NS
         self._answers = select.poll()

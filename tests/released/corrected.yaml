@@ -72,6 +72,10 @@
   step: ^defaults$
   fact: Controller\.first_voters$
   why: A learner or a removed server counted as down, so a step was skipped although all voters were up.
+- until: 90b72ae
+  step: ^defaults$
+  fact: Settings\.java_batch$
+  why: In virtual time a busy Java thread stayed interpreted, and a correct server ended the run as one that never waits.
 
 # A later release already differed in these, before there was a test. Add none.
 - until: d2d33dd

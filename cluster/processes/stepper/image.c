@@ -2,6 +2,7 @@
 
 #include "clock_page.h"
 #include "family.h"
+#include "java_runtime.h"
 
 #include <elf.h>
 
@@ -9,6 +10,7 @@
 #define SYSCALL_INSTRUCTION 0x050fL
 #define SET_CPUID 0x1012 /* ARCH_SET_CPUID */
 #define AT_RANDOM_BYTES 16
+#define STACK_ALIGNMENT 16
 
 /* For a program this fails if its parent has closed CLOCK_FD. */
 static bool map_clock_page(struct thread *thread) {
@@ -38,6 +40,21 @@ static uint64_t skip_pointers(struct thread *thread, uint64_t address) {
     return address;
 }
 
+/* The stack has argc, argv, envp and the auxiliary vector, up to `end`. They move down, which makes room for one more
+ * pointer after argv[0], and for its text behind them. */
+static void insert_argument(struct thread *thread, struct user_regs_struct *entry, uint64_t end, const char *text) {
+    size_t old_bytes = end - entry->rsp, new_bytes = old_bytes + sizeof(uint64_t), text_bytes = strlen(text) + 1;
+    uint64_t *words = (uint64_t *)allocate(new_bytes);
+    peek(thread, entry->rsp, words + 1, old_bytes);
+    words[0] = words[1] + 1;
+    words[1] = words[2];
+    words[2] = end - text_bytes;
+    entry->rsp = (words[2] - new_bytes) / STACK_ALIGNMENT * STACK_ALIGNMENT;
+    if (poke(thread, entry->rsp, words, new_bytes) && poke(thread, words[2], text, text_bytes))
+        ptrace(PTRACE_SETREGS, thread->tid, 0, entry);
+    free(words);
+}
+
 void prepare_image(struct thread *thread) {
     struct user_regs_struct entry;
     leave_call(thread);
@@ -47,11 +64,14 @@ void prepare_image(struct thread *thread) {
 
     uint64_t arguments = entry.rsp + sizeof(long); /* after their count */
     uint64_t environment = skip_pointers(thread, arguments);
-    for (uint64_t address = skip_pointers(thread, environment);; address += sizeof(Elf64_auxv_t)) {
+    uint64_t address = skip_pointers(thread, environment);
+    for (;; address += sizeof(Elf64_auxv_t)) {
         Elf64_auxv_t item;
         peek(thread, address, &item, sizeof item);
-        if (item.a_type == AT_NULL) return;
+        if (item.a_type == AT_NULL) break;
         if (item.a_type == AT_SYSINFO_EHDR) poke(thread, address, &vdso, sizeof vdso);
         if (item.a_type == AT_RANDOM) poke_random(thread, item.a_un.a_val, AT_RANDOM_BYTES);
     }
+    const char *argument = java_argument(thread, environment);
+    if (argument) insert_argument(thread, &entry, address + sizeof(Elf64_auxv_t), argument);
 }

@@ -16,6 +16,7 @@ struct options {
     char **operands;       /* a program's command, or the pairs of paths of a node's mounts; ends with NULL */
     const char **shared;   /* the paths of the machine that a node may change */
     size_t shared_count;
+    bool keeps_java_arguments; /* the setting `java_batch` is false */
 };
 
 extern struct options options;

@@ -280,6 +280,7 @@ def new_stepper(setup: Setup, node: NodeId, environment: Environment, *, seed: i
         mounts=environment.mounts,
         shared_paths=environment.shared_paths,
         stops_end_waits=system_of(setup, node)[1].pause_interrupts_waits,
+        java_batch=system_of(setup, node)[1].java_batch,
     )
     try:
         environment.install(stepper.root)

@@ -77,7 +77,8 @@ def copy_set_up(setup: Setup, node: NodeId, container: VirtualContainer, transcr
 
 
 def _cached(setup: Setup, node: NodeId, command: str, environment: Environment) -> Result | None:
-    key = library_calls(), command, repr(environment)  # the user may edit a script between two calls
+    java_batch = system_of(setup, node)[1].java_batch
+    key = library_calls(), command, repr(environment), java_batch  # the user may edit a script between two calls
     if key in _cache:
         return _cache[key]
     size_bytes = sum(result.size_bytes for result in list(_cache.values()) if result is not None)

@@ -48,6 +48,7 @@ class NodeStepper:
         mounts: Mapping[str, str] | None = None,
         shared_paths: Sequence[str] | None = None,
         stops_end_waits: bool = True,
+        java_batch: bool = True,
         binary: Path = LOCKSTEP,
     ) -> None:
         """Create the node, with an empty disk and no process. Raises CannotStep and OSError.
@@ -61,10 +62,12 @@ class NodeStepper:
             mounts: a path in the node -> the file or folder of the machine that it shows.
             shared_paths: what guarded commands may change on the machine; None: as without `strict_files`.
             stops_end_waits: whether SIGSTOP affects waits as on Linux; otherwise all go on after SIGCONT.
+            java_batch: whether each JVM gets -Xbatch.
             binary: the stepper's executable.
         """
         flags = "-st" if os.environ.get("SPLITBRAIN_TRACE_CALLS") else "-s"
         flags += "i" * stops_end_waits
+        flags += "" if java_batch else "j"
         paths = [path for pair in (mounts or {}).items() for path in pair]
         strict = [] if shared_paths is None else ["-f", *(f"-w{path}" for path in shared_paths)]
         command = [str(binary), flags, *strict, "-n", name, "-a", address, "-h", hosts, str(seed), *paths]
