@@ -41,6 +41,10 @@
   fact: ^digest =
   why: It has more than nine servers, which forwarded writes without that poll.
 - until: 90b72ae
+  step: ^run catalog/ring-dense\.yaml
+  fact: ^\.runs\[\]\.harms\[\]
+  why: Its only harm came from forwarding to the crashed owner.
+- until: 90b72ae
   step: ^defaults$
   fact: MultiRaftKeywordSettings\.spread$
   why: Multi-Raft put a group's majority into one region, if regions differed in size or a replica moved.
