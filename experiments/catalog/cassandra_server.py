@@ -18,7 +18,7 @@ from pathlib import Path
 VERSION = "5.0.9"
 FETCH = "splitbrain new mine --from real-cassandra && python3 cassandra_server.py fetch"
 PR_SET_TIMERSLACK = 29
-TIMER_SLACK_NS = 1_000_000
+TIMER_SLACK_NS = 200_000  # well below the whole milliseconds in which the snitch measures reads
 TOKENS = 64  # with the usual 16, fixed random tokens would give the servers unequal shares
 POM = f"""<project>
   <modelVersion>4.0.0</modelVersion>
@@ -43,15 +43,21 @@ OPENED_PACKAGES = (
     *("java.base/java.util.concurrent.atomic", "java.base/sun.nio.ch", "jdk.management/com.sun.management.internal"),
     *("java.rmi/sun.rmi.registry", "java.rmi/sun.rmi.server", "java.management.rmi/com.sun.jmx.remote.internal.rmi"),
 )
-# These shorten the start, and let several servers share a laptop.
+# As in the cassandra.yaml of Apache's archive. Cassandra's code has other defaults for these, or none.
+SHIPPED_SETTINGS = {
+    "partitioner": "org.apache.cassandra.dht.Murmur3Partitioner",
+    "commitlog_sync": "periodic",
+    "commitlog_sync_period": "10000ms",
+    "disk_failure_policy": "stop",
+    "internode_compression": "dc",
+    "inter_dc_tcp_nodelay": False,
+}
+# These save memory and CPU time, or name files. None may change a timer or a decision of Cassandra.
 JVM_OPTIONS = (
     *("-Xms512m", "-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData"),
     *("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"),
     "-XX:-UseDynamicNumberOfCompilerThreads",
     "-Dorg.apache.cassandra.disable_mbean_registration=true",
-    "-Dcassandra.approximate_time_precision_ms=10",
-    "-Dcassandra.skip_wait_for_gossip_to_settle=0",
-    "-Dcassandra.ring_delay_ms=1000",
     "-Dcassandra-foreground=yes",
     "-Dcassandra.storagedir=data",
     "-Dcassandra.config=file:///run/node/cassandra.yaml",
@@ -92,19 +98,15 @@ def configuration(name: str) -> dict[str, object]:
     tokens = random.Random(name)
     seeds = {"seeds": os.environ["SERVERS"].replace(" ", ",")}
     return {
+        **SHIPPED_SETTINGS,
         "cluster_name": "splitbrain",
         "listen_address": os.environ["ADDRESS"],
         "rpc_address": os.environ["ADDRESS"],
         "seed_provider": [{"class_name": "org.apache.cassandra.locator.SimpleSeedProvider", "parameters": [seeds]}],
         "endpoint_snitch": "GossipingPropertyFileSnitch",
-        "partitioner": "org.apache.cassandra.dht.Murmur3Partitioner",
         "num_tokens": TOKENS,
         "initial_token": ",".join(str(tokens.getrandbits(64) - 2**63) for _ in range(TOKENS)),
-        "auto_bootstrap": False,
-        "commitlog_sync": "periodic",
-        "commitlog_sync_period": "10000ms",
         "commitlog_segment_size": "8MiB",
-        "commitlog_total_space": "64MiB",
         "crypto_provider": [{"class_name": "org.apache.cassandra.security.JREProvider"}],
     }
 

@@ -3,7 +3,7 @@
 extends: real-cassandra.yaml
 name: dynamo-vs-cassandra
 description: Does a failure harm the same users of the emulated Dynamo as of real Cassandra, and for as long?
-duration: 45s
+duration: 53s # a server takes clients 9 s after its restart
 chaos: []
 final: {}
 variants:

@@ -26,9 +26,10 @@ def test_the_model_differs_from_cassandra_only_where_the_manual_says(tmp_path, l
 @pytest.mark.long
 @pytest.mark.timeout(0)
 @skip_without("virtual-servers", "java", "cassandra")
-def test_cassandra_has_the_measured_outcomes(tmp_path):
-    """Half an hour on two cores. It rewrites the file, so `git diff` shows what has changed."""
-    before = read_measured()
-    now = {case: outcome for level in LEVELS for case, outcome in outcomes_of("cassandra", level, tmp_path).items()}
+@pytest.mark.parametrize("case", read_measured())
+def test_cassandra_has_the_measured_outcomes(tmp_path, case):
+    """A case takes two minutes. It rewrites its line of the file, so `git diff` shows what has changed."""
+    level, scenario = case.split("/")
+    before, now = read_measured(), outcomes_of("cassandra", level, tmp_path, scenario)
     write_measured(now)
-    assert {case: differences(now[case], before[case]) for case in now} == {case: set() for case in before}
+    assert differences(now[case], before[case]) == set()

@@ -27,9 +27,9 @@ def outcome_of(run):
     return outcome
 
 
-def outcomes_of(side, level, store):
+def outcomes_of(side, level, store, scenario=None):
     """Run the variant of `model` or `cassandra` at a level. Returns: `LEVEL/SCENARIO` -> the outcome of its run."""
-    result = splitbrain.run("dynamo-vs-cassandra", variant=f"{side}-{level}", store=store)
+    result = splitbrain.run("dynamo-vs-cassandra", variant=f"{side}-{level}", scenario=scenario, store=store)
     assert result.ok
     return {f"{level}/{run.stored.summary.params['scenario']}": outcome_of(run) for run in result.runs}
 
@@ -38,7 +38,8 @@ def read_measured():
     return json.loads(MEASURED.read_text())
 
 
-def write_measured(outcomes):
+def write_measured(changed):
+    outcomes = read_measured() | changed
     lines = (f"  {json.dumps(case)}: {json.dumps(outcomes[case])}" for case in sorted(outcomes))
     MEASURED.write_text("{\n" + ",\n".join(lines) + "\n}\n")
 
