@@ -38,6 +38,7 @@ class HttpResult(NamedTuple):
     body: str  # its beginning; "" for a success
     error: str | None = None
     value: Value = None
+    redirect_host: str | None = None  # as the server named it: compare it with addresses, and never connect to it
 
 
 class Redirected(NamedTuple):

@@ -1,8 +1,8 @@
 """The client node of a server whose `client` maps functions to HTTP requests.
 
 It stands for an application's users, who have no driver that looks for a better server. A status is an answer, whatever
-it says. A refused or broken connection follows the rules of `Caller`, and so ends its operation unless the workload has
-a `retry` or a `failover`.
+it says, except for a redirect that they follow. A refused or broken connection follows the rules of `Caller`, and so
+ends its operation unless the workload has a `retry` or a `failover`.
 """
 
 from http import HTTPStatus
@@ -11,6 +11,7 @@ from typing import Any, ClassVar
 from splitbrain.actors.caller import Slot
 from splitbrain.actors.errors import SILENCES
 from splitbrain.actors.message import Message, NodeId, Value
+from splitbrain.actors.real.addresses import address_of
 from splitbrain.actors.real.agent_messages import Answered, HttpResult, Redirected
 from splitbrain.actors.real.client import RealClient
 from splitbrain.actors.real.container import ServerDied
@@ -45,10 +46,19 @@ class HttpClient(RealClient):
         result = answer.value
         if answer.error is not None:  # the reply was no HTTP
             self.on_reply(answer.server, Reply(answer.process, answer.serial, answer.error, None))
+        elif isinstance(result, HttpResult) and (target := self._redirect_target(answer, result)) is not None:
+            if self.slot_of(answer.process, answer.serial) is not None:
+                self._under_way[answer.process].pop()
+            self.on_redirected(Redirected(answer.server, answer.process, answer.serial, target))
         elif isinstance(result, HttpResult) and not self._may_be_cut(answer, result):
             self._on_whole(answer, result)
         else:
             self._on_broken(answer)
+
+    def _redirect_target(self, answer: Answered, result: HttpResult) -> NodeId | None:
+        """The other server of the service that a redirect names, if any."""
+        others = (server for server in self.routes[""].servers if server != answer.server)
+        return next((server for server in others if address_of(server) == result.redirect_host), None)
 
     def _on_server_died(self, server: NodeId, _: ServerDied) -> None:
         self._died_ns[server] = self.node.monotonic_ns()

@@ -4,15 +4,21 @@ import json
 import re
 from collections.abc import Mapping, Sequence
 from http import HTTPStatus
-from typing import Any, NamedTuple
+from typing import Any, Literal, NamedTuple, TypeAlias
+from urllib.parse import urlsplit
 
 from splitbrain.actors.errors import Failed, Refused
 from splitbrain.actors.real.agent_messages import HttpResult
-from splitbrain.actors.real.http_requests import OK, REQUEST, RESULT
+from splitbrain.actors.real.http_requests import GROUP, LEADER, OK, REQUEST, RESULT, TERM
 
+DEFAULT_PORT = 80
 QUOTED_CHARACTERS = 200
+REDIRECTS = (HTTPStatus.TEMPORARY_REDIRECT, HTTPStatus.PERMANENT_REDIRECT)  # those that keep the method and the body
 CONFLICTS = (HTTPStatus.CONFLICT, HTTPStatus.PRECONDITION_FAILED)
 PATH_STEP = re.compile(r"[^.\[\]*]+")  # so `items.id`, jq's `.items[].id` and JSONPath's `items[*].id` are the same
+
+RoleName: TypeAlias = Literal["leader", "follower"]
+ReportedRole: TypeAlias = tuple[RoleName, int] | tuple[RoleName, int, int]
 
 
 class HttpReply(NamedTuple):
@@ -21,6 +27,7 @@ class HttpReply(NamedTuple):
     status: int
     body: bytes
     has_length: bool = True  # else only the connection's end has ended the body, as the server's death would too
+    location: str = ""
 
 
 class NoValue(Exception):
@@ -55,6 +62,38 @@ def result_of(reply: HttpReply, template: Mapping[str, Any], function: str, *, k
         return result._replace(body="", value=_value_at(_decoded(reply.body), path, key) if is_read else None)
     except KeyError:
         return result._replace(error=Failed(f"{name} without {path}").answer)
+
+
+def host_in(location: str, port: int) -> str | None:
+    """The host of a URL, in lower case, if the URL means plain HTTP on this port."""
+    try:
+        url = urlsplit(location, scheme="http")
+        return url.hostname if (url.scheme, url.port or DEFAULT_PORT) == ("http", port) else None
+    except ValueError:
+        return None
+
+
+def role_in(reply: HttpReply, template: Mapping[str, Any]) -> ReportedRole:
+    """The role, the term and any group in a reply to the request `role`. Raises ValueError if it lacks them."""
+    quoted, document = f"HTTP {reply.status} {beginning_of(reply.body)}".strip(), _decoded(reply.body)
+    if not is_good(reply.status, template, is_read=True):
+        raise ValueError(f"`role` got {quoted}")
+
+    def text_at(key: str) -> str:
+        path = template.get(key, "")
+        try:
+            return str(_value_at(document, path, ""))
+        except (KeyError, NoValue):
+            raise ValueError(f"`{key}: {path}` of `role` selects no value in {quoted}") from None
+
+    def number_at(key: str) -> int:
+        if not (text := text_at(key)).isdecimal():
+            raise ValueError(f"`{key}: {template[key]}` of `role` selects no whole number in {quoted}")
+        return int(text)
+
+    role: RoleName = "leader" if text_at(RESULT).lower() == str(template[LEADER]).lower() else "follower"
+    term = number_at(TERM) if TERM in template else 0
+    return (role, term, number_at(GROUP)) if GROUP in template else (role, term)
 
 
 def beginning_of(body: bytes) -> str:

@@ -8,8 +8,11 @@ from string import punctuation
 from typing import Any, NamedTuple
 from urllib.parse import quote
 
-PORT, READY, HEADERS = "http", "ready", "headers"  # each other key of the mapping is a function
+PORT, READY, HEADERS = "http", "ready", "headers"
+FOLLOW_REDIRECTS, ROLE = "follow_redirects", "role"
 REQUEST, BODY, OK, RESULT = "request", "body", "ok", "result"
+LEADER, TERM, GROUP = "leader", "term", "group"
+ROLE_EXAMPLE = "role: {request: GET /status, result: state, leader: Leader, term: term}"
 PLACEHOLDER = re.compile(r"\{(\w+)\}")
 CONTENT_TYPE = "Content-Type"
 
@@ -26,8 +29,20 @@ class HttpRequest(NamedTuple):
 
 
 def functions_in(client: Mapping[str, Any]) -> tuple[str, ...]:
-    """The functions that workloads can call."""
-    return tuple(name for name in client if name not in (PORT, READY, HEADERS))
+    """The functions that workloads can call. One may be named like a setting whose form it doesn't have."""
+    settings = [PORT, READY, HEADERS]
+    settings += [FOLLOW_REDIRECTS] * isinstance(client.get(FOLLOW_REDIRECTS), bool) + [ROLE] * has_role_request(client)
+    return tuple(name for name in client if name not in settings)
+
+
+def follows_redirects(client: Mapping[str, Any]) -> bool:
+    """Whether a 307 or 308 may send an operation to another server."""
+    return client.get(FOLLOW_REDIRECTS) is True
+
+
+def has_role_request(client: Mapping[str, Any]) -> bool:
+    """Whether the servers are probed for their roles."""
+    return ROLE in client and LEADER in template_of(client, ROLE)
 
 
 def template_of(client: Mapping[str, Any], name: str) -> Mapping[str, Any]:

@@ -73,7 +73,8 @@ def judge_run(
     known = {**stored, **known}
     computed = verdicts_of([name for name in names if name not in known], recording, views)
     verdicts = {name: known[name] if name in known else computed[name] for name in names}
-    if (unmet := schedule_verdict(recording)) is not None:
+    remedies, client_notes = _client_advice(plan, recording)
+    if (unmet := schedule_verdict(recording, remedies)) is not None:
         verdicts[SCHEDULE] = unmet
     if kind_of(plan).checks_clients:
         from splitbrain.experiments.judge.real_clients import clients_verdict  # lazy: few systems need it
@@ -98,12 +99,22 @@ def judge_run(
         metrics={name: value for name, value in measured.items() if value is not None and math.isfinite(value)},
         expect=expected,
         ok=is_met and not check_errors(verdicts) and not metric_errors(no_value),
-        notes=tuple(notes),
+        notes=(*client_notes, *notes),
         no_value=no_value,
         untested=_untested(plan, recording, verdicts),
     )
     judged = with_stored(judged, plan.own_checks, "it is in a Python file that the run names", recording)
     return with_stored(judged, stored, "its model is in a Python file that the run names", recording)
+
+
+def _client_advice(plan: Plan, recording: Recording) -> tuple[dict[str, str], tuple[str, ...]]:
+    """The remedies by step, and the notes, that name what the `client` of a real server lacks."""
+    if not kind_of(plan).has_containers:
+        return {}, ()
+    from splitbrain.experiments.judge.client_advice import redirect_notes  # lazy: few runs have real servers
+    from splitbrain.experiments.judge.step_records import role_remedies  # lazy: as above
+
+    return role_remedies(plan, recording), tuple(redirect_notes(plan, recording))
 
 
 def with_verdicts(judged: Judged, verdicts: Mapping[str, Verdict]) -> Judged:

@@ -1,5 +1,8 @@
 """Whether a schedule was carried out: its faults hit a server, and its commands were carried out."""
 
+from collections.abc import Mapping
+from types import MappingProxyType
+
 from splitbrain.actors.real.events import ShellStarted
 from splitbrain.experiments.checkers.internal.commands import undone_commands
 from splitbrain.experiments.checkers.verdict import Verdict, first_in_reason
@@ -7,8 +10,11 @@ from splitbrain.experiments.checkers.violation import Violation
 from splitbrain.experiments.recording import Recording, of_kinds
 
 
-def schedule_verdict(recording: Recording) -> Verdict | None:
+def schedule_verdict(recording: Recording, remedies: Mapping[str, str] = MappingProxyType({})) -> Verdict | None:
     """The verdict on a schedule that was not carried out as written, so that the run did not test what it should.
+
+    Args:
+        remedies: by the key of a step, where there is a better one than to allow its failure.
 
     Returns: unknown, with the first such step and the remedy; None if all steps ran or were allowed to fail.
     """
@@ -28,7 +34,8 @@ def schedule_verdict(recording: Recording) -> Verdict | None:
         return None
     more = f", and {len(violations) - 1} more" if len(violations) > 1 else ""
     time = "give it time, or, " if undone else ""
-    reason = f"{violations[0].text}{more}; {time}if that may be, say allow_empty: true"
+    remedy = (remedies.get(missed[0].key) if missed else None) or f"{time}if that may be, say allow_empty: true"
+    reason = f"{violations[0].text}{more}; {remedy}"
     return Verdict(valid="unknown", checked=len(violations), reason=reason, violations=first_in_reason(violations))
 
 

@@ -69,13 +69,27 @@ def step_records(plan: Plan, recording: Recording, hits: Sequence[Hit]) -> tuple
     shortfalls, design, records = of_injections(plan, recording, hits, settings), _design(plan), []
     missed = {number for number, found in shortfalls.items() if found.outcome != "injected"}
     injected_tops = {steps[key].keys[0] for key in steps for fault in faults[key] if fault.number not in missed}
+    remedies = role_remedies(plan, recording)
     for key, written in steps.items():
         injections = [shortfalls.get(fault.number) for fault in faults[key]]
         may_skip = written.is_at_random_times and written.keys[0] in injected_tops
         unreached = _unreached(written, skips, plan, recording)
         record = _record(written, injections, skips[key], unreached, may_skip=may_skip)
+        if remedy := remedies.get(written.keys[0]) or remedies.get(key):
+            record = replace(record, remedy=remedy)
         records.append(_unless_harmless(record, written.step, settings.get(key, {}), design))
     return tuple(records)
+
+
+def role_remedies(plan: Plan, recording: Recording) -> dict[str, str]:
+    """By the key of each step that was skipped for want of a leader that no real server reports."""
+    skipped = {skip.key for skip in recording.skipped if skip.cause in ("target", "unseen")}
+    if not skipped or all(part.system.name != "server" for part in plan.parts):
+        return {}
+    from splitbrain.experiments.judge.client_advice import role_remedy  # lazy: few runs have real servers
+
+    steps = {written.keys[-1]: written.step for written in _written(plan) if written.keys[-1] in skipped}
+    return {key: remedy for key, step in steps.items() if (remedy := role_remedy(step, plan, recording))}
 
 
 def released_records(plan: Plan, recording: Recording) -> tuple[StepRecord, ...]:

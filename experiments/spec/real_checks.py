@@ -61,6 +61,8 @@ def has_roles(system: ChosenSystem) -> bool:
     """Whether the probes of a real system can tell its leader."""
     from splitbrain.actors.real.connection import Connection  # lazy: few files have real servers
 
+    if system.name == "server" and _requests_of(system) is not None:
+        return _role_request(system) is not None
     connection = connection_of(system) if system.name == "server" else None
     return connection is None or connection.role is not Connection.role
 
@@ -95,6 +97,13 @@ def _requests_of(system: ChosenSystem) -> dict[str, Any] | None:
     return client if isinstance(client, dict) else None
 
 
+def _role_request(system: ChosenSystem) -> dict[str, Any] | None:
+    from splitbrain.actors.real.http_requests import ROLE, has_role_request  # lazy: few files have real servers
+
+    requests = _requests_of(system) or {}
+    return requests[ROLE] if has_role_request(requests) else None
+
+
 def calls_over_http(file: ExperimentFile, workload: NamedWorkload) -> bool:
     """Whether a workload's clients are of the class `HttpClient`."""
     systems = systems_of(file)
@@ -119,6 +128,7 @@ def check_real(file: ExperimentFile) -> Iterator[Finding]:
     called = {workload.service or next(iter(systems)) for workload in workloads_of(file)}
     for name, system in real.items():
         yield from _check_client(system, is_called=name in called)
+        yield from _role_errors(file, name, system)
     yield from _mixed_clocks(real)
     yield from _start_order(real)
     yield from _unrecorded_calls(file, real.keys() - called)
@@ -160,6 +170,16 @@ def _check_client(system: ChosenSystem, *, is_called: bool) -> Iterator[Finding]
         yield path, f"a workload calls this service, but {problem}; {remedy}"
     if (requests := _requests_of(system)) is not None:
         yield from check_http_client(requests, path, is_strict=has_http_clients(system.kind, asdict(system.settings)))
+
+
+def _role_errors(file: ExperimentFile, service: str, system: ChosenSystem) -> Iterator[Finding]:
+    if (request := _role_request(system)) is None:
+        return
+    path, checks = (*system.path, "client", "role"), map(split_check_name, checks_of(file))
+    if system.name != "server":
+        yield path, f"the built-in client probes the roles of {system.name}; leave this request out"
+    elif "term" not in request and any(name == "election-safety" and (of or service) == service for name, of in checks):
+        yield path, "election-safety needs each leader's term; add its path in the reply, such as term: raft.term"
 
 
 def _client_errors(system: ChosenSystem, *, is_called: bool) -> Iterator[str]:

@@ -1,11 +1,12 @@
 """A `client` of HTTP requests, driven by the agent against a local server that records what it receives."""
 
 import json
+import select
 import socket
 import subprocess
 import threading
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack
+from contextlib import ExitStack, closing
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from types import SimpleNamespace
 from unittest.mock import patch
@@ -243,3 +244,53 @@ def test_a_server_is_ready_once_the_request_succeeds(server):
     with pytest.raises(ErrorReply, match="HTTP 404"):
         connection.is_ready()
     connection.close()
+
+
+def connection_with(server, **keys):
+    return server.kind("", RealSettings(client=server.settings.client | keys), 30)
+
+
+@strict
+@skip_without("linux")  # where all of 127.0.0.0/8 is loopback
+@given(
+    scheme=st.sampled_from(["http://", "HTTP://", "//", "https://", "/", "http://["]),
+    user=st.sampled_from(["", "n1@", "n1:80@"]),
+    path=st.sampled_from(["", "/", "/?to=http://n1", "#@n1", "/é"]),
+    status=st.sampled_from([301, 302, 307, 308]),
+    is_same_port=st.booleans(),
+)
+@example(scheme="http://", user="n1@", path="/", status=307, is_same_port=True)
+def test_a_location_is_reported_and_never_connected_to(server, *, scheme, user, path, status, is_same_port):
+    with socket.create_server(("127.0.0.2", server.server_port if is_same_port else 0)) as listener:
+        port = listener.getsockname()[1]
+        server.reply = f"HTTP/1.1 {status} X\r\nLocation: {scheme}{user}127.0.0.2:{port}{path}\r\n\r\n".encode()
+        with closing(connection_with(server, follow_redirects=True)) as connection:
+            result = connection.invoke("read", "k", None)
+        assert not select.select([listener], (), (), 0)[0]
+    names_host = scheme.lower() in ("http://", "//") and status >= 307 and port == server.server_port
+    assert (result.error, result.redirect_host) == (f"failed: HTTP {status}", "127.0.0.2" if names_host else None)
+
+
+@strict
+@pytest.mark.parametrize(
+    ("keys", "status", "body", "expected"),
+    [
+        ({"result": "state", "term": "term"}, 200, b'{"state": "Leader", "term": "12"}', ("leader", 12)),
+        ({"result": "a.0", "term": "a.1"}, 200, b'{"a": ["Candidate", 3]}', ("follower", 3)),
+        ({"result": "standby", "leader": False}, 200, b'{"standby": false}', ("leader", 0)),
+        ({"result": "0", "term": "1", "group": "2"}, 200, b'["leader", 3, 7]', ("leader", 3, 7)),
+        ({"ok": [200, 503]}, 503, b"replica\n", ("follower", 0)),
+        ({}, 503, b"leader", "`role` got HTTP 503 leader"),
+        ({"result": "role"}, 200, b'{"state": "Leader"}', "`result: role` of `role` selects no value"),
+        ({"result": "state", "term": "state"}, 200, b'{"state": "Leader"}', "selects no whole number"),
+    ],
+)
+def test_one_request_gives_the_role(server, keys, status, body, expected):
+    server.reply, server.received[:] = reply_of(status, body), []
+    connection = connection_with(server, role={"request": "GET /status", "leader": "leader"} | keys)
+    if isinstance(expected, str):
+        with pytest.raises(ValueError, match=expected):
+            connection.role()
+    else:
+        assert connection.role() == expected
+    assert [request.path for request in server.received] == ["/status"]

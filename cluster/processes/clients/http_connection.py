@@ -6,21 +6,41 @@ from typing import Any
 
 from splitbrain.actors.real.agent_messages import HttpResult
 from splitbrain.actors.real.connection import Connection, ErrorReply
-from splitbrain.actors.real.http_replies import HttpReply, NoValue, beginning_of, is_good, result_of
-from splitbrain.actors.real.http_requests import PORT, READY, request_for, template_of
+from splitbrain.actors.real.http_replies import (
+    REDIRECTS,
+    HttpReply,
+    NoValue,
+    ReportedRole,
+    beginning_of,
+    host_in,
+    is_good,
+    result_of,
+    role_in,
+)
+from splitbrain.actors.real.http_requests import (
+    PORT,
+    READY,
+    ROLE,
+    follows_redirects,
+    has_role_request,
+    request_for,
+    template_of,
+)
 from splitbrain.cluster.processes.clients.http_exchange import Exchange
 from splitbrain.cluster.processes.mistakes import WrongResult, as_value
 
 HEALTH_CHECKS = 3  # that are sent within a server's time limit, if none is answered
+HOSTS_FILE = "/etc/hosts"  # in a container, it has the names of the run
 
 
 class StrictHttpConnection(Connection):
-    """Sends one request, and follows no redirect."""
+    """Sends one request to its server. `HttpClient` decides whether a redirect leads to another."""
 
     _is_reusable = False
 
     def __init__(self, address: str, settings: Any, timeout_s: float) -> None:
         self._address, self._settings, self._client = address, settings, settings.client
+        self._timeout_s = timeout_s
         self._exchange = Exchange(address, self._client[PORT], timeout_s)
 
     def invoke(self, function: str, key: str, value: Any) -> HttpResult | None:
@@ -34,7 +54,18 @@ class StrictHttpConnection(Connection):
             result = result_of(reply, template_of(self._client, function), function, key=key, is_read=value is None)
         except NoValue as error:
             raise WrongResult(f"the server answered {function} with {beginning_of(reply.body)}; {error}") from None
+        if result.error and reply.status in REDIRECTS and follows_redirects(self._client):
+            host, quoted = host_in(reply.location, self._client[PORT]), f"Location: {reply.location}".encode()
+            return result._replace(body=beginning_of(quoted), redirect_host=host and _listed_address(host))
         return result._replace(value=as_value(result.value))
+
+    def role(self) -> ReportedRole | None:
+        if not has_role_request(self._client):
+            return None
+        self.close()  # or it would occupy a server that has one thread
+        with closing(Exchange(self._address, self._client[PORT], self._timeout_s)) as exchange:
+            exchange.send(request_for(self._client, ROLE, {}))
+            return role_in(exchange.receive(), self._client[ROLE])
 
     def is_ready(self) -> bool:
         self.close()  # or it would occupy a server that has one thread
@@ -59,3 +90,10 @@ class StrictHttpConnection(Connection):
                 if answered := select.select(waiting, (), (), pause_s)[0]:
                     return answered[0].receive()
         raise TimeoutError("the health check got no reply")
+
+
+def _listed_address(host: str) -> str:
+    """The only address of a name of the run; any other host as it is. A resolver would query name servers."""
+    with open(HOSTS_FILE, encoding="utf-8") as lines:
+        addresses = [words[0] for line in lines if host in (words := line.lower().split())[1:]]
+    return addresses[0] if len(addresses) == 1 else host

@@ -10,11 +10,10 @@ import time
 
 import h11
 
-from splitbrain.actors.real.http_replies import HttpReply
+from splitbrain.actors.real.http_replies import DEFAULT_PORT, HttpReply
 from splitbrain.actors.real.http_requests import HttpRequest
 
 CHUNK_BYTES = 1 << 16
-DEFAULT_PORT = 80
 MOST_HEADER_BYTES = 1 << 20
 METHODS_WITH_BODY = ("POST", "PUT", "PATCH")  # some servers require their length even if it is 0
 VERSION_PREFIX = b"HTTP/"
@@ -30,6 +29,7 @@ class Exchange:
         self._socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self._parser = h11.Connection(h11.CLIENT, MOST_HEADER_BYTES)
         self._unparsed = b""
+        self._head = b""  # of the last reply
         self._is_at_end = False  # whether the server has closed the connection
 
     def send(self, request: HttpRequest) -> None:
@@ -52,7 +52,7 @@ class Exchange:
                 status = event.status_code
             elif isinstance(event, h11.Data):
                 body += event.data
-        return HttpReply(status, bytes(body), has_length=not self._is_at_end)
+        return HttpReply(status, bytes(body), has_length=not self._is_at_end, location=_location_in(self._head))
 
     def fileno(self) -> int:
         return self._socket.fileno()
@@ -86,12 +86,17 @@ class Exchange:
         data = self._unparsed
         if self._parser.their_state is h11.SEND_RESPONSE and VERSION_PREFIX.startswith(data[: len(VERSION_PREFIX)]):
             if blank_line := re.search(rb"\n\r?\n", data):
-                self._unparsed = data[blank_line.end() :]
-                return _framing_of(data[: blank_line.start()])
+                self._head, self._unparsed = data[: blank_line.start()], data[blank_line.end() :]
+                return _framing_of(self._head)
             if len(data) <= MOST_HEADER_BYTES:
                 return b""
         self._unparsed = b""
         return data
+
+
+def _location_in(head: bytes) -> str:
+    values = (line.partition(b":")[2] for line in head.split(b"\n") if line.lower().startswith(b"location:"))
+    return next(values, b"").strip().decode(errors="replace")
 
 
 def _framing_of(head: bytes) -> bytes:

@@ -1,0 +1,60 @@
+"""The keys that the `client` of a replicated server lacks, as its run shows."""
+
+from collections.abc import Iterator
+
+from splitbrain.actors.election import RoleChanged
+from splitbrain.actors.events.groups import RoleInGroup
+from splitbrain.actors.real.events import HttpReplied
+from splitbrain.actors.real.http_replies import REDIRECTS
+from splitbrain.actors.real.http_requests import FOLLOW_REDIRECTS, ROLE_EXAMPLE, follows_redirects, has_role_request
+from splitbrain.actors.settings import targets_in
+from splitbrain.chaos.conditions import ON_LEADER
+from splitbrain.chaos.faults import FAULTS
+from splitbrain.chaos.schedule import Step, fault_of
+from splitbrain.chaos.targets import LEADER_WORDS, service_named
+from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.recording import Recording, of_kinds
+
+
+def redirect_notes(plan: Plan, recording: Recording) -> Iterator[str]:
+    """A note on the first redirect that has ended an operation."""
+    clients = {part.name: part.system.settings.get("client") for part in plan.parts}
+    for seen in of_kinds(recording.events, HttpReplied):
+        reply, client = seen.event, clients.get(recording.topology.service_of(seen.node))
+        assert isinstance(reply, HttpReplied)
+        if reply.error and reply.status in REDIRECTS:
+            remedy = f"to follow it to another server, add `{FOLLOW_REDIRECTS}: true` to `client`"
+            if client and follows_redirects(client):
+                remedy = f"`{FOLLOW_REDIRECTS}` leads only to the `http` port of another server of the same service"
+            yield f"HTTP {reply.status} was not followed; {remedy}"
+            return
+
+
+def role_remedy(step: Step, plan: Plan, recording: Recording) -> str | None:
+    """The remedy for a step that needs the leader of a user's servers, of which none has ever reported leading."""
+    topology = recording.topology
+    fault = fault_of(step) if step.fault in FAULTS else None  # a reader must not load a user's class
+    words = [word for _, word in targets_in(fault)] if fault else []
+    services = [service_named(word, topology) for word in words if not set(word.split()).isdisjoint(LEADER_WORDS)]
+    services += [None] * (step.when in ON_LEADER)
+    with_leader = set(map(topology.service_of, _leaders(recording)))
+    for service in services:
+        parts = [part for part in plan.parts if service in (None, part.name)]
+        if parts and all(part.system.name == "server" and part.name not in with_leader for part in parts):
+            return f"no server has reported that it leads: {_how_to_report(parts[0].system.settings.get('client'))}"
+    return None
+
+
+def _leaders(recording: Recording) -> Iterator[int]:
+    for seen in of_kinds(recording.events, RoleChanged, RoleInGroup):
+        match seen.event:
+            case RoleChanged(role="leader") | RoleInGroup(_, RoleChanged(role="leader")):
+                yield seen.node
+
+
+def _how_to_report(client: object) -> str:
+    if isinstance(client, str):
+        return 'the method `role` of the client must return ("leader", term)'
+    if isinstance(client, dict) and has_role_request(client):
+        return "compare `result` and `leader` of the client's `role` with the leader's reply"
+    return f"add a request to `client`, such as {ROLE_EXAMPLE}"
