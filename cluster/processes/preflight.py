@@ -6,6 +6,7 @@ As a program, it creates an empty container, and fails if the kernel refuses a s
 import glob
 import os
 import re
+import shlex
 import shutil
 import socket
 import subprocess
@@ -20,7 +21,7 @@ from pathlib import Path
 from splitbrain.actors.real.addresses import NETMASK, address_of
 from splitbrain.actors.real.faults import CLOCK_FAULTS, FSYNC_FAULTS, POWER_LOSS
 from splitbrain.actors.real.requirements import Program
-from splitbrain.actors.real.server import RealServer, RealSettings
+from splitbrain.actors.real.server import RealServer, RealSettings, ServerSettings
 from splitbrain.cluster.failures import CannotStep
 from splitbrain.cluster.processes.executables import users_variable, why_unusable
 
@@ -31,6 +32,7 @@ FORBIDDING = {
     "user.max_user_namespaces": ("0", "they are disabled", "10000"),
 }
 """A kernel setting -> the value that forbids containers, the reason, and a value that allows them."""
+IN_CLIENT_DIR = re.compile(r'\s*(?:exec\s+)?"?\$CLIENT_DIR/([\w./-]+)"?(?:\s|$)')  # a command's first word
 OTHER_REMEDY = "in Docker, add `--security-opt seccomp=unconfined --security-opt apparmor=unconfined`"
 
 
@@ -45,6 +47,8 @@ def problems(
     for program in kind.programs(settings) if with_programs else ():
         if (problem := why_unusable(program, path)) is not None:
             yield problem
+    if with_programs and isinstance(settings, ServerSettings):
+        yield from _unbuilt_go_programs(settings)
     for library in kind.libraries:
         if find_spec(library) is None:
             yield (
@@ -57,6 +61,17 @@ def problems(
     yield from filter(None, [_why_no_namespaces()])
     if with_programs:
         yield from _fault_problems({fault for fault in faults if kind.why_unsupported(fault, settings) is None})
+
+
+def _unbuilt_go_programs(settings: ServerSettings) -> Iterator[str]:
+    """The programs of `run` that are missing from the folder of their Go module, if the run can't build them first."""
+    if not settings.client_dir or settings.setup or settings.after or settings.restart_ns:
+        return
+    for match in filter(None, map(IN_CLIENT_DIR.match, settings.run)):
+        program = Path(settings.client_dir, match[1])
+        if os.path.exists(program.parent / "go.mod") and not os.path.exists(program):
+            build = shlex.join(["go", "build", "-C", os.path.relpath(program.parent), "-o", program.name])
+            yield f"the server {match[1]} is not built; run `{build}`"
 
 
 def _why_no_namespaces() -> str | None:

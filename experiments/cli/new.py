@@ -136,7 +136,7 @@ def _copy_of(experiment: str, path: Path) -> dict[Path, str]:
         raise BadRequest(f"--from {experiment}: no built-in experiment has this name; {hint}")
     text = _copied(CATALOG / f"{experiment}.yaml")
     renamed = re.sub(r"^name: .*$", f"name: {_yaml_string(path.stem)}", text, count=1, flags=re.MULTILINE)
-    texts = {path.with_name(file.name): _copied(file) for file in _named_in(text)}
+    texts = {path.parent / file.relative_to(CATALOG): _copied(file) for file in _named_in(text)}
     if path in texts:
         raise BadRequest(f"{experiment} builds on a file {path.name}; choose another name")
     return {path: renamed} | texts
@@ -151,6 +151,8 @@ def _copied(file: Path) -> str:
 def _named_in(text: str) -> Iterator[Path]:
     """The catalogue's files that an experiment needs: its code, the experiment that it extends, and that one's."""
     yield from (file for file in sorted(CATALOG.glob("*.py")) if file.name in text)
+    for module in sorted(file.parent for file in CATALOG.glob("*/go.mod") if f"/{file.parent.name}/" in text):
+        yield from (*sorted(module.glob("*.go")), module / "go.mod", module / "go.sum")
     if base := re.search(r"^extends: (\S+)", text, flags=re.MULTILINE):
         yield CATALOG / base[1]
         yield from _named_in((CATALOG / base[1]).read_text("utf-8"))
@@ -264,6 +266,10 @@ def new(
         keys, build = ("file", "code", "echo"), new_program.build_command(path, language)
     elif source is not None:
         texts = _copy_of(source, path)
+        for module in (file.parent for file in texts if file.name == "go.mod"):
+            with writing(module):
+                module.mkdir(exist_ok=True)
+            keys, build = ("file", "code"), shlex.join(["go", "build", "-C", str(module)])
     else:
         texts = _filled(path, services=services, server=server, actor=actor)
     _write(_with_defaults(texts, path.parent), force=force)

@@ -19,8 +19,8 @@ EXPERIMENTS = {
         cache-early-refill hedged-requests million-rps""",
     "Diagnosis": "latency-spike debug-and-compare",
     "Real servers": """real-etcd real-redis-failover real-postgres-failover real-etcd-locks real-postgres-isolation
-        real-power-loss real-haproxy real-pgbouncer real-redis-wipe real-cassandra raft-vs-etcd faults-vs-etcd
-        region-faults-vs-etcd dynamo-vs-cassandra log-shipping-vs-postgres transactions-vs-postgres""",
+        real-power-loss real-haproxy real-pgbouncer real-redis-wipe real-cassandra real-hashicorp-raft raft-vs-etcd
+        faults-vs-etcd region-faults-vs-etcd dynamo-vs-cassandra log-shipping-vs-postgres transactions-vs-postgres""",
     "Bug hunts": """hunt-raft hunt-dynamo hunt-broker hunt-bully hunt-event-store hunt-events hunt-gossip
         hunt-multi-raft hunt-raft-like-etcd hunt-regions hunt-saga hunt-standbys hunt-transactions hunt-two-phase-commit
         hunt-worker""",

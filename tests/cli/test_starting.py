@@ -79,6 +79,12 @@ def test_every_new_experiment_has_the_current_defaults(option, tmp_path):
     assert not any("defaults:" in workflow.read_text() for workflow in tmp_path.rglob("*.yml"))
 
 
+def test_a_copy_comes_with_its_go_module_and_the_command_that_builds_it(tmp_path):
+    said = splitbrain("new", "mine", "--from", "real-hashicorp-raft")
+    assert "go build -C raft_store && splitbrain run mine.yaml" in said.out
+    assert {path.name for path in (tmp_path / "raft_store").iterdir()} == {"main.go", "store.go", "go.mod", "go.sum"}
+
+
 def test_a_copy_comes_with_the_files_that_it_builds_on(tmp_path):
     assert splitbrain("new", "mine", "--from", "dynamo-vs-cassandra").code == 0
     written = {path.name for path in tmp_path.iterdir() if path.is_file()}

@@ -134,6 +134,11 @@ def test_the_source_distribution_builds_a_stepper_that_gives_the_same_run(tmp_pa
     assert moody.run(tmp_path / "own").stored.summary.digest in printed
 
 
+def test_the_wheel_has_the_go_example(installed):
+    module = installed / "splitbrain/experiments/catalog/raft_store"
+    assert {path.name for path in module.iterdir()} == {"main.go", "store.go", "go.mod", "go.sum"}
+
+
 def test_the_wheel_has_the_pytest_plugin(installed):
     (entry_points,) = installed.glob("*.dist-info/entry_points.txt")
     assert "[pytest11]\npytest_splitbrain = pytest_splitbrain" in entry_points.read_text()

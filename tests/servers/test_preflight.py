@@ -43,6 +43,15 @@ def test_a_hunt_in_virtual_time_from_a_mac_is_refused_before_it_joins_the_cluste
     assert (said.code, "on the cluster's head" in line, "this is darwin" in line) == (3, True, True)
 
 
+@needs("virtual-servers")
+def test_a_go_server_that_is_not_built(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    assert splitbrain("new", "mine", "--from", "real-hashicorp-raft").code == 0
+    said = splitbrain("run", "mine.yaml", store=tmp_path / "runs")
+    (line,) = said.err.strip().splitlines()
+    assert (said.code, "is not built; run `go build -C raft_store -o raft_store`" in line) == (3, True), line
+
+
 def test_a_missing_program(tmp_path, monkeypatch):
     monkeypatch.setenv("PATH", str(tmp_path))
     assert "there is no program etcd on the PATH; install it" in run(tmp_path)

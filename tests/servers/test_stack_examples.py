@@ -1,5 +1,7 @@
 """The built-in experiments with a proxy, a pool and a database show their bug, and its fix."""
 
+import subprocess
+
 import pytest
 from support.command import splitbrain
 from support.real_servers import needs, run_unprivileged
@@ -18,3 +20,13 @@ def test_a_copy_meets_the_expectations_of_the_bug_and_of_the_fix(tmp_path, name)
     assert splitbrain("new", tmp_path / "mine", "--from", name).code == 0
     said = run_unprivileged("run", "mine.yaml", folder=tmp_path)
     assert (said.code, "2 of 2 runs ok" in said.out) == (0, True), said.out + said.err
+
+
+@pytest.mark.long
+@pytest.mark.timeout(900)
+@needs("virtual-servers", "go")
+def test_the_go_store_shows_its_bug_and_the_fix(tmp_path):
+    assert splitbrain("new", tmp_path / "mine", "--from", "real-hashicorp-raft").code == 0
+    subprocess.run(["go", "build", "-C", "raft_store"], cwd=tmp_path, check=True)
+    said = run_unprivileged("run", "mine.yaml", "--set", "repeat=3", "--jobs", 1, folder=tmp_path)
+    assert (said.code, "6 of 6 runs ok" in said.out) == (0, True), said.out + said.err
