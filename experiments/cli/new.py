@@ -260,16 +260,16 @@ def new(
     path = Path(name if name.endswith((".yaml", ".yml")) else f"{name}.yaml")
     if not re.fullmatch(r"[A-Za-z0-9][A-Za-z0-9._-]{0,79}", path.stem):
         raise BadRequest(f"{path.stem!r} is not a name for an experiment; use letters, digits, dots and dashes")
-    keys, build = ("file", "code", "server"), None
+    keys, build = ["file", "code", "server"], None
     if language is not None:
         texts = new_program.files(path, _yaml_string(path.stem), language)
-        keys, build = ("file", "code", "echo"), new_program.build_command(path, language)
+        keys, build = ["file", "code", "echo"], new_program.build_command(path, language)
     elif source is not None:
         texts = _copy_of(source, path)
         for module in (file.parent for file in texts if file.name == "go.mod"):
             with writing(module):
                 module.mkdir(exist_ok=True)
-            keys, build = ("file", "code"), shlex.join(["go", "build", "-C", str(module)])
+            keys, build = ["file", "code"], shlex.join(["go", "build", "-C", str(module)])
     else:
         texts = _filled(path, services=services, server=server, actor=actor)
     _write(_with_defaults(texts, path.parent), force=force)

@@ -68,7 +68,7 @@ def test_a_loop_pauses_until_the_timeout(tmp_path):
 @pytest.mark.parametrize("clock", CLOCKS)
 def test_a_fault_hits_the_server_that_reports_leading(tmp_path, clock):
     code, screen, errors = run(tmp_path, FOLLOW | {"role": ROLE}, clock=clock, chaos=[KILL], duration="3s")
-    assert (code, "failed: HTTP 307" in errors, "n1" in screen.partition("killed")[0]) == (0, False, True), screen
+    assert (code, "failed: HTTP 307" in errors, "n1 killed" in screen) == (0, False, True), screen
 
 
 @with_servers
