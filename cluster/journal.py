@@ -30,6 +30,7 @@ from splitbrain.actors.programs.client_events import AnswerIgnored, ProbeMessage
 from splitbrain.actors.programs.lines import ProgramFailed, ProgramReady
 from splitbrain.actors.real.events import (
     Answering,
+    ExitedAfterError,
     FailedBlocksLost,
     FailpointReached,
     FsyncFaultMissed,
@@ -38,6 +39,7 @@ from splitbrain.actors.real.events import (
     PowerLost,
     ProcessExited,
     ProcessRestarted,
+    RedirectedBy,
     RestartScheduled,
     SentinelDisagrees,
     ServerNotReady,
@@ -302,7 +304,7 @@ class FinalState(Event, frozen=True):
     left_out: tuple[tuple[str, str], ...] = ()  # name, and why
 
 
-OUTSIDE_DIGEST: tuple[type[Event], ...] = (Unanswered, Saturated)
+OUTSIDE_DIGEST: tuple[type[Event], ...] = (Unanswered, Saturated, ExitedAfterError, RedirectedBy)
 """Events that only explain a run. Earlier releases lack them, so digests and flight records leave them out."""
 _TAGS_OUTSIDE_DIGEST = [kind.__name__.encode() for kind in OUTSIDE_DIGEST]
 
@@ -341,6 +343,7 @@ FABRIC_EVENTS: tuple[type[Event], ...] = (
     RequestsOpen,
     NodeDrained,
     NodeReady,
+    RoleInGroup,  # only a run shows whether a real server's client names groups
     *OUTSIDE_DIGEST,
 )
 
@@ -369,7 +372,6 @@ OF_COMMANDS = (CommandSaved, CommandDone, CommandRefused, MembersChanged, Quorum
 
 OF_SERVERS = (
     RoleChanged,
-    RoleInGroup,
     ProcessExited,
     ServerNotReady,
     ProgramReady,

@@ -54,7 +54,7 @@ class Redirected(NamedTuple):
 class Probed(NamedTuple):
     """The container's server has answered for the first time, or with another role than before."""
 
-    role: tuple[Role, int] | None
+    role: tuple[Role, int] | tuple[Role, int, int] | None  # with its term, and perhaps its group
 
 
 class Ready(NamedTuple):

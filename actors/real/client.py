@@ -6,6 +6,7 @@ from splitbrain.actors.client import Client, Slot
 from splitbrain.actors.errors import outcome_of
 from splitbrain.actors.message import Message, NodeId, Value
 from splitbrain.actors.real.container import Answered, ContainerActor, Invocation, Redirected
+from splitbrain.actors.real.events import RedirectedBy
 from splitbrain.actors.request import Redirect, Reply, Request
 from splitbrain.actors.router import Router
 from splitbrain.actors.services.transactions.client import TransactionClient, TransactionWorkload
@@ -22,6 +23,7 @@ class RealClient(ContainerActor, TransactionClient):
     def __init__(self, node: Any, settings: Any) -> None:
         super().__init__(node, settings)
         self._redirected: set[int] = set()  # the processes whose open request a server has redirected
+        self._redirecting: set[NodeId] = set()  # the servers that have redirected any request
 
     def start(self) -> None:
         """Begin the workload in the next step, when the container is set."""
@@ -58,13 +60,19 @@ class RealClient(ContainerActor, TransactionClient):
     def on_redirected(self, answer: Redirected) -> None:
         slot, router = self.slot_of(answer.process, answer.serial), self._router
         if slot is not None and not answer.is_unreachable:
-            self._redirected.add(answer.process)
+            self._note_redirect(answer.server, answer.process)
         redirect = Redirect(answer.process, answer.serial, answer.leader)
         ends_session = router is not None and router.routing.choose == "session" and answer.leader is None
         if router is not None and (answer.is_unreachable or ends_session):
             self._on_refused(router, answer.server, slot, redirect)
         else:
             self.on_redirect(answer.server, redirect)
+
+    def _note_redirect(self, server: NodeId, process: int) -> None:
+        self._redirected.add(process)
+        if server not in self._redirecting:
+            self._redirecting.add(server)
+            self.node.emit(RedirectedBy(server))
 
     def _on_refused(self, router: Router, server: NodeId, slot: Slot | None, redirect: Redirect) -> None:
         """Leave a server that takes no connection. Only a session that has done nothing yet may go on at another."""

@@ -75,8 +75,11 @@ class Connection:
         """Roll back the open transaction, if there is one."""
         raise NotImplementedError
 
-    def role(self) -> tuple[Role, int] | None:
+    def role(self) -> tuple[Role, int] | tuple[Role, int, int] | None:
         """The server's role and term, as the server itself sees them; None if the system has no leader.
+
+        If each shard has its own leader, add the number of the server's group, from 0 to 999,999:
+        `("leader", term, 2)`. Leaders and terms are then compared only within a group.
 
         It is polled from inside the server's container, where no partition hides it. The server counts as started
         once this returns.

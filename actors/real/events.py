@@ -1,6 +1,6 @@
 """The events of a real server's processes. The check `servers-up` reads their exits and starts."""
 
-from splitbrain.actors.message import Event
+from splitbrain.actors.message import Event, NodeId
 
 
 class Answering(Event, frozen=True):
@@ -13,6 +13,19 @@ class ProcessExited(Event, frozen=True):
     command: str
     status: int  # negative for a signal
     log: str = ""  # the last lines of the server's output
+
+
+class ExitedAfterError(Event, frozen=True):
+    """In place of `ProcessExited`, if an injected error explains the exit. `DiskFailed` follows."""
+
+    status: int
+    log: str
+
+
+class RedirectedBy(Event, frozen=True):
+    """A server has sent the emitting client node to another one, for the first time."""
+
+    server: NodeId
 
 
 class RestartScheduled(Event, frozen=True):

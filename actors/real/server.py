@@ -10,7 +10,8 @@ import re
 from collections.abc import Mapping
 from typing import Annotated, Any, ClassVar, Literal
 
-from splitbrain.actors.election import RoleChanged
+from splitbrain.actors.election import Role, RoleChanged
+from splitbrain.actors.events.groups import RoleInGroup
 from splitbrain.actors.events.transactions import TriedAgain
 from splitbrain.actors.message import Event
 from splitbrain.actors.node import Node
@@ -157,6 +158,8 @@ class RealServer(ContainerActor):
         super().__init__(node, settings)
         self.settings = settings
         self.term = 0
+        self._role: Role = "follower"
+        self._group: int | None = None
         self._has_http_clients = _users_connection(settings) == STRICT_HTTP_CONNECTION
         self._has_answered = self._is_ready = self._is_terminated = self._awaits_restart = False
 
@@ -221,8 +224,14 @@ class RealServer(ContainerActor):
             self._has_answered = True
             self.node.emit(Answering())
         if probed.role is not None:
-            role, self.term = probed.role
-            self.node.emit(RoleChanged(role, self.term))
+            self._change_role(*probed.role)
+
+    def _change_role(self, role: Role, term: int, group: int | None = None) -> None:
+        if self._role == "leader" and group != self._group:  # it no longer leads the group that it has left
+            self._change_role("follower", self.term, self._group)
+        self._role, self.term, self._group = role, term, group
+        changed = RoleChanged(role, term)
+        self.node.emit(changed if group is None else RoleInGroup(group, changed))
 
     def on_exited(self, exited: Exited) -> None:
         self._announce_death()

@@ -71,7 +71,7 @@ class Agent:
                     if (text := str(described(self._spec.kind, error))) != last_error:
                         self._channel.send(ProbeFailed(last_error := text))
                 if isinstance(error, ConnectionRefusedError) and last and last.role and last.role[0] == "leader":
-                    self._channel.send(last := Probed(("follower", last.role[1])))  # its program has stopped serving
+                    self._channel.send(last := Probed(("follower", *last.role[1:])))  # it has stopped serving
                 is_starting = last is None and isinstance(error, OSError)  # not worth a traceback in the server's log
                 self._discard(connection, None if is_starting else error)
                 connection = None

@@ -92,7 +92,7 @@ class LinuxContainer:
         self.device: int | None = None  # the descriptor of its packet socket, once that exists
         self.earlier_device: int | None = None  # of a killed incarnation, which refuses connections until then
         self.resetter: Resetter | None = None  # while a fault resets some of its connections
-        self.on_exit: Callable[[], bool] = lambda: False  # returns whether it has handled a command's exit
+        self.on_exit: Callable[[Exited], bool] = lambda _: False  # returns whether it has handled a command's exit
         self.executing: set[int] = set()  # the numbers of its open commands
         self._running = len(spec.run)  # the server's commands that have not exited
         self._unreported = len(spec.run)  # the same, but exits that `on_exit` has handled count too
@@ -184,10 +184,11 @@ class LinuxContainer:
                 yield Executed(**value)
             else:
                 self._unreported -= 1
-                if not self.on_exit():
+                exited = Exited(value[0], value[1], self.output.excerpt())
+                if not self.on_exit(exited):
                     self.has_exited = True
                     self._running -= 1
-                    yield Exited(value[0], value[1], self.output.excerpt())
+                    yield exited
 
     def _await_exits(self) -> Iterator[Report]:
         """If an exit has closed a connection, its report must not come later than the packet."""

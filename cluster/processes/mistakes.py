@@ -16,6 +16,8 @@ if TYPE_CHECKING:
 ALWAYS = (NameError, ImportError, NotImplementedError)
 IN_OWN_CODE = (AttributeError, TypeError)  # libraries raise these too, when a connection breaks at a bad moment
 
+LAST_GROUP = 999_999  # that a target such as `leader of group 7` can name
+
 
 class WrongResult(Exception):
     """A method of a connection has returned a value of the wrong type."""
@@ -43,13 +45,19 @@ def as_value(result: Any) -> Value:
     return value
 
 
-def as_role(result: Any) -> tuple[Role, int] | None:
+def as_role(result: Any) -> tuple[Role, int] | tuple[Role, int, int] | None:
     """The result of `Connection.role`. Raises WrongResult."""
     match result:
         case None:
             return None
         case tuple(("follower" | "candidate" | "leader" as name, term)) if (type(name), type(term)) == (str, int):
             return name, term
+        case (name, term, group):
+            if type(group) is not int or not 0 <= group <= LAST_GROUP:
+                remedy = f"its third item, the group, must be an integer from 0 to {LAST_GROUP:,}"
+                raise WrongResult(f"role returned {reprlib.repr(result)}; {remedy}")
+            pair = as_role((name, term))
+            return pair and (pair[0], pair[1], group)
     import msgspec  # imported late, as above
 
     from splitbrain.actors.election import Role

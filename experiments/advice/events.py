@@ -40,7 +40,7 @@ def events_of(shown: Shown) -> list[Event]:
         event for fault in faults[first : first + MOST_FAULTS] for event in _of_fault(fault, recording.duration_ns)
     ]
     outages = [one for one in shown.seed.outages if one.spans_ms[0][0] <= end_ms and begin_ms <= one.spans_ms[-1][1]]
-    if outage := max(outages, key=lambda one: (words.cause_of(one) == harm.cause, one.length_ms), default=None):
+    if outage := max(outages, key=lambda one: (one.cause == harm.cause, one.length_ms), default=None):
         events += _of_outage(outage, recording)
     events += _of_harm(harm)
     if harm.cause and harm.cause.kind == "silent_server":
@@ -58,11 +58,13 @@ def _of_fault(fault: FaultEffect, duration_ns: int) -> Iterator[Event]:
 def _of_outage(outage: Outage, recording: Recording) -> Iterator[Event]:
     begin_ms, end_ms = outage.spans_ms[0][0], outage.spans_ms[-1][1]
     times = f", the first of {len(outage.spans_ms)} times" * (len(outage.spans_ms) > 1)
-    yield Event(begin_ms, words.cause_text(words.cause_of(outage)) + times)
+    yield Event(begin_ms, words.cause_text(outage.cause) + times)
     if outage.lasts_to_end:
         return
     text = ENDS[outage.kind].format(f" of {outage.service}" * bool(outage.service))
-    if outage.is_failover:
+    if outage.stalled_leaders:
+        text = f"{words.some(outage.stalled_leaders)} can write again"
+    elif outage.is_failover:
         topology = recording.topology
         servers = topology.services[outage.service] if outage.service else topology.servers
         elected = beliefs(recording.events, round(end_ms * 1e6))

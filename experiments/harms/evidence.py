@@ -23,7 +23,7 @@ from splitbrain.experiments.plan.real_servers import has_real_servers
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.recording.final_phase import before_final_wait
 from splitbrain.experiments.recording.span import Span
-from splitbrain.experiments.store.harms import DELIVERY, LOAD_CHANGE, Cause, Exit, FirstReply, Harm, Outage, OutageKind
+from splitbrain.experiments.store.harms import DELIVERY, LOAD_CHANGE, Cause, Exit, FirstReply, Harm, Outage
 from splitbrain.experiments.store.summary import NEVER_SENT
 from splitbrain.experiments.store.timeline import UserGroup
 from splitbrain.experiments.users.requests import FAILED, Group, Requests
@@ -227,11 +227,11 @@ def _errors(requests: Requests) -> NDArray[np.object_]:
 
 
 def _with_faults_named(facts: Facts) -> Facts:
-    """The outages of one kind and service that follow the same step become one."""
-    parts: dict[tuple[OutageKind, str, str], list[Outage]] = {}
+    """The outages with one cause that follow the same step become one."""
+    parts: dict[tuple[Cause, str], list[Outage]] = {}
     for outage in facts.outages:
         fault = facts.fault_before(outage.spans_ms[0][0] * 1e6 + SLACK_NS)
-        parts.setdefault((outage.kind, outage.service, fault), []).append(outage)
+        parts.setdefault((outage.cause, fault), []).append(outage)
     outages = (
         replace(
             same[-1],
@@ -241,6 +241,6 @@ def _with_faults_named(facts: Facts) -> Facts:
             is_failover=len(same) == 1 and same[0].is_failover,
             is_of_some_keys=any(outage.is_of_some_keys for outage in same),
         )
-        for (_, _, fault), same in parts.items()
+        for (_, fault), same in parts.items()
     )
     return replace(facts, outages=tuple(outages))

@@ -1,21 +1,34 @@
-"""The exits of servers that `restart` starts again. No check fails for them, and users may not notice them."""
+"""Each exit of a real server that nobody killed or stopped, whether or not `restart` or a fault excuses it."""
 
 from collections.abc import Callable, Iterator
 
-from splitbrain.actors.real.events import ProcessExited
+from msgspec.structs import replace
+
+from splitbrain.actors.message import NodeId
+from splitbrain.actors.real.container import CLEAN_STATUSES
+from splitbrain.actors.real.events import ExitedAfterError, ProcessExited
+from splitbrain.cluster.journal import NodeDraining, NodeStarted
 from splitbrain.cluster.processes.logs import fatal_line
-from splitbrain.experiments.recording import Recording
-from splitbrain.experiments.recording.restarted_exits import restarted_exits
+from splitbrain.experiments.recording import Recording, of_kinds
 from splitbrain.experiments.store.harms import Exit
 
 
 def exits_of(run: Recording, fault_at: Callable[[int], str]) -> Iterator[Exit]:
-    """One for each server, status and step that it followed. Exits before the run are a part of the start."""
-    for node, server in sorted(restarted_exits(run).items()):
-        alike: dict[tuple[str, int], list[tuple[int, str]]] = {}
-        for seen in server.exits:
-            if seen.time_ns > 0 and isinstance(event := seen.event, ProcessExited):
-                alike.setdefault((fault_at(seen.time_ns), event.status), []).append((seen.time_ns, event.log))
-        for (fault, status), own in alike.items():
-            (at_ns, log), name = own[0], run.topology.name(node)
-            yield Exit(server=name, status=status, count=len(own), at_ms=at_ns / 1e6, line=fatal_line(log), fault=fault)
+    """One for each server, status and step that it followed. Those before the run are counted apart."""
+    alike: dict[tuple[NodeId, bool, str, int], list[Exit]] = {}
+    draining: set[NodeId] = set()
+    for seen in of_kinds(run.events, ProcessExited, ExitedAfterError, NodeDraining, NodeStarted):
+        match seen.event:
+            case NodeDraining():
+                draining.add(seen.node)
+            case NodeStarted():
+                draining.discard(seen.node)
+            case ExitedAfterError(status=status) if seen.node in draining and status in CLEAN_STATUSES:
+                pass  # a planned stop during a fault of the disk
+            case ProcessExited(status=status, log=log) | ExitedAfterError(status=status, log=log):
+                name, at_ms = run.topology.name(seen.node), seen.time_ns / 1e6
+                fault = fault_at(seen.time_ns) if seen.time_ns > 0 else ""
+                ended = Exit(server=name, status=status, count=1, at_ms=at_ms, line=fatal_line(log), fault=fault)
+                alike.setdefault((seen.node, ended.is_before_run, fault, status), []).append(ended)
+    for key in sorted(alike, key=lambda key: key[0]):
+        yield replace(alike[key][0], count=len(alike[key]))

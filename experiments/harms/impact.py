@@ -11,7 +11,7 @@ from splitbrain.experiments.harms.classes import classify
 from splitbrain.experiments.harms.evidence import Evidence, Mask
 from splitbrain.experiments.harms.severity import worst_first
 from splitbrain.experiments.harms.throughput import Throughput
-from splitbrain.experiments.store.harms import VERSION, AsUsual, Harm, Impact
+from splitbrain.experiments.store.harms import VERSION, AsUsual, Exit, Harm, Impact
 from splitbrain.experiments.store.timeline import UserGroup
 from splitbrain.experiments.users.requests import percentiles
 
@@ -48,7 +48,7 @@ def impact_of(run: Evidence, calm: Calm | None = None) -> Impact:
         usual_harms = [*(one for one in usual_harms if one.kind != "lost"), *usual_losses]
     else:
         usual_harms += facts.losses or ()
-    usual_exits = {(one.server, one.status) for one in calm.evidence.facts.exits} if calm else set()
+    usual_exits = set(map(_exit_kind, calm.evidence.facts.exits if calm else ()))
     return Impact(
         users=facts.users,
         harms=worst_first(harms),
@@ -61,7 +61,7 @@ def impact_of(run: Evidence, calm: Calm | None = None) -> Impact:
         has_all_writes=facts.losses == (),
         checks_losses=facts.checks_losses or facts.losses is not None,
         is_against_calm=calm is not None,
-        exits=tuple(one for one in facts.exits if (one.server, one.status) not in usual_exits),
+        exits=tuple(one for one in facts.exits if _exit_kind(one) not in usual_exits),
         start_harms=worst_first(replace(harm, is_throughout=False) for harm in start_harms),
         as_usual=tuple(as_usual),
         version=VERSION,
@@ -113,3 +113,7 @@ def _is_usual_loss(loss: Harm, usual_harms: Sequence[Harm]) -> bool:
         for one in alike
         if one.is_overwritten == loss.is_overwritten
     )
+
+
+def _exit_kind(ended: Exit) -> tuple[str, int, bool]:
+    return ended.server, ended.status, ended.is_before_run

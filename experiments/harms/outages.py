@@ -7,6 +7,7 @@ from typing import get_args
 from splitbrain.actors.settings import SECOND
 from splitbrain.experiments.checkers.linearizable.models.key_value import READS
 from splitbrain.experiments.harms.calls import called_services, needed_services
+from splitbrain.experiments.harms.conditions import Nodes
 from splitbrain.experiments.harms.states import State, states_of
 from splitbrain.experiments.metrics.downtime import table_of
 from splitbrain.experiments.plan import Plan
@@ -48,6 +49,7 @@ def _outages(plan: Plan, run: Recording, service: str, kind: OutageKind) -> Iter
             # A buffer may hide the beginning of a stall. Otherwise, early answers are those of other keys.
             begin_ns = answered_ns if is_stall or answered_ns == end_ns else begin_ns
         if begin_ns < end_ns:
+            staying = _staying_leaders(states, first, last) if kind == "no_leader" else ()
             yield Outage(
                 kind=kind,
                 length_ms=(end_ns - begin_ns) / 1e6,
@@ -56,7 +58,15 @@ def _outages(plan: Plan, run: Recording, service: str, kind: OutageKind) -> Iter
                 is_failover=is_gap and (begin_ns, end_ns) == whole and _is_failover(around),
                 lasts_to_end=end_ns == span.end_ns,
                 is_of_some_keys=any(state.short_keys for state in states[first : last + 1]),
+                stalled_leaders=tuple(map(run.topology.name, sorted(staying))),
             )
+
+
+def _staying_leaders(states: Sequence[State], first: int, last: int) -> Nodes:
+    """The stalled leaders that kept their role in all states from `first` to `last`, and that nobody then replaced."""
+    during = (state.stalled_leaders for state in states[first : last + 1] if "no_leader" in state.lacks)
+    after = (state.answering or () for state in states[last + 1 : last + 2])
+    return states[first].stalled_leaders.intersection(*during, *after)
 
 
 def _affected(plan: Plan, run: Recording, service: str, span: Span, *, with_indirect: bool) -> list[Requests]:

@@ -154,7 +154,7 @@ class Result:
             shown += [(first, self._caption(kind)), *((other, "") for other in others)]
         outages = self.typical.outages if is_whole else self.outages
         phrases, causes = [*self._problems(), *filter(None, [self.untested])], []
-        said = {words.cause_text(words.cause_of(outage)) for outage in outages}
+        said = {words.cause_text(outage.cause) for outage in outages}
         for phrase, caption in shown:
             harm, seed, runs, rest = phrase
             cause = "" if _cause_text(harm) in said else _cause_text(harm)
@@ -198,9 +198,9 @@ class Result:
     @property
     def outages(self) -> list[Outage]:
         """All the time of each outage that is the cause of a phrase, and of the longest."""
-        longest = [words.cause_of(self.typical.outage)] if self.typical.outage else []
+        longest = [self.typical.outage.cause] if self.typical.outage else []
         causes = dict.fromkeys((*(shown.harm.cause for shown in self.shown), *longest))
-        alike = ([outage for outage in self.typical.outages if words.cause_of(outage) == cause] for cause in causes)
+        alike = ([outage for outage in self.typical.outages if outage.cause == cause] for cause in causes)
         return [reduce(_both, outages) for outages in alike if outages]
 
     def _problems(self) -> Iterator[Statement]:

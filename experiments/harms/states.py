@@ -31,6 +31,7 @@ class State(NamedTuple):
     lacks: tuple[OutageKind, ...]  # the gravest first
     answering: Nodes | None  # the servers that can answer, such as the leader; None: the record does not show
     short_keys: Set[tuple[int, Level]] = frozenset()  # if only some keys lack replicas: their partitions and levels
+    stalled_leaders: Nodes = frozenset()  # if it lacks a leader only because their disks finish no write
 
 
 class _Ability(NamedTuple):
@@ -83,7 +84,8 @@ def _states(
         if condition.down.issuperset(servers):
             lacks = {"no_server", *lacks} - {"too_few_replicas"}
         in_order = tuple(kind for kind in _GRAVEST_FIRST if kind in lacks)
-        yield State(Span(begin_ns, end_ns), condition, in_order, frozenset() if lacks else answering, short_keys)
+        span, stalled = Span(begin_ns, end_ns), leaders.stalled() if leaders else frozenset()
+        yield State(span, condition, in_order, frozenset() if lacks else answering, short_keys, stalled)
 
 
 def _without_leader(plan: Plan, run: Recording, part: ServicePlan) -> Callable[[Condition, bool], _Ability]:

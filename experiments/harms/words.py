@@ -220,6 +220,8 @@ def cause_text(cause: Cause) -> str:
             return f"no {'leader' if cause.kind == 'no_leader' else 'server'}{of_service} in reach"
         case "too_few_replicas" if cause.is_cut_off:
             return f"too few replicas{of_service} in reach"
+        case "no_leader" if leaders := cause.stalled_leaders:
+            return f"{some(leaders)} {'stay leaders' if leaders[1:] else 'stays leader'}{of_service}"
         case "no_leader":
             return f"no leader{of_service} with a quorum"
         case "too_few_replicas":
@@ -256,10 +258,14 @@ def exits_text(exits: Sequence[Exit]) -> str:
 
 
 def exits_note(exits: Sequence[Exit]) -> str:
-    """Why the first of them came."""
-    first = min(exits, key=lambda one: one.at_ms)
-    how = f"signal {-first.status}" if first.status < 0 else f"status {first.status}"
-    return f"{first.server} ended with {how}" + f", after {one_line(first.line)}" * bool(first.line)
+    """The first few reasons, each with its servers."""
+    servers: dict[str, list[str]] = {}
+    for ended in sorted(exits, key=lambda ended: ended.at_ms):
+        how = f"signal {-ended.status}" if ended.status < 0 else f"status {ended.status}"
+        how += " before the run" * ended.is_before_run + f", after {one_line(ended.line)}" * bool(ended.line)
+        servers.setdefault(how, []).append(ended.server)
+    reasons = [f"{some(sorted(set(names)))} ended with {how}" for how, names in servers.items()]
+    return "; ".join(reasons[:MOST_NAMED])
 
 
 def untested_note(steps: Sequence[StepRecord]) -> str:
@@ -271,15 +277,11 @@ def untested_note(steps: Sequence[StepRecord]) -> str:
     return short_lists(". Also, ".join(texts))
 
 
-def cause_of(outage: Outage) -> Cause:
-    return Cause(kind=outage.kind, service=outage.service)
-
-
 def outage_text(outage: Outage) -> str:
     """`new leader after 1.2 s`, `no leader with a quorum for 15 s`."""
     if outage.is_failover:
         return f"new leader{f' of {outage.service}' * bool(outage.service)} after {length_text(outage.length_ms)}"
-    return _spaced(cause_text(cause_of(outage)), "for some keys" * outage.is_of_some_keys, _lengths_text(outage))
+    return _spaced(cause_text(outage.cause), "for some keys" * outage.is_of_some_keys, _lengths_text(outage))
 
 
 def usual_wait_texts(impact: Impact) -> Iterator[str]:

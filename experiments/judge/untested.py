@@ -16,7 +16,7 @@ from splitbrain.actors.errors import meaning_of
 from splitbrain.actors.history import Operation
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.node import Actor
-from splitbrain.actors.real.events import Answering, ServerNotReady
+from splitbrain.actors.real.events import Answering, RedirectedBy, ServerNotReady
 from splitbrain.actors.settings import SECOND
 from splitbrain.cluster.journal import NodeStarted
 from splitbrain.experiments.checkers.coverage import NO_SUCCESS, UNSEEN, Coverage, Gap, coverages
@@ -134,8 +134,10 @@ def _of_compares(answers: Sequence[_Answers], *, is_called: bool) -> Iterator[Ga
 
 def _of_servers(plan: Plan, run: Recording, groups: Sequence[_Answers], seen: Sequence[Coverage]) -> Iterator[Gap]:
     """Each clause that applies to a server. `seen` has the parts of the history in which reads saw effects."""
-    answers, replied = _answers_among(groups), {group.server for group in groups}
+    answers = _answers_among(groups)
     last_ns = {group.server: group.last_ns for group in sorted(answers, key=lambda group: group.last_ns)}
+    # A server that redirects and never answers is idle, even if it has also sent errors.
+    replied = ({group.server for group in groups} - _redirecting(run)) | last_ns.keys()
     latest_ns, restarts_ns = max(last_ns.values(), default=-1), _restarts_ns(run)
     written_ns = _first_write_ns(run.history) if any(group.function == "write" for group in answers) else 0
     readers = {group.server for group in answers if any(part.may_see(group.workload, group.function) for part in seen)}
@@ -179,6 +181,11 @@ def _blind(parts: Sequence[Coverage], servers: Iterable[NodeId], since_ns: int) 
 def _redirects(plan: Plan, system: type[Actor]) -> bool:
     """Whether a system sends clients to its leader by design. The followers of real servers often answer themselves."""
     return system.client_choice == "leader" or (kind_of(plan).can("read_messages") and RoleChanged in system.events)
+
+
+def _redirecting(run: Recording) -> set[NodeId]:
+    """The real servers that have sent a client to another one."""
+    return {seen.event.server for seen in of_kinds(run.events, RedirectedBy) if isinstance(seen.event, RedirectedBy)}
 
 
 def _restarts_ns(run: Recording) -> dict[NodeId, int]:

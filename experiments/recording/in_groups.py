@@ -20,8 +20,8 @@ def has_groups(run: Recording) -> bool:
 
 
 def may_have_groups(run: Recording) -> bool:
-    """Whether the run's system may have several groups, judging by the events that it can emit."""
-    return any(issubclass(kind, InGroup) for kind in run.system_events or ())
+    """Whether the run's system may have several groups, judging by the events that it can emit or has emitted."""
+    return any(issubclass(kind, InGroup) for kind in run.system_events or ()) or has_groups(run)
 
 
 def is_new_group(part: Recording) -> bool:

@@ -10,7 +10,7 @@ from splitbrain.actors.real.events import (
     FailedBlocksLost,
     FsyncFaultMissed,
     PowerLost,
-    ProcessExited,
+    ServerNotReady,
     ShellStarted,
     UnsyncedNames,
 )
@@ -32,7 +32,6 @@ from splitbrain.experiments.recording.error_replies import FailedCall, errors_re
 from splitbrain.experiments.recording.fault_hits import Hit, hits
 from splitbrain.experiments.recording.final_phase import before_final_wait
 from splitbrain.experiments.recording.long_history import LongHistory
-from splitbrain.experiments.recording.restarted_exits import restarted_exits
 from splitbrain.experiments.recording.span import measured
 from splitbrain.experiments.run.drain_remarks import drain_remarks
 from splitbrain.experiments.run.timeline import timeline_of
@@ -45,7 +44,7 @@ ERRORS_KEPT = 3
 
 def effects_of(plan: Plan, recording: Recording) -> Effects:
     """The effect of each fault, and what became of each step."""
-    of_shells = (*_of_shells(recording), *islice(_of_restarts(recording), KEPT))
+    of_shells = tuple(_of_shells(recording))
     recording = before_final_wait(recording)
     reasons = _reasons(recording)
     hit, recovered = list(hits(recording)), recoveries(recording, SharedCounts(recording))
@@ -201,27 +200,15 @@ def _power_cut_ns(recording: Recording, node: int, undone_ns: int) -> int:
 
 
 def _of_shells(recording: Recording) -> Iterator[str]:
-    """The outcomes of commands and of damage to files, and the failures of servers that these excuse."""
+    """The outcomes of commands and of damage to files, and the servers that these excuse from being ready."""
     if not any(of_kinds(recording.events, ShellStarted)):
         return
     from splitbrain.experiments.recording.shell_runs import excused_failures, shell_runs  # lazy: few runs have any
 
     yield from (command.text for command in shell_runs(recording)[:KEPT])
-    for seen in excused_failures(recording)[:KEPT]:
+    for seen in [seen for seen in excused_failures(recording) if isinstance(seen.event, ServerNotReady)][:KEPT]:
         name = recording.topology.name(seen.node)
-        what = f"exited with status {seen.event.status}" if isinstance(seen.event, ProcessExited) else "was not ready"
-        yield f"{name} {what} at {seconds(seen.time_ns)}, which command or bit_rot allows; see logs/{name}.log"
-
-
-def _of_restarts(recording: Recording) -> Iterator[str]:
-    """The exits of each server that has the setting `restart`."""
-    for node, server in sorted(restarted_exits(recording).items()):
-        name, last = recording.topology.name(node), server.exits[-1]
-        assert isinstance(last.event, ProcessExited)
-        times = f" {len(server.exits):,} times, last" if len(server.exits) > 1 else ""
-        end = "was ready again after a restart" if server.is_ready else "was not ready again when the run ended"
-        when = f"at {seconds(last.time_ns)} with status {last.event.status}"
-        yield f"{name} exited{times} {when}, and {end}; see logs/{name}.log"
+        yield f"{name} was not ready at {seconds(seen.time_ns)}, which command or bit_rot allows; see logs/{name}.log"
 
 
 def _failed_flows(recording: Recording) -> Iterator[str]:

@@ -28,6 +28,7 @@ class Cause(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     error: str = ""  # of the kind `error`: the commonest one
     timeout_ms: float | None = None  # of the kind `silent_server`: how long its clients wait
     has_retry: bool = False  # and whether they send a request again
+    stalled_leaders: tuple[str, ...] = ()  # as in `Outage`
 
 
 class Reply(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
@@ -109,10 +110,15 @@ class Outage(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     is_failover: bool = False  # of `no_leader`: one span, which began with a fault and ended with a new leader
     lasts_to_end: bool = False
     is_of_some_keys: bool = False  # of `too_few_replicas`: other keys had theirs, at least for a part of its time
+    stalled_leaders: tuple[str, ...] = ()  # of `no_leader`: they kept their role throughout, but could not write
+
+    @property
+    def cause(self) -> Cause:
+        return Cause(kind=self.kind, service=self.service, stalled_leaders=self.stalled_leaders)
 
 
 class Exit(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
-    """The times that a server with `restart` ended by itself with one status, after one step."""
+    """The times that a real server ended by itself with one status, after one step."""
 
     server: str
     status: int  # negative for a signal
@@ -120,6 +126,10 @@ class Exit(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     at_ms: float  # of the first
     line: str = ""  # of its output, which most likely says why
     fault: str = ""  # as in `Harm`; empty before the first
+
+    @property
+    def is_before_run(self) -> bool:
+        return self.at_ms <= 0
 
 
 class Impact(msgspec.Struct, frozen=True, kw_only=True):

@@ -131,7 +131,7 @@ def test_damage_survives_a_loss_of_power_and_no_exit_is_a_violation(run):
 def test_the_summary_names_a_pattern_without_a_match_and_the_exits(run):
     remarks = "\n".join(run.result.stored.summary.effects.remarks)
     assert "no file matches; the largest that can be damaged: state, version" in remarks
-    assert "n3 exited with status 7" in remarks
+    assert ("n3", 7) in {(ended.server, ended.status) for ended in run.result.stored.summary.impact.exits}
 
 
 def test_the_run_waits_for_the_last_heal_which_restarts_no_running_server(run):

@@ -4,6 +4,7 @@ import pytest
 from hypothesis import example, given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
+from support.command import splitbrain as command
 from support.real_servers import needs, run_unprivileged
 from support.requirements import skip_without
 from support.shell_servers import write_experiment
@@ -39,20 +40,22 @@ def test_a_server_starts_once_after_its_exit_and_never_while_a_fault_holds_it(fa
 
 @virtual
 @pytest.mark.parametrize(
-    ("commands", "is_valid", "remark"),
+    ("commands", "is_valid", "text"),
     [
-        ([SERVE, EXITS_ONCE], True, "with status 3, and was ready again"),
-        (f"{COUNT}; test $starts = 2; {SERVE}", True, "with status 1, and was ready again"),
-        pytest.param(f"{COUNT}; test $starts = 1; ({SERVE}) & sleep 0.5", False, "not ready", marks=pytest.mark.long),
-        pytest.param("exit 4", False, "exited 6 times", marks=pytest.mark.long),
-        pytest.param("exit 0", False, "exited 6 times", marks=pytest.mark.long),
+        ([SERVE, EXITS_ONCE], True, "n1 ended with status 3, after exit"),
+        (f"{COUNT}; test $starts = 2; {SERVE}", True, "n1 ended with status 1 before the run"),
+        pytest.param(
+            f"{COUNT}; test $starts = 1; ({SERVE}) & sleep 0.5", False, "n1 ended with status 1", marks=pytest.mark.long
+        ),
+        pytest.param("exit 4", False, "n1 exits 6 times", marks=pytest.mark.long),
+        pytest.param("exit 0", False, "n1 exits 6 times", marks=pytest.mark.long),
     ],
     ids=["once", "before the run", "for ever", "never ready", "a daemon"],
 )
-def test_exits_are_shown_and_fail_only_a_server_that_keeps_exiting(tmp_path, commands, is_valid, remark):
+def test_exits_are_shown_and_fail_only_a_server_that_keeps_exiting(tmp_path, commands, is_valid, text):
     (run,) = splitbrain.run(experiment(nodes=1, system=server(run=commands, restart="200ms")), store=tmp_path).runs
     assert run.verdicts["servers-up"].valid is is_valid
-    assert remark in (run.stored.path / "summary.json").read_text()
+    assert text in " ".join(command("show", "@last", store=tmp_path).out.split())
 
 
 @virtual

@@ -113,4 +113,5 @@ def test_an_exit_after_a_failed_fsync_is_no_error(run):
     assert run.seen("start", "n3", (run.during("fatal")[1], float("inf")))
     failures = [seen for seen in run.recording.events if isinstance(seen.event, DiskFailed | ProcessExited)]
     assert [(failure.node, failure.event) for failure in failures] == [(2, DiskFailed("fsync failed"))]
+    assert [(ended.server, ended.fault) for ended in run.run.stored.summary.impact.exits] == [("n3", "fatal")]
     assert run.run.ok

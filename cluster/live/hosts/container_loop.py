@@ -11,7 +11,8 @@ from typing import Any, TypeAlias
 
 from splitbrain.actors.message import Message, NodeId
 from splitbrain.actors.node import Stored
-from splitbrain.actors.real.container import ContainerActor, Packet, RunShell
+from splitbrain.actors.real.container import ContainerActor, Exited, Packet, RunShell
+from splitbrain.actors.real.events import ExitedAfterError
 from splitbrain.cluster.control import LinkRule
 from splitbrain.cluster.engine.due import DELIVER, FAIL, TIMER
 from splitbrain.cluster.failures import FabricError
@@ -198,9 +199,10 @@ class ContainerLoop(HostLoop):
     def is_syncing(self, node_id: NodeId) -> bool:
         return node_id in self.nodes and self._hosted[node_id].hooks.is_syncing()
 
-    def _stop_after_injected_error(self, node: HostedNode) -> bool:
+    def _stop_after_injected_error(self, node: HostedNode, exited: Exited) -> bool:
         driven = self.nodes[node.id]
         if (reason := node.hooks.why_exited(node.container, driven.impairments)) is not None:
+            self.publish(node.id, ExitedAfterError(exited.status, exited.log))
             self.push(self.now_ns, FAIL, node.id, node.id, (driven.incarnation, reason))
         return reason is not None
 

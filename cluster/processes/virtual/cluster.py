@@ -11,8 +11,8 @@ from functools import partial
 from pathlib import Path
 
 from splitbrain.actors.message import Event, Message, NodeId
-from splitbrain.actors.real.container import ContainerActor, Executed, Packet, RunShell
-from splitbrain.actors.real.events import FailpointReached, ShellEnded
+from splitbrain.actors.real.container import ContainerActor, Executed, Exited, Packet, RunShell
+from splitbrain.actors.real.events import ExitedAfterError, FailpointReached, ShellEnded
 from splitbrain.actors.settings import SECOND
 from splitbrain.cluster import shell
 from splitbrain.cluster.engine.drive import NEVER, DrivenNode
@@ -193,11 +193,12 @@ class VirtualCluster:
             self._with_network.add(request.number)
         self.containers[node].execute(request.number, request.command, request.timeout_ns / SECOND)
 
-    def _stop_after_injected_error(self, node: DrivenNode) -> bool:
+    def _stop_after_injected_error(self, node: DrivenNode, exited: Exited) -> bool:
         container = self.containers[node.id]
         recent_failure = "a call failed" if container.disk.has_just_failed(container.monotonic_ns()) else None
         if (reason := disk_failure(container.disk, node.impairments, recent_failure=recent_failure)) is None:
             return False
+        self._loop.publish(node.id, ExitedAfterError(exited.status, exited.log))
         self._loop.push(self._loop.now_ns, FAIL, node.id, node.id, (node.incarnation, reason))
         return True
 

@@ -53,7 +53,7 @@ class VirtualContainer:
         topology, (kind, settings) = setup.topology, system_of(setup, node)
         self.name, self.settings = topology.name(node), settings
         self.on_change: Callable[[], None] = lambda: None  # called when `idle_ns` or `reports` may have changed
-        self.on_exit: Callable[[], bool] = lambda: False  # returns whether it has handled a command's exit
+        self.on_exit: Callable[[Exited], bool] = lambda _: False  # returns whether it has handled a command's exit
         self.reports: list[Report] = []
         self.impairments = HEALTHY
         self.has_exited = False
@@ -260,9 +260,11 @@ class VirtualContainer:
     def _report(self, report: Exited | Executed) -> None:
         if isinstance(report, Executed):
             self.reports.append(report)
-        elif not self.on_exit():
+            return
+        exited = report._replace(log=self._transcript.last_lines(self._node, self.settings))
+        if not self.on_exit(exited):
             self.has_exited = True
-            self.reports.append(report._replace(log=self._transcript.last_lines(self._node, self.settings)))
+            self.reports.append(exited)
 
     def _on_connection(self, change: network.ConnectionChange) -> None:
         if change.is_outgoing and change.what != "closed":

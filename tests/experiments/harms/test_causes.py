@@ -15,6 +15,7 @@ from splitbrain.experiments.harms.outages import outages_of
 from splitbrain.experiments.harms.words import outage_text
 from splitbrain.experiments.metrics.downtime import table_of
 from splitbrain.experiments.recording import of_kinds
+from splitbrain.experiments.recording.leadership import beliefs
 from splitbrain.experiments.recording.long_history import LongHistory
 from splitbrain.experiments.recording.recording import HeldEvents
 from splitbrain.experiments.store.harms import Cause
@@ -126,6 +127,19 @@ def test_a_leader_that_steps_down_with_an_error_was_not_silent(seen):
 def test_a_stall_that_a_buffer_hides_is_no_outage(seen, settings, kinds):
     run = seen(system={"dynamo": settings}, chaos=for_3s(slow_fsync={"nodes": "all", "time": "3s"}))
     assert [outage.kind for outage in run.outages] == kinds
+
+
+@pytest.mark.parametrize("nodes", ["n1", ["n1", "n2"], ["n2", "n3"], "all"])
+@pytest.mark.parametrize("election_timeout", ["500ms..600ms", "5s..6s"])
+def test_a_stalled_leader_stays_in_each_outage_that_ends_before_the_next_election(seen, nodes, election_timeout):
+    raft = {"raft": RAFT["raft"] | {"election_timeout": election_timeout}}
+    run = seen(system=raft, chaos=for_3s(slow_fsync={"nodes": nodes, "time": "3s"}))
+    leaders = beliefs(run.recording.events, run.recording.end_ns)
+    is_stalled = leaders[0].node in run.recording.faults[0].nodes
+    replaced_ms = leaders[1].start_ns / 1e6 if leaders[1:] else float("inf")
+    stays = [is_stalled and outage.spans_ms[0][1] < replaced_ms for outage in run.outages]
+    assert [outage_text(outage).startswith("n1 stays leader for ") for outage in run.outages] == stays
+    assert run.cause().stalled_leaders == ("n1",) * stays[0]
 
 
 def test_a_disk_that_is_only_slow_is_no_outage(seen):

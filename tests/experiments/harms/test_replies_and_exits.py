@@ -11,6 +11,7 @@ from support.stores.made_harms import harm, result, run, table, users
 
 from splitbrain.experiments.harms.replies import nothing_found
 from splitbrain.experiments.harms.result import whole
+from splitbrain.experiments.harms.words import exits_note
 from splitbrain.experiments.store.harms import Cause, Exit, FirstReply, Reply
 
 virtual = skip_without("virtual-servers")
@@ -29,12 +30,24 @@ while True:
         status = request.split()[1][1:4].decode()
         peer.sendall(f"HTTP/1.1 {{status}} X\\r\\nContent-Length: {len(BODY) + 1}\\r\\n\\r\\n{BODY}\\x1b".encode())
 """
+PANICS = r"""
+import os, socket, sys
+listener, file = socket.create_server(("", 8000)), open("data", "w")
+while True:
+    with listener.accept()[0] as peer:
+        if peer.recv(9999):
+            try:
+                os.fsync(file)
+            except OSError:
+                sys.exit("panic: [/b] no term\x1b\n\ngoroutine 8 [running]:" + "\nmain.save()\n\t/main.go:7 +0xae" * 9)
+            peer.sendall(b"HTTP/1.1 200 X\r\nContent-Length: 0\r\n\r\n")
+"""
 
 
-def screen_and_json(folder, client, workload, **keys):
+def screen_and_json(folder, client, workload, *, source=SERVER, restart="100ms", **keys):
     """Of a run whose server answers with the status in the path."""
-    (folder / "server.py").write_text(SERVER)
-    server = {"run": 'exec "$PYTHON" -S "$CLIENT_DIR/server.py"', "clock": "virtual", "restart": "100ms"}
+    (folder / "server.py").write_text(source)
+    server = {"run": 'exec "$PYTHON" -S "$CLIENT_DIR/server.py"', "clock": "virtual", "restart": restart}
     system = {"server": server | {"client": {"http": 8000, **client}}}
     file = {"name": "web", "cluster": {"nodes": 1}, "system": system, "workload": workload, "duration": "1s", **keys}
     (folder / "web.yaml").write_text(json.dumps(file))
@@ -74,6 +87,23 @@ def test_an_exit_stands_in_the_row_of_the_step_before_it(tmp_path):
     assert screen.count("n1 exits [") == 1
     assert "n1 ended with status 1, after lost the pool" in screen
     assert [(one["server"], one["count"], one["fault"]) for one in record["exits"]] == [("n1", 1, "poison")]
+
+
+@virtual
+@pytest.mark.parametrize("restart", [None, "100ms"])
+def test_a_panic_that_a_fault_excuses_is_shown_once_with_its_message(tmp_path, restart):
+    chaos = [{"at": "300ms", "for": "400ms", "failed_fsync": {"nodes": "n1"}}]
+    workload = {"calls": {"rate": "20/s", "mix": {"page": "100%"}}}
+    screen, record = screen_and_json(tmp_path, {"page": "GET /"}, workload, source=PANICS, restart=restart, chaos=chaos)
+    assert screen.count(r"n1 ended with status 1, after panic: [/b] no term\x1b") == 1
+    assert [(ended["count"], ended["fault"]) for ended in record["exits"]] == [(1, "failed_fsync")]
+    assert record["ok"]
+
+
+def test_an_earlier_exit_hides_no_other_reason():
+    lines = {"n1": "bye", "n2": "panic: gap", "n3": "bye"}
+    exits = [Exit(server=server, status=2, count=1, at_ms=5, line=line) for server, line in lines.items()]
+    assert exits_note(exits) == "n1 and n3 ended with status 2, after bye; n2 ended with status 2, after panic: gap"
 
 
 @given(st.lists(st.tuples(st.sampled_from(users(function="read")), st.sampled_from([200, 404, 500]))))
