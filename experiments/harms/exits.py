@@ -10,13 +10,15 @@ from splitbrain.actors.real.events import ExitedAfterError, ProcessExited
 from splitbrain.cluster.journal import NodeDraining, NodeStarted
 from splitbrain.cluster.processes.logs import fatal_line
 from splitbrain.experiments.recording import Recording, of_kinds
+from splitbrain.experiments.recording.restarted_exits import restarted_exits
 from splitbrain.experiments.store.harms import Exit
 
 
 def exits_of(run: Recording, fault_at: Callable[[int], str]) -> Iterator[Exit]:
     """One for each server, status and step that it followed. Those before the run are counted apart."""
-    alike: dict[tuple[NodeId, bool, str, int], list[Exit]] = {}
+    alike: dict[tuple[NodeId, bool, bool, str, int], list[Exit]] = {}
     draining: set[NodeId] = set()
+    restarted = {(seen.node, seen.time_ns) for server in restarted_exits(run).values() for seen in server.exits}
     for seen in of_kinds(run.events, ProcessExited, ExitedAfterError, NodeDraining, NodeStarted):
         match seen.event:
             case NodeDraining():
@@ -26,9 +28,16 @@ def exits_of(run: Recording, fault_at: Callable[[int], str]) -> Iterator[Exit]:
             case ExitedAfterError(status=status) if seen.node in draining and status in CLEAN_STATUSES:
                 pass  # a planned stop during a fault of the disk
             case ProcessExited(status=status, log=log) | ExitedAfterError(status=status, log=log):
-                name, at_ms = run.topology.name(seen.node), seen.time_ns / 1e6
                 fault = fault_at(seen.time_ns) if seen.time_ns > 0 else ""
-                ended = Exit(server=name, status=status, count=1, at_ms=at_ms, line=fatal_line(log), fault=fault)
-                alike.setdefault((seen.node, ended.is_before_run, fault, status), []).append(ended)
+                ended = Exit(
+                    server=run.topology.name(seen.node),
+                    status=status,
+                    count=1,
+                    at_ms=seen.time_ns / 1e6,
+                    line=fatal_line(log),
+                    fault=fault,
+                    has_restart=(seen.node, seen.time_ns) in restarted,
+                )
+                alike.setdefault((seen.node, ended.is_before_run, ended.has_restart, fault, status), []).append(ended)
     for key in sorted(alike, key=lambda key: key[0]):
         yield replace(alike[key][0], count=len(alike[key]))

@@ -126,10 +126,18 @@ class Exit(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     at_ms: float  # of the first
     line: str = ""  # of its output, which most likely says why
     fault: str = ""  # as in `Harm`; empty before the first
+    has_restart: bool = True  # whether the setting `restart` applied to it
 
     @property
     def is_before_run(self) -> bool:
         return self.at_ms <= 0
+
+
+def exits_by_key(exits: tuple[Exit, ...]) -> dict[str, tuple[Exit, ...]]:
+    """For `--json`, where `exits` has only those during the run to which `restart` applied."""
+    restarted = tuple(ended for ended in exits if ended.has_restart and not ended.is_before_run)
+    others = tuple(ended for ended in exits if ended not in restarted)
+    return {"exits": restarted} | ({"other_exits": others} if others else {})
 
 
 class Impact(msgspec.Struct, frozen=True, kw_only=True):

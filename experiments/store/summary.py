@@ -6,7 +6,7 @@ from typing import Any, Literal, TypeAlias
 import msgspec
 
 from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.store.harms import Impact
+from splitbrain.experiments.store.harms import Impact, exits_by_key
 from splitbrain.experiments.store.timeline import Timeline, Users
 
 FORMAT = 1
@@ -206,7 +206,10 @@ class Summary(msgspec.Struct, frozen=True, kw_only=True):
         plain["not_tested"] = msgspec.to_builtins(self.untested_steps)
         optional = (name for name in ("notes", "no_value", "untested", "not_tested", "machines") if plain[name])
         impact = plain["impact"] or {}
-        return {name: plain[name] for name in (*CONTRACT, *optional)} | {key: impact.get(key, []) for key in OF_IMPACT}
+        of_impact = {key: impact.get(key, []) for key in OF_IMPACT}
+        if self.impact:
+            of_impact |= msgspec.to_builtins(exits_by_key(self.impact.exits))
+        return {name: plain[name] for name in (*CONTRACT, *optional)} | of_impact
 
 
 def notes_on(steps: Sequence[StepRecord]) -> list[str]:

@@ -12,7 +12,7 @@ from splitbrain.experiments.harms.severity import GRAVE as GRAVE_KINDS
 from splitbrain.experiments.harms.severity import total_severity, worst_first
 from splitbrain.experiments.over_seeds import OverSeeds
 from splitbrain.experiments.overview.results import Run
-from splitbrain.experiments.store.harms import Harm, Impact
+from splitbrain.experiments.store.harms import Harm, Impact, exits_by_key
 
 Mark: TypeAlias = Literal["lost_writes", "failed_check", "not_ok", "not_recovered", "unknown", "stale_reads", "slower"]
 MARKS: tuple[Mark, ...] = get_args(Mark)  # the gravest first
@@ -157,6 +157,7 @@ class Survival(NamedTuple):
 def _cell_record(cell: Outcome, gravest: Place) -> dict[str, Any]:
     _, summary = gravest.shown
     impact = summary.impact or Impact()
+    exits = tuple(ended for place in cell.places for ended in place.result.exits)
     return {
         "downtime_ms": cell.downtime_ms,
         "place": cell.place,
@@ -165,7 +166,7 @@ def _cell_record(cell: Outcome, gravest: Place) -> dict[str, Any]:
         "usual_harms": _plain(impact.usual_harms),
         "start_harms": _plain(impact.start_harms),
         "outages": _plain(impact.outages),
-        "exits": _plain(tuple(one for place in cell.places for one in place.result.exits)),
+        **{key: _plain(listed) for key, listed in exits_by_key(exits).items()},
         "not_tested": _untested(cell.places),
         "run": summary.run,
         "places": list(map(_place_record, cell.places)),

@@ -96,7 +96,8 @@ def test_a_panic_that_a_fault_excuses_is_shown_once_with_its_message(tmp_path, r
     workload = {"calls": {"rate": "20/s", "mix": {"page": "100%"}}}
     screen, record = screen_and_json(tmp_path, {"page": "GET /"}, workload, source=PANICS, restart=restart, chaos=chaos)
     assert screen.count(r"n1 ended with status 1, after panic: [/b] no term\x1b") == 1
-    assert [(ended["count"], ended["fault"]) for ended in record["exits"]] == [(1, "failed_fsync")]
+    assert [(ended["count"], ended["fault"]) for ended in record["other_exits"]] == [(1, "failed_fsync")]
+    assert record["exits"] == []
     assert record["ok"]
 
 
