@@ -50,7 +50,13 @@ def _has_pidfd_getfd():
     return sys.platform == "linux" and call(PIDFD_GETFD, -1, 0, 0) < 0 and ctypes.get_errno() == errno.EBADF
 
 
+def _has_go(release):
+    command = ["go", "list", "-f", '{{join context.ReleaseTags " "}}', "unsafe"]
+    return shutil.which("go") and release in subprocess.run(command, capture_output=True, text=True).stdout.split()
+
+
 CHECKS = {
+    "go1.22": (lambda: _has_go("go1.22"), "put Go 1.22 or later on the PATH"),
     "cassandra": ((cassandra_server.home() / "lib").exists, f"set CASSANDRA_HOME, or run `{cassandra_server.FETCH}`"),
     "pidfd_getfd": (_has_pidfd_getfd, "in Docker, add `--security-opt seccomp=unconfined`"),
     "linux": (lambda: sys.platform == "linux", "it uses /proc or devices of Linux"),

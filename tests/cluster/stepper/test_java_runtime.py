@@ -35,7 +35,14 @@ def flag(name, output):
 
 
 @pytest.mark.parametrize(
-    "command", ["java {}", "JAVA_TOOL_OPTIONS={} java", "JDK_JAVA_OPTIONS={} java", "_JAVA_OPTIONS={} java"]
+    "command",
+    [
+        "java {}",
+        "echo {} > options; java @options",
+        "JAVA_TOOL_OPTIONS={} java",
+        "JDK_JAVA_OPTIONS={} java",
+        "_JAVA_OPTIONS={} java",
+    ],
 )
 def test_the_users_options_stay_and_win(command):
     output = in_node(f"{command.format('-XX:MaxInlineLevel=7')} {PRINT_FLAGS}")
@@ -49,6 +56,13 @@ def test_the_users_options_stay_and_win(command):
 )
 def test_a_jvm_gets_the_option_however_a_script_starts_it(command):
     assert flag("BackgroundCompilation", in_node(command + PRINT_FLAGS)) == "false"
+
+
+def test_a_launcher_that_executes_itself_again_keeps_all_options():
+    other_jvm = "mkdir -p lib/server; touch lib/server/libjvm.so; export LD_LIBRARY_PATH=$PWD/lib/server"
+    output = in_node(f"{other_jvm}; _JAVA_LAUNCHER_DEBUG=1 java -XX:MaxInlineLevel=7 {PRINT_FLAGS}")
+    assert "mustsetenv: TRUE" in output
+    assert (flag("BackgroundCompilation", output), flag("MaxInlineLevel", output)) == ("false", "7")
 
 
 def test_a_jvm_prints_no_notice():
