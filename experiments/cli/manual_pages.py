@@ -1,5 +1,7 @@
 """The reference pages that need the upper layers: commands.md from the help texts, adversaries.md from docstrings."""
 
+from collections import Counter
+from collections.abc import Iterable, Sequence
 from inspect import cleandoc
 
 import click
@@ -9,31 +11,61 @@ from splitbrain.experiments.hunt.adversaries.table import ADVERSARIES, THEMES
 from splitbrain.experiments.hunt.themes import OF_ONE_SYSTEM
 from splitbrain.experiments.reference.markup import code_list, fill_page, link, prose, table
 
+_Option = tuple[str, str]
+"""The flags of an option, and its help."""
+
+_COMMON_FLAGS = ("--current-code", "--store DIRECTORY", "--json")
+
 
 def commands_md() -> str:
     """The whole page."""
     root = click.Context(cli, info_name="splitbrain")
     overview = [(link(name), HELP[name]) for name in dict.fromkeys(sum(SECTIONS.values(), ()))]
+    common = [option for option in _options(_context("run", root)) if option[0] in _COMMON_FLAGS]
     parts = []
     for name in sorted(COMMANDS):
-        parts += _command(name, root)
-    return fill_page("commands", overview=table(("command", "purpose"), overview), commands=parts)
+        parts += _command(_context(name, root), common)
+    return fill_page(
+        "commands", overview=table(("command", "purpose"), overview), common=_option_table(common), commands=parts
+    )
 
 
-def _command(name: str, parent: click.Context, level: int = 2) -> list[str]:
-    """The section of a command, followed by those of its subcommands."""
+def _command(context: click.Context, common: list[_Option], inherited: Sequence[_Option] = ()) -> list[str]:
+    """The section of a command, followed by those of its subcommands.
+
+    The `common` options appear only in the usage line, and the `inherited` ones only in the parent's section.
+    """
+    command, path, options = context.command, context.command_path, _options(context)
+    flags = (f"[{option[0]}]" for option in options if option in common)
+    usage = " ".join((path, *flags, *command.collect_usage_pieces(context)))
+    parts = [f"{'#' * len(path.split())} {path.removeprefix('splitbrain ')}", f"```text\n{usage}\n```"]
+    parts += map(_help_paragraph, cleandoc(command.help or "").split("\n\n"))
+    parts.append(_option_table(option for option in options if option not in (*common, *inherited)))
+    if isinstance(command, click.Group):
+        children = [_context(name, context) for name in command.list_commands(context)]
+        counts = Counter(option for child in children for option in _options(child) if option not in common)
+        shared = [option for option, count in counts.items() if count == len(children) > 1]
+        if shared:
+            parts += ["Every subcommand takes these options:", _option_table(shared)]
+        for child in children:
+            parts += _command(child, common, shared)
+    return parts
+
+
+def _context(name: str, parent: click.Context) -> click.Context:
     assert isinstance(parent.command, click.Group)
     command = parent.command.get_command(parent, name)
     assert command is not None
-    context = click.Context(command, parent, info_name=name)
-    usage = " ".join((context.command_path, *command.collect_usage_pieces(context)))
-    parts = [f"{'#' * level} {context.command_path.removeprefix('splitbrain ')}", f"```text\n{usage}\n```"]
-    parts += map(_help_paragraph, cleandoc(command.help or "").split("\n\n"))
-    records = (option.get_help_record(context) for option in command.params if isinstance(option, click.Option))
-    parts.append(table(("option", "meaning"), ((f"`{flags}`", text) for flags, text in filter(None, records))))
-    for inner in command.list_commands(context) if isinstance(command, click.Group) else ():
-        parts += _command(inner, context, level + 1)
-    return parts
+    return click.Context(command, parent, info_name=name)
+
+
+def _options(context: click.Context) -> list[_Option]:
+    records = (option.get_help_record(context) for option in context.command.params if isinstance(option, click.Option))
+    return list(filter(None, records))
+
+
+def _option_table(options: Iterable[_Option]) -> str:
+    return table(("option", "meaning"), ((f"`{flags}`", text) for flags, text in options))
 
 
 def _help_paragraph(text: str) -> str:

@@ -1,6 +1,6 @@
 """docs/reference/file.md: the experiment file, key by key, from the models that read it."""
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 from splitbrain.actors.programs.workload import ProgramWorkload
 from splitbrain.actors.protocols.raft.settings import RaftSettings
@@ -12,7 +12,7 @@ from splitbrain.actors.workload import Phase, Retry, Workload
 from splitbrain.experiments import defaults
 from splitbrain.experiments.reference import glossary
 from splitbrain.experiments.reference.key_tables import allowed_values, default_of
-from splitbrain.experiments.reference.markup import code_list, fill_page, prose, settings_table, table
+from splitbrain.experiments.reference.markup import code_list, fill_page, link, prose, settings_table, table
 from splitbrain.experiments.spec.file_model import FileModel, Key, fields_of
 from splitbrain.experiments.spec.models import ClaimFile, ExperimentFile, FinalFile, HuntFile, cluster_model
 from splitbrain.experiments.spec.points import FIXED
@@ -155,8 +155,7 @@ def _workloads() -> Iterator[str]:
     for name, kind in (("retry", Retry), ("phases", Phase)):
         yield from (f"#### {name}", prose((kind.__doc__ or "").split("\n\n")[0]), _settings(kind))
     yield from ("### Settings of Maelstrom's workloads", _settings(ProgramWorkload))
-    for term in glossary.workloads():
-        yield from _section(term)
+    yield from _sections(glossary.workloads())
 
 
 def _systems() -> Iterator[str]:
@@ -168,25 +167,36 @@ def _systems() -> Iterator[str]:
     )
     for title, kind in reversed(SHARED.items()):
         yield from (f"### {title}", _settings(kind))
-    for term in glossary.systems():
-        yield from _section(term)
+    yield from _sections(glossary.systems())
 
 
-def _section(term: glossary.Term) -> Iterator[str]:
-    """A workload or a system, with links to the settings that it shares."""
-    kind = term.settings or Settings
-    links = [link for base, link in reversed(_LINKS.items()) if issubclass(kind, base)]
-    yield from (f"### {term.name}", prose(term.paragraph))
-    if links and kind is not RaftSettings:  # whose link leads to this section
-        yield f"It has the {' and '.join(links)}."
-    if kind not in SHARED.values():
-        yield _settings(kind)
+def _sections(terms: Iterable[glossary.Term]) -> Iterator[str]:
+    """Each workload or system, with links to the settings that it inherits or shares with an earlier one."""
+    tables: dict[str, list[glossary.SettingRow]] = {}
+    for term in terms:
+        kind = term.settings or Settings
+        links = [f"the {text}" for base, text in reversed(_LINKS.items()) if issubclass(kind, base)]
+        rows = [] if kind in SHARED.values() else _rows(kind)
+        for name, earlier in tables.items():
+            shared = [row for row in rows if row in earlier]
+            if len(shared) > 1:  # a single row is quicker to read than to look up
+                links.append(f"the keys {code_list(row.key for row in shared)} of {link(name)}")
+                rows = [row for row in rows if row not in shared]
+        tables[term.name] = rows
+        yield from (f"### {term.name}", prose(term.paragraph))
+        if links and kind is not RaftSettings:  # whose link leads to this section
+            yield f"It has {' and '.join(links)}."
+        yield settings_table(rows)
 
 
 def _settings(kind: type[Settings]) -> str:
-    """The table of a class's settings, without the rows that it inherits unchanged from a class with a table."""
+    return settings_table(_rows(kind))
+
+
+def _rows(kind: type[Settings]) -> list[glossary.SettingRow]:
+    """A class's settings, without those that it inherits unchanged from a class with a table."""
     bases: list[type[Settings]] = [*_LINKS, Workload]
     base = next((other for other in bases if other is not kind and issubclass(kind, other)), None)
     inherited = set(glossary.settings_rows(base)) if base else set()
     rows = (row for row in glossary.settings_rows(kind) if row.key != "mutant")  # `_systems` explains that key
-    return settings_table(glossary.brief(row) for row in rows if row not in inherited)
+    return [glossary.brief(row) for row in rows if row not in inherited]

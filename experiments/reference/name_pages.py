@@ -22,27 +22,37 @@ def checkers_md() -> str:
     """Every checker with what it needs and finds, then the anomalies and the models."""
     terms = sorted(glossary.checkers(), key=lambda term: term.name)
     parts = [table(("checker", "guarantee"), ((link(term.name), term.line) for term in terms))]
+    first_with: dict[str, str] = {}
     for term in terms:
-        parts += [f"## {term.name}", prose(term.paragraph), _checker_facts(CHECKERS[term.name])]
+        checker = CHECKERS[term.name]
+        inputs = _checker_inputs(checker)
+        if inputs and (first := first_with.setdefault(inputs, term.name)) != term.name:
+            inputs = f"- **Workloads and models:** as for {link(first)}\n"
+        parts += [f"## {term.name}", prose(term.paragraph), inputs + _checker_facts(checker)]
     anomalies = ((f"`{name}`", one.meaning, ", ".join(map(link, one.checkers))) for name, one in ANOMALIES.items())
     models = ((f"`{term.name}`", term.line, glossary.model_functions(term.name)) for term in glossary.models())
     return fill_page(
         "checkers",
         checkers=parts,
+        of_last_reads=", ".join(link(term.name) for term in terms if CHECKERS[term.name].reads_the_end),
         anomalies=table(("anomaly", "meaning", "found by"), anomalies),
         models=table(("model", "object", "functions (and aliases)"), models),
     )
 
 
-def _checker_facts(checker: Checker) -> str:
+def _checker_inputs(checker: Checker) -> str:
+    """The list items on what a checker accepts; empty if it accepts any workload."""
+    if not checker.models:
+        return ""
     workloads = code_list(name for name, kind in WORKLOADS.items() if checker.understands(kind))
+    return f"- **Workloads:** {workloads or 'none that is built in'}\n- **Models:** {code_list(checker.models)}\n"
+
+
+def _checker_facts(checker: Checker) -> str:
     bound = duration_text(checker.within_ns) if checker.within_ns else ""
     facts = {
-        "Workloads": (workloads or "none that is built in") if checker.models else "",
-        "Models": code_list(checker.models),
         "Needs one of the events": code_list(event.__name__ for event in checker.events),
         "Default of `within`": bound and f"`{bound}`{', or more if the run needs it' if checker.fits_bound else ''}",
-        "Final reads": "it checks the [last reads](../guides/checking.md#final-reads)" if checker.reads_the_end else "",
         "Anomalies": code_list(checker.finds),
         "Detects violations of": "; ".join(checker.properties),
     }
@@ -54,10 +64,14 @@ def faults_md() -> str:
     terms = sorted(glossary.faults(), key=lambda term: term.name)
     rows = ((link(term.name), term.line, code_list(_fabrics_of(term.name)), _real_systems(term.name)) for term in terms)
     parts = [table(("fault", "effect", "fabrics", "real servers"), rows)]
+    shared = [row for row in glossary.settings_rows(FAULTS["loss"]) if row.key in ("nodes", "peers", "direction")]
+    parts += ["### Shared keys", settings_table(shared)]
     for term in terms:
+        keys = code_list(row.key for row in term.rows() if row in shared)
         needs = code_list(message.__name__ for message in FAULTS[term.name].asks)
-        parts += [f"## {term.name}", prose(term.paragraph), needs and f"The system must handle the messages {needs}."]
-        parts.append(settings_table(term.rows()))
+        notes = (keys and f"It takes [{keys}](#shared-keys).", needs and f"The system must handle the messages {needs}.")
+        parts += [f"## {term.name}", prose(term.paragraph), " ".join(filter(None, notes))]
+        parts.append(settings_table(row for row in term.rows() if row not in shared))
     return fill_page("faults", faults=parts)
 
 

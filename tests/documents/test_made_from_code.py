@@ -50,9 +50,20 @@ def test_a_section_and_the_settings_that_it_links_to_have_exactly_the_rows_of_it
             shown = {}
             for anchor in (*of_all, *linked, term.name):
                 shown |= rows_by_key(sections[anchor])
+            for keys, anchor in re.findall(r"the keys ([`\w, ]+) of \[.*?\]\(#(.*?)\)", sections[term.name]):
+                shown |= {key: rows_by_key(sections[anchor])[key] for key in re.findall(r"\w+", keys)}
             whole = rows_by_key(markup.settings_table(map(glossary.brief, glossary.settings_rows(term.settings))))
             assert bool(whole.pop("mutant", "")) == bool(re.search(f"These systems have it:.*`{term.name}`", text))
             assert shown == whole, term.name
+
+
+def test_a_fault_and_the_shared_keys_that_it_names_have_exactly_the_rows_of_its_class(pages):
+    sections = dict(section.split("\n", 1) for section in re.split(r"\n##+ ", pages["reference/faults.md"]))
+    shared = rows_by_key(sections["Shared keys"])
+    for term in glossary.faults():
+        named = "".join(re.findall(r"\[(.*)\]\(#shared-keys\)", sections[term.name]))
+        shown = rows_by_key(sections[term.name]) | {key: shared[key] for key in re.findall(r"\w+", named)}
+        assert shown == rows_by_key(markup.settings_table(term.rows())), term.name
 
 
 def rows_by_key(text):
