@@ -14,7 +14,7 @@ CONCEPTS: dict[str, dict[str, str]] = {
             "All runs that one command started together; `@last-group` names the latest. A group of users is the "
             "clients of one region and workload that call one function."
         ),
-        "design": "A variant at one point of the matrix: a column in the table of scenarios.",
+        "design": "A variant at one point of the matrix: a column in the table of harms.",
         "scenario": (
             "What happens to each design: a named schedule, or overrides, under `scenarios`. Screens call a scenario "
             "with faults a failure."
@@ -121,7 +121,7 @@ CONCEPTS: dict[str, dict[str, str]] = {
             "The time until a request is answered. Percentiles of waits count unanswered requests as the slowest, "
             "whereas the latency metrics leave them out."
         ),
-        "strip": "A line of blocks that shows when some users were served during a run.",
+        "strip": "A small chart of when some users' requests failed, or were refused, stale or slow.",
         "anomaly": "A named kind of violation, such as a stale read or a lost update.",
         "invariant": "A condition on the state of nodes that their own code asserts after every handler.",
         "metric": "A value measured in a run, such as latency_p99_ms. `splitbrain list metrics` shows them all.",

@@ -19,6 +19,7 @@ from splitbrain.experiments.spec.points import FIXED
 from splitbrain.experiments.spec.schedule import MORE_STEP_KEYS, STEP_KEYS, chaos_model, step_model
 from splitbrain.experiments.spec.sizing import SizeFile, SumFile
 from splitbrain.experiments.spec.warning_table import Warn
+from splitbrain.experiments.workloads import WORKLOADS
 
 EXAMPLES = {
     "name": "raft-under-partition",
@@ -182,10 +183,11 @@ def _sections(terms: Iterable[glossary.Term]) -> Iterator[str]:
             if len(shared) > 1:  # a single row is quicker to read than to look up
                 links.append(f"the keys {code_list(row.key for row in shared)} of {link(name)}")
                 rows = [row for row in rows if row not in shared]
-        tables[term.name] = rows
+        if term.kind == "workload" or term.name not in WORKLOADS:  # else a link would lead to the workload
+            tables[term.name] = rows
         yield from (f"### {term.name}", prose(term.paragraph))
         if links and kind is not RaftSettings:  # whose link leads to this section
-            yield f"It has {' and '.join(links)}."
+            yield f"It has {', and '.join(links)}."
         yield settings_table(rows)
 
 

@@ -69,7 +69,10 @@ def faults_md() -> str:
     for term in terms:
         keys = code_list(row.key for row in term.rows() if row in shared)
         needs = code_list(message.__name__ for message in FAULTS[term.name].asks)
-        notes = (keys and f"It takes [{keys}](#shared-keys).", needs and f"The system must handle the messages {needs}.")
+        notes = (
+            keys and f"It takes [{keys}](#shared-keys).",
+            needs and f"The system must handle the messages {needs}.",
+        )
         parts += [f"## {term.name}", prose(term.paragraph), " ".join(filter(None, notes))]
         parts.append(settings_table(row for row in term.rows() if row not in shared))
     return fill_page("faults", faults=parts)
