@@ -36,10 +36,23 @@ def main() -> None:
     PICTURES.mkdir(exist_ok=True)
     with tempfile.TemporaryDirectory() as folder, sync_playwright() as playwright:
         browser = playwright.chromium.launch(executable_path=shutil.which("chromium"))
+        _failures(browser, Path(folder))
         report(browser, Path(folder))
         _debugger(browser, Path(folder))
         chapter(browser, Path(folder))
         browser.close()
+
+
+def _failures(browser: "Browser", folder: Path) -> None:
+    """Take the README's picture: the table of harms of `failures.yaml`, about as wide as GitHub shows it."""
+    splitbrain(folder, "run", str(PICTURES / "failures.yaml"))
+    splitbrain(folder, "report", "@last-group", "--out", str(folder / "failures.html"))
+    page = browser.new_page(viewport={"width": 1000, "height": 1400}, device_scale_factor=2)
+    page.goto((folder / "failures.html").as_uri())
+    table = "div:has(> .harm-legend)"
+    no_selection = ".harms button { border-color: transparent !important }"
+    style = f"{table} {{ padding: 1px {MARGIN}px {MARGIN}px }} {no_selection}"
+    page.locator(table).first.screenshot(path=PICTURES / "failures.png", style=style)
 
 
 def report(browser: "Browser", folder: Path) -> None:

@@ -96,7 +96,7 @@ def table_of(folder, *, is_whole=False):
 
 
 @pytest.mark.parametrize("seeds", [1, pytest.param(8, marks=pytest.mark.long)])
-def test_the_readmes_comparison_fits_one_screen_and_ends_with_its_answer(seeds, tmp_path):
+def test_the_demos_comparison_fits_one_screen_and_ends_with_its_answer(seeds, tmp_path):
     out = splitbrain("run", "raft-vs-dynamo", "--repeat", seeds).out
     lines, table = out.splitlines(), table_of(tmp_path)
     assert len(lines) <= 40
