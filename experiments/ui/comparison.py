@@ -26,9 +26,11 @@ SIDES = {"chosen": "as chosen", "variant": "by variant", "setting": "by settings
 
 @routes.get("/compare")
 def compare() -> Response:
-    """Compare the rows that the address picks, or else all that pass its filters."""
+    """Compare the rows that the address picks, or else all that pass its filters, by default with the oldest."""
     picked = request.args.getlist("pick")
     chosen = rows_named(picked) if picked else matching_rows()
+    if not any(row.tag for row in chosen):  # a tag has runs of any age
+        chosen.sort(key=lambda row: row.first.created_ns)
     entries = list({entry.folder: entry for row in chosen for entry in row.current}.values())
     if not 0 < len(entries) <= MOST_RUNS:
         raise BadRequest(f"These are {len(entries):,} runs. Choose or filter between 1 and {MOST_RUNS:,}.")
@@ -59,9 +61,11 @@ def _runs_of(row: Row, readable: OpenedRuns) -> list[StoredRun]:
 def _split(chosen: list[Row], entries: Sequence[Entry]) -> tuple[str, list[Row]]:
     """A key of SIDES, and the sides. By default one row is split, and runs that differ only in their seed are one."""
     settings = differing(entries)
+    started_ns = {row.first.group: row.first.created_ns for row in rows_of(entries, "group")}
 
     def rank(row: Row) -> tuple[object, ...]:
-        return _has_failures(row), row.title, [natural_order(row.setting(path)) for path in settings]
+        values = [natural_order(row.setting(path)) for path in settings]
+        return started_ns[row.first.group], _has_failures(row), row.title, values
 
     splits = {
         "chosen": chosen,

@@ -27,6 +27,11 @@ def result_of(entry: Entry) -> str:
     return "not ok" if has_failure else "unknown"
 
 
+def result_text(result: str) -> str:
+    """A key of RESULTS in words. An unknown run does not pass, so it is not ok, as in the terminal."""
+    return "not ok: unknown" if result == "unknown" else result
+
+
 def reason_of(entry: Entry) -> str:
     """The checks and expectations that did not pass."""
     outcomes = (entry.verdicts | entry.unmet).items()
@@ -36,4 +41,4 @@ def reason_of(entry: Entry) -> str:
 def badge(result: str, text: str = "") -> Markup:
     """A result with its sign, or another text in its style."""
     style, sign = RESULTS[result]
-    return h("span", h("span", sign, aria_hidden="true"), text or result, cls=f"word {style}")
+    return h("span", h("span", sign, aria_hidden="true"), text or result_text(result), cls=f"word {style}")

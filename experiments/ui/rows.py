@@ -164,6 +164,20 @@ def labels_of(rows: Sequence[Row], *, known: str = "", more: Iterable[list[str]]
     return [" ".join(filter(None, label[1:])) for label in labels]
 
 
+def settings_by_group(groups: Sequence[Row]) -> dict[str, list[str]]:
+    """For each group's name, the settings in which the groups of its experiment differ, such as `fsync=2ms`."""
+    by_experiment: dict[str, list[Row]] = {}
+    for group in groups:
+        if settings_of(group.first):
+            by_experiment.setdefault(group.first.experiment, []).append(group)
+    texts: dict[str, list[str]] = {}
+    for rows in by_experiment.values():
+        paths = differing([entry for row in rows for entry in row.entries])
+        names = short_names([path for path in paths if len({row.setting(path) for row in rows}) > 1])
+        texts |= {row.name: [f"{name}={row.setting(path) or '-'}" for path, name in names.items()] for row in rows}
+    return texts
+
+
 def rows_named(names: Sequence[str]) -> list[Row]:
     """The rows with these names or tags, each once. Raises NotFound."""
     entries = served_entries()

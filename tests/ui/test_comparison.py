@@ -46,3 +46,15 @@ def test_a_saved_page_has_the_reports_answer_and_refers_to_no_server(client_of, 
     assert saved.headers["Content-Disposition"].startswith("attachment")
     assert {address[:1] for address in re.findall(r' (?:href|src)="(?!data:)([^"]*)"', saved.text)} == {"#"}
     assert "the-token" not in saved.text + shown
+
+
+def test_the_older_group_is_the_baseline_in_any_order_of_ticking(client_of, tmp_path):
+    file, store = write(tmp_path, SMALL), tmp_path / "runs"
+    for fsync in ("9ms", "1ms"):
+        splitbrain("run", file, "--repeat", "2", "--jobs", "1", "--set", f"cluster.fsync={fsync}", store=store)
+    client, runs = client_of(store), [entry.run for entry in entries(store)]
+    older, newer = dict.fromkeys(entry.group for entry in entries(store))
+    for picked in ([older, newer], [newer, older], runs[::-1]):
+        assert ">fsync=1ms against fsync=9ms<" in client.get("/compare", query_string={"pick": picked}).text
+    page = client.get("/compare", query_string={"pick": [older, newer], "baseline": newer}).text
+    assert ">fsync=9ms against fsync=1ms<" in page

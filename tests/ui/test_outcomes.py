@@ -52,3 +52,11 @@ def test_the_menu_of_metrics_leads_with_downtime_and_keeps_those_that_it_replace
     names = metrics_among(entries(swept))
     assert names[:2] == ["availability", "downtime_ms"]
     assert min(map(names.index, ("uptime", "longest_outage_ms"))) > names.index("latency_p99_ms")
+
+
+def test_a_group_shows_the_settings_in_which_those_of_its_experiment_differ(client_of, tmp_path):
+    for name, fsync in (("sizes", "1ms"), ("other", "5ms"), ("sizes", "9ms")):
+        file = write(tmp_path, FILE.replace("sizes", name) + VARIANTS)
+        splitbrain("run", file, "--jobs", "1", "--set", f"cluster.fsync={fsync}", store=tmp_path)
+    names = re.findall('<th scope="row">(.*?)</th>', client_of(tmp_path).get(HOME).text)
+    assert [re.findall('class="remark".*?>(.*?)<', name) for name in names] == [["fsync=9ms"], [], ["fsync=1ms"]]

@@ -200,6 +200,14 @@ def test_a_failure_of_the_best_settings_in_another_command_is_named(client_of, s
     assert "same settings, and safe failed" in shown(client_of(swept_once), sort="latency_p50_ms")
 
 
+def test_a_starved_run_is_not_ok_as_in_the_terminal(client_of, swept_once, altered):
+    altered[0].ok, altered[0].too_small, altered[0].unmet = False, True, {"latency_p99_ms < 50": "unknown"}
+    client = client_of(swept_once)
+    assert listed(client, result="not ok") == listed(client, result="unknown") == [altered[0].run]
+    assert re.search("not ok: unknown<.*?>the machine was too small", shown(client))
+    assert "1 not ok: unknown" in shown(client, by="group")
+
+
 def test_one_setting_is_not_blamed_for_another(client_of, swept_once, altered):
     page = shown(client_of(swept_once), "/compare", pick=[altered[0].run, altered[-1].run])
     assert "dynamo fsync=4ms against raft fsync=500us" in page

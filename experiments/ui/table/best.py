@@ -12,7 +12,7 @@ from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.report.markup import Child, h
 from splitbrain.experiments.store.naming import some
 from splitbrain.experiments.ui.layout import address, changed_address, menu
-from splitbrain.experiments.ui.rows import Row, variant_key
+from splitbrain.experiments.ui.rows import Row, rows_named, variant_key
 from splitbrain.experiments.ui.run_settings import differing, short_names
 from splitbrain.experiments.ui.served import served_entries
 from splitbrain.experiments.ui.table.cells import best_first, in_column, regions_of, value_text
@@ -103,7 +103,7 @@ def _against(best: Row, rival: Row, metric: str) -> Child:
     sides = [Row("variant", row.entries).name for row in (rival, best)]
     usual = [name for name in COMPARED if name in best.first.metrics]
     compared = [] if metric in (*usual, WORST_OUTAGE) else [metric, *usual]
-    comparison = address("/compare", pick=sides, y=metric, metric=compared)
+    comparison = address("/compare", pick=sides, baseline=rows_named(sides)[0].name, y=metric, metric=compared)
     return (
         f"The next that counts with other settings{f' ({changes})' if changes else ''} is ",
         _link(rival),

@@ -13,8 +13,8 @@ from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.report.markup import Child, Markup, h
 from splitbrain.experiments.ui.group_result import group_result
 from splitbrain.experiments.ui.layout import address, changed_address
-from splitbrain.experiments.ui.results import RESULTS, badge, result_of
-from splitbrain.experiments.ui.rows import Row
+from splitbrain.experiments.ui.results import RESULTS, badge, result_of, result_text
+from splitbrain.experiments.ui.rows import NAMED_SETTINGS, Row, settings_by_group
 from splitbrain.experiments.ui.run_settings import short_names
 from splitbrain.experiments.ui.table.listing import PAGE_ROWS, Listing
 from splitbrain.experiments.ui.table.outcome import outcome_of
@@ -33,7 +33,9 @@ def drawn_table(listing: Listing) -> Child:
     """The current page of the table."""
     ranked = listing.rows if listing.is_ranked else []
     best = {metric: best_value(ranked, metric, listing.doubts) for metric in listing.metrics}
-    rows = [_row(listing, row, best) for row in listing.rows[listing.offset : listing.offset + PAGE_ROWS]]
+    on_page = listing.rows[listing.offset : listing.offset + PAGE_ROWS]
+    differences = settings_by_group(on_page) if listing.kind == "group" else {}
+    rows = [_row(listing, row, best, differences=differences.get(row.name, [])) for row in on_page]
     table = h("table", h("thead", _headings(listing)), h("tbody", rows), cls="runs")
     return h("div", table, cls="frame", id="rows", tabindex="0", role="region", aria_label="Runs"), _foot(listing)
 
@@ -69,7 +71,7 @@ def _meaning(metric: str) -> str:
     return f"{metric}: {definition.formula}" + (f"; {definition.better} is better" if definition.better else "")
 
 
-def _row(listing: Listing, row: Row, best: dict[str, float | None]) -> Markup:
+def _row(listing: Listing, row: Row, best: dict[str, float | None], *, differences: list[str]) -> Markup:
     doubt = "" if row.kind == "group" else listing.doubts.get(row.first.folder, "")
     box = h("input", type="checkbox", value=row.name, id=f"pick-{row.name}", aria_label=f"Choose {row.name}")
     settings = [(name, row.setting(path)) for path, name in short_names(listing.settings).items()]
@@ -77,7 +79,7 @@ def _row(listing: Listing, row: Row, best: dict[str, float | None]) -> Markup:
     return h(
         "tr",
         h("td", box, cls="pick"),
-        h("th", _name(row), scope="row"),
+        h("th", _name(row), _differences(differences), scope="row"),
         h(
             "td",
             results_of(row),
@@ -105,6 +107,12 @@ def _name(row: Row) -> Child:
     return link, chips, _remark(row.first.note if row.kind == "run" else "")
 
 
+def _differences(settings: list[str]) -> Child:
+    rest = settings[NAMED_SETTINGS:]
+    more = h("span", f"and {len(rest)} more", cls="remark", title="\n".join(rest)) if rest else None
+    return [_remark(text) for text in settings[:NAMED_SETTINGS]], more
+
+
 def _shortage(row: Row) -> Child:
     warning = clients_ran_out_in({row.title: [entry.metrics for entry in row.current]})
     return h("span", "clients ran out: add more", cls="remark", title=warning) if warning else None
@@ -120,7 +128,7 @@ def results_of(row: Row) -> Child:
         return badge(result_of(row.first))
     counts = Counter(map(result_of, row.current))
     lacking = row.first.group_size - counts.total() if row.kind == "group" else 0
-    badges = [badge(result, f"{counts[result]:,} {result}") for result in RESULTS if counts[result]]
+    badges = [badge(result, f"{counts[result]:,} {result_text(result)}") for result in RESULTS if counts[result]]
     if lacking > 0:
         return badges, _remark(f"lacks {lacking:,} of its {row.first.group_size:,} runs")
     return badges, group_result(row) if row.kind == "group" else None

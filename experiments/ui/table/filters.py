@@ -37,7 +37,7 @@ VERDICTS = {PASSED: PASSED, FAILED: FAILED, UNKNOWN: UNKNOWN, "valid": PASSED, "
 FIELDS: dict[str, Texts] = {
     "experiment": lambda entry: [entry.experiment],
     "variant": lambda entry: [entry.variant or ""],
-    "result": lambda entry: [result_of(entry)],
+    "result": lambda entry: [result, "not ok"] if (result := result_of(entry)) == "unknown" else [result],
     "tag": lambda entry: entry.tags,
     "group": lambda entry: [entry.group],
     "fabric": lambda entry: [entry.fabric],

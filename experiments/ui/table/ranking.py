@@ -63,9 +63,10 @@ def failure_of(entry: Entry) -> str:
 
 
 def _doubt(entry: Entry) -> str:
-    if (result := result_of(entry)) != "ok":
-        return reason_of(entry) or result
-    return "the machine was too small" if entry.too_small else ""
+    result = result_of(entry)
+    if entry.too_small and result in ("ok", "unknown"):
+        return "the machine was too small"
+    return "" if result == "ok" else reason_of(entry) or result
 
 
 def ranking(rows: Sequence[Row], metric: str, doubts: dict[str, str], *, descending: bool = False) -> Ranking:
