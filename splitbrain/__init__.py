@@ -49,7 +49,7 @@ if TYPE_CHECKING:
     from splitbrain.experiments.store.summary import Expected, GroupExpected
     from splitbrain.experiments.testing.fixture import PytestFixture
     from splitbrain.injected import InjectedFault, SentRequest
-    from splitbrain.library import hunt, load_run, run
+    from splitbrain.library import hunt, load_run, load_runs, run
     from splitbrain.results import Harm, Run, Runs
     from splitbrain.simulation import Simulation, simulate
 else:
@@ -58,7 +58,7 @@ else:
 # fmt: off
 __all__ = [  # noqa: RUF022 - by topic; the comments are the headings of the reference
     # Functions
-    "run", "compare", "hunt", "check", "simulate", "load_run", "main",
+    "run", "compare", "hunt", "check", "simulate", "load_run", "load_runs", "main",
     # Results
     "Runs", "Run", "Harm", "StoredRun", "Recording", "Expected", "GroupExpected", "JudgedClaim", "Plot",
     "Comparison",

@@ -1,4 +1,4 @@
-"""`run`, `hunt` and `load_run`. Each imports what it needs, so that a call does not pay for the others."""
+"""`run`, `hunt`, `load_run` and `load_runs`. Each imports what it needs, so that no call pays for the others."""
 
 from __future__ import annotations
 
@@ -188,9 +188,56 @@ def load_run(name: str | Path, *, store: str | Path = "runs", trust: bool = Fals
 
     Raises: StoreError if there is no such run, or it can't be read.
     """
-    from splitbrain.experiments.store import find_run
+    from splitbrain.experiments.store import StoreError, find_run
     from splitbrain.experiments.store.folder import trusted
 
     with UserImports():
-        stored = find_run(Path(store), str(name))
+        try:
+            stored = find_run(Path(store), str(name))
+        except StoreError:
+            if _names_runs(Path(store), str(name)):
+                raise StoreError(f"'{name}' names a group of runs; open it with load_runs('{name}')") from None
+            raise
         return Run(trusted(stored) if trust else stored)
+
+
+def _names_runs(store: Path, name: str) -> bool:
+    from splitbrain.experiments.store import StoreError, find_runs
+
+    try:
+        return bool(find_runs(store, name))
+    except StoreError:
+        return False
+
+
+def load_runs(name: str | Path, *, store: str | Path = "runs") -> Runs:
+    """Recorded runs, as `run` returned them. Reading them executes none of the Python files that they name or hold.
+
+    A group that lacks runs is not `ok`. It has no `expect` or `claims`, nor has a single run out of a group.
+
+    Args:
+        name: as for `splitbrain show`: an experiment (its last group), `NAME~1`, the id of a group or a sweep,
+            `@last-group`, a tag (all its runs), or a name that `load_run` takes.
+        store: the folder that holds the runs.
+
+    Raises: StoreError if the name matches nothing or is ambiguous, or a run can't be read.
+    """
+    from splitbrain.experiments.judge.group import judgement_of
+    from splitbrain.experiments.store import find_runs
+    from splitbrain.experiments.store.lost import lost_runs, names_group
+    from splitbrain.experiments.store.marks import read_marks
+
+    name = str(name)
+    with UserImports():
+        found = find_runs(Path(store), name)
+        first = found[0]
+        if len(found) == 1 and first.origin.group_size != 1 and not names_group(name, first):
+            return Runs([Run(first)], first.origin.run, Run(first).ok, ())
+        complete = [stored for stored in found if stored.state == "complete"]
+        is_whole = bool(complete) and not lost_runs(found, name)
+        kept = complete if is_whole else found  # a resumed group still holds the unfinished runs that it has repeated
+        groups = list(dict.fromkeys(stored.origin.group for stored in kept))
+        kept.sort(key=lambda stored: (groups.index(stored.origin.group), stored.plan.place))
+        judged = judgement_of(((stored.plan, stored.summary) for stored in kept if stored.summary), is_whole=is_whole)
+        group = name if name in read_marks(first.path).tags else first.origin.group
+        return Runs(list(map(Run, kept)), group, judged.ok, tuple(judged.expected), tuple(judged.claims))

@@ -1,4 +1,4 @@
-"""What `run` and `load_run` return. Each method imports what it needs, so that opening a run stays fast."""
+"""What `run`, `load_run` and `load_runs` return. Each method imports what it needs, so that opening stays fast."""
 
 from __future__ import annotations
 
@@ -149,7 +149,7 @@ def _harms(run: StoredRun, field: str) -> list[Harm]:
 
 
 class Runs(NamedTuple):
-    """What `run` returns: the runs of one experiment, read from their folders.
+    """What `run` and `load_runs` return: several runs, read from their folders.
 
     It is a named tuple of five fields. Count the runs with `len(result.runs)`, and iterate over `result.runs`.
     """

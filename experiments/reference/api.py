@@ -59,7 +59,7 @@ MEMBERS: dict[str, str] = {
     "StoredRun": "path state",
     "FaultRecord": "number fault planned_ns injected_ns healed_ns nodes detail step messages declared "
     "traits earliest_ns",
-    "PytestFixture": "run hunt simulate load_run",
+    "PytestFixture": "run hunt simulate load_run load_runs",
     "EtcdConnection": "functions __init__ post",
 }
 """Classes that also have internal members -> their public members. FIELDS means all fields."""

@@ -18,7 +18,7 @@ def lost_runs(runs: Sequence[StoredRun], name: str | None = None) -> list[str]:
     groups: dict[str, list[StoredRun]] = {}
     for run in runs:
         groups.setdefault(run.origin.group, []).append(run)
-    if name is not None and len(runs) == 1 and not _names_group(name, runs[0]):
+    if name is not None and len(runs) == 1 and not names_group(name, runs[0]):
         return [_unfinished(run) for run in runs if run.state != "complete"]
     return [line for group, members in groups.items() for line in _lost_of(group, members)]
 
@@ -31,10 +31,11 @@ def count_lacking(group: Sequence[Entry]) -> int:
 
 def lacks_others(run: StoredRun, name: str) -> bool:
     """Whether `name`, which matched only `run`, names a group that was planned with more runs."""
-    return run.origin.group_size > 1 and _names_group(name, run)
+    return run.origin.group_size > 1 and names_group(name, run)
 
 
-def _names_group(name: str, run: StoredRun) -> bool:
+def names_group(name: str, run: StoredRun) -> bool:
+    """Whether `name`, which matched `run`, names its group and not only the run."""
     is_experiment = run.plan.experiment in (name, steps_back(name)[0])
     return name.startswith("@last-group") or is_experiment or run.origin.group.startswith(name)
 

@@ -93,6 +93,11 @@ class PytestFixture:
         with chdir(self._folder):
             return library.load_run(_located(name), **self._with_settings(arguments))
 
+    def load_runs(self, name: str | Path, **arguments: Any) -> Runs:
+        """Recorded runs, by default from the store of the tests."""
+        with chdir(self._folder):
+            return library.load_runs(_located(name), **self._with_settings(arguments))
+
     def close(self) -> None:
         """Close the test's simulations, and warn of counterexamples that belong to none of its hunts."""
         self._simulations.close()

@@ -78,6 +78,20 @@ def command(*words, store, codes=(0,)):
     return said
 
 
+def test_each_group_opens_with_what_its_release_read(store, request):
+    expected = json.loads(request.node.callspec.params["store"].with_suffix(".json").read_text())
+    groups = {}
+    for folder, run in expected.items():
+        origin = json.loads((store / folder / "plan.json").read_text())["origin"]
+        groups.setdefault(origin["group"], {})[origin["run"]] = run["ok"], run["latency_p50_ms"], run["operations"]
+    for group, runs in groups.items():
+        result = splitbrain.load_runs(group, store=store)
+        counts = dict(result.history().aggregate("run, count(*)").fetchall())
+        assert runs == {
+            row["run"]: (row["ok"], row.get("latency_p50_ms"), counts.get(row["run"], 0)) for row in result.metrics()
+        }
+
+
 def test_d2d33dd_has_a_stored_run_of_each_of_its_systems():
     plans = [splitbrain.load_run(folder).stored.plan for folder in (HERE / "d2d33dd" / "store").glob("2*")]
     assert len({part.system.name for plan in plans for part in plan.parts} & set(SYSTEMS)) == 46
