@@ -27,7 +27,7 @@ class ClientModel(Settings, kw_only=True, frozen=True):
     """Fields of every workload. They are keyword-only here, so that a subclass's fields keep their positions."""
 
     client_regions: dict[str, Share] | None = None  # each region's share of the load; none: the servers' regions alike
-    routing: Routing | None = Routing()  # none: the clients of releases up to 0.9.5
+    routing: Routing | None = Routing()  # how clients choose a server, and leave a silent one
     late_margin_ns: DurationNs = LATE_MARGIN_NS  # an answer that takes this much longer than usual counts as downtime
     key_zipf: Annotated[float, Most(MAX_ZIPF)] | None = None  # draw keys by Zipf's law with this exponent; YCSB: 0.99
 

@@ -73,7 +73,7 @@ class Workload(ClientModel, frozen=True):
     is_manual: ClassVar[bool] = False  # whether its clients start an operation only on `StartOperation`
     _follows_key_zipf: ClassVar[bool] = False
 
-    clients: Annotated[int, Most(MAX_CLIENTS)] = 10  # processes in total, spread over the regions in turn
+    clients: Annotated[int, Most(MAX_CLIENTS)] = 10  # processes in all regions; if unset, a rate gets all it needs
     rate: Rate | None = None  # operations a second of the whole workload; without it the loop is closed
     timeout_ns: DurationNs = 2 * SECOND
     retry_pause_ns: DurationNs = 50 * MS  # the wait before the next attempt when no leader is known

@@ -1,6 +1,6 @@
 """The one name by which all screens and pages call a metric, and its value in few digits.
 
-Files, options and JSON use identifiers such as `availability`; `splitbrain explain` translates in both directions.
+Files, options and JSON use identifiers such as `writes_lost`; `splitbrain explain` translates in both directions.
 """
 
 from math import floor, log10
@@ -10,7 +10,6 @@ from splitbrain.experiments.metrics import metric_definition
 from splitbrain.experiments.metrics.phases import PHASES, STEADY
 
 TITLES = {
-    "availability": "answered",
     "throughput_ops_s": "throughput",
     "latency_p50_ms": "latency p50",
     "latency_p99_ms": "latency p99",
@@ -63,7 +62,7 @@ _SIZE_UNITS = (("GB", 1e9), ("MB", 1e6), ("kB", 1e3), ("bytes", 1.0))
 
 
 def title_of(name: str) -> str:
-    """A metric's name for people, with its labels: `answered, read from eu-west-1 during crash`."""
+    """A metric's name for people, with its labels: `availability, read from eu-west-1 during crash`."""
     metric, labels = MetricName.parse(name)
     suffix = next((suffix for suffix in _UNIT_SUFFIXES if metric.endswith(suffix)), "")
     title = TITLES.get(metric) or metric.removesuffix(suffix).replace("_", " ")

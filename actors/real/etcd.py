@@ -43,7 +43,7 @@ class EtcdSettings(RealSettings, frozen=True, kw_only=True):
     election_timeout_ns: DurationNs = SECOND  # etcd draws from this up to twice this, in whole heartbeats
     heartbeat_ns: DurationNs = 100 * MS  # how often the leader sends heartbeats
     reads: Literal["linearizable", "serializable"] = "linearizable"  # serializable: from any member's own state
-    pre_vote: bool = True  # the default since etcd 3.5
+    pre_vote: bool = True  # check whether an election could be won before beginning one
     voters: int | None = None  # the number of members at the start: the first servers; None: all
     flags: tuple[str, ...] = ()  # more arguments for etcd, one in each item, such as --snapshot-count=100
 
@@ -67,7 +67,7 @@ class EtcdSettings(RealSettings, frozen=True, kw_only=True):
     def misfits(self, servers: int) -> list[tuple[str, str]]:
         misfits = super().misfits(servers)
         if self.voters is not None and self.voters > servers:
-            misfits.append(("voters", f"{self.voters} voters, and there are {servers} servers"))
+            misfits.append(("voters", f"{self.voters} voters need as many servers, not {servers}"))
         return misfits
 
 

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 from splitbrain.actors.errors import is_progress
 from splitbrain.experiments.checkers.old_verdicts import suspected_in
 from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.recording.pending_work import (
     OPEN,
@@ -69,7 +70,7 @@ def stuck_in(run: Recording) -> str | None:
         return None
     fault_free_ns, (service, function, key), failing = max(stuck, key=lambda candidate: candidate[0])
     call = f"{function} {key!r}" + (f" at {service}" if len(whole.topology.services) > 1 else "")
-    tried = f"{failing.count} attempts, last: {failing.error}"
+    tried = f"{counted(failing.count, 'attempt')}, last: {failing.error}"
     return f"{call} has failed for {fault_free_ns / 1e9:.1f} s without any fault ({tried})"
 
 

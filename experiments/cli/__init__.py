@@ -97,16 +97,23 @@ HELP = {  # kept here, so that --help need not import the commands
 }
 
 SECTIONS = {
-    "Main commands": ("run", "ui", "report", "compare", "new", "hunt", "list", "explain"),
+    "Main commands": ("run", "sweep", "new", "validate", "compare", "report", "ui", "hunt", "list", "explain"),
     "Inspect a run": ("show", "replay", "why", "trace", "check"),
-    "Search orders, settings": ("explore", "sweep", "size", "place", "tip"),
-    "Learn and teach": ("claims", "mystery", "maelstrom"),
-    "Manage runs": ("tag", "note", "sql", "rm", "gc"),
-    "Export runs": ("export", "prometheus", "grafana"),
-    "Experiment files": ("validate", "schema"),
-    "This machine": ("doctor", "calibrate", "bench"),
+    "Manage runs": ("tag", "note", "sql", "rm", "gc", "export", "prometheus", "grafana"),
+    "Plan a system": ("size", "place"),
+    "Find limits": ("explore", "tip"),
+    "Learn": ("claims", "maelstrom", "mystery"),
+    "Set up": ("doctor", "calibrate", "bench", "schema"),
 }
-"""The commands by topic. --help describes those of the first section, and only names the others."""
+"""The commands by topic. --help describes those of the first section, and names the others."""
+
+_HINTS = {  # for the names that say too little, even under their topic
+    "size": "estimate resources",
+    "place": "choose regions for voters",
+    "explore": "try all orders",
+    "tip": "find an overload that lasts",
+    "mystery": "diagnose a hidden bug",
+}
 
 INTERRUPTED = 130
 REPEAT_AFTER_S = 0.05
@@ -147,7 +154,11 @@ class Commands(click.Group):
         with formatter.section(title):
             formatter.write_dl([(name, HELP[name]) for name in main_names])
         with formatter.section("More commands (COMMAND --help describes each)"):
-            formatter.write_dl([(topic, ", ".join(names)) for topic, names in others])
+            formatter.write_dl([(topic, ", ".join(map(_with_hint, names))) for topic, names in others])
+
+
+def _with_hint(command: str) -> str:
+    return f"{command} ({_HINTS[command]})" if command in _HINTS else command
 
 
 def show_version(context: click.Context, _: click.Parameter, wanted: bool) -> None:
@@ -171,12 +182,11 @@ def show_version(context: click.Context, _: click.Parameter, wanted: bool) -> No
 def cli() -> None:
     """Run distributed systems, break them on a schedule, and measure what happens.
 
-    Start by comparing two systems under the same faults:
-
     \b
-      splitbrain run raft-vs-dynamo
-      splitbrain report --open
-      splitbrain new mine --from raft-vs-dynamo
+    Launch on a laptop      splitbrain run raft-vs-dynamo
+      or a Ray cluster      splitbrain run FILE --fabric ray --address HEAD:6379
+    Write a chaos schedule  splitbrain new mine --from raft-vs-dynamo
+    Compare runs            splitbrain compare @last~1 @last
     """
 
 

@@ -28,6 +28,7 @@ from splitbrain.experiments.exporters.files import write_lines
 from splitbrain.experiments.formats import FORMATS
 from splitbrain.experiments.formats.values import TOO_DEEP, TooDeep, freeze
 from splitbrain.experiments.plan.repeatable import known_to_repeat
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.run.checking import (
     TIMEOUT_S,
     Read,
@@ -165,11 +166,13 @@ def _draw(path: Path, verdict: Verdict, title: str) -> None:
 def _view(out: Console, target: str, document: dict[str, Any], verdict: Verdict, skipped: Skipped) -> None:
     """Print the verdict on a history."""
     out.print(f"{target}: {document['model']} ", word(verdict.valid), sep="", soft_wrap=True)
-    keys = "1 key" if document["keys"] == 1 else f"{document['keys']:,} keys"
-    out.print(f"{document['ops']:,} operations, {keys}, {document['wall_s']:.2f} s", soft_wrap=True)
+    keys = counted(document["keys"], "key")
+    out.print(f"{counted(document['ops'], 'operation')}, {keys}, {document['wall_s']:.2f} s", soft_wrap=True)
     left_out = notes_of(skipped)
     if left_out:
-        out.print(f"{left_out['skipped']:,} lines left out; the first: {skipped[0].at(target)}", soft_wrap=True)
+        out.print(
+            f"{counted(left_out['skipped'], 'line')} left out; the first: {skipped[0].at(target)}", soft_wrap=True
+        )
     for note in document.get("notes", ()):
         out.print(f"note: {note}", soft_wrap=True)
     if verdict.reason:

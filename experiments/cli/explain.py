@@ -1,6 +1,7 @@
 """`splitbrain explain`: what a term means, from the code's own docstrings."""
 
 import re
+from collections.abc import Sequence
 from itertools import islice
 from pathlib import Path
 from typing import Any
@@ -31,7 +32,7 @@ def explain(term: str) -> Answer:
     \b
     splitbrain explain partition
     splitbrain explain latency_p99_ms
-    splitbrain explain answered
+    splitbrain explain availability
     splitbrain explain linearizable
     splitbrain explain unanswered
     """
@@ -59,23 +60,39 @@ def explain(term: str) -> Answer:
     )
 
     def view(out: Console) -> None:
-        for entry in entries:
+        for index, entry in enumerate(entries):
             out.print(f"{entry.name} ({entry.kind})", style="bold")
             out.print()
             _print_text(out, entry.paragraph)
             if entry.kind == "fault":
                 out.print(f"\nchaos:\n  - {flow(sample_step(entry.name))}", soft_wrap=True, markup=False)
-            if rows := entry.rows():
-                out.print()
-                table = plain_table("setting", "default", "what it is")
-                for row in map(glossary.brief, rows):
-                    table.add_row(row.key, row.default, _purpose(row))
-                out.print(table)
+            _print_settings(out, entry, entries[:index])
             out.print()
         for path in shown_by:
             out.print(f"example: splitbrain run {Path(path).stem}", soft_wrap=True)
 
     return Answer({"terms": [document(entry) for entry in entries], "shown_by": shown_by}, view)
+
+
+def _print_settings(out: Console, entry: glossary.Term, earlier: Sequence[glossary.Term]) -> None:
+    """Print an entry's settings. Of those that an earlier entry has too, print only the defaults that differ."""
+    rows = {(row.key, row.purpose): row for row in map(glossary.brief, entry.rows())}
+    notes = []
+    for other in earlier:
+        printed = {(row.key, row.purpose): row for row in map(glossary.brief, other.rows())}
+        if shared := [rows.pop(setting) for setting in printed if setting in rows]:
+            which = f"also has {', '.join(row.key for row in shared)}, as in" if rows else "has the settings of"
+            defaults = ", ".join(f"`{row.key}: {row.default}`" for row in shared if row not in printed.values())
+            notes.append(f"It {which} the {other.kind} above{f', but defaults to {defaults}' if defaults else ''}.")
+    if rows:
+        table = plain_table("setting", "default", "what it is")
+        for row in rows.values():
+            table.add_row(row.key, row.default, _purpose(row))
+        out.print()
+        out.print(table)
+    for note in notes:
+        out.print()
+        _print_text(out, note)
 
 
 def _print_text(out: Console, text: str) -> None:

@@ -14,6 +14,7 @@ from splitbrain.experiments.cli.omissions import Omissions
 from splitbrain.experiments.cli.output import Answer, answering, incomplete, is_json_output, store_option
 from splitbrain.experiments.exporters.files import write_lines, writing
 from splitbrain.experiments.formats.writing import edn_lines, json_lines
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.recording.final_phase import final_servers
 from splitbrain.experiments.store import find_run, find_runs, load_recording
 from splitbrain.experiments.store.index import Entry, entries
@@ -80,7 +81,7 @@ def _history(store: Path, run: str, to: str, out: Path | None) -> Answer:
     write_lines(out, (f"{line}\n" for line in lines))
 
     def view(console: Console) -> None:
-        console.print(f"{len(history):,} operations in {out}", soft_wrap=True)
+        console.print(f"{counted(len(history), 'operation')} in {out}", soft_wrap=True)
 
     return Answer(document | {"file": str(out)}, view)
 
@@ -111,7 +112,7 @@ def _table(
         raise BadRequest(str(error)) from error
 
     def view(console: Console) -> None:
-        console.print(f"{count:,} rows in {out}", soft_wrap=True)
+        console.print(f"{counted(count, 'row')} in {out}", soft_wrap=True)
 
     runs = [entry.run for entry in selected if entry.state != "unreadable"]
     document = {"runs": runs, "format": form, "rows": count, "file": str(out), **omissions.document()}

@@ -19,6 +19,7 @@ from splitbrain.experiments.exporters.grafana.sources import SourceOptions, choo
 from splitbrain.experiments.exporters.remote_write import Receiver, send_runs
 from splitbrain.experiments.folding import print_to_stderr
 from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.spec.catalogue import experiment_file
 from splitbrain.experiments.store import StoredRun, StoreError, find_runs
 from splitbrain.experiments.store.lost import lost_runs
@@ -101,7 +102,7 @@ def push(
 
 
 def _print(console: Console, document: dict[str, Any], write_url: str) -> None:
-    lines = [f"{document['sent']['samples']:,} samples sent to {write_url}"] if "sent" in document else []
+    lines = [f"{counted(document['sent']['samples'], 'sample')} sent to {write_url}"] if "sent" in document else []
     for dashboard in document["dashboards"]:
         counts = f"{dashboard['runs']} run(s), {dashboard['faults']} fault(s)"
         source = f"data source {dashboard['data_source'] or 'as in Grafana by default'}"

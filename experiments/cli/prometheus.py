@@ -21,6 +21,7 @@ from splitbrain.experiments.exporters.entries import recorded
 from splitbrain.experiments.exporters.files import write_lines
 from splitbrain.experiments.exporters.group_meters import MAX_GROUPS
 from splitbrain.experiments.exporters.result_metrics import result_metrics
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.store import StoredRun, find_runs
 from splitbrain.experiments.store.lost import lost_runs
@@ -65,7 +66,7 @@ def _written(all_series: list[openmetrics.Series], out: Path, document: dict[str
         steps = " or ".join(
             f"{step_ns / 1e9:g} s" for step_ns in sorted({run_series.step_ns for run_series in all_series})
         )
-        console.print(f"{samples.count:,} samples of {many} in {out}, with a step of {steps}", soft_wrap=True)
+        console.print(f"{counted(samples.count, 'sample')} of {many} in {out}, with a step of {steps}", soft_wrap=True)
         console.print(f"they range from {_utc(start_ns)} to {_utc(end_ns)} UTC: query Prometheus for that time")
         into = f"promtool tsdb create-blocks-from openmetrics {shlex.quote(str(out))} DATA_FOLDER"
         console.print(f"backfill: {into}", soft_wrap=True)

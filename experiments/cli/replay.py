@@ -213,7 +213,10 @@ def _compare_digests(loop: ReplayLoop, stored: StoredRun | None) -> Answer:
         result += f"; {other}" if other else ""
 
     def view(out: Console) -> None:
-        out.print(f"{loop.reel.count:,} events, {loop.delivered:,} messages, {shown}: {result}", soft_wrap=True)
+        out.print(
+            f"{counted(loop.reel.count, 'event')}, {counted(loop.delivered, 'message')}, {shown}: {result}",
+            soft_wrap=True,
+        )
 
     document = {"digest": digest, "recorded": recorded, "same": same, "events": loop.reel.count}
     return Answer(document, view, NOT_OK if same is False else OK)
@@ -230,7 +233,7 @@ def _why_not_same(plan: Plan) -> str | None:
 
 def _window(loop: Rerun, around: str) -> Answer:
     if loop.reel.moment is None:
-        raise BadRequest(f"--around {around}: the run has only {loop.reel.count} events and ends before")
+        raise BadRequest(f"--around {around}: the run has only {counted(loop.reel.count, 'event')} and ends before")
     lines = [text(event, names_in(loop.setup)) for event in loop.reel.window]
 
     def view(out: Console) -> None:
@@ -268,7 +271,7 @@ def _node_states(loop: Rerun, at_ns: int, nodes: Iterable[NodeId], *, whole: boo
     ]
 
     def view(out: Console) -> None:
-        out.print(f"at {at_ns / 1e6:.6f} ms, after {loop.reel.count:,} events")
+        out.print(f"at {at_ns / 1e6:.6f} ms, after {counted(loop.reel.count, 'event')}")
         for snapshot, state in zip(snapshots, states, strict=True):
             for line in _detail_lines(snapshot, state) if whole else [_summary_line(snapshot, state)]:
                 out.print(line, soft_wrap=True)

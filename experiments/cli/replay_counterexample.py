@@ -65,7 +65,9 @@ def counterexample_again(
     is_told = fails and marks.digest  # a finding that was not shrunk is too long
     story = tell(plan, trial.violations.get(marks.violation, ())).parts if is_told and plan else []
     lines += ["", STORY, *story, ""] if story else []
-    lines.append(f"{trial.messages:,} messages, digest {trial.digest}: {COMPARISONS[same].format(marks.digest)}")
+    lines.append(
+        f"{counted(trial.messages, 'message')}, digest {trial.digest}: {COMPARISONS[same].format(marks.digest)}"
+    )
     lines += [other.text] if other else []
 
     def view(out: Console) -> None:

@@ -126,8 +126,8 @@ def same_flight(loop: FlightLoop) -> Answer:
         for node in sorted(loop.inputs):
             failed = f"; its handler raised {loop.raised[node]}" if loop.raised.get(node) else ""
             out.print(
-                f"{name(node)}  {counted(loop.starts[node], 'start')}, {loop.inputs[node]:,} inputs, "
-                f"{loop.compared[node]:,} outputs as recorded{failed}",
+                f"{name(node)}  {counted(loop.starts[node], 'start')}, {counted(loop.inputs[node], 'input')}, "
+                f"{counted(loop.compared[node], 'output')} as recorded{failed}",
                 soft_wrap=True,
             )
         out.print("the same run: with the recorded inputs, every node did what it did on Ray")

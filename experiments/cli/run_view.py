@@ -47,6 +47,7 @@ from splitbrain.experiments.overview.user_rows import reason_rows
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import topology_of
 from splitbrain.experiments.plan.repeatable import known_to_repeat
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.recording.fault_details import plain_detail
 from splitbrain.experiments.short_path import near
 from splitbrain.experiments.store import Expected, Summary
@@ -63,7 +64,7 @@ OPERATION_COLUMNS = {
     "unsent": "unsent",  # shown only if there are any; they count against availability too
     "p50 ms": "latency_p50_ms",
     "p99 ms": "latency_p99_ms",
-    "answered": "availability",
+    "availability": "availability",
     "downtime ms": "downtime_ms",
 }
 
@@ -301,7 +302,7 @@ def _statistics_line(summary: Summary) -> str:
     parts = []
     if "throughput_ops_s" in summary.metrics:
         parts.append(f"{summary.metrics['throughput_ops_s']:,.1f} ops/s")
-    parts.append(f"{summary.messages:,} messages")
+    parts.append(f"{counted(summary.messages, 'message')}")
     if summary.start_s is not None:
         parts.append(f"started in {summary.start_s:.1f} s, {summary.memory_mb or 0:,.0f} MB")
     virtual = "" if summary.virtual_s is None else f" ({summary.virtual_s:.1f} s simulated)"

@@ -108,7 +108,14 @@ def _broken(variants: ByVariant) -> Iterator[tuple[str, Finished, Broken]]:
                 found.setdefault(key, []).append((variant, run, broken))
     for (variant, run, broken), *others in found.values():
         more = sum(variant == other for other, *_ in others)
-        yield _where(variant, run, variants) + f" and {more} more" * bool(more), run, broken
+        where = _where(variant, run, variants) + f" and {more} more" * bool(more)
+        yield where, run, _without_scope(broken, run) if len(variants) > 1 else broken
+
+
+def _without_scope(broken: Broken, run: Finished) -> Broken:
+    """An expectation without the variants before its colon, for a line that begins with the variant."""
+    is_expectation = any(line.text == broken.name for line in run.summary.expect)
+    return broken._replace(name=broken.name.split(":", 1)[-1].strip()) if is_expectation else broken
 
 
 def _where(variant: str, run: Finished, variants: ByVariant) -> str:

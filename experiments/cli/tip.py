@@ -34,6 +34,7 @@ from splitbrain.experiments.cli.output import (
 )
 from splitbrain.experiments.cli.whole_number import WholeNumber
 from splitbrain.experiments.folding import print_to_stderr
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.run.request import Changes, overrides
 from splitbrain.experiments.short_path import near
 from splitbrain.experiments.spec.load import read_extended
@@ -185,7 +186,7 @@ class Progress:
         """Report the number of runs so far."""
         if (now_s := time.monotonic()) - self.printed_s >= PROGRESS_EVERY_S:
             self.printed_s = now_s
-            self.stderr.print(f"{runs:,} runs of about {max(runs, self.about):,}", soft_wrap=True)
+            self.stderr.print(f"{counted(runs, 'run')} of about {max(runs, self.about):,}", soft_wrap=True)
 
 
 def _confirmed(tipping: TippingSearch, outcome: Outcome, store: Path) -> "list[Confirmation]":
@@ -247,5 +248,6 @@ def _view(out: Console, outcome: Outcome) -> None:
     first, last = outcome.seeds[0], outcome.seeds[-1]
     seeds = f"seed {first}" if first == last else f"seeds {first} to {last}"
     out.print(
-        f"{outcome.runs:,} runs with {seeds}, of sizes from {outcome.sizes[0]} to {outcome.sizes[-1]}", soft_wrap=True
+        f"{counted(outcome.runs, 'run')} with {seeds}, of sizes from {outcome.sizes[0]} to {outcome.sizes[-1]}",
+        soft_wrap=True,
     )

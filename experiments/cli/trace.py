@@ -18,6 +18,7 @@ from splitbrain.experiments.exporters.entries import count_events, count_operati
 from splitbrain.experiments.exporters.files import write_lines
 from splitbrain.experiments.exporters.spans import Span, TraceItem, check_recorded, trace_items
 from splitbrain.experiments.plan.abilities import require
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.recording import FaultRecord, Recording
 from splitbrain.experiments.store import StoredRun, find_run, tabled
 from splitbrain.experiments.store.lost import lost_runs
@@ -133,24 +134,25 @@ class Export:
 
     def count_omitted(self, omissions: Omissions) -> None:
         """Count what was recorded in the time window but is missing from the trace."""
-        stored, counted, from_ns, to_ns = self.stored, self.counted, self._from_ns, self._to_ns
+        stored, items, from_ns, to_ns = self.stored, self.counted, self._from_ns, self._to_ns
         total, unfinished = count_operations(stored, from_ns=from_ns, to_ns=to_ns)
-        crossing = total - unfinished - counted.operations
+        crossing = total - unfinished - items.operations
         unsent = count_events(stored, Abandoned, from_ns=from_ns, to_ns=to_ns)
-        calls = count_events(stored, CallBegan, from_ns=from_ns, to_ns=to_ns) - counted.calls
+        calls = count_events(stored, CallBegan, from_ns=from_ns, to_ns=to_ns) - items.calls
         omissions.count("unfinished_operations", unfinished, "operations without a span, since they never ended")
         omissions.count("crossing_operations", crossing, "operations without a span, since --from or --until cuts them")
         omissions.count("unsent_operations", unsent, "operations without a span, since no client was free for them")
         omissions.count("unfinished_calls", calls, "calls without a span, since they were open at the trace's end")
         if self.form == "otlp":
-            omissions.count("lost_messages", counted.lost, "messages that were not handled, which --to chrome shows")
+            omissions.count("lost_messages", items.lost, "messages that were not handled, which --to chrome shows")
             cut = f"spans that fit no request, whose texts are cut to {otlp.MAX_TEXT_LENGTH:,} characters"
             omissions.count("truncated_spans", self.writer.truncated, cut)
 
     def __str__(self) -> str:
         if self.form == "chrome":
             return str(self.counted)
-        return f"{self.counted.operations:,} operations ({self.counted.whole:,} whole) as {self.writer.spans:,} spans"
+        operations = counted(self.counted.operations, "operation")
+        return f"{operations} ({self.counted.whole:,} whole) as {counted(self.writer.spans, 'span')}"
 
 
 class ItemCounter:
@@ -177,9 +179,9 @@ class ItemCounter:
         return {name: getattr(self, name) for name in names}
 
     def __str__(self) -> str:
-        calls = f" {self.calls:,} calls between services," if self.calls else ""
-        whole = f"{self.operations:,} operations ({self.whole:,} whole),{calls}"
-        return f"{whole} {self.steps:,} steps, {self.lost:,} lost messages"
+        calls = f" {counted(self.calls, 'call')} between services," if self.calls else ""
+        whole = f"{counted(self.operations, 'operation')} ({self.whole:,} whole),{calls}"
+        return f"{whole} {counted(self.steps, 'step')}, {counted(self.lost, 'lost message')}"
 
 
 def calls_in(span: Span) -> int:

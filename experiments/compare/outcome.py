@@ -71,14 +71,21 @@ class Verdict(NamedTuple):
     def to_json(self) -> dict[str, Any]:
         """Plain values."""
         keys = zip(("losses", "gains", "changes"), CHANGES, strict=True)
+        undecided = (*(finding.title for finding in self.possible), *self.undecided)
         return {
             "side": self.side,
             "baseline": self.baseline,
             "outcome": self.outcome,
             **{key: [finding.to_json() for finding in self.confirmed(word)] for key, word in keys},
-            "undecided": list(dict.fromkeys((*(finding.title for finding in self.possible), *self.undecided))),
+            "undecided": list(dict.fromkeys(map(_title_in_json, undecided))),
             "not_compared": list(self.not_compared),
         }
+
+
+def _title_in_json(title: str) -> str:
+    """Scripts know the metric `availability` by the title `answered`."""
+    metric, comma, labels = title.partition(",")
+    return f"answered{comma}{labels}" if metric == "availability" else title
 
 
 def verdicts_of(comparison: Comparison) -> list[Verdict]:

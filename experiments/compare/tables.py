@@ -93,7 +93,7 @@ def _title(part: Comparison, row: MetricRow) -> str:
     """The metric `availability` counts a refusal as an answer, which the verdict does not."""
     summaries = (run.summary for pair in part.matched.values() for run in (*pair.a, *pair.b))
     has_refusals = any(summary and summary.effects and summary.effects.refused for summary in summaries)
-    return metric_title(part, row) + " or refused" * (has_refusals and row.name == ANSWERED.metric)
+    return metric_title(part, row) + ", with refusals" * (has_refusals and row.name == ANSWERED.metric)
 
 
 def _row(title: str, texts: Mapping[str, str], letters: Sequence[str]) -> Row:

@@ -50,7 +50,7 @@ class ValueText(ValueWords):
             return "..."
         match value:
             case Long():
-                return f"<{value.length:,} items>"
+                return f"<{counted(value.length, 'item')}>"
             case Unseen():
                 return "<not recorded>"
             case Printed():

@@ -68,7 +68,7 @@ def find(operations: Sequence[Timed], from_ns: int, to_ns: int) -> tuple[Spike |
     """
     counted = [candidate for candidate in operations if from_ns <= candidate.begin_ns < to_ns]
     if len(counted) < 2 * ENOUGH:
-        raise TooFew(f"{len(counted)} operations are too few to compare two p99 values; it takes {2 * ENOUGH}")
+        raise TooFew(f"operations are too few to compare two p99 values: it takes {2 * ENOUGH}, not {len(counted)}")
     usual_ns = _usual_ns(counted)
     starts = range(0, len(counted) - ENOUGH + 1, ENOUGH // 4)
     lowest_ns = min(p99_ns(counted[start : start + ENOUGH]) for start in starts)

@@ -14,7 +14,7 @@ from splitbrain.experiments.diagnosis.location import locate
 from splitbrain.experiments.plan.actors import workloads_of
 from splitbrain.experiments.store import StoredRun
 
-MOST = 0.6  # share of the added wait; a cause that explains less is not named
+MOST = 0.6  # share of the added latency; a cause that explains less is not named
 UNEVEN = 3.0  # if one quarter of the run has more than this many times the p99 of another, p99 has changed
 
 
@@ -119,12 +119,12 @@ def _of_spike(inquiry: SpikeInquiry) -> Diagnosis:
     best = next((item for item in findings if item.cause != "unclear" and item.more_ns >= MIN_SHARE * total_ns), None)
     is_named = best is not None and best.more_ns >= MOST * total_ns
     service, servers = locate(inquiry, best) if best is not None and is_named else (None, ())
-    because = [f"No cause that the traces show explains even {MIN_SHARE:.0%} of the added wait."]
+    because = [f"No cause that the traces show explains even {MIN_SHARE:.0%} of the added latency."]
     if best is not None:
         share = f"{int(100 * best.more_ns / total_ns + 1e-6)}%"
-        too_little = f"No cause explains {MOST:.0%} of the added wait; the largest, {best.cause}, explains {share}."
+        too_little = f"No cause explains {MOST:.0%} of the added latency; the largest, {best.cause}, explains {share}."
         because = (
-            [best.because, f"This explains {share} of the added wait."] if is_named else [too_little, best.because]
+            [best.because, f"This explains {share} of the added latency."] if is_named else [too_little, best.because]
         )
     return Diagnosis(
         cause=best.cause if best is not None and is_named else "unclear",

@@ -14,6 +14,7 @@ from splitbrain.experiments.judge.untested import Gaps, note_gaps
 from splitbrain.experiments.judge.verdicts import verdicts_of
 from splitbrain.experiments.orders.checks import holds_in_any_order
 from splitbrain.experiments.orders.run import Subject
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.recording.recorder import Recorder
 
@@ -82,7 +83,7 @@ class Histories:
         recording = replace(subject.empty, **{name: getattr(told, name) for name in own})
         verdicts = verdicts_of(self._checks, recording)
         self.note_gaps(recording)
-        stop_search(check_errors(verdicts), f"after {len(entries)} events of an order")
+        stop_search(check_errors(verdicts), f"after {counted(len(entries), 'event')} of an order")
         for check, verdict in verdicts.items():
             if LACKS_STATE in verdict.evidence:
                 remedy = "assert it in the server's method `check` and name invariants, or use `splitbrain hunt`"

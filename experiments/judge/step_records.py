@@ -24,6 +24,7 @@ from splitbrain.cluster.journal import FaultSkipped, RunStopped
 from splitbrain.experiments.judge.shortfalls import Shortfall, longer_run, of_injections, of_skip
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import system_in_plan, workloads_of
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.recording import FaultRecord, Recording, of_kinds
 from splitbrain.experiments.recording.fault_hits import Hit
 from splitbrain.experiments.store.summary import StepRecord
@@ -148,7 +149,7 @@ def _unreached(
     if written.is_by_chance:
         return Shortfall("never reached", at_ns, "it was not drawn before the run ended")
     if written.top.when and (written.top.count or 1) > 1:
-        why = f"the run ended before {written.top.count:,} rounds of when: {written.top.when}"
+        why = f"the run ended before {counted(written.top.count, 'round')} of when: {written.top.when}"
         return Shortfall("never reached", None, why, "write a lower count, or allow_empty: true beside the fault")
     return Shortfall("never reached", at_ns, "the run ended before its turn", longer_run(plan))
 

@@ -16,7 +16,7 @@ MORE = (
     "Latencies include this wait. Operations that were never sent are left out: see `unsent`. "
     "It is 0 if every operation of the run found a free client."
 )
-REMEDY = "Latency, answered and downtime include this; raise the workload's `clients` to measure the system alone"
+REMEDY = "Latency, availability and downtime include this; raise the workload's `clients` to measure the system alone"
 
 
 def clients_ran_out(metrics: Mapping[str, float | None]) -> str:

@@ -14,6 +14,7 @@ from splitbrain.experiments.checkers.final_state.delays import REGIONS_SETTLE
 from splitbrain.experiments.metrics.delays import delay_ms
 from splitbrain.experiments.metrics.once_per_run import once_per_run
 from splitbrain.experiments.metrics.sample import Metric, NoValue, Sample, in_ms, total
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.recording import Recording, of_kinds
 from splitbrain.experiments.recording.pending_work import faults_in, settle_times_in
 
@@ -45,7 +46,9 @@ def _certain(items: Callable[[CartOutcomes], list[tuple[str, Any]]]) -> Callable
             uncertain += len(early.intersection(anomalous))
             counts.append(sum(item not in early for item in anomalous) or None)
         if uncertain and total(counts) is None:
-            raise NoValue(f"the last reads came while the changes of {uncertain:,} items could still be in flight")
+            raise NoValue(
+                f"the last reads came while the changes of {counted(uncertain, 'item')} could still be in flight"
+            )
         return total(counts)
 
     return measure

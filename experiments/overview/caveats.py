@@ -7,6 +7,7 @@ from splitbrain.experiments.metric_name import MetricName
 from splitbrain.experiments.metrics import METRICS, SERVICE, Recovery
 from splitbrain.experiments.overview.formatting import duration
 from splitbrain.experiments.overview.measured import references
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.recording.fault_hits import Hit
 from splitbrain.experiments.store.summary import Effects
 
@@ -24,13 +25,13 @@ def caveats(text: str, metrics: Mapping[str, float | None]) -> Iterator[str]:
         unsent = metrics.get(f"unsent{metric.labels}") or metrics.get("unsent")
         if metric.name in SERVED and unsent:
             yield (
-                f"{unsent:,.0f} operations were never sent, as all clients were busy: "
-                "with more `clients` they might have been answered"
+                f"{counted(round(unsent), 'operation')} {'was' if unsent == 1 else 'were'} never sent, "
+                "as all clients were busy: with more `clients` they might have been answered"
             )
         unanswered = metrics.get(f"unanswered{metric.labels}")
         if metric.name.startswith("latency_") and unanswered:
-            or_unsent = ", or found no free client," if unsent else ""
-            yield f"{unanswered:,.0f} operations that got no answer or an error{or_unsent} are left out"
+            or_unsent = ", or found no free client" if unsent else ""
+            yield f"this leaves out {counted(round(unanswered), 'operation')} that got no answer or an error{or_unsent}"
         unrecovered = metrics.get(f"unrecovered{metric.labels}")
         if metric.name.startswith("recovery_") and unrecovered:
             yield f"after {unrecovered:,.0f} of the faults operations did not recover before the end"

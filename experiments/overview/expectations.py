@@ -9,7 +9,7 @@ _SUBJECTS = {"unknown_outcomes": "the number of unknown outcomes"}  # its title 
 
 
 def expectation_words(text: str) -> str:
-    """`raft: answered (write) is at least 99%`. A line in another release's grammar stays as it is."""
+    """`raft: availability (write) is at least 99%`. A line in another release's grammar stays as it is."""
     try:
         line = expect.parse(text)
     except ValueError:

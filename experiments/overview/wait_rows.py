@@ -7,6 +7,7 @@ from math import inf
 from statistics import median
 from typing import TypeAlias
 
+from splitbrain.experiments.harms.user_names import requests_text
 from splitbrain.experiments.metric_name import MetricName
 from splitbrain.experiments.metric_titles import digits, short_value
 from splitbrain.experiments.over_seeds import OverSeeds, over_seeds
@@ -35,10 +36,11 @@ def wait_rows(columns: Columns, *, by_workload: bool) -> Iterator[Row]:
     calls = sorted({(workload, function * (workload in mixed)) for run in called for workload, function in run})
     for percent, (workload, function) in product((50, 99) if len(calls) <= MOST_FUNCTIONS else (50,), calls):
         waits = [[_find(run, UserGroup("", workload, function), percent) for run in runs] for runs in columns]
-        whose = function if function and callers[function] == 1 else " of ".join(filter(None, (function, workload)))
+        requests = requests_text(function, "operations") if function else "requests"
+        is_ambiguous = bool(workload) and not (function and callers[function] == 1)
         yield Row(
             str(MetricName(f"wait_p{percent}_ms").with_labels(workload=workload or None, op=function or None)),
-            f"wait p{percent}" + f", {whose}" * bool(whose),
+            f"latency p{percent}, all {requests}" + f" of {workload}" * is_ambiguous,
             tuple(_cell(each, is_wide=len(columns) <= MOST_WIDE_COLUMNS) for each in waits),
             tuple(values.median if values else None for values in map(_over_seeds, waits)),
         )

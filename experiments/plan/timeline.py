@@ -15,6 +15,7 @@ from splitbrain.experiments.plan import Plan, Step
 from splitbrain.experiments.plan.actors import topology_of
 from splitbrain.experiments.plan.parameters import system_names
 from splitbrain.experiments.plan.stored import stand_in
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.spec.fitted import why_left_out
 from splitbrain.experiments.spec.setting_text import duration_text, value_text
 from splitbrain.experiments.spec.systems import short_name
@@ -65,7 +66,7 @@ def conditional(step: Step, plan: Plan | None = None) -> str:
     """Describe a step that waits for a condition or another step."""
     begins = f"after {step.after}" if step.when is None else f"when {step.when}"
     begins += f", by {duration_text(step.timeout_ns)} at the latest" if step.timeout_ns is not None else ""
-    begins += f", {step.count} times" if step.count is not None else ""
+    begins += f", {counted(step.count, 'time')}" if step.count is not None else ""
     return f"{begins}: {describe(step, plan)}{_duration_text(step)}"
 
 

@@ -117,9 +117,9 @@ CONCEPTS: dict[str, dict[str, str]] = {
             "How long the worst-hit group of users was not served, weighted by the share of its requests. If a third "
             "of them fail for 9 s, `downtime_ms` is 3 s."
         ),
-        "wait": (
-            "The time until a request is answered. Percentiles of waits count unanswered requests as the slowest, "
-            "whereas the latency metrics leave them out."
+        "latency": (
+            "The time until a request is answered. Metrics such as `latency_p99_ms` leave unanswered requests out. "
+            "Charts, comparisons of users and rows such as `latency p99, all reads` count them as the slowest."
         ),
         "strip": "A small chart of when some users' requests failed, or were refused, stale or slow.",
         "anomaly": "A named kind of violation, such as a stale read or a lost update.",

@@ -307,8 +307,8 @@ LATE = ("keys", "mutants")
 """Lists that import all systems for one lookup, and so are searched last. Mutant names are unique across lists."""
 
 _KEYS_FIRST = {
-    *("calm", "check", "claim", "fault", "hunt", "mix", "mutant", "order"),
-    *("store", "system", "wait", "workload"),
+    *("calm", "check", "claim", "fault", "hunt", "latency", "mix", "mutant", "order"),
+    *("store", "system", "workload"),
 }
 """Concepts that releases explained only as keys. The key stays the first entry, for scripts that read `--json`."""
 

@@ -11,7 +11,7 @@ TERMS: dict[str, str] = {
     "failed-as-expected": "The check found a violation, and the file's `expect` says that it should. The run stays ok.",
     "passed-unexpectedly": "The file expects the check to fail, but it found no violation. The run is not ok.",
     "holds": "The expectation is true of this run, or the measurement agrees with the claim.",
-    "violated": "The expectation is false for this run, or a checker found the run invalid.",
+    "violated": "The expectation is false for this run, or a check failed.",
     "disagrees": "The measurement contradicts a text's claim. The experiment's file gives the reason.",
     "connection-refused": (
         "An operation's error: every server that it tried was killed or was draining, so it was certainly not done. "
@@ -60,7 +60,7 @@ TERMS: dict[str, str] = {
     "steady-state": "The time from the end of the warm-up to the first fault.",
     "runs": "How many runs there are.",
     "runs-ok": "How many of the runs are ok: all that the file expects holds, and all other checks passed.",
-    "what-broke": "Checks that are not valid and expectations that do not hold, each with one run and its reason.",
+    "what-broke": "Checks that did not pass and expectations that do not hold, each with one run and its reason.",
     "not-valid": "The checks that failed or are unknown in this run.",
     "judged": "A checker or an expectation of the file.",
     "because": "The reason for the outcome: the operations that contradict each other, or how many were checked.",
@@ -155,6 +155,7 @@ TERMS: dict[str, str] = {
 """Names are written with dashes. `explain` also accepts blanks instead, and column headers with their unit."""
 
 METRIC_OF_HEAD = {
+    "answered": "availability",
     "avail": "availability",
     "available": "availability",
     "outage": "longest_outage_ms",

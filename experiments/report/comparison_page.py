@@ -16,6 +16,7 @@ from splitbrain.experiments.overview.leader_groups import leader_lines
 from splitbrain.experiments.overview.results import Overview
 from splitbrain.experiments.overview.stored import with_users
 from splitbrain.experiments.plan.short_names import short_names
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.report import changes, first_screen, harms_view, overlay, side_sections, verdicts
 from splitbrain.experiments.report.checks_table import checks_table
 from splitbrain.experiments.report.curve import curve_chart
@@ -83,7 +84,7 @@ def sides_page(
     answer = _answer(results, columns, comparison, outcome=outcome, pages=drawn.pages)
     head = h("header", heading, answer, notes, cls="head answer")
     data = {"curves": curves, "overlay": overlay.data(columns, drawn.timelines, drawn.pages), **strip_data}
-    return Page(title=f"{title}, {len(runs)} runs", head=head, sections=sections, data=data)
+    return Page(title=f"{title}, {counted(len(runs), 'run')}", head=head, sections=sections, data=data)
 
 
 def completed(side: Runs) -> Runs:

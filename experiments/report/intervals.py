@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from splitbrain.experiments.anomalies.contradictions import Contradiction, Interval
 from splitbrain.experiments.overview.formatting import duration
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.report.markup import Markup, h
 
 LETTER_PX, LANE_PX, BAR_PX, TOP_PX, FOOT_PX = 7.2, 46, 26, 10, 34
@@ -39,7 +40,7 @@ def picture(found: Contradiction) -> Markup:
         _times(marks, found.focus_ns, bottom),
         [_bar(bar, owners.index(bar.interval.owner), width) for bar in bars],
     ]
-    about = f"{len(bars)} operations of {len(owners)} processes as intervals"
+    about = f"{counted(len(bars), 'operation')} of {counted(len(owners), 'client')} as intervals"
     size: dict[str, str | int] = {"height": height, "role": "img"}
     return h(
         "div",

@@ -49,7 +49,7 @@ BY_REGION = {
     "ok": "ok",
     "failed": "failed",
     "unknown": "unknown_outcomes",
-    "answered": "availability",
+    "availability": "availability",
     "downtime": "downtime_ms",
     "p50": "latency_p50_ms",
     "p90": "latency_p90_ms",

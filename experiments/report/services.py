@@ -43,7 +43,7 @@ def call_edges(plan: Plan, metrics: Mapping[str, float]) -> list[CallEdge]:
 def section(plan: Plan, metrics: Mapping[str, float]) -> Markup:
     """The picture of calls, and a table by service."""
     edges = call_edges(plan, metrics)
-    boxes = [Box(f"clients {load.called}", load.called, f"{plain(load.settings.get('clients', 1))} clients")
+    boxes = [Box(f"clients {load.called}", load.called, counted(load.settings.get("clients", 1), "client"))
              for load in plan.workloads]  # fmt: skip
     saturation = saturated([part.name for part in plan.parts], metrics)
     boxes += [

@@ -9,6 +9,7 @@ from statistics import median
 from splitbrain.experiments.metrics import metric_definition
 from splitbrain.experiments.over_seeds import bounded, over_seeds
 from splitbrain.experiments.overview.formatting import format_metric
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.report.axes import WIDE as WIDE  # a released name of this module
 from splitbrain.experiments.report.axes import Axis, is_wide
 from splitbrain.experiments.report.markup import Markup, h
@@ -73,7 +74,13 @@ def _row(
     known = h("span", f"{len(dots)} of {len(runs)} runs", cls="more") if 0 < len(dots) < len(runs) else None
     line = h("line", x1="0%", x2="100%", y1=y, y2=y, cls="rail")
     track = h(
-        "svg", line, dots, tick, height=ROW_PX, role="img", aria_label=f"{name}: {len(dots)} runs, median {middle}"
+        "svg",
+        line,
+        dots,
+        tick,
+        height=ROW_PX,
+        role="img",
+        aria_label=f"{name}: {counted(len(dots), 'run')}, median {middle}",
     )
     value = h("span", middle, known, cls="value")
     return h("div", h("span", name, title=name, cls="name"), track, value, cls="strip-row")

@@ -13,6 +13,7 @@ from splitbrain.experiments.compare.sides import MOST_SIDES, Runs
 from splitbrain.experiments.harms.runs import Run
 from splitbrain.experiments.harms.table import HarmTable
 from splitbrain.experiments.plan.scenarios import has_fault_variants, scenario_of
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.report import changes, first_screen, harms_view, side_sections, survival_cells
 from splitbrain.experiments.report.checks_table import checks_table
 from splitbrain.experiments.report.comparison_page import caveats_of, columns_of, completed, state_of, verdict_of
@@ -86,7 +87,11 @@ def survival_page(
         ),
     ]
     return Page(
-        f"{title}, {len(runs)} runs", h("header", head, cls="head answer"), sections, {"cells": scenes}, files=FILES
+        f"{title}, {counted(len(runs), 'run')}",
+        h("header", head, cls="head answer"),
+        sections,
+        {"cells": scenes},
+        files=FILES,
     )
 
 

@@ -21,6 +21,7 @@ from splitbrain.experiments.formats import FORMATS, HistoryError, read_history
 from splitbrain.experiments.formats.values import align_booleans, thawed
 from splitbrain.experiments.judge.judge import Judged, named_checkers
 from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.recording.connected import by_connected_services
 from splitbrain.experiments.run.recheck import new_violations, recheck
@@ -178,7 +179,9 @@ def judge_by_name(read: Read, model: str, target: str) -> Verdict:
         raise BadRequest(f"{target}: {error}") from error
     except MemoryError:
         return Verdict(
-            valid="unknown", checked=0, reason=f"memory was not enough to check {len(read.history):,} operations"
+            valid="unknown",
+            checked=0,
+            reason=f"memory was not enough to check {counted(len(read.history), 'operation')}",
         )
     except Exception as error:
         if ".py:" not in model:

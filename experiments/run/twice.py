@@ -22,6 +22,7 @@ from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan import actors as plan_actors
 from splitbrain.experiments.plan.abilities import kind_of
 from splitbrain.experiments.plan.real_servers import has_real_servers
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.fresh_runs import BY_HASHES, PLAN, folder_with, fresh_run, output_of, started
 from splitbrain.experiments.run.kept_code import running_code_of
@@ -58,7 +59,9 @@ class Twice(msgspec.Struct, frozen=True, kw_only=True):
         if self.shared is None:
             return f"the digests differ ({' and '.join(self.digests)}), though no trace of the nodes differs"
         where = f" at {self.line}" if self.line else ""
-        return f"the two runs part after {self.shared} events: {self.node}{where}\n  {self.one}\n  {self.other}"
+        return (
+            f"the two runs part after {counted(self.shared, 'event')}: {self.node}{where}\n  {self.one}\n  {self.other}"
+        )
 
 
 def run_twice(plan: Plan, digest: str | None = None) -> Twice:

@@ -11,6 +11,7 @@ from splitbrain.experiments.counterexample.shrink.paths import Document
 from splitbrain.experiments.hunt.attempt import Effort
 from splitbrain.experiments.hunt.hunting import hunt, read_target
 from splitbrain.experiments.hunt.progress import Progress
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.spec.catalogue import CATALOG
 from splitbrain.experiments.spec.load import read_extended
 from splitbrain.experiments.teaching.mystery import HUNTED
@@ -47,7 +48,7 @@ def _hunt_counterexample(file: Path, mutant: str, store: Path, told: Callable[[s
         raise KeyboardInterrupt
     if not outcome.found:
         longer = f"splitbrain hunt {file} --mutant {mutant} --until-found --runs {100 * RUNS}"
-        raise BadRequest(f"{mutant} passed every check in {outcome.runs:,} runs; search longer: {longer}")
+        raise BadRequest(f"{mutant} passed every check in {counted(outcome.runs, 'run')}; search longer: {longer}")
     return Path(outcome.found[0].file)
 
 

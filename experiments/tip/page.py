@@ -1,5 +1,6 @@
 """The HTML page of a search: one bar per case across the trigger's sizes, legible on a phone."""
 
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.report import verdicts
 from splitbrain.experiments.report.axes import Axis
 from splitbrain.experiments.report.charts import Key, key_entry
@@ -53,7 +54,7 @@ def tip_page(outcome: Outcome, commands: dict[str, str]) -> Page:
         ),
         Section("seeds", "By seed", h("div", h("h2", "By seed"), by_seed)),
     ]
-    facts = [outcome.trigger, f"seeds: {len(outcome.seeds)}", f"{outcome.runs:,} runs on the simulator"]
+    facts = [outcome.trigger, f"seeds: {len(outcome.seeds)}", f"{counted(outcome.runs, 'run')} on the simulator"]
     head = h(
         "header",
         h("div", [h("span", fact) for fact in facts], cls="eyebrow"),
@@ -78,7 +79,7 @@ def _banner(outcome: Outcome) -> Markup:
         return verdicts.banner("bad", "It does not recover", summary, reasons)
     if base.is_late:
         return verdicts.banner("unsure", "It recovers late", f"It {words}, within runs of {longest}.", reasons)
-    summary = f"It recovers from the {len(base.worst())} sizes that were tried, of {len(outcome.sizes)} up to "
+    summary = f"It recovers from the {counted(len(base.worst()), 'size')} tried, of {len(outcome.sizes)} up to "
     return verdicts.banner("ok", "No tipping point found", f"{summary}{outcome.sizes[-1]}.", reasons)
 
 

@@ -53,7 +53,7 @@ def test_ids_heads_and_figures_are_whole(tmp_path: Path, variants: int) -> None:
     text = shown(tmp_path)
     assert "…" not in text
     words = text.split()
-    assert {f"{number:08x}" for number in range(variants)} | set(names) | {"answered", "downtime"} <= set(words)
+    assert {f"{number:08x}" for number in range(variants)} | set(names) | {"availability", "downtime"} <= set(words)
     assert words.count("12,345.6") == variants * 2, "two in the line of a run"
     assert text.count("12 s") + words.count("12,346/s") == variants * 3, "three in its variant's column"
     assert max(len(line.rstrip()) for line in text.splitlines()) <= 80

@@ -257,7 +257,16 @@ def test_a_screen_with_room_has_the_description_and_what_was_expected(tmp_path):
     )
     assert has_words(out, table_of(tmp_path).rows[0].cells[0].statements[0].text)
     assert "to the end" in out
-    assert {"Who is left?", "expect: answered is at least 10%: passed"} <= set(out.splitlines())
+    assert {"Who is left?", "expect: availability is at least 10%: passed"} <= set(out.splitlines())
+
+
+def test_a_failed_expectation_names_its_variant_once(tmp_path):
+    path = tmp_path / "two.yaml"
+    path.write_text(
+        "name: two\nsystem: dynamo\ncluster: {nodes: 3}\nworkload: {register: {rate: 10/s}}\nduration: 2s\n"
+        "variants: {plain: {}, larger: {cluster: {nodes: 5}}}\nexpect: ['larger: availability < 50%']\n"
+    )
+    assert "\nlarger: availability < 50% failed" in splitbrain("run", path, "--jobs", 1, store=tmp_path / "runs").out
 
 
 def test_a_fault_that_only_slows_users_is_visible(tmp_path):
@@ -285,7 +294,7 @@ def test_refusals_stand_beside_the_answers_that_they_count_as(small):
     effects = replace(small.summary.effects, refused=30, reasons={"refused: HTTP 503": 30})
     summary = replace(small.summary, effects=effects, metrics={"availability": 1, "operations": 40})
     rows = {row.title: row.cells[0].text for row in overview({"": [(small.plan, summary)]}).rows}
-    assert (rows["answered"], rows["refused: HTTP 503"]) == ("100% but 75% refused", "30")
+    assert (rows["availability"], rows["refused: HTTP 503"]) == ("100% but 75% refused", "30")
 
 
 def test_the_full_view_has_all_of_a_long_error(small):

@@ -291,7 +291,7 @@ class TestExport:
 
     def test_of_the_runs_that_are_named_alone(self, real: Path, tmp_path: Path) -> None:
         said = splitbrain("export", "@last", "--to", "csv", "--table", "runs", "--out", tmp_path / "x.csv", store=real)
-        assert "1 rows" in said.out
+        assert "1 row in" in said.out
 
     def test_an_answer_to_a_question(self, real: Path, tmp_path: Path) -> None:
         sql = "SELECT seed FROM runs ORDER BY seed -- both\n;"

@@ -8,7 +8,7 @@ from splitbrain.experiments.metric_titles import short_value, title_of
 @pytest.mark.parametrize(
     ("name", "title"),
     [
-        ("availability[region=eu,op=read,during=crash]", "answered, read from eu during crash"),
+        ("availability[region=eu,op=read,during=crash]", "availability, read from eu during crash"),
         ("longest_outage_ms[phase=steady]", "longest outage, in steady state"),
         ("dirty_reads", "dirty reads"),
     ],

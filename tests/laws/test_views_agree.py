@@ -146,7 +146,7 @@ def test_the_waits_of_the_page_agree_with_sql(tmp_path_factory, experiment):
             text = "no answer" if wait_ms == math.inf else short_value("latency_p50_ms", wait_ms)
             if wait_ms == math.inf and answered_ms:
                 text += f" ({short_value('latency_p50_ms', answered_ms)} if answered)"
-            assert f"wait p{percent}, {function} {text}" in " ".join(words_of(page))
+            assert f"latency p{percent}, all {function}s {text}" in " ".join(words_of(page))
 
 
 def test_an_expectation_between_variants_fails_in_every_view(tmp_path):

@@ -208,7 +208,10 @@ class DynamoSettings(DynamoKeywordSettings, frozen=True):
         misfits = []
         if self.replicas > members:
             misfits.append(
-                ("n", f"{self.replicas} replicas, and there are {members} servers on the ring: lower n, or add servers")
+                (
+                    "n",
+                    f"{self.replicas} replicas need as many servers on the ring, not {members}: lower n, or add some",
+                )
             )
         if self.leavers >= servers:
             misfits.append(("leavers", "all servers would leave; at least one must stay"))

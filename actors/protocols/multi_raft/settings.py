@@ -61,7 +61,7 @@ class MultiRaftSettings(MultiRaftKeywordSettings, frozen=True):
 
     def misfits(self, servers: int) -> list[tuple[str, str]]:
         if self.replicas > servers:
-            return [("replicas", f"{self.replicas} replicas of each group, and there are {servers} servers")]
+            return [("replicas", f"{self.replicas} replicas of each group need as many servers, not {servers}")]
         return super().misfits(servers)
 
     def misfit_of_keys(self, keys: int) -> str:

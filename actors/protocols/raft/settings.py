@@ -104,7 +104,7 @@ class RaftSettings(RaftKeywordSettings, frozen=True):
         voters, misfits = self.voters or servers, []
         if voters + self.learners > servers:
             field = "voters" if voters > servers else "learners"
-            misfits.append((field, f"{voters} voters and {self.learners} learners, and there are {servers} servers"))
+            misfits.append((field, f"the voters and learners need {voters + self.learners} servers, not {servers}"))
         shortest, longest = self.election_timeout_ns
         if servers > 1 and longest - shortest < shortest // 20:
             misfits.append(("election_timeout_ns", "so narrow a range often splits the votes; write 1s..2s"))

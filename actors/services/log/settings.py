@@ -59,7 +59,7 @@ class BrokerSettings(ServiceSettings, frozen=True):
 
     def misfits(self, servers: int) -> list[tuple[str, str]]:
         if self.replicas > servers:
-            return [("replicas", f"{self.replicas} replicas of each partition, and there are {servers} brokers")]
+            return [("replicas", f"{self.replicas} replicas of each partition need as many brokers, not {servers}")]
         return super().misfits(servers)
 
     def misfit_of_keys(self, keys: int) -> str:

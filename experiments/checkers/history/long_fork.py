@@ -15,6 +15,7 @@ from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.functions import refuse_unknown
 from splitbrain.experiments.checkers.linearizable.models.registers import micro_operations
 from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.plurals import counted
 
 READS, WRITES = ("r", "read"), ("w", "write")
 FUNCTIONS = ("txn", "read", "write")
@@ -59,7 +60,8 @@ def long_fork(history: Sequence[Operation], *, initial: Any = None, clock_bound_
     forks = [case for group in groups.values() for case in _forks(group)] or list(_forks_across(groups))
     checked = sum(map(len, groups.values()))
     unknown = "" if checked > 1 else "fewer than two reads were of several keys at once"
-    unknown = f"{len(twice)} keys were written more than once, {next(iter(twice))!r} first" if twice else unknown
+    if twice:
+        unknown = f"{counted(len(twice), 'key')} written more than once, {next(iter(twice))!r} first"
     method = "reads of the same keys, by what they saw"
     return verdict_of(
         {"long-fork": forks}, history=history, checked=checked, method=method, unknown=unknown, keys=len(writes)

@@ -13,6 +13,7 @@ from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.final_reads import why_not_begun, why_unfinished
 from splitbrain.experiments.checkers.functions import elements_of, refuse_unknown
 from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.recording.final_phase import final_reads
 from splitbrain.experiments.recording.long_history import Placed
@@ -172,7 +173,7 @@ def _missing(
         inf if any(operation.function in DRAINS for operation in unknown_dequeues) else len(unknown_dequeues)
     )
     note = (
-        f"; more are missing than {len(unknown_dequeues)} dequeues of unknown outcome can have taken"
+        f"; more are missing than {counted(len(unknown_dequeues), 'dequeue')} of unknown outcome can have taken"
         if unknown_dequeues
         else ""
     )

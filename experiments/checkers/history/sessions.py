@@ -24,6 +24,7 @@ from splitbrain.experiments.checkers.history.causal_order import unwritten as un
 from splitbrain.experiments.checkers.history.session_causes import Causes
 from splitbrain.experiments.checkers.history.versions import Accesses, Step, Version, accesses, by_session
 from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.plurals import counted
 
 METHOD = "cycles in what each process met of a key"
 
@@ -194,7 +195,7 @@ def why_unknown(accessed: Accesses, tested: bool, nothing: str) -> str:
     """Why a history without violations still gets unknown; empty if it is valid."""
     if accessed.unclear:
         key, why = next(iter(sorted(accessed.unclear.items())))
-        return f"{len(accessed.unclear)} keys can't be checked; {key or 'the only one'}: {why}"
+        return f"{counted(len(accessed.unclear), 'key')} can't be checked; {key or 'the only one'}: {why}"
     return "" if tested else nothing
 
 

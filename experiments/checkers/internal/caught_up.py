@@ -8,6 +8,7 @@ from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.checkers.anomalies import verdict_of
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.recording import Observed, of_kinds
 
 
@@ -31,7 +32,8 @@ def caught_up(events: Iterable[Observed], topology: Topology) -> Verdict:
             mine, others = held.get(server, {}), missed.pop(server)
             lacking = [_lacking(mine, theirs) for theirs in others.values()]
             if lacking and min(lacking) > 0:
-                text = f"{topology.name(server)} claimed to be caught up but lacked at least {min(lacking)} changes"
+                changes = counted(min(lacking), "change")
+                text = f"{topology.name(server)} claimed to be caught up but lacked at least {changes}"
                 about = {"nodes": (topology.name(server),), "time_ns": observed.time_ns}
                 early.append({"node": server, "what": f"{text}, at {observed.time_ns / 1e9:.3f} s", "about": about})
     unknown = "" if checked else "no server recovered from an outage"

@@ -26,6 +26,7 @@ from splitbrain.experiments.checkers.internal.waits import Waits
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.checkers.violation import MOST_ITEMS, Violation
 from splitbrain.experiments.node_ranges import listed_nodes
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.recording import FaultRecord, Observed, Recording, of_kinds
 from splitbrain.experiments.recording.in_groups import may_have_groups
 from splitbrain.experiments.recording.leadership import beliefs
@@ -274,7 +275,7 @@ def _stuck(since_ns: int, longest_ns: int, pending: int, phase: RecoveryPhase, t
     return (
         f"no operation was answered for {longest_ns / 1e6:.1f} ms, starting at {since_ns / 1e6:.1f} ms, though "
         f"{listed_nodes(healthy, topology)} {'was' if len(healthy) == 1 else 'were'} healthy since "
-        f"{phase.start_ns / 1e6:.1f} ms and {pending} operations were pending"
+        f"{phase.start_ns / 1e6:.1f} ms, with {counted(pending, 'operation')} pending"
     )
 
 

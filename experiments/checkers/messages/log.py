@@ -37,9 +37,6 @@ def messages(history: Sequence[Operation]) -> Verdict:
     records may not have been read yet (`unseen`), which is harmless too.
 
     Sound, if values are unique. Complete for the offsets that were acknowledged or read.
-
-    In runs stored by releases up to 0.9.5, a batch that was refused during the fault `duplicate` has an unknown
-    outcome: those brokers could refuse one copy of a request and write the other.
     """
     traffic = calls_of(history)
     return judge(traffic, by_partition(traffic), history=history)

@@ -17,6 +17,7 @@ from splitbrain.experiments.checkers.transactions.findings import Findings
 from splitbrain.experiments.checkers.transactions.levels import LEVELS, broken_by, certain
 from splitbrain.experiments.checkers.transactions.observed import OutOfBudget
 from splitbrain.experiments.checkers.transactions.registers import INITIAL, Registers
+from splitbrain.experiments.plurals import counted
 
 ROWS = 40_000  # budget: micro-operations summed over all trials
 FEWEST, MOST = 4, 200  # bounds on the number of trials
@@ -101,8 +102,8 @@ class _Trials:
         read = self.registers.ambiguous[min(group)].reads[0]
         _, key, value = self.registers.acts.step(read.row)
         why = (
-            f"{len(guess):,} reads have several possible sources, such as txn {read.node}'s of {show(value)} in "
-            f"{show(key)}; no choice that was tried keeps {self.level}, but not all were tried"
+            f"{counted(len(guess), 'read')} had several possible sources, such as txn {read.node}'s of {show(value)} "
+            f"in {show(key)}; no choice that was tried keeps {self.level}, but not all were tried"
         )
         kept = certain(guessed.kept())
         return known._replace(decided=guessed.decided, unsure=guessed.unsure).doubting(LEVELS.keys() - kept, why)

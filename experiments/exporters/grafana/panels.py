@@ -138,7 +138,7 @@ PANELS: tuple[Panel, ...] = (
         description="As in the strips: a request is not served if its answer is missing or late.",
     ),
     Panel(
-        "Answered share by region",
+        "Availability by region",
         "percentunit",
         (Query(answered_share(lambda counter: _rate(counter, "region")), "{{run}} {{region}}"),),
         family="splitbrain_operations",

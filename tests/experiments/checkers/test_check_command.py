@@ -187,7 +187,7 @@ def test_memory_that_gives_out_is_told_in_one_line(tmp_path: Path, monkeypatch: 
 
     monkeypatch.setattr(checking.foreign, "judge", short)
     found = answer(tmp_path, WRITE, "--model", "register")
-    assert (found["valid"], found["explanation"]) == ("unknown", "memory was not enough to check 1 operations")
+    assert (found["valid"], found["explanation"]) == ("unknown", "memory was not enough to check 1 operation")
 
 
 OWN = """

@@ -65,7 +65,13 @@ def test_a_slower_failover_is_worse_although_the_timeout_hides_it(runs):
 def test_the_usual_numbers_are_shown_without_a_change(runs):
     sides = [Runs(name, runs()) for name in "ab"]
     ((_, table),) = shown_tables(compared(sides)[0])
-    assert [row.title for row in table.more] == ["answered", "throughput", "latency p50", "latency p99", "elections"]
+    assert [row.title for row in table.more] == [
+        "availability",
+        "throughput",
+        "latency p50",
+        "latency p99",
+        "elections",
+    ]
 
 
 def test_too_few_requests_leave_the_gate_undecided(runs):

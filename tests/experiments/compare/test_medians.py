@@ -10,6 +10,7 @@ from support.stores.compared_runs import compared, stored
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.compare import Runs, compare_sides, words
 from splitbrain.experiments.compare.answer import result
+from splitbrain.experiments.compare.outcome import verdicts_of
 
 P50 = "latency_p50_ms"
 VALUES = st.sampled_from([0.5, 1, 33, 69, 70, 200])
@@ -67,7 +68,8 @@ def test_seeds_that_fall_into_groups_by_their_first_leader_are_named_instead_of_
 
     comparison = compare_sides([side("old", ["us", "eu", "us", "eu", "eu"]), side("new", ["eu"] * 4 + ["us"])])
     (row,) = comparison.shown
-    assert result(comparison).endswith("decide answered, because their first leaders are in different regions.")
+    assert result(comparison).endswith("decide availability, because their first leaders are in different regions.")
+    assert verdicts_of(comparison)[0].to_json()["undecided"] == ["answered"]
     assert "on old it depends on the first leader's region: 85.00% from us (2 runs), 94.00% from eu" in words.remark(
         row
     )

@@ -85,8 +85,8 @@ def test_the_usual_numbers_name_refusals_and_no_elections_without_leaders(run, t
     (source := tmp_path / "stores.py").write_text(STORES)
     old, new = (run({"services": {"db": {"use": f"{source}:{name}"}}, **CLIENTS}, 1) for name in ("Store", "Picky"))
     ((_, shown),) = shown_tables(compare(old, new))
-    assert {row.title for row in shown.more} & {"answered", "answered or refused", "elections"} == {
-        "answered or refused"
+    assert {row.title for row in shown.more} & {"availability", "availability, with refusals", "elections"} == {
+        "availability, with refusals"
     }
 
 

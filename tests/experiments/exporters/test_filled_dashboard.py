@@ -167,13 +167,13 @@ def test_operations_that_were_never_sent_count_in_the_graphs_and_in_the_live_est
     answered = run.summary.metrics["availability"]
     assert answered < 0.5
     panels = View(pushed(tmp_path, "--remote-write", server.url)[0], server).panels()
-    for title in ("Answered share by region", "Served share by users"):
+    for title in ("Availability by region", "Served share by users"):
         assert median(value for _, value in panels[title][0].points) == pytest.approx(answered, abs=0.1)
 
     sent = send_runs(Receiver(server.url), [series(replace(run, summary=None), None)])
     period = {"from_ms": sent.start_ns // 10**6, "to_ms": sent.end_ns // 10**6}
     live = dashboard_of([run.plan], panels=live_panels([run.plan]), scope=Scope(sent.push), **period)
-    assert View(live, server).panels()["answered"][0].points[0][1] == pytest.approx(answered, abs=0.01)
+    assert View(live, server).panels()["availability"][0].points[0][1] == pytest.approx(answered, abs=0.01)
     assert {panel["options"]["textMode"] for panel in live["panels"]} == {"value_and_name"}
 
 
@@ -255,7 +255,7 @@ def test_a_run_on_ray_fills_a_dashboard_while_it_runs_and_afterwards(folder, ser
         assert running["time"]["to"] == "now" or find_runs(tmp_path, "@last")[0].state != "running"
     (run,) = find_runs(tmp_path, "@last")
     watched = View(early, server).panels()
-    assert watched["answered"][0].points[0][1] == pytest.approx(run.summary.metrics["availability"], abs=0.1)
+    assert watched["availability"][0].points[0][1] == pytest.approx(run.summary.metrics["availability"], abs=0.1)
     assert_faults_lie_on_their_curves(View(early, server), [])
     for again in ([], ["--remote-write", server.url]):
         dashboard, annotations = pushed(tmp_path, *again)

@@ -19,7 +19,7 @@ METRICS = {"operations": 581.0, "unsent": 1490.0, "unanswered": 1537.0, "unrecov
         ("a: uptime >= 95%", ["1,490 operations were never sent"]),
         (
             "latency_p99_ms <= 1s",
-            ["1,537 operations that got no answer or an error, or found no free client, are left out"],
+            ["this leaves out 1,537 operations that got no answer or an error, or found no free client"],
         ),
         ("recovery_max_ms <= 1s", ["after 1 of the faults operations did not recover"]),
         ("elections <= 3", []),

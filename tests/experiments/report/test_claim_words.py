@@ -39,7 +39,7 @@ def test_an_own_statement_shows_its_finding_and_has_the_json_of_any_other():
         ({"metric": "elections", "figure": "0", "within": 0.1, "measures": "votes"}, "votes", "0"),
         ({"metric": "elections", "figure": "2", "at_most": "2"}, "elections", "2 or less"),
         ({"metric": "elections", "figure": "1..2", "at_least": "1", "at_most": "2"}, "elections", "1 to 2"),
-        ({"shown_by": "a: availability[op=read] <= 10%"}, "answered, read of a", "10% or less"),
+        ({"shown_by": "a: availability[op=read] <= 10%"}, "availability, read of a", "10% or less"),
         ({"shown_by": "elections > 1 in 90% of runs"}, "elections", "above 1 in 90% of runs"),
         ({"shown_by": "a: linearizable is invalid"}, "the history of a", ""),
         (

@@ -339,7 +339,7 @@ def test_round_trips_may_have_more_regions_than_a_file_uses(tmp_path: Path) -> N
             "system.raft.election_timeout",
             "splits the votes; write 1s..2s",
         ),
-        ({"system": "{raft: {voters: 7}}"}, "system.raft.voters", "7 voters and 0 learners, and there are 5 servers"),
+        ({"system": "{raft: {voters: 7}}"}, "system.raft.voters", "voters and learners need 7 servers, not 5"),
         ({"system": "{dynamo: {n: 7}}"}, "system.dynamo.n", "7 replicas"),
         (
             {"system": "{dynamo: {tombstone_grace: 1s}}", **DELETES},
