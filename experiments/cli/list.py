@@ -262,7 +262,7 @@ def _value(entry: Entry, name: str) -> Any:
 def _print(out: Console, runs: Sequence[Entry]) -> None:
     """Print one line per run. Formatted here, because rich takes seconds to lay out 10,000 rows."""
     rows = [tuple(map(one_line, _cells(entry))) for entry in runs]
-    head = ("run", "when", "experiment", "on", "seed", "result", "availability", "downtime", "tags")
+    head = ("run", "when", "experiment", "on", "seed", "result", "available", "downtime", "tags")
     widths = [max(len(title), *(len(cells[column]) for cells in rows)) for column, title in enumerate(head)]
     if not any(cells[-1] for cells in rows):
         widths[-1] = 0

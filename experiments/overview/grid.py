@@ -45,7 +45,7 @@ def fits(labels: Mapping[str, Sequence[str]], rows: Iterable[Row], width: int) -
 
 
 def shared_line(rows: Sequence[Row]) -> Text:
-    """`in all: answered 100%; downtime 0 ms`."""
+    """`in all: availability 100%; downtime 0 ms`."""
     texts = (Text(f"{row.title} {row.cells[0].text}", STYLES.get(row.cells[0].mark, "")) for row in rows)
     return Text("in all: ") + Text("; ").join(texts)
 

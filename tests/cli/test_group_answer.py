@@ -47,7 +47,7 @@ def test_what_broke_is_a_line_a_variant_with_counts(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("variants", [2, 12])
 def test_ids_heads_and_figures_are_whole(tmp_path: Path, variants: int) -> None:
-    names = [f"a-rather-long-name-{number}" for number in range(variants)]
+    names = [f"a-lengthy-name-{number}" for number in range(variants)]
     for number, variant in enumerate(names):
         make_run(tmp_path, number, group="g", variant=variant, metrics=FIGURES)
     text = shown(tmp_path)

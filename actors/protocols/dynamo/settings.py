@@ -23,7 +23,7 @@ class DynamoKeywordSettings(SwimSettings, frozen=True, kw_only=True):
     """Settings that must not shift the positional arguments of `DynamoSettings` and its subclasses."""
 
     avoid_silent: bool = True  # requests avoid slow and silent replicas; false: only those that the detector suspects
-    poll_first: bool = True  # from ten servers on, `avoid_silent` forwards a put only to an owner that replied lately
+    poll_first: bool = True  # `avoid_silent` forwards a put only to an owner that replied lately, from ten servers on
     forward_lww: bool | None = None  # without `avoid_silent`, owners coordinate `lww` too; unset: if servers stamp it
     return_ends_probe: bool = True  # a server that is back from a planned stop is not suspected for an earlier probe
     dynamic_snitch: bool = False  # reads rank replicas by their median latency; silence counts only at the timeout
