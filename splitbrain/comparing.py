@@ -65,7 +65,7 @@ class Comparison:
         """The table of users that the verdict rests on, as one mapping for each cell that has a value.
 
         The keys are those of `users`. `window` and `measure` say exactly when and what was measured; `phase` and
-        `metric` only name the most similar metric. A wait is infinite if the request got no answer.
+        `metric` only name the most similar metric. A latency is infinite if the request got no answer.
         """
         return [cell for part in self._compared.parts for cell in _window_cells(part)]
 
