@@ -432,6 +432,12 @@ CHANGES: tuple[Change, ...] = (
     ),
     Change(
         6,
+        "actors.protocols.dynamo.settings:DynamoKeywordSettings.resume_syncs",
+        False,
+        "`resume_syncs` of `dynamo` is true instead of false: a server that restarts early in a run still syncs",
+    ),
+    Change(
+        6,
         "actors.protocols.multi_raft.settings:MultiRaftKeywordSettings.spread",
         "nodes",
         "`spread` of `multi-raft` is regions instead of nodes: no region gets a group's majority, if avoidable",

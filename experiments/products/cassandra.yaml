@@ -22,6 +22,7 @@ system:
     speculative_percentile: 99% # speculative_retry
     detector: gossip
     start_delay: 1s # the first round of gossip, in which a server only listens; without the JVM's own start
+    gossip_settle: 8s # gossip_settle_min_wait_ms, and then three polls
     stop_delay: 4s # shutdown_announce_in_ms, and then Netty's quiet period of 2 s
     sync_every: 10s # commitlog_sync_period
     hint_flush_every: 10s # hints_flush_period
@@ -32,6 +33,7 @@ system:
     anti_entropy: none
 cluster:
   transport: tcp
+  tcp_timeout: 30s # internode_tcp_user_timeout
   tcp_reconnect_every: 1s # half of the shortest request timeout
 workload:
   routing:
@@ -39,4 +41,10 @@ workload:
 before_defaults: # what files with lower `defaults` get instead; null: not this key
   6:
     system:
-      dynamo: {forward_lww: null, small_ring: null, tokens: 256, partitions: 256}
+      dynamo:
+        forward_lww: null
+        small_ring: null
+        tokens: 256
+        partitions: 256
+        gossip_settle: null
+    cluster: {tcp_timeout: null}

@@ -222,7 +222,7 @@ def _valid_points(
                     scenario=point.scenario,
                     swept=point.swept,
                     set_by_scenario=tuple(path for path in lost if overrides.survives(given[path], design)),
-                    likes=_likes(point.tree),
+                    likes=resolved(point.tree.plain()).likes,
                 )
             )
             trees.append(point.tree)
@@ -237,14 +237,6 @@ def _valid_points(
     if problems:
         raise InvalidFile(problems)
     return points, trees
-
-
-def _likes(tree: Tree) -> tuple[Like, ...]:
-    """Those of one configuration; none if they disagree, which is an error of its own."""
-    try:
-        return resolved(tree.plain()).likes
-    except Unreadable:
-        return ()
 
 
 def _lacking_scenarios(tree: Tree, file: ExperimentFile) -> Iterator[Problem]:
@@ -372,7 +364,7 @@ def _read(tree: Tree, variants: tuple[str, ...], fabric: str) -> tuple[Experimen
 
 
 def _problems(tree: Tree, errors: Sequence[Finding]) -> list[Problem]:
-    likes = _likes(tree) if errors else ()
+    likes = resolved(tree.plain()).likes if errors else ()
     return [problem_at(tree, likes, _as_written(tree, path), message) for path, message in errors]
 
 

@@ -19,8 +19,8 @@ from splitbrain.cluster.user_class import NoSuchClass
 from splitbrain.experiments import defaults
 from splitbrain.experiments.spec.document import Tree, read_tree
 from splitbrain.experiments.spec.fields import reading, settings_model
-from splitbrain.experiments.spec.file_model import Key, Unreadable, fields_of
-from splitbrain.experiments.spec.kinds import Maybe, Mistake
+from splitbrain.experiments.spec.file_model import Key, fields_of
+from splitbrain.experiments.spec.kinds import Maybe
 from splitbrain.experiments.spec.messages import LIKE, SYSTEM_OF_PRODUCT, like_choices, shown
 from splitbrain.experiments.spec.overrides import ENTRIES, SETTINGS, TIMES
 from splitbrain.experiments.spec.problem import Path, Problem, path_text
@@ -29,6 +29,7 @@ from splitbrain.experiments.workloads.named import load_workload
 
 FOLDER = FilePath(__file__).parent.parent / "products"
 PURPOSE = "a product whose settings apply to the system, the cluster and the clients, wherever the file has none"
+PRECEDENCE = ("etcd", "cassandra")  # services share the cluster, whose keys come from the first product that has them
 SHORT_FORMS = {"routing": "choose"}  # a key that may have a word in place of its mapping -> the key of that word
 ONE_VALUE = (*TIMES, *ENTRIES)  # a distribution or a mapping of names is one value, and does not merge
 
@@ -82,14 +83,12 @@ def resolved(document: dict[str, Any]) -> Resolved:
     """Paste the products into a file of one configuration, which is not changed.
 
     What is malformed, a wrong `like` too, stays for the file's model to report.
-
-    Raises: Unreadable if two products disagree on a key of the cluster that the file leaves to them.
     """
     if not (named := list(_named_products(document))):
         return Resolved(document)
     own_cluster, document = document.get("cluster", {}), copy.deepcopy(document)
     likes = []
-    for path, product in named:
+    for path, product in sorted(named, key=lambda like: PRECEDENCE.index(like[1])):
         settings, keys = document, _keys_at(product, document.get(defaults.KEY))
         for key in path:
             settings = settings[key]
@@ -98,11 +97,8 @@ def resolved(document: dict[str, Any]) -> Resolved:
         for where, kind, own in _workloads_calling(document, path):
             inherited |= _paste(own, _taken_by(kind, keys.get("workload", {})), where)
         if (cluster := _cluster_keys(keys, document)) and isinstance(own_cluster, dict):
-            inherited |= _paste(copy.deepcopy(own_cluster), cluster, ("cluster",))  # also those of an earlier product
-            _paste(document.setdefault("cluster", {}), cluster, ("cluster",))
+            inherited |= _paste(document.setdefault("cluster", {}), cluster, ("cluster",))
         likes.append(Like(path, product, inherited))
-    if mistakes := list(_disagreements(likes)):
-        raise Unreadable(mistakes)
     return Resolved(document, tuple(likes))
 
 
@@ -180,16 +176,6 @@ def _cluster_keys(keys: Mapping[str, Any], document: Mapping[str, Any]) -> dict[
     """A product's keys for the cluster. In a run that is an order from its start, that stands in for the transport."""
     is_order = document.get("order") is not None and document.get("order_after") is None
     return {key: value for key, value in keys.get("cluster", {}).items() if not (is_order and key == "transport")}
-
-
-def _disagreements(likes: list[Like]) -> Iterator[Mistake]:
-    first: dict[Path, tuple[str, Any]] = {}
-    for like in likes:
-        for path, value in like.inherited.items():
-            product, earlier = first.setdefault(path, (like.product, value))
-            if earlier != value:
-                both = f"{product} has {shown(earlier)} and {like.product} has {shown(value)}"
-                yield Mistake((*like.path, LIKE), f"all services share {path_text(path)}, but {both}; set it yourself")
 
 
 def _workloads_calling(document: dict[str, Any], system: Path) -> Iterator[tuple[Path, type[Workload], dict[str, Any]]]:

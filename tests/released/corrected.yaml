@@ -37,6 +37,10 @@
   fact: \.poll_first$
   why: In a large ring, writes were forwarded to long dead owners, and failed although their keys had a quorum.
 - until: 90b72ae
+  step: ^defaults$
+  fact: \.resume_syncs$
+  why: A Dynamo server that restarted in a run's first `sync_every` could stop syncing, and then blocked all writes.
+- until: 90b72ae
   step: ^preview catalog/ring-dense\.yaml
   fact: ^digest =
   why: It has more than nine servers, which forwarded writes without that poll.

@@ -51,7 +51,7 @@ class LogState(msgspec.Struct):
     unflushed: list[Entry] = []
     is_dirty: bool = False  # whether entries were flushed since the last sync began
     sync_began_ns: int = 0
-    synced_ns: int = 0  # when the last completed sync began
+    synced_ns: int = 0  # when the last completed sync began; a save before `start` raises it to 0
     saves: int = 0
     durable_saves: int = 0
     blocked: list[Blocked] = []
@@ -60,10 +60,11 @@ class LogState(msgspec.Struct):
 class CommitLog:
     """A server's node, on which messages wait for `save` as usual, but not for `log` or its syncs."""
 
-    def __init__(self, node: Node, sync_every_ns: int) -> None:
+    def __init__(self, node: Node, sync_every_ns: int, *, resumes_syncs: bool = True) -> None:
         self.node = node
         self.id, self.peers = node.id, node.peers  # read so often that `__getattr__` would be a tenth of a run
         self.sync_every_ns = sync_every_ns
+        self.resumes_syncs = resumes_syncs
         self.state = LogState()
 
     def start(self) -> None:
@@ -79,11 +80,15 @@ class CommitLog:
     def on_flush(self) -> None:
         """Flush, and begin a sync if one is due."""
         state = self.state
-        if state.synced_ns == state.sync_began_ns:
+        if not self._is_syncing():
             self._flush()
             if self.node.monotonic_ns() - state.synced_ns >= self.sync_every_ns:
                 self._sync()
         self._await_flush()
+
+    def _is_syncing(self) -> bool:
+        state = self.state
+        return state.synced_ns < state.sync_began_ns if self.resumes_syncs else state.synced_ns != state.sync_began_ns
 
     def _await_flush(self) -> None:
         """Flushes are counted back from the next sync, so that this is on time."""
@@ -94,7 +99,7 @@ class CommitLog:
     def sync_now(self) -> bool:
         """Make the log durable before a planned stop. Returns: whether it is."""
         state = self.state
-        if state.synced_ns == state.sync_began_ns:
+        if not self._is_syncing():
             self._flush()
             if not state.is_dirty:
                 return True

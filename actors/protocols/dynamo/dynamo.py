@@ -117,7 +117,7 @@ class Dynamo(Drain, TimeLimited):
     def __init__(self, node: Node, settings: DynamoSettings) -> None:
         super().__init__(node, settings)
         self.counting: dict[int, PendingScan] = {}
-        self._is_starting = bool(node.incarnation and settings.start_delay_ns)
+        self._is_starting = bool(node.incarnation and (settings.start_delay_ns or settings.gossip_settle_ns))
 
     def start(self) -> None:
         """Start all layers; the first server emits the store's quorum configuration."""
@@ -147,6 +147,12 @@ class Dynamo(Drain, TimeLimited):
     def _on_started(self) -> None:
         self._is_starting = False
         self.start_detector()
+        if self.settings.gossip_settle_ns:
+            self._is_starting = True
+            self.node.set_timer("settled", self.settings.gossip_settle_ns)
+
+    def _on_settled(self) -> None:
+        self._is_starting = False
 
     def is_ready_after_restart(self) -> bool:
         return not self._is_starting and super().is_ready_after_restart()
@@ -251,5 +257,5 @@ class Dynamo(Drain, TimeLimited):
         KeysCounted: on_keys_counted,
         Durable: _on_durable,
     }
-    timers: ClassVar = {**Drain.timers, "flush": _on_flush_due, "started": _on_started}
+    timers: ClassVar = {**Drain.timers, "flush": _on_flush_due, "started": _on_started, "settled": _on_settled}
     events: ClassVar[tuple[type[Event], ...]] = (*Drain.events, Configured)

@@ -33,10 +33,12 @@ class DynamoKeywordSettings(SwimSettings, frozen=True, kw_only=True):
     remote_fallback: bool = True  # a local level in a region without replicas counts all; false: it is unavailable
 
     sync_every_ns: DurationNs = 0  # the period of the commit log's syncs; 0: a replica syncs before it replies
+    resume_syncs: bool = True  # false, for old runs: a restart in a run's first `sync_every` can end the syncs
     hint_flush_every_ns: DurationNs = 0  # how often hints are written to files for later handoffs; 0: at once
     hint_window_ns: DurationNs = 0  # an owner that has had hints for this long gets no more; 0: no limit
 
     start_delay_ns: DurationNs = 0  # after a restart, a server refuses clients and sends no heartbeats for this long
+    gossip_settle_ns: DurationNs = 0  # after `start_delay`, it serves its peers but refuses clients for this long
     stop_delay_ns: DurationNs = 0  # the least time from the announcement of a planned stop to the server's end
 
     timestamps: Literal["server", "client"] = "server"  # who stamps a write for `lww`; a client's retry keeps its stamp
@@ -45,7 +47,7 @@ class DynamoKeywordSettings(SwimSettings, frozen=True, kw_only=True):
     small_ring: Annotated[int, Most(100_000)] = 0  # up to nine servers: the default of both `partitions` and `tokens`
     first_seat: int | None = None  # leave it out: a plan has its first server's id here, if each token has a partition
 
-    _planned_if_set = ("small_ring", "first_seat")
+    _planned_if_set = ("small_ring", "first_seat", "gossip_settle_ns")
 
 
 class DynamoSettings(DynamoKeywordSettings, frozen=True):

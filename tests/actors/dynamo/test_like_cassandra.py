@@ -284,6 +284,16 @@ def test_a_restarted_server_refuses_clients_for_its_start_delay():
     assert 2700 * MS < first_ns < 2800 * MS
 
 
+def test_while_gossip_settles_a_server_is_up_for_its_peers_but_refuses_clients():
+    chaos = [{"at": "1s", "for": "1s", "kill": {"nodes": "all"}}]
+    history = recording(chaos, 5, workload={"rate": "100/s"}, start_delay="1s", gossip_settle="1s").history
+    assert (
+        4000 * MS < min(op.return_ns for op in history if op.outcome == "ok" and op.return_ns > 1100 * MS) < 4100 * MS
+    )
+    chaos = [{"at": "1s", "rolling_restart": {"nodes": "n1", "down": "1s"}}]
+    assert len(changes_s(recording(chaos, 7, start_delay="1s", gossip_settle="8s"), "alive")) == 2
+
+
 @pytest.mark.parametrize(("defaults", "is_suspected"), [(4, True), (5, False)])
 def test_a_probe_from_before_a_planned_restart_makes_no_suspect_since_defaults_5(defaults, is_suspected):
     chaos = [{"at": "1s", "rolling_restart": {"nodes": "all", "down": "3s", "pause": "1s"}}]

@@ -185,12 +185,17 @@ def test_each_form_of_a_workload_gets_the_keys_that_it_has(tmp_path, changed, wo
     assert ((found["choose"], found["failover"]) if isinstance(found, dict) else found) == routing
 
 
-def test_products_that_disagree_on_the_cluster_need_the_users_value(changed):
-    changed("cassandra", cluster={"transport": "tcp", "tcp_timeout": "30s"})
-    changed("etcd", cluster={"transport": "tcp", "tcp_timeout": "5s"})
-    services = {"a": ETCD | {"nodes": 3}, "b": CASSANDRA | {"nodes": 3}}
-    message = "all services share cluster.tcp_timeout, but etcd has '5s' and cassandra has '30s'; set it yourself"
-    assert errors(services=services, cluster={}) == [("services.b.dynamo.like", message)]
+@pytest.mark.parametrize(("number", "timeout_s"), [(5, 900), (6, 30)])
+def test_cassandra_has_its_tcp_timeout_unless_the_file_is_pinned(number, timeout_s):
+    (plan,) = plans(defaults=number, system=CASSANDRA)
+    assert plan.cluster.tcp_timeout_ns == timeout_s * 10**9
+
+
+@pytest.mark.parametrize(("first", "second"), [(ETCD, CASSANDRA), (CASSANDRA, ETCD)])
+def test_both_products_share_the_tcp_timeout_of_etcd_or_the_user(first, second):
+    services = {"a": first | {"nodes": 3}, "b": second | {"nodes": 3}}
+    (plan,) = plans(services=services, cluster={})
+    assert (plan.cluster.tcp_timeout_ns, plan.cluster.tcp_reconnect_every_ns) == (5 * 10**9, 10**9)
     (plan,) = plans(services=services, cluster={"tcp_timeout": "1s"})
     assert (plan.cluster.transport, plan.cluster.tcp_timeout_ns) == ("tcp", 10**9)
 
