@@ -10,10 +10,11 @@ system:
     remote_fallback: false
     timeout: 2s # write_request_timeout
     read_timeout: 5s # read_request_timeout
-    drop_expired: true # internode_timeout
+    drop_expired: all # internode_timeout
     small_ring: 256 # even shares for up to nine servers; more servers have 16 tokens each, as with num_tokens
     relay: random
     ask: needed
+    exact_each_quorum: true
     digest_reads: true
     read_repair: blocking
     avoid_silent: false
@@ -22,6 +23,7 @@ system:
     speculative_percentile: 99% # speculative_retry
     detector: gossip
     start_delay: 1s # the first round of gossip, in which a server only listens; without the JVM's own start
+    shadow_round: 30s # ring_delay_ms
     gossip_settle: 8s # gossip_settle_min_wait_ms, and then three polls
     stop_delay: 4s # shutdown_announce_in_ms, and then Netty's quiet period of 2 s
     sync_every: 10s # commitlog_sync_period
@@ -46,5 +48,8 @@ before_defaults: # what files with lower `defaults` get instead; null: not this 
         small_ring: null
         tokens: 256
         partitions: 256
+        drop_expired: true
+        exact_each_quorum: null
+        shadow_round: null
         gossip_settle: null
     cluster: {tcp_timeout: null}

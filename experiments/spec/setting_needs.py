@@ -144,6 +144,7 @@ NEEDS: dict[str, dict[str, Need]] = {
         "relay": IN_REGIONS,
         "speculative_retry": _is("ask", "needed"),
         "speculative_percentile": _is("ask", "needed"),
+        "exact_each_quorum": _is("ask", "needed"),
         "timestamps": _is("conflicts", "lww"),
         "sync_every": _is("storage", "disk"),
         "hint_flush_every": HINTS,

@@ -5,12 +5,9 @@ from support.cassandra import LEVELS, differences, outcomes_of, read_measured, w
 from support.requirements import skip_without
 
 KNOWN = {  # the manual explains each
-    "quorum/power-off": {"slow"},
-    "one/power-off": {"slow"},
-    "one/kill": {"stale"},
+    "quorum/power-off": {"failed", "slow"},
+    "one/power-off": {"failed"},
     "one/pause": {"stale"},
-    "one/stalled-disk": {"stale"},
-    "one/cut": {"failed"},
 }
 
 

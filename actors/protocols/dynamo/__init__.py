@@ -11,6 +11,8 @@ refusals        withdraws wrong refusals of commands; `last_member` keeps the ri
 swim            failure detection, spread by `membership_gossip`; `phi_detector` is the alternative, with
                 heartbeats to all or by `heartbeat_gossip`
 replica         the data of one server, which it syncs at once or through a `commit_log`
+expiry          replicas drop requests that arrive too late
+startup         the waits of a server that restarts
 client          clients that carry the causal contexts of their reads
 
 In identifiers, a node's `place` is its membership state, its `seat` identifies the token ranges that it holds, an

@@ -22,6 +22,7 @@ from splitbrain.actors.load import Load
 from splitbrain.actors.message import Message, NodeId, Value
 from splitbrain.actors.node import Node
 from splitbrain.actors.protocols.dynamo.messages import Answer, Get, Put, Scan, StampedPut
+from splitbrain.actors.refusals import ConnectionRefused
 from splitbrain.actors.settling import SettlingClient, SettlingWorkload
 from splitbrain.actors.state.consistency import Named
 from splitbrain.actors.workload import Call
@@ -63,6 +64,7 @@ class ContextClient(SettlingClient):
         "sessions": dict[int, dict[str, KeyView]],
         "planned": dict[int, Call],
         "_stamps": dict[int, int],
+        "_may_have_copy": set[int],
     }
 
     def __init__(self, node: Node, settings: ClientSettings) -> None:
@@ -72,11 +74,12 @@ class ContextClient(SettlingClient):
         super().__init__(node, msgspec.structs.replace(settings, choice=choice))
         self._holds_connections = self._is_pinned  # type: ignore[misc]
         self._stamps: dict[int, int] = {}  # process -> the timestamp of its open put
+        self._may_have_copy: set[int] = set()  # the processes whose refused request may still arrive as a duplicate
         self.sessions: dict[int, dict[str, KeyView]] = {}
         self.planned: dict[int, Call] = {}  # process -> the put that follows its read
 
     def restore(self, state: Mapping[str, Any]) -> None:
-        super().restore({"_stamps": {}, **state})  # earlier releases lack them
+        super().restore({"_stamps": {}, "_may_have_copy": [], **state})  # earlier releases lack them
 
     def next_call(self, slot: Slot) -> Call:
         """With `once`, each put comes from a new process, which reads the key first."""
@@ -200,6 +203,17 @@ class ContextClient(SettlingClient):
         self.ask(slot, one_of(self.choices, others))
         return True
 
+    def _on_connection_refused(self, server: NodeId, refusal: ConnectionRefused) -> None:
+        """A starting server can't rule out duplicates. But a stamped write may be applied twice, and so can move on.
+
+        Without `gossip_settle` it does not, as in stored runs.
+        """
+        may_repeat = self._has_stamps and self.settings.system.get("gossip_settle_ns")
+        if may_repeat and not refusal.is_only_copy and self.slot_of(refusal.process, refusal.serial) is not None:
+            self._may_have_copy.add(refusal.process)
+            refusal = ConnectionRefused(refusal.process, refusal.serial)
+        super()._on_connection_refused(server, refusal)
+
     def written(self, command: Command) -> tuple[Value, ...]:
         """A process's view of a key after an acknowledged write: that write alone, which replaces what it saw."""
         if command.function == "write":
@@ -221,6 +235,9 @@ class ContextClient(SettlingClient):
         if slot.open is not None and slot.open.function == "add":
             self.planned.pop(slot.process, None)
         self._stamps.pop(slot.process, None)
+        if slot.process in self._may_have_copy:
+            self._may_have_copy.remove(slot.process)
+            error = "connection-reset" if outcome_of(error) == "fail" else error
         super().end(slot, error, value)
 
     def _is_silence(self, error: str | None) -> bool:

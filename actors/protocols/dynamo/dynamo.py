@@ -17,6 +17,7 @@ from splitbrain.actors.fault_model import Bound, TimeLimited
 from splitbrain.actors.guarantees import Quorums, SettleTimes
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.node import Node
+from splitbrain.actors.protocols.dynamo import startup
 from splitbrain.actors.protocols.dynamo.client import ContextClient, ContextWorkload
 from splitbrain.actors.protocols.dynamo.commit_log import LOG, Durable, Entry, LogState
 from splitbrain.actors.protocols.dynamo.drain import Drain
@@ -61,7 +62,9 @@ class Dynamo(Drain, TimeLimited):
         "counting": dict[int, PendingScan],
         "_log_state": LogState | None,
         "_is_starting": bool,
+        "_shadow": startup.ShadowRound | None,
     }
+    _shadow: startup.ShadowRound | None = None
 
     @classmethod
     def bounds(cls, settings: DynamoSettings) -> tuple[Bound, ...]:
@@ -117,7 +120,8 @@ class Dynamo(Drain, TimeLimited):
     def __init__(self, node: Node, settings: DynamoSettings) -> None:
         super().__init__(node, settings)
         self.counting: dict[int, PendingScan] = {}
-        self._is_starting = bool(node.incarnation and (settings.start_delay_ns or settings.gossip_settle_ns))
+        waits_ns = settings.start_delay_ns, settings.shadow_round_ns, settings.gossip_settle_ns
+        self._is_starting = bool(node.incarnation) and any(waits_ns)
 
     def start(self) -> None:
         """Start all layers; the first server emits the store's quorum configuration."""
@@ -140,16 +144,19 @@ class Dynamo(Drain, TimeLimited):
 
     def start_detector(self) -> None:
         if self._is_starting:
-            self.node.set_timer("started", self.settings.start_delay_ns)
+            startup.begin(self)
         else:
             super().start_detector()
 
+    def _on_shadow_request(self, peer: NodeId, _: startup.ShadowRequest) -> None:
+        self.node.send(peer, startup.ShadowReply(is_starting=bool(self._shadow and self._shadow.awaited)))
+
+    def _on_shadow_reply(self, peer: NodeId, reply: startup.ShadowReply) -> None:
+        if self._shadow:
+            self._shadow.note_reply(peer, reply)
+
     def _on_started(self) -> None:
-        self._is_starting = False
-        self.start_detector()
-        if self.settings.gossip_settle_ns:
-            self._is_starting = True
-            self.node.set_timer("settled", self.settings.gossip_settle_ns)
+        startup.advance(self)
 
     def _on_settled(self) -> None:
         self._is_starting = False
@@ -256,6 +263,13 @@ class Dynamo(Drain, TimeLimited):
         CountKeys: on_count_keys,
         KeysCounted: on_keys_counted,
         Durable: _on_durable,
+        startup.ShadowRequest: _on_shadow_request,
+        startup.ShadowReply: _on_shadow_reply,
     }
-    timers: ClassVar = {**Drain.timers, "flush": _on_flush_due, "started": _on_started, "settled": _on_settled}
+    timers: ClassVar = {
+        **Drain.timers,
+        "flush": _on_flush_due,
+        "started": _on_started,
+        "settled": _on_settled,
+    }
     events: ClassVar[tuple[type[Event], ...]] = (*Drain.events, Configured)

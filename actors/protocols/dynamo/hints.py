@@ -17,9 +17,10 @@ import msgspec
 from splitbrain.actors.events.replicas import Background, Hinted
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.node import Node
+from splitbrain.actors.protocols.dynamo import expiry
 from splitbrain.actors.protocols.dynamo.hint_files import BufferedHint, HintFiles
 from splitbrain.actors.protocols.dynamo.membership_gossip import JOINING, LEAVING, NORMAL
-from splitbrain.actors.protocols.dynamo.messages import HandedOff, Handoff, Record, WriteReplica
+from splitbrain.actors.protocols.dynamo.messages import ExpiringHandoff, HandedOff, Handoff, Record, WriteReplica
 from splitbrain.actors.protocols.dynamo.read import Reads
 from splitbrain.actors.protocols.dynamo.replica import encode, fingerprint
 from splitbrain.actors.protocols.dynamo.settings import DynamoSettings
@@ -276,10 +277,11 @@ class HintedHandoff(Reads):
         self.pass_on_strays()
         if self.hints or self.settings.hint_flush_every_ns:
             self.node.set_timer("handoff", self.settings.handoff_every_ns)
-        now = self.node.monotonic_ns()
+        now, settings = self.node.monotonic_ns(), self.settings
+        timeout_ns = settings.timeout_ns if settings.drop_expired == "all" else EXPIRED * settings.handoff_every_ns
         for owner in sorted(self.hints):
             batch = self.handing.get(owner)
-            waiting = batch is not None and now - batch.since_ns < EXPIRED * self.settings.handoff_every_ns
+            waiting = batch is not None and now - batch.since_ns < timeout_ns
             if self.is_up(owner) and not waiting:
                 self.hand_over(owner)
                 self._hint_files.close(owner)
@@ -306,6 +308,8 @@ class HintedHandoff(Reads):
             return
         self.ops += 1
         batch = Handoff(tuple((key, held[key].clock) for key in keys[: self.settings.batch]), self.ops)
+        if self.settings.drop_expired == "all":
+            batch = ExpiringHandoff(batch.copies, batch.op, expiry.now_ns(self) + self.settings.timeout_ns)
         self.handing[owner] = Batch(self.ops, self.node.monotonic_ns())
         self.node.send(owner, batch)
         self.node.emit(Background("handoff", len(batch.copies), len(encode(batch))))
@@ -319,6 +323,8 @@ class HintedHandoff(Reads):
 
     def on_handoff(self, keeper: NodeId, handoff: Handoff) -> None:
         """Merge the hints that another node kept for this one."""
+        if expiry.has_expired(self, handoff):
+            return
         accepted = [(key, clock) for key, clock in handoff.copies if self.takes_hint(key)]
         for key, clock in accepted:
             self.merge(key, clock)
@@ -344,6 +350,6 @@ class HintedHandoff(Reads):
         if answer.keys and owner in self.hints and self.is_up(owner):
             self.hand_over(owner)
 
-    handlers: ClassVar = {**Reads.handlers, Handoff: on_handoff, HandedOff: on_handed_off}
+    handlers: ClassVar = {**Reads.handlers, Handoff: on_handoff, ExpiringHandoff: on_handoff, HandedOff: on_handed_off}
     timers: ClassVar = {**Reads.timers, "handoff": on_handoff_due, "hint_flush": _on_hint_flush_due}
     events: ClassVar[tuple[type[Event], ...]] = (*Reads.events, Hinted)

@@ -91,6 +91,12 @@ class ReadReplica(Message, frozen=True):
     digest: bool
 
 
+class ExpiringRead(ReadReplica, frozen=True):
+    """A read that its receiver drops if the coordinator has given up on it."""
+
+    expires_ns: int = 0  # by the coordinator's wall clock
+
+
 class ReplicaRead(Message, frozen=True):
     """The reply to ReadReplica: the clock, or only its fingerprint."""
 
@@ -158,6 +164,12 @@ class Handoff(Message, frozen=True):
 
     copies: tuple[Copy, ...]
     op: int = 0
+
+
+class ExpiringHandoff(Handoff, frozen=True):
+    """Hints that their receiver drops if they arrive after a write's timeout."""
+
+    expires_ns: int = 0  # by the sender's wall clock
 
 
 class HandedOff(Message, frozen=True):

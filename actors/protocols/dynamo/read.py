@@ -12,8 +12,11 @@ import msgspec
 from splitbrain.actors.events.replicas import Background, Trips
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.node import Node
+from splitbrain.actors.protocols.dynamo import expiry
 from splitbrain.actors.protocols.dynamo.messages import (
     Answer,
+    ExpiringRead,
+    ExpiringWrite,
     Get,
     ReadReplica,
     ReplicaRead,
@@ -166,9 +169,11 @@ class Reads(RegionRelay):
         """The nearest replicas that suffice for the quorum."""
         chosen: list[Target] = []
         for target in targets:
-            if met(needs, [replica.owner for replica in chosen]):
+            owners = [replica.owner for replica in chosen]
+            if met(needs, owners):
                 break
-            if any(target.owner in nodes for nodes, _ in needs):
+            unmet = [need for need in needs if not met((need,), owners)] if self.settings.exact_each_quorum else needs
+            if any(target.owner in nodes for nodes, _ in unmet):
                 chosen.append(target)
         return chosen
 
@@ -176,10 +181,18 @@ class Reads(RegionRelay):
         op.asked.append(target)
         now = op.asked_ns[target.node] = self.node.monotonic_ns()
         self.ranking.note_request(target.node, now)
-        self.node.send(target.node, ReadReplica(number, op.key, digest))
+        self.node.send(target.node, self._read_request(number, op, digest=digest))
+
+    def _read_request(self, number: int, op: Reading, *, digest: bool) -> ReadReplica:
+        if self.settings.drop_expired != "all":
+            return ReadReplica(number, op.key, digest)
+        left_ns = op.began_ns + self.settings._read_timeout_ns - self.node.monotonic_ns()
+        return ExpiringRead(number, op.key, digest, expiry.now_ns(self) + left_ns)
 
     def on_read_replica(self, coordinator: NodeId, read: ReadReplica) -> None:
         """Send this node's data on a key, hints included."""
+        if expiry.has_expired(self, read):
+            return
         clock = self.readable(read.key)
         digest = self.fingerprint_of(read.key) if clock is self.clock_of(read.key) else fingerprint(clock)
         self.node.send(coordinator, ReplicaRead(read.op, digest, None if read.digest else clock))
@@ -236,7 +249,7 @@ class Reads(RegionRelay):
         for owner in digest_only:
             if owner not in op.fetching:
                 op.fetching.append(owner)
-                self.node.send(self.node_of(op, owner), ReadReplica(number, op.key, False))
+                self.node.send(self.node_of(op, owner), self._read_request(number, op, digest=False))
         return bool(digest_only)
 
     def behind_of(self, op: Reading) -> list[NodeId]:
@@ -283,7 +296,11 @@ class Reads(RegionRelay):
         for owner in owners:
             node = self.node_of(op, owner)
             stands_for = owner if owner != node else None
-            self.node.send(node, WriteReplica(number, op.key, clock, stands_for, repair=True))
+            write = WriteReplica(number, op.key, clock, stands_for, repair=True)
+            if self.settings.drop_expired == "all":
+                expires_ns = expiry.now_ns(self) + self.settings.timeout_ns
+                write = ExpiringWrite(number, op.key, clock, stands_for, repair=True, expires_ns=expires_ns)
+            self.node.send(node, write)
         self.node.emit(Background("read-repair", len(owners), len(owners) * len(encode(clock))))
 
     def repair_clock(self, op: Reading) -> Clock | None:
@@ -388,6 +405,7 @@ class Reads(RegionRelay):
         **RegionRelay.handlers,
         Get: on_get,
         ReadReplica: on_read_replica,
+        ExpiringRead: on_read_replica,
         ReplicaRead: on_replica_read,
     }
     timers: ClassVar = {**RegionRelay.timers, "speculate": on_speculate, "percentile": _on_percentile_due}

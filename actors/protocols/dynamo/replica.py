@@ -13,6 +13,7 @@ import msgspec
 from splitbrain.actors.events.replicas import Held
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.node import Node
+from splitbrain.actors.protocols.dynamo import expiry
 from splitbrain.actors.protocols.dynamo.commit_log import CommitLog
 from splitbrain.actors.protocols.dynamo.messages import ExpiringWrite, Poll, Polled, Record, ReplicaWrote, WriteReplica
 from splitbrain.actors.protocols.dynamo.ranking import POLL_EVERY_NS, POLLS_PER_ROUND, Ranking
@@ -54,10 +55,12 @@ class ClockSummary(NamedTuple):
 class Replica(RingView):
     """The layer that stores one node's keys, and ranks the other replicas."""
 
-    volatile: ClassVar = {**RingView.volatile, "store": dict[str, Record], "ranking": Ranking}
+    volatile: ClassVar = {**RingView.volatile, "store": dict[str, Record], "ranking": Ranking, "_wall_offset_ns": int}
     # Together the layers have too many attributes for CPython's key-sharing dicts, which would make each method call
     # about 50% slower. So some layers use slots.
-    __slots__ = ("_log", "clock_off_ns", "epochs", "fingerprints", "mechanism", "ranking", "store", "trees")
+    __slots__ = (
+        "_log", "_wall_offset_ns", "clock_off_ns", "epochs", "fingerprints", "mechanism", "ranking", "store", "trees",
+    )  # fmt: skip
 
     def __init__(self, node: Node, settings: DynamoSettings) -> None:
         is_periodic = settings.sync_every_ns and settings.storage == "disk"
@@ -70,6 +73,7 @@ class Replica(RingView):
         self.fingerprints: dict[str, int] = {}
         self.trees: dict[int, Merkle] = {}
         self.ranking = Ranking()
+        self._wall_offset_ns = 0  # the wall clock minus the monotonic clock, at the last sample
 
     def start(self) -> None:
         """Load the keys from disk."""
@@ -79,6 +83,7 @@ class Replica(RingView):
         self.epochs = self.node.random("epochs")
         error_ns = self.settings.clock_error_ns
         self.clock_off_ns = self.node.random("clock error").randint(-error_ns, error_ns)
+        expiry.start(self)
         for name, value in sorted(self.node.load().facts.items()):
             if name.startswith(KEY) and value is not None:
                 key, record = name.removeprefix(KEY), msgspec.convert(value, Record)
@@ -98,6 +103,9 @@ class Replica(RingView):
     def wall_ns(self) -> int:
         """This server's wall clock, with the error that its settings allow."""
         return self.node.now_ns() + self.clock_off_ns
+
+    def _on_clock_sample_due(self) -> None:
+        expiry.sample_clock(self)
 
     # records of keys
 
@@ -242,7 +250,7 @@ class Replica(RingView):
 
     def on_write_replica(self, coordinator: NodeId, write: WriteReplica) -> None:
         """Merge a copy, or save it as a hint for the owner that is down, and acknowledge it."""
-        if isinstance(write, ExpiringWrite) and self.wall_ns() > write.expires_ns:
+        if expiry.has_expired(self, write):
             return
         if self._log is not None and self._is_log_lagging():
             self._log.block(coordinator, write)
@@ -274,5 +282,5 @@ class Replica(RingView):
         Poll: on_poll,
         Polled: on_polled,
     }
-    timers: ClassVar = {**RingView.timers, "poll_round": on_poll_round}
+    timers: ClassVar = {**RingView.timers, "poll_round": on_poll_round, "clock_sample": _on_clock_sample_due}
     events: ClassVar[tuple[type[Event], ...]] = (*RingView.events, Held)

@@ -29,7 +29,8 @@ class DynamoKeywordSettings(SwimSettings, frozen=True, kw_only=True):
     dynamic_snitch: bool = False  # reads rank replicas by their median latency; silence counts only at the timeout
     speculative_percentile: Share | None = None  # a read that is slower than this share queries one more replica
     read_timeout_ns: DurationNs | None = None  # how long a coordinator waits in a read; unset: `timeout`
-    drop_expired: bool = False  # a replica drops a write that arrives after its `timeout`, by the wall clocks
+    drop_expired: bool | Literal["all"] = False  # replicas drop late writes, by wall clocks; all: also reads and hints
+    exact_each_quorum: bool = False  # at `each-quorum`, `ask: needed` queries no more than a quorum of any region
     remote_fallback: bool = True  # a local level in a region without replicas counts all; false: it is unavailable
 
     sync_every_ns: DurationNs = 0  # the period of the commit log's syncs; 0: a replica syncs before it replies
@@ -38,6 +39,7 @@ class DynamoKeywordSettings(SwimSettings, frozen=True, kw_only=True):
     hint_window_ns: DurationNs = 0  # an owner that has had hints for this long gets no more; 0: no limit
 
     start_delay_ns: DurationNs = 0  # after a restart, a server refuses clients and sends no heartbeats for this long
+    shadow_round_ns: DurationNs = 0  # `start_delay` is longer by up to this time while no running peer has replied
     gossip_settle_ns: DurationNs = 0  # after `start_delay`, it serves its peers but refuses clients for this long
     stop_delay_ns: DurationNs = 0  # the least time from the announcement of a planned stop to the server's end
 
@@ -47,7 +49,7 @@ class DynamoKeywordSettings(SwimSettings, frozen=True, kw_only=True):
     small_ring: Annotated[int, Most(100_000)] = 0  # up to nine servers: the default of both `partitions` and `tokens`
     first_seat: int | None = None  # leave it out: a plan has its first server's id here, if each token has a partition
 
-    _planned_if_set = ("small_ring", "first_seat", "gossip_settle_ns")
+    _planned_if_set = ("small_ring", "first_seat", "exact_each_quorum", "shadow_round_ns", "gossip_settle_ns")
 
 
 class DynamoSettings(DynamoKeywordSettings, frozen=True):
@@ -107,6 +109,7 @@ class DynamoSettings(DynamoKeywordSettings, frozen=True):
         "sync_every_ns",
         "hint_flush_every_ns",
         "hint_window_ns",
+        "shadow_round_ns",
         "hint_lifetime_ns",
         "tombstone_grace_ns",
         "handoff_every_ns",

@@ -14,7 +14,7 @@ from splitbrain.actors.events.replicas import TooManySiblings, Trips
 from splitbrain.actors.incarnations import first_number
 from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.node import Node
-from splitbrain.actors.protocols.dynamo import deadlines, forwarding
+from splitbrain.actors.protocols.dynamo import deadlines, expiry, forwarding
 from splitbrain.actors.protocols.dynamo.commit_log import Blocked
 from splitbrain.actors.protocols.dynamo.forwarding import Forwarding
 from splitbrain.actors.protocols.dynamo.messages import (
@@ -287,7 +287,7 @@ class Writes(TakenPuts):
         if not self.settings.drop_expired:
             return WriteReplica(number, op.key, op.clock, target.stands_for)
         left_ns = op.began_ns + self.settings.timeout_ns - self.node.monotonic_ns()
-        return ExpiringWrite(number, op.key, op.clock, target.stands_for, expires_ns=self.wall_ns() + left_ns)
+        return ExpiringWrite(number, op.key, op.clock, target.stands_for, expires_ns=expiry.now_ns(self) + left_ns)
 
     def _hint_missed(self, owner: NodeId, op: Writing) -> None:
         """Keep a hint for an owner that is down or has not replied; `HintedHandoff` implements it."""

@@ -10,11 +10,14 @@ from support.laws.experiment import run
 from splitbrain.actors.errors import outcome_of
 from splitbrain.actors.events.members import HealthChanged
 from splitbrain.actors.events.replicas import Hinted
+from splitbrain.actors.protocols.dynamo import expiry
 from splitbrain.actors.protocols.dynamo.commit_log import Durable
 from splitbrain.actors.protocols.dynamo.heartbeat_gossip import HeartbeatGossip
 from splitbrain.actors.protocols.dynamo.membership_gossip import ALIVE, DEAD
 from splitbrain.actors.protocols.dynamo.messages import (
     Answer,
+    ExpiringHandoff,
+    ExpiringRead,
     ExpiringWrite,
     Get,
     Handoff,
@@ -302,6 +305,66 @@ def test_a_probe_from_before_a_planned_restart_makes_no_suspect_since_defaults_5
     assert any(change.health == "suspect" and change.incarnation for change in changes) == is_suspected
 
 
+@pytest.mark.parametrize(
+    ("others", "ready_s"),
+    [({"nodes": "n2"}, 3), ({"nodes": ["n2", "n3"]}, 3 + 7)],
+)
+def test_a_restarted_server_waits_for_a_running_peer_for_at_most_its_shadow_round(others, ready_s):
+    chaos = [{"at": "1s", "for": "1s", "kill": {"nodes": "n1"}}, {"at": "1s", "for": "10s", "kill": others}]
+    cluster = {"regions": {"us-east-1": 1, "us-east-2": 2}}
+    workload = {"client_regions": "us-east-1", "routing": {"failover": "never"}}
+    settings = {"r": 1, "w": 1, "clients": "pinned", "start_delay": "1s", "shadow_round": "7s"}
+    history = recording(chaos, 11, workload=workload, more={"cluster": cluster}, **settings).history
+    first_ns = min(op.return_ns for op in history if op.outcome == "ok" and op.return_ns > 1100 * MS)
+    assert ready_s < first_ns / SECOND < ready_s + 0.5
+
+
+@pytest.mark.parametrize(("nodes", "outcomes"), [("n1", {"ok"}), ("all", {"info"})])
+def test_a_stamped_write_moves_on_from_a_starting_server_but_never_fails_for_certain(nodes, outcomes):
+    chaos = [{"at": "1s", "for": "1s", "kill": {"nodes": nodes}}]
+    history = recording(chaos, 9, workload={"timeout": "500ms"}, clients="pinned", gossip_settle="8s").history
+    assert {
+        op.outcome for op in history if 3 * SECOND < op.invoke_ns < 8 * SECOND and op.function == "write"
+    } == outcomes
+
+
+# expiry
+
+
+@pytest.mark.parametrize(
+    ("jump", "failing"),
+    [("500ms", set()), ("1500ms", {"write"}), ("1min", {"read", "write"}), ("1h", set())],
+)
+def test_requests_expire_if_clocks_differ_by_more_than_their_timeout_but_plausibly(jump, failing):
+    chaos = [{"at": "1s", "clock_jump": {"nodes": "n3", "by": jump}}]
+    settings = {"r": "all", "w": "all", "read_timeout": "2s", "drop_expired": "all"}
+    history = recording(chaos, 15, workload={"timeout": "3s"}, **settings).history
+    assert {op.function for op in history if op.error and op.invoke_ns < 12 * SECOND} == failing
+
+
+@pytest.mark.parametrize(
+    "late", [ExpiringRead(1, KEY, False, SECOND), ExpiringHandoff(((KEY, copy().clock),), 1, SECOND)]
+)
+def test_a_jump_of_the_clock_expires_requests_only_from_the_next_sample_on(late):
+    actor, node = server(**LWW, drop_expired="all")
+    actor.clock_off_ns = 60 * SECOND
+    tell(actor, OWNERS[1], late)
+    assert len(node.sent()) == 1
+    expiry.sample_clock(actor)
+    tell(actor, OWNERS[1], late)
+    assert len(node.sent()) == 1
+
+
+@pytest.mark.parametrize(("near", "far"), [(3, 1), (3, 3), (5, 2)])
+def test_a_read_at_each_quorum_queries_a_majority_of_each_region_and_no_more(near, far):
+    size = {"servers": near + far, "n": near + far}
+    remote = preference(**size)[near:]
+    actor, node = server(remote=remote, **size, **READS, r="each-quorum", exact_each_quorum=True)
+    tell(actor, near + far, Get(0, 1, KEY, None))
+    is_remote = sorted(replica in remote for replica in receivers(node, ReadReplica))
+    assert is_remote == [False] * (near // 2 + 1) + [True] * (far // 2 + 1)
+
+
 # stops and reconnections
 
 
@@ -350,6 +413,14 @@ def test_a_hint_is_handed_over_in_the_second_round_after_its_flush():
         assert not node.sent(Handoff)
         node.fire(actor, timer)
     assert receivers(node, Handoff) == sorted(OWNERS)
+
+
+def test_hints_that_have_expired_on_their_way_are_sent_again_in_the_next_round():
+    actor, node = server(3, **LWW, drop_expired="all", handoff_every_ns=10 * SECOND)
+    tell(actor, CLIENT, put())
+    for timer in ("deadline", "handoff", "handoff"):
+        node.fire(actor, timer)
+    assert receivers(node, ExpiringHandoff) == sorted(OWNERS) * 2
 
 
 def test_only_the_writes_in_the_window_get_hints():

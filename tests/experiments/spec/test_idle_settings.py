@@ -93,7 +93,7 @@ OTHER: dict[str, Any] = {
     **dict.fromkeys(("burst", "cores", "siblings_most", "indirect", "suspicion_periods", "tokens", "replaces"), 1),
     **dict.fromkeys(("leavers", "transfer_bytes_s", "rows", "raft.trailing", "raft.chunk", "raft.promote_lag"), 1),
     **dict.fromkeys(("siblings_warn", "racks", "at_once", "drift_ppm"), 2),
-    **dict.fromkeys(("breaker", "relay", "forward", "looks_first", "idempotent"), True),
+    **dict.fromkeys(("breaker", "relay", "forward", "looks_first", "idempotent", "exact_each_quorum"), True),
     **dict.fromkeys(("clock_drift", "raft.clock_drift", "retry.jitter", "retry.budget"), "30%"),
     **dict.fromkeys(("beta", "phi_threshold", "retry.backoff"), 1.5),
     **dict.fromkeys(("strict_reconfig_check", "raft.strict_reconfig_check"), True),
