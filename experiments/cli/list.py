@@ -37,7 +37,7 @@ STATES = ("complete", "running", "cut off", "interrupted", "failed")
 ON_SCREEN = 20  # runs in a terminal, without --limit
 NAME_WIDTH = 32  # characters of an experiment's name, for which a terminal drops the first two of DISPENSABLE
 NARROWEST = 12  # characters of an experiment's name, however narrow the terminal is
-DISPENSABLE = (3, 6, 1, 7, 8, 4)  # columns in the order in which a narrow terminal drops them: fabric, answered, ...
+DISPENSABLE = (3, 6, 1, 7, 8, 4)  # columns in the order in which a narrow terminal drops them: fabric, available, ...
 WHAT = (
     "runs",
     "groups",

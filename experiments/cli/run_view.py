@@ -302,7 +302,7 @@ def _statistics_line(summary: Summary) -> str:
     parts = []
     if "throughput_ops_s" in summary.metrics:
         parts.append(f"{summary.metrics['throughput_ops_s']:,.1f} ops/s")
-    parts.append(f"{counted(summary.messages, 'message')}")
+    parts.append(counted(summary.messages, "message"))
     if summary.start_s is not None:
         parts.append(f"started in {summary.start_s:.1f} s, {summary.memory_mb or 0:,.0f} MB")
     virtual = "" if summary.virtual_s is None else f" ({summary.virtual_s:.1f} s simulated)"

@@ -60,14 +60,14 @@ def systems(only: Names = None) -> Iterator[Term]:
 def products(only: Names = None) -> Iterator[Term]:
     """The products that `like` selects, with their files."""
     for name in _among(SYSTEM_OF_PRODUCT, only):
-        from splitbrain.experiments.spec.products import file_of
+        from splitbrain.experiments.spec.products import current_text
 
         line = f"The settings with which {SYSTEM_OF_PRODUCT[name]} behaves like {name}."
         usage = (
             f"To use them: `{like_line(name)}`. Your own keys win. Those under `workload` apply to each workload that "
             "calls the system."
         )
-        text = textwrap.indent(file_of(name).read_text(encoding="utf-8").rstrip(), "    ", lambda _: True)
+        text = textwrap.indent(current_text(name), "    ", lambda _: True)
         yield Term("product", name, line, f"{line} {usage}\n\n{text}")
 
 
@@ -308,7 +308,7 @@ LATE = ("keys", "mutants")
 
 _KEYS_FIRST = {
     *("calm", "check", "claim", "fault", "hunt", "latency", "mix", "mutant", "order"),
-    *("store", "system", "workload"),
+    *("store", "system", "wait", "workload"),
 }
 """Concepts that releases explained only as keys. The key stays the first entry, for scripts that read `--json`."""
 

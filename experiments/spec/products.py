@@ -54,6 +54,11 @@ def file_of(product: str) -> FilePath:
     return FOLDER / f"{product}.yaml"
 
 
+def current_text(product: str) -> str:
+    """A product's file with its comments, up to `before_defaults`, which comes last and is no key for users."""
+    return file_of(product).read_text(encoding="utf-8").partition("\nbefore_defaults:")[0].rstrip()
+
+
 @cache
 def _keys_of(product: str) -> dict[str, Any]:
     keys: dict[str, Any] = read_tree(file_of(product)).plain()
@@ -86,7 +91,7 @@ def resolved(document: dict[str, Any]) -> Resolved:
     """
     if not (named := list(_named_products(document))):
         return Resolved(document)
-    own_cluster, document = document.get("cluster", {}), copy.deepcopy(document)
+    document = copy.deepcopy(document)
     likes = []
     for path, product in sorted(named, key=lambda like: PRECEDENCE.index(like[1])):
         settings, keys = document, _keys_at(product, document.get(defaults.KEY))
@@ -96,7 +101,7 @@ def resolved(document: dict[str, Any]) -> Resolved:
         inherited = _paste(settings, keys["system"][path[-1]], path)
         for where, kind, own in _workloads_calling(document, path):
             inherited |= _paste(own, _taken_by(kind, keys.get("workload", {})), where)
-        if (cluster := _cluster_keys(keys, document)) and isinstance(own_cluster, dict):
+        if (cluster := _cluster_keys(keys, document)) and isinstance(document.get("cluster", {}), dict):
             inherited |= _paste(document.setdefault("cluster", {}), cluster, ("cluster",))
         likes.append(Like(path, product, inherited))
     return Resolved(document, tuple(likes))

@@ -1,9 +1,9 @@
 """The table of what users saw: a cell for each group of users in each window of time. Start with table.py.
 
-Strips, rows, verdicts, pages and dashboards show this table, and derive no answer of their own.
+Harms, downtime, comparisons and charts of latency are computed from this table and its requests.
 
 requests.py  the requests of each group, and which of them were served
-waits.py     their waits in many steps of time, for charts
+waits.py     their latencies in many steps of time, for charts
 windows.py   divides the measured time at the faults
 pools.py     joins the groups that differ only by chance
 downtime.py  the time in which a pool was not served

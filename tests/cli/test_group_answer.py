@@ -45,9 +45,13 @@ def test_what_broke_is_a_line_a_variant_with_counts(tmp_path: Path) -> None:
     ]
 
 
-@pytest.mark.parametrize("variants", [2, 12])
-def test_ids_heads_and_figures_are_whole(tmp_path: Path, variants: int) -> None:
-    names = [f"a-lengthy-name-{number}" for number in range(variants)]
+@pytest.mark.parametrize(
+    ("name", "variants", "copies"),
+    [("a-rather-long-name", 2, 2), ("a-lengthy-name", 12, 12), ("a-rather-long-name", 12, 1)],
+)
+def test_ids_heads_and_figures_are_whole(tmp_path: Path, name: str, variants: int, copies: int) -> None:
+    """If the table of variants is too wide, the values that all share stand once, below it."""
+    names = [f"{name}-{number}" for number in range(variants)]
     for number, variant in enumerate(names):
         make_run(tmp_path, number, group="g", variant=variant, metrics=FIGURES)
     text = shown(tmp_path)
@@ -55,7 +59,7 @@ def test_ids_heads_and_figures_are_whole(tmp_path: Path, variants: int) -> None:
     words = text.split()
     assert {f"{number:08x}" for number in range(variants)} | set(names) | {"availability", "downtime"} <= set(words)
     assert words.count("12,345.6") == variants * 2, "two in the line of a run"
-    assert text.count("12 s") + words.count("12,346/s") == variants * 3, "three in its variant's column"
+    assert text.count("12 s") + words.count("12,346/s") == copies * 3, "three in its variant's column"
     assert max(len(line.rstrip()) for line in text.splitlines()) <= 80
 
 

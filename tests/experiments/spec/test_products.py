@@ -285,10 +285,14 @@ def test_an_order_stands_in_for_the_products_transport(tmp_path):
 
 @pytest.mark.parametrize(("product", "system"), SYSTEM_OF_PRODUCT.items())
 def test_explain_prints_a_products_file_and_its_system_points_to_it(product, system):
-    lines = [line.strip() for line in products.file_of(product).read_text().splitlines()]
+    keys = yaml.safe_load(products.file_of(product).read_text())
+    keys.pop("before_defaults", None)
     for word in (product, "like"):
         (entry,) = (term for term in glossary.find(word) if (term.kind, term.name) == ("product", product))
-        assert [line.strip() for line in entry.paragraph.splitlines()][-len(lines) :] == lines
+        printed = entry.paragraph.partition("\n\n")[2]
+        assert yaml.safe_load(printed) == keys
+        assert all(line.strip() in products.file_of(product).read_text() for line in printed.splitlines())
+        assert " # " in printed
     assert f"`splitbrain explain {product}`" in glossary.find(system)[0].paragraph
 
 
