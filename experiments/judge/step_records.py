@@ -148,8 +148,8 @@ def _unreached(
         return Shortfall("never reached", at_ns, "the run was stopped before its turn")
     if written.is_by_chance:
         return Shortfall("never reached", at_ns, "it was not drawn before the run ended")
-    if written.top.when and (written.top.count or 1) > 1:
-        why = f"the run ended before {counted(written.top.count, 'round')} of when: {written.top.when}"
+    if written.top.when and (rounds := written.top.count or 1) > 1:
+        why = f"the run ended before {counted(rounds, 'round')} of when: {written.top.when}"
         return Shortfall("never reached", None, why, "write a lower count, or allow_empty: true beside the fault")
     return Shortfall("never reached", at_ns, "the run ended before its turn", longer_run(plan))
 

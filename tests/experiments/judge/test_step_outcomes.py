@@ -81,6 +81,13 @@ def test_a_surge_is_tested_on_servers_with_a_capacity(tmp_path):
     assert step.outcome == "injected"
 
 
+@pytest.mark.parametrize("fault", ["disk_full", "read_only"])
+@pytest.mark.parametrize("settings", [{}, {"sync_every": "100ms"}])
+def test_a_disk_that_takes_no_writes_either_harms_or_is_untested(tmp_path, fault, settings):
+    summary = stored(tmp_path, [{"at": "1s", fault: "all", "for": "2s"}], system={"dynamo": settings}).summary
+    assert bool(summary.untested_steps) == (not summary.impact.harms) == (fault == "disk_full" and not settings)
+
+
 def test_the_steady_state_that_the_reference_suggests_is_reached(tmp_path):
     condition = fields_of(SteadyFile)["condition"].key.description.removeprefix("such as: ")
     assert stored(tmp_path, {"steady_state": {"condition": condition}, "steps": [DOWN]}).summary.untested_steps == ()
