@@ -158,7 +158,7 @@ class Dynamo(Drain, TimeLimited):
     def _on_started(self) -> None:
         startup.advance(self)
 
-    def _on_settled(self) -> None:
+    def _on_gossip_settled(self) -> None:
         self._is_starting = False
 
     def is_ready_after_restart(self) -> bool:
@@ -270,6 +270,6 @@ class Dynamo(Drain, TimeLimited):
         **Drain.timers,
         "flush": _on_flush_due,
         "started": _on_started,
-        "settled": _on_settled,
+        "gossip_settled": _on_gossip_settled,
     }
     events: ClassVar[tuple[type[Event], ...]] = (*Drain.events, Configured)

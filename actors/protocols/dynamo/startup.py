@@ -60,4 +60,4 @@ def advance(server: "Dynamo") -> None:
     server.start_detector()
     if settings.gossip_settle_ns:
         server._is_starting = True
-        server.node.set_timer("settled", settings.gossip_settle_ns)
+        server.node.set_timer("gossip_settled", settings.gossip_settle_ns)

@@ -83,6 +83,12 @@ def test_writes_are_kept_and_deletes_are_final(story: str) -> None:
     assert found(MOVES[mutant], avoid_silent=False)
 
 
+def test_no_layer_takes_the_name_of_another_layers_timer() -> None:
+    for layer in Dynamo.__mro__:
+        for name, handler in vars(layer).get("timers", {}).items():
+            assert Dynamo.timers[name].__name__ == handler.__name__
+
+
 def test_a_node_that_has_left_sends_no_partition() -> None:
     """It has forgotten the keys, and its successor would take the empty batch for all of them."""
     actor, node = server(spares=1)
