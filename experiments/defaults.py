@@ -421,7 +421,9 @@ CHANGES: tuple[Change, ...] = (
         6,
         "actors.protocols.dynamo.settings:DynamoSettings.tokens",
         16,
-        "`tokens` of `dynamo` is unset instead of 16: from ten servers on, `like: cassandra` has 16 instead of 256",
+        "`tokens` of `dynamo` is unset instead of 16: from ten servers on, `like: cassandra` has 16 instead of 256. "
+        "At any size, it also sets `tcp_timeout`, `drop_expired: all`, `exact_each_quorum`, `shadow_round` and "
+        "`gossip_settle`",
     ),
     Change(
         6,

@@ -5,7 +5,7 @@ from support.cassandra import LEVELS, differences, outcomes_of, read_measured, w
 from support.requirements import skip_without
 
 KNOWN = {  # the manual explains each
-    "quorum/power-off": {"failed", "slow"},
+    "quorum/power-off": {"failed"},
     "one/power-off": {"failed"},
     "one/pause": {"stale"},
 }
