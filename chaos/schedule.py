@@ -99,6 +99,13 @@ def fault_of(step: Step) -> Fault | None:
     return settings_from(step.settings, fault_named(step.fault))
 
 
+def built_in_fault(step: Step) -> Fault | None:
+    """Like `fault_of`, but None for a user's class, which a reader of stored runs must not load."""
+    from splitbrain.chaos.faults import FAULTS  # imported here: reading a plan needs no faults
+
+    return fault_of(step) if step.fault in FAULTS else None
+
+
 class Steady(msgspec.Struct, frozen=True):
     """A condition that must be seen before chaos starts; if it isn't in time there is no chaos in this run."""
 

@@ -9,9 +9,8 @@ from splitbrain.actors.real.http_replies import REDIRECTS
 from splitbrain.actors.real.http_requests import FOLLOW_REDIRECTS, ROLE_EXAMPLE, follows_redirects, has_role_request
 from splitbrain.actors.settings import targets_in
 from splitbrain.chaos.conditions import ON_LEADER
-from splitbrain.chaos.faults import FAULTS
-from splitbrain.chaos.schedule import Step, fault_of
-from splitbrain.chaos.targets import LEADER_WORDS, service_named
+from splitbrain.chaos.schedule import Step, built_in_fault
+from splitbrain.chaos.targets import LEADER_WORDS, may_select
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.recording import Recording, of_kinds
 
@@ -32,14 +31,13 @@ def redirect_notes(plan: Plan, recording: Recording) -> Iterator[str]:
 
 def role_remedy(step: Step, plan: Plan, recording: Recording) -> str | None:
     """The remedy for a step that needs the leader of a user's servers, of which none has ever reported leading."""
-    topology = recording.topology
-    fault = fault_of(step) if step.fault in FAULTS else None  # a reader must not load a user's class
+    topology, fault = recording.topology, built_in_fault(step)
     words = [word for _, word in targets_in(fault)] if fault else []
-    services = [service_named(word, topology) for word in words if not set(word.split()).isdisjoint(LEADER_WORDS)]
-    services += [None] * (step.when in ON_LEADER)
+    targets = [may_select(word, topology) for word in words if not set(word.split()).isdisjoint(LEADER_WORDS)]
+    targets += [tuple(topology.servers)] * (step.when in ON_LEADER)
     with_leader = set(map(topology.service_of, _leaders(recording)))
-    for service in services:
-        parts = [part for part in plan.parts if service in (None, part.name)]
+    for servers in targets:
+        parts = [part for part in plan.parts if part.name in map(topology.service_of, servers)]
         if parts and all(part.system.name == "server" and part.name not in with_leader for part in parts):
             return f"no server has reported that it leads: {_how_to_report(parts[0].system.settings.get('client'))}"
     return None

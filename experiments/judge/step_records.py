@@ -15,10 +15,8 @@ from typing import Any, NamedTuple
 
 from msgspec.structs import asdict, replace
 
-from splitbrain.actors.settings import settings_from
-from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.harmless import Design, why_harmless
-from splitbrain.chaos.schedule import Step, every_step
+from splitbrain.chaos.schedule import Step, built_in_fault, every_step
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.cluster.journal import FaultSkipped, RunStopped
 from splitbrain.experiments.judge.shortfalls import Shortfall, longer_run, of_injections, of_skip
@@ -156,10 +154,7 @@ def _unreached(
 
 def _settings(step: Step) -> dict[str, Any]:
     """Those of a built-in fault, with its defaults. A user's fault has none here: a reader must not load its class."""
-    if step.fault is None or step.fault not in FAULTS:
-        return {}
-    kind = FAULTS[step.fault]
-    return asdict(step.settings if isinstance(step.settings, kind) else settings_from(step.settings, kind))
+    return asdict(fault) if (fault := built_in_fault(step)) else {}
 
 
 def _unless_harmless(record: StepRecord, step: Step, settings: Mapping[str, Any], design: Design) -> StepRecord:

@@ -30,7 +30,7 @@ def test_a_file_has_the_settings_that_were_drawn(system):
     rng, refused = Random(1), []
     for _ in range(20):
         layout = draw_layout(rng)
-        settings = draw_settings(rng, KINDS[system], layout)
+        settings = draw_settings(rng, KINDS[system], layout)._resolved_for(range(len(layout.servers)))
         document = {
             "name": "law",
             "cluster": layout.as_file(),
