@@ -41,6 +41,22 @@
   fact: \.resume_syncs$
   why: A Dynamo server that restarted in a run's first `sync_every` could stop syncing, and then blocked all writes.
 - until: 90b72ae
+  step: ^preview (catalog/dynamo-vs-cassandra|programs/harms/harms)\.yaml
+  fact: ^(system\.settings\.drop_expired = true|cluster\.tcp_timeout_ns = 900000000000)$
+  why: Unlike Cassandra, its model let only writes expire, and failed for 52 s after a link was cut for 31 s.
+- until: 90b72ae
+  step: ^preview catalog/dynamo-vs-cassandra\.yaml
+  fact: ^digest =
+  why: The model of Cassandra had those two faults, and took clients 8 s too early after a restart.
+- until: 90b72ae
+  step: ^run catalog/dynamo-vs-cassandra\.yaml
+  fact: latency_p(50|99)_ms\[.*after=power_loss\]
+  why: These were the latencies of answers from servers that took clients too early.
+- until: 90b72ae
+  step: ^run catalog/dynamo-vs-cassandra\.yaml
+  fact: \.harms\[\]\.lacking\b
+  why: Writes that only some replicas lacked were a harm of the kind `lost`.
+- until: 90b72ae
   step: ^preview catalog/ring-dense\.yaml
   fact: ^digest =
   why: It has more than nine servers, which forwarded writes without that poll.

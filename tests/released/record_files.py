@@ -2,7 +2,8 @@
 
 Run it with the splitbrain of the release's checkout. It writes `files.json.xz`, which has the files of the catalogue,
 the manual and `COMMIT/programs`, and the facts that `preview.py` finds for each experiment. If files are named, as in
-`catalog/quorums.yaml`, it runs them whole and adds their exit codes, verdicts and JSON keys.
+`catalog/quorums.yaml`, it runs them whole and adds their exit codes, verdicts and JSON keys. To leave out variants
+that need a real server, name the others: "FILE --variant NAME".
 """
 
 import json

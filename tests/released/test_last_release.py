@@ -41,10 +41,10 @@ def test_only_a_correction_changes_a_files_runs(tmp_path):
     lost = lost_facts(PREVIEWS, tmp_path)
     assert_none_lost(lost)
     moved = [step.removeprefix("preview ") for (_, step), facts in lost.items() if has_digest(facts)]
-    whole_runs = {file: f"run {file} # verdicts" for file in moved}
-    unrecorded = " ".join(file for file, step in whole_runs.items() if step not in RECORDED["facts"])
+    whole_runs = {step.split()[1]: step for step in RECORDED["facts"] if step.startswith("run ")}
+    unrecorded = " ".join(file for file in moved if file not in whole_runs)
     assert not unrecorded, f"with {LAST}'s Python, run tests/released/record_files.py {RELEASED / LAST} {unrecorded}"
-    assert_none_lost(lost_facts(list(whole_runs.values()), tmp_path))
+    assert_none_lost(lost_facts([whole_runs[file] for file in moved], tmp_path))
 
 
 def test_the_whole_catalogue_is_recorded():
