@@ -177,7 +177,7 @@ def test_a_later_version_repeats_the_plans_and_findings_of_the_releases(later, t
     expected |= {relocated(file, tmp_path): digest_in(file) for file in FINDINGS if not runs_program(file)}
     repeated = later(*expected)
     assert {file: digest for file, (digest, _) in repeated.items()} == expected
-    assert {json.loads(plan)["defaults"] for _, plan in repeated.values()} == {FIRST, 2, 3, 4, 5}
+    assert {json.loads(plan)["defaults"] for _, plan in repeated.values()} == {FIRST, 2, 3, 4, 5, 6}
 
 
 def test_a_later_version_changes_only_the_file_that_records_no_defaults(later, tmp_path):

@@ -85,6 +85,8 @@ def test_each_group_opens_with_what_its_release_read(store, request):
         origin = json.loads((store / folder / "plan.json").read_text())["origin"]
         groups.setdefault(origin["group"], {})[origin["run"]] = run["ok"], run["latency_p50_ms"], run["operations"]
     for group, runs in groups.items():
+        if f"{group}-2" in groups:  # a sweep's id leads to its newest group
+            continue
         result = splitbrain.load_runs(group, store=store)
         counts = dict(result.history().aggregate("run, count(*)").fetchall())
         assert runs == {
@@ -276,3 +278,16 @@ def test_a_run_keeps_the_worst_harm_that_its_release_showed(run_id, kind, text, 
     stored = json.loads((folder / "summary.json").read_text())["impact"]["harms"][0]
     worst = splitbrain.load_run(folder).harms[0]
     assert (stored["kind"], worst.kind, worst.text) == (kind, kind, text)
+
+
+@pytest.mark.parametrize("store", [HERE / "ef2f991/store"], indirect=True, ids=release)
+@pytest.mark.parametrize(
+    ("name", "group", "runs"),
+    [("released-racks", "g46a31e11", 3), ("se044975a", "se044975a-2", 2), ("released-sweep~1", "se044975a", 2)],
+    ids=["racks", "repeated sweep", "first sweep"],
+)
+def test_a_name_leads_to_the_same_finished_group(store, name, group, runs, tmp_path):
+    stored = splitbrain.load_runs(name, store=store)
+    assert (stored.group, len(stored.runs), stored.ok) == (group, runs, True)
+    command("show", name, store=store)
+    command("report", name, "--out", tmp_path / "page.html", store=store)

@@ -19,7 +19,7 @@ from splitbrain.experiments.run.sweep import axis_of, plan_sweep
 from splitbrain.experiments.store import find_runs, runs
 
 HERE = Path(__file__).parent
-DEFAULTS = {"4e8ac39": 2, "7b718d8": 3, "8cb6d9d": 4, "90b72ae": 5}
+DEFAULTS = {"4e8ac39": 2, "7b718d8": 3, "8cb6d9d": 4, "90b72ae": 5, "ef2f991": 6}
 FILES = PINNED, UNPINNED = HERE / "pinned.yaml", HERE / "unpinned.yaml"
 HUNT = ("hunt", "--orders", 0, "--jobs", 1, "--json", "--resume")
 SWEEP = ("sweep", "--over", "cluster.nodes=3", "--json")
@@ -71,7 +71,7 @@ def test_the_name_of_saved_progress_never_changes():
 @each_file
 def test_a_sweep_runs_only_what_is_missing(store, file):
     kept, removed = runs_of(file, store)
-    shutil.rmtree(removed.path)
+    as_if_never_run(removed.path)
     said = splitbrain(*SWEEP, file, store=store)
     assert (said.code, said.document["sweep"]) == (0, kept.origin.group)
     assert [run.plan.defaults for run in runs_of(file, store)] == [kept.plan.defaults] * 2
@@ -89,7 +89,7 @@ def test_a_finished_sweep_runs_again_as_in_an_empty_store(store, file):
 
 
 def test_a_sweep_resumes_with_another_description(store, tmp_path):
-    shutil.rmtree(runs_of(PINNED, store)[-1].path)
+    as_if_never_run(runs_of(PINNED, store)[-1].path)
     (file := tmp_path / "described.yaml").write_text(PINNED.read_text() + "description: Reworded.\n")
     assert splitbrain(*SWEEP, file, store=store).document["sweep"] == runs_of(PINNED, store)[0].origin.group
     assert len(runs_of(PINNED, store)) == 2
