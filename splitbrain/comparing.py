@@ -9,8 +9,9 @@ from typing import Any
 from splitbrain.cluster.user_imports import UserImports
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.compare import builder, comparison, named, sides
-from splitbrain.experiments.compare.answer import in_words
+from splitbrain.experiments.compare.answer import result
 from splitbrain.experiments.compare.by_phase.user_table import user_table
+from splitbrain.experiments.compare.document import document_of
 from splitbrain.results import Run, Runs
 
 FRAME_HEIGHT_PX = 900
@@ -41,7 +42,7 @@ class Comparison:
     @property
     def verdict(self) -> str:
         """Which side is better, in what and for whom, in plain words."""
-        return str(in_words(self._compared)["result"])
+        return result(self._compared)
 
     def text(self, *, full: bool = False) -> str:
         """What `splitbrain compare` prints, or with `full` what `--full` does."""
@@ -59,7 +60,7 @@ class Comparison:
         `low`, `high` and `mark`, which is "better", "worse", "probably better", "probably worse" or "". `window` is the
         phase in words, and `measure` repeats `metric`.
         """
-        return [cell for part in self._compared.parts for cell in _phase_cells(part)]
+        return [cell for part in self._compared.with_released_titles().parts for cell in _phase_cells(part)]
 
     def windows(self) -> list[dict[str, Any]]:
         """The table of users that the verdict rests on, as one mapping for each cell that has a value.
@@ -67,11 +68,11 @@ class Comparison:
         The keys are those of `users`. `window` and `measure` say exactly when and what was measured; `phase` and
         `metric` only name the most similar metric. A latency is infinite if the request got no answer.
         """
-        return [cell for part in self._compared.parts for cell in _window_cells(part)]
+        return [cell for part in self._compared.with_released_titles().parts for cell in _window_cells(part)]
 
     def to_json(self) -> dict[str, Any]:
         """What `splitbrain compare --json` prints, as plain values."""
-        return self._compared.to_json() | in_words(self._compared) | {"gate": None}
+        return document_of(self._compared)
 
 
 def compare(
@@ -99,9 +100,8 @@ def compare(
     given = [_side(side) for side in runs]
     metrics = [metrics] if isinstance(metrics, str) else list(metrics)
     with UserImports():
-        found = named.sides_named(Path(store), given, group_by=group_by, baseline=baseline)
-        compared = builder.compare_sides(found, metrics=metrics)
-        return Comparison(compared.with_lost(named.lost_among(Path(store), given, found)), found, metrics)
+        found, lost = named.select_sides(Path(store), given, group_by=group_by, baseline=baseline)
+        return Comparison(builder.compare_sides(found, metrics=metrics).with_lost(lost), found, metrics)
 
 
 def _side(given: object) -> sides.Runs | str:

@@ -260,6 +260,7 @@ PARTED: dict[str, tuple[str, ...]] = {
     "experiments.checkers.stuck_calls": ("experiments.checkers.old_verdicts",),
     "experiments.cli.group_view": ("experiments.cli.group_answer",),
     "experiments.cli.output": ("experiments.cli.plain_console", "experiments.plurals", "experiments.short_path"),
+    "experiments.compare.builder": ("experiments.compare.shown_metrics",),
     "experiments.compare.parameters": ("experiments.plan.parameters",),
     "experiments.compare.rows": ("experiments.compare.verdicts", "experiments.compare.seeds"),
     "experiments.compare.words": ("experiments.compare.answer",),

@@ -12,7 +12,7 @@ from splitbrain.experiments.advice.design import Design, Plans
 from splitbrain.experiments.advice.reruns import Reruns
 from splitbrain.experiments.advice.safety import objections
 from splitbrain.experiments.compare.builder import compare_sides
-from splitbrain.experiments.compare.findings import Finding
+from splitbrain.experiments.compare.finding import Finding
 from splitbrain.experiments.compare.measures import DOWNTIME, FAILOVER, OUTCOMES, SERVED, STALE
 from splitbrain.experiments.compare.outcome import Outcome, Verdict, verdicts_of
 from splitbrain.experiments.compare.sides import Runs

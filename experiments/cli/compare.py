@@ -8,16 +8,19 @@ import click
 from rich.console import Console
 
 from splitbrain.cluster.whole_files import write_output
+from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.cli.filter_options import filter_in, filter_options
 from splitbrain.experiments.cli.last_group import last_group, nothing_to_compare
 from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, store_option
 from splitbrain.experiments.compare import compare_sides
-from splitbrain.experiments.compare.answer import in_words
+from splitbrain.experiments.compare.document import document_of
 from splitbrain.experiments.compare.gate import gate_of
 from splitbrain.experiments.compare.junit import junit
 from splitbrain.experiments.compare.markdown import markdown
-from splitbrain.experiments.compare.named import lost_among, sides_named
+from splitbrain.experiments.compare.named import select_sides
 from splitbrain.experiments.compare.view import print_comparison
 from splitbrain.experiments.exporters.files import writing
+from splitbrain.experiments.store.filters import NO_FILTER
 
 FAIL_ON = ("worse", "change")
 
@@ -28,10 +31,12 @@ FAIL_ON = ("worse", "change")
     "--group-by", metavar="PATH", help="Split the runs by a setting, such as system.raft.pre_vote, or variant."
 )
 @click.option(
-    "--baseline", metavar="NAME", help="Compare all with this: a tag, a run, a group, or a side of the split."
+    "--baseline", metavar="NAME", help="Compare all with this: a tag, a run, a group, or a side such as fsync=1ms."
 )
 @click.option("--full", is_flag=True, help="Add all users and faults, intervals, percentiles, and all that differs.")
-@click.option("--metric", "metrics", metavar="NAME", multiple=True, help="Show this metric alone; may be repeated.")
+@click.option(
+    "--metric", "metrics", metavar="NAME", multiple=True, help="Compare by this metric alone; may be repeated."
+)
 @click.option("--all", "every", is_flag=True, help="Show every metric.")
 @click.option("--labels", is_flag=True, help="Show all metrics by region and function too.")
 @click.option("--pool", is_flag=True, help="Compare the means over variants and matrix points, instead of each.")
@@ -43,6 +48,7 @@ FAIL_ON = ("worse", "change")
 )
 @click.option("--markdown", "as_markdown", is_flag=True, help="Print Markdown.")
 @click.option("--junit", "junit_file", type=click.Path(path_type=Path, dir_okay=False), help="Write a JUnit file too.")
+@filter_options
 @store_option
 @answering
 def compare(
@@ -63,15 +69,25 @@ def compare(
     has nothing to split, it is compared with the previous one, NAME~1. Groups with the same variants get a table for
     each. Under scenarios, variants are compared within each scenario, and groups cell by cell.
 
+    With the filters of `list`, each design among the matching runs is a side, and the oldest is the baseline. Two sides
+    end in a sentence, and more in a table with a row for each.
+
     \b
     splitbrain compare @last~1 @last
+    splitbrain compare --experiment failover --since 7d
     splitbrain tag @last-group~1 main
     splitbrain compare --baseline main @last-group --fail-on worse --junit compare.xml
     splitbrain compare --group-by variant
     """
-    is_bare, names = not names and group_by is None, names or [last_group(store)]
-    sides = sides_named(store, names, group_by=group_by, baseline=baseline)
-    if is_bare and len(sides) == 1:
+    filters = filter_in(shown)
+    is_bare = not names and filters == NO_FILTER
+    sides, lost = select_sides(
+        store, [last_group(store)] if is_bare else names, filters, group_by=group_by, baseline=baseline
+    )
+    if len(sides) == 1 and filters != NO_FILTER:
+        group = sides[0].runs[-1].origin.group
+        raise BadRequest(f"the runs that match are all of one design; see it with `splitbrain show {group}`")
+    if len(sides) == 1 and is_bare and group_by is None:
         raise nothing_to_compare(store, sides[0].runs[0])
     full, requested = shown.get("full", False), bool(shown["metrics"] or shown["every"] or shown["labels"])
     comparison = compare_sides(
@@ -83,7 +99,7 @@ def compare(
         with_identical=full or requested,
         pooled=shown.get("pool", False),
         brief=not _wants_json(),
-    ).with_lost(lost_among(store, names, sides))
+    ).with_lost(lost)
     gate = gate_of(comparison, fail_on) if fail_on else None
     if junit_file is not None:
         with writing(junit_file):
@@ -95,7 +111,7 @@ def compare(
         else:
             print_comparison(out, comparison, gate, full=full, requested=requested)
 
-    document = comparison.to_json() | in_words(comparison) | {"gate": gate._asdict() if gate else None}
+    document = document_of(comparison, fail_on) if _wants_json() else {}
     return Answer(document, view, NOT_OK if gate and gate.outcome == "failed" else OK)
 
 

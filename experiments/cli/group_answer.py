@@ -5,11 +5,11 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
+from splitbrain.experiments.cli.ending import ending_of
 from splitbrain.experiments.cli.output import Case, is_json_output
 from splitbrain.experiments.judge.group import GroupJudgement, judgement_of
-from splitbrain.experiments.plan.scenarios import has_designs, scenario_of
+from splitbrain.experiments.plan.scenarios import scenario_of
 from splitbrain.experiments.run.execute import Finished
-from splitbrain.experiments.store import StoreError, open_run
 
 if TYPE_CHECKING:
     from splitbrain.experiments.survival.table import Survival
@@ -44,34 +44,17 @@ def survival_in(done: Sequence[Finished]) -> "Survival | None":
     return survival_of((run.plan, run.summary) for run in done)
 
 
-def verdict_in(done: Sequence[Finished]) -> list[str]:
-    """The sentences of the verdict on these runs' designs; nothing for a single design."""
-    return _verdict(done).get("sentences", [])
-
-
-def _verdict(done: Sequence[Finished]) -> dict[str, list[Any]]:
-    if not has_designs(run.plan for run in done):
-        return {}
-    from splitbrain.experiments.compare.designs import no_verdict, verdict_record  # lazy: a single design has none
-
-    try:
-        runs = [msgspec.structs.replace(open_run(run.path), plan=run.plan) for run in done]
-    except StoreError as error:
-        return no_verdict(error)
-    return verdict_record(runs)
-
-
 def table_cases(done: Sequence[Finished]) -> Iterator[Case]:
     """A test case whose output is the table of scenarios, if there is one. The cases of the runs fail."""
     if table := survival_in(done):
         from splitbrain.experiments.survival.markdown import group_lines  # lazy: most groups have no scenarios
 
-        yield Case("the table of scenarios", (), output="\n".join(group_lines(table, verdict_in(done))))
+        yield Case("the table of scenarios", (), output="\n".join([*group_lines(table), *ending_of(done).markdown()]))
 
 
 def group_document(done: Sequence[Finished], group: str, together: GroupJudgement) -> dict[str, Any]:
     """What `--json` prints of a group."""
-    verdict = _verdict(done) if is_json_output() else None  # a screen compares the designs when it is drawn
+    verdict = ending_of(done).to_json() if is_json_output() else None  # a screen compares the designs when it is drawn
     return {
         "runs": [run.summary.contract() for run in done],
         "group": group,

@@ -8,7 +8,7 @@ from rich.console import Console
 from rich.text import Text
 
 from splitbrain.experiments.cli.curves import DRAWN, curves, lines
-from splitbrain.experiments.cli.group_answer import verdict_in
+from splitbrain.experiments.cli.ending import ending_of
 from splitbrain.experiments.cli.harms_view import print_harms, print_metrics_heading
 from splitbrain.experiments.cli.output import is_default_store, plain_table
 from splitbrain.experiments.cli.phases_view import print_phases
@@ -67,9 +67,17 @@ HEADS = {metric: head for head, metric in OPERATION_COLUMNS.items()} | {
 SHOWN = ("availability", "downtime_ms", "latency_p50_ms", "latency_p99_ms")
 
 
-def print_group(out: Console, done: Sequence[Finished], group: str, together: GroupJudgement, *, total: int) -> None:
+def print_group(
+    out: Console,
+    done: Sequence[Finished],
+    group: str,
+    together: GroupJudgement,
+    *,
+    total: int,
+    metrics: Sequence[str] = (),
+) -> None:
     """Print the results of a group: its runs, its variants, what is expected of them, and what broke."""
-    group_view(out, done, expected=together.expected)
+    group_view(out, done, expected=together.expected, metrics=metrics)
     print_claims(out, together.claims)
     ok_count = sum(run.summary.ok for run in done)
     group_note = "" if together.ok or ok_count < total else ", but an expectation of the whole group is not met"
@@ -110,13 +118,15 @@ def _is_valid(run: Finished, checker: str) -> bool:
     return checker in run.summary.verdicts and run.summary.verdicts[checker].valid is True
 
 
-def group_view(out: Console, done: Sequence[Finished], *, expected: Sequence[GroupExpected]) -> None:
+def group_view(
+    out: Console, done: Sequence[Finished], *, expected: Sequence[GroupExpected], metrics: Sequence[str] = ()
+) -> None:
     """Print the harms, a row for each run, the variants side by side and as curves, and what was expected of them."""
     print_what_ran(out, [(run.plan, run.summary) for run in done], end="\n\n")
     columns = side_by_side(done)
     variants = {name: [(run.plan, run.summary) for run in runs] for name, runs in columns.items()}
     print_strips(out, variants)
-    print_harms(out, variants, verdict_in(done))
+    print_harms(out, variants, ending_of(done, metrics))
     print_metrics_heading(out)
     out.print(_runs(done))
     measured = {name: [run.summary.metrics for run in runs] for name, runs in columns.items()}

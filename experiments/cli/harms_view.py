@@ -6,6 +6,7 @@ from typing import NamedTuple, Self
 from rich.console import Console
 from rich.text import Text
 
+from splitbrain.experiments.cli.ending import Ending
 from splitbrain.experiments.harms import answer, layout
 from splitbrain.experiments.harms.lines import fitted_lines
 from splitbrain.experiments.harms.result import Statement
@@ -18,6 +19,7 @@ from splitbrain.experiments.overview.heads import first_leaders, head
 from splitbrain.experiments.overview.results import axes_of
 
 MOST_SIDE_BY_SIDE = 2  # designs
+NO_ENDING = Ending()
 WIDEST = 120  # columns
 RAW_METRICS = (
     "Metrics have their own definitions (`splitbrain explain NAME`), and may differ from the harms above: "
@@ -30,10 +32,10 @@ def width_of(out: Console) -> int:
     return min(out.width, WIDEST if out.is_terminal else COLUMNS)
 
 
-def print_harms(out: Console, variants: Mapping[str, Sequence[Run]], verdict: Sequence[str] = ()) -> None:
-    """Print the table with all harms, and the sentences of a verdict."""
+def print_harms(out: Console, variants: Mapping[str, Sequence[Run]], ending: Ending = NO_ENDING) -> None:
+    """Print the table with all harms, and the sentences on two designs or the table of more."""
     view = HarmsView.of(variants, min(out.width, WIDEST), is_whole=True)
-    for lines in filter(None, (view.table_lines(in_words=True), verdict_lines(verdict, view.width))):
+    for lines in filter(None, (view.table_lines(ending=ending, in_words=True), ending.lines(view.width))):
         print_lines(out, [*lines, ""])
 
 
@@ -61,11 +63,13 @@ class HarmsView(NamedTuple):
         table = table_by_fault(variants, is_whole=is_whole) if variants else HarmTable((), Row((), ()), ())
         return cls(table, list(map(first_leaders, variants.values())), naming, answer.has_requests(table), width)
 
-    def table_lines(self, metrics: Sequence[MetricRow] = (), *, in_words: bool = False) -> list[Text]:
+    def table_lines(
+        self, metrics: Sequence[MetricRow] = (), *, ending: Ending = NO_ENDING, in_words: bool = False
+    ) -> list[Text]:
         """The table, which ends with the rows of some metrics. `in_words`: however long those are."""
         lines_of = layout.table_lines if in_words else fitted_lines
         checks, more = self.table.checks and _without_notes(self.table.checks), tuple(map(_of_metric, metrics))
-        table = self.table._replace(checks=checks, more=more)
+        table = ending.with_numbers(self.table._replace(checks=checks, more=more))
         if not self.has_requests:
             if (of_cluster := answer.without_users(table)) is None:
                 return []
@@ -86,10 +90,6 @@ class HarmsView(NamedTuple):
             designs.setdefault(where, []).append(design)
         places = [f"in {where}" + f" ({some(own)})" * (len(designs) > 1) for where, own in designs.items() if where]
         return [Text(f"first leader {'; '.join(places)}", "dim")] * bool(places)
-
-
-def verdict_lines(verdict: Sequence[str], width: int) -> list[Text]:
-    return [Text(line, "bold") for sentence in verdict for line in layout.wrapped(sentence, width)]
 
 
 def _of_metric(row: MetricRow) -> Row:

@@ -1,15 +1,15 @@
 """`splitbrain list`: list the store's runs from its index, or the built-in names."""
 
-import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any
 
 import click
 from rich.console import Console
 
-from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.cli.filter_options import STATES as STATES
+from splitbrain.experiments.cli.filter_options import filter_options
 from splitbrain.experiments.cli.list_groups import groups_of, print_rest, when
 from splitbrain.experiments.cli.list_topics import BY_TOPIC, by_topic
 from splitbrain.experiments.cli.output import Answer, answering, plain_table, run_label, store_option
@@ -21,7 +21,7 @@ from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.over_seeds import bounded
 from splitbrain.experiments.plan.short_title import short_title
 from splitbrain.experiments.printable import one_line
-from splitbrain.experiments.selection import Selection, selected, selects
+from splitbrain.experiments.store.filters import RunFilter, filtered
 from splitbrain.experiments.store.index import Entry, entries
 from splitbrain.experiments.store.naming import looked_in
 
@@ -33,7 +33,6 @@ STYLES = {
     "cut off": "yellow",
     "interrupted": "yellow",
 }
-STATES = ("complete", "running", "cut off", "interrupted", "failed")
 ON_SCREEN = 20  # runs in a terminal, without --limit
 NAME_WIDTH = 32  # characters of an experiment's name, for which a terminal drops the first two of DISPENSABLE
 NARROWEST = 12  # characters of an experiment's name, however narrow the terminal is
@@ -62,32 +61,10 @@ WHAT = (
 )
 
 
-class RunFilter(NamedTuple):
-    """The filters on the listed runs; None and () match all."""
-
-    experiment: str | None = None
-    variant: Selection = ()
-    fabric: str | None = None
-    group: str | None = None
-    state: str | None = None
-    tags: Sequence[str] = ()
-    ok: bool | None = None
-    since: str | None = None
-    where: str | None = None
-
-
 @click.command("list")
 @click.argument("what", type=click.Choice(WHAT), default="runs", metavar="[WHAT]")
 @click.argument("topic", required=False)
-@click.option("--experiment", help="Only runs of this experiment.")
-@click.option("--variant", multiple=True, help="Only runs of this variant; may be repeated.")
-@click.option("--fabric", type=click.Choice(tuple(FABRIC_TABLE)), help="Only runs on this fabric.")
-@click.option("--group", help="Only runs of this group; @last-group works too.")
-@click.option("--state", type=click.Choice(STATES), help="Only runs in this state.")
-@click.option("--tag", "tags", multiple=True, help="Only runs with this tag; may be repeated.")
-@click.option("--ok/--not-ok", default=None, help="Only runs that are ok, or only finished runs that are not.")
-@click.option("--since", metavar="TIME", help="Only runs since: 2h or 7d ago, or a date such as 2026-11-25.")
-@click.option("--where", metavar="SQL", help="Only runs that fit this condition; `splitbrain sql` lists the columns.")
+@filter_options
 @click.option("--sort", metavar="COLUMN", help="Sort by a column or a metric, smallest first; -COLUMN: largest first.")
 @click.option("--limit", type=WholeNumber(1), help="Show the first N. By default a terminal shows one screen of them.")
 @store_option
@@ -123,7 +100,7 @@ def list_runs(
         print_to_stderr(one_line(problem))
     left_out = {"left_out": problems} if problems else {}
     readable = [entry for entry in all_entries if entry.state != "unreadable"]
-    matches = _sorted(list(_filtered(store, readable[::-1], filters)), sort)
+    matches = _sorted(list(filtered(store, readable[::-1], filters)), sort)
     if what == "groups" and matches:
         groups = groups_of(matches, limit, store=store, stored=all_entries)
         return groups._replace(document=groups.document | left_out)
@@ -182,61 +159,6 @@ def row(store: Path, entry: Entry) -> dict[str, Any]:
         "digest": entry.digest,
         "metrics": entry.metrics,
     }
-
-
-def _filtered(store: Path, candidates: Sequence[Entry], filters: RunFilter) -> Iterator[Entry]:
-    """The runs that match the filters, in the order given."""
-    after_ns = 0 if filters.since is None else _moment_ns(filters.since)
-    group = _group(store, filters.group) if filters.group is not None else None
-    named = {name: getattr(filters, name) for name in ("experiment", "variant", "fabric", "state")}
-    for name in ("experiment", "variant"):
-        values = {str(getattr(entry, name)) for entry in candidates}
-        for wanted in selected(named[name]):
-            if candidates and wanted not in values:
-                raise BadRequest(f"--{name} {wanted}: no run has this {name}; {did_you_mean(wanted, sorted(values))}")
-    where = None if filters.where is None or not candidates else _where(store, candidates, filters.where)
-    for entry in candidates:
-        matches = all(selects(value, getattr(entry, name)) for name, value in named.items())
-        matches = matches and group in (None, entry.group) and filters.ok in (None, entry.ok)
-        matches = matches and set(filters.tags) <= set(entry.tags) and entry.created_ns >= after_ns
-        if matches and (where is None or entry.folder in where):
-            yield entry
-
-
-def _group(store: Path, name: str) -> str:
-    from splitbrain.experiments.store.naming import group_entries
-
-    members = group_entries(store, name)
-    if not members:
-        raise BadRequest(f"--group {name}: there is no such group; `splitbrain list groups` shows them")
-    return members[0].group
-
-
-def _where(store: Path, candidates: Sequence[Entry], condition: str) -> set[str]:
-    """The folders of the runs that match an SQL condition."""
-    from splitbrain.experiments.store.query import QueryError, query
-
-    try:
-        return {
-            folder for (folder,) in query(store, f"SELECT folder FROM runs WHERE ({condition}\n)", runs=candidates).rows
-        }
-    except QueryError as error:
-        raise BadRequest(f"--where {condition}: {error}") from error
-
-
-def _moment_ns(text: str) -> int:
-    """Parse an age such as 2h, or a local date with or without a time, into ns since 1970."""
-    from splitbrain.experiments.spec.quantities import duration_ns
-
-    for form in ("%Y-%m-%d", "%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M", "%Y-%m-%d %H:%M:%S", "%Y-%m-%dT%H:%M:%S"):
-        try:
-            return int(time.mktime(time.strptime(text, form))) * 1_000_000_000
-        except (ValueError, OverflowError):
-            continue
-    try:
-        return time.time_ns() - duration_ns(text)
-    except ValueError as error:
-        raise BadRequest(f"--since {text}: write a time ago such as 2h or 7d, or a date such as 2026-11-25") from error
 
 
 def _sorted(runs: list[Entry], column: str | None) -> list[Entry]:

@@ -11,8 +11,8 @@ from splitbrain.experiments.metrics.phases import STEADY, faults_among
 from splitbrain.experiments.overview.cell import Row
 from splitbrain.experiments.overview.fitting import print_lines
 from splitbrain.experiments.overview.grid import by_column
-from splitbrain.experiments.overview.readings import ANSWERED, DOWNTIME, P50
-from splitbrain.experiments.overview.user_rows import THROUGHPUT, metric_cell
+from splitbrain.experiments.overview.readings import ANSWERED, DOWNTIME, P50, THROUGHPUT
+from splitbrain.experiments.overview.user_rows import metric_cell
 from splitbrain.experiments.overview.wait_rows import MOST_FUNCTIONS
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.store import Summary

@@ -50,11 +50,11 @@ from splitbrain.experiments.plan.abilities import kind_of, require
 from splitbrain.experiments.plan.repeatable import why_not_repeatable
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.run import runner
-from splitbrain.experiments.run.program_hashes import kept_hashes
 from splitbrain.experiments.run.request import Changes, plans_of
 from splitbrain.experiments.run.shared_state import note_on
 from splitbrain.experiments.run.trial import try_plan
 from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.store.user_code import kept_hashes
 
 LONG = 400  # characters
 

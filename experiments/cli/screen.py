@@ -10,23 +10,23 @@ from rich.cells import cell_len
 from rich.console import Console
 from rich.text import Text
 
-from splitbrain.experiments.cli.group_answer import verdict_in
+from splitbrain.experiments.cli.ending import ending_of
 from splitbrain.experiments.cli.group_view import more_and_page, side_by_side, store_option_of
-from splitbrain.experiments.cli.harms_view import MOST_SIDE_BY_SIDE, HarmsView, verdict_lines, width_of
+from splitbrain.experiments.cli.harms_view import MOST_SIDE_BY_SIDE, HarmsView, width_of
 from splitbrain.experiments.cli.run_view import GREEN, RED, YELLOW, replay_of
 from splitbrain.experiments.cli.screen_notes import as_expected_lines, problem_lines
 from splitbrain.experiments.cli.strips_view import strip_lines
 from splitbrain.experiments.harms.table import untested_count
 from splitbrain.experiments.judge.group import GroupJudgement
 from splitbrain.experiments.overview.fitting import COLUMNS, LINES, Lines, height, print_lines
-from splitbrain.experiments.overview.metric_lines import metric_lines, metric_rows
+from splitbrain.experiments.overview.metric_lines import metric_rows, usual_rows
+from splitbrain.experiments.overview.readings import USUAL
 from splitbrain.experiments.overview.results import Overview, overview
 from splitbrain.experiments.plan.repeatable import known_to_repeat
 from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.store.what_ran import what_ran_in_short
 
 FEW_LINES = 24  # for one or two designs, if their table allows it
-VARIANTS = 12  # each further one gets a further line
 
 
 class Form(IntEnum):
@@ -37,7 +37,7 @@ class Form(IntEnum):
     NO_LEADERS = 2  # their strips
     DENSE = 3  # for one or two designs, the empty lines
     ONE_STRIP = 4  # for each of many designs
-    NO_CHART = 5  # and for many designs, no strips and few metrics
+    NO_CHART = 5  # and for many designs, no strips
 
 
 def print_screen(
@@ -49,6 +49,7 @@ def print_screen(
     total: int,
     chart: Sequence[str] = (),
     more: Sequence[str] = (),
+    metrics: Sequence[str] = (),
     is_whole: bool = False,
 ) -> None:
     """Print the results of one run or of a group.
@@ -56,42 +57,47 @@ def print_screen(
     Args:
         chart: a command's own chart, which only the last form lacks.
         more: a command's own lines.
+        metrics: the only ones by which its designs are compared.
         is_whole: take the first form, however long it is.
     """
     by_variant, width = side_by_side(done), out.width if is_whole else width_of(out)
     variants = {name: [(run.plan, run.summary) for run in runs] for name, runs in by_variant.items()}
     results, harms = overview(variants, total=total, is_group_ok=together.is_met), HarmsView.of(variants, width)
-    is_few = len(variants) <= MOST_SIDE_BY_SIDE
-    sizes = [FEW_LINES] * is_few + [LINES + max(0, len(variants) - VARIANTS)]
+    ending = ending_of(done, metrics)
+    is_few, has_cells = len(variants) <= MOST_SIDE_BY_SIDE, is_whole or not ending.replaces_cells
     setup = what_ran_in_short([(run.plan, run.summary) for run in done], width)
     descriptions = [" ".join(text.split()) for text in results.descriptions]
-    curve = list(results.curve.lines(min(width, COLUMNS))) if results.curve else []
-    ending = [*problem_lines(by_variant, together), *more, *_commands(done, group, total, width)]
-    verdict = verdict_lines(verdict_in(done), width)
+    remarks = [*problem_lines(by_variant, together), *more, *_commands(done, group, total, width)]
+    answer = ending.lines(width)
+    usual = usual_rows(variants) if len(variants) == 1 else []
 
     @cache
     def table(*, has_context: bool) -> list[Text]:
-        return harms.table_lines(metric_rows(results, is_brief=not has_context) if is_few else [], in_words=is_whole)
+        if not has_cells:
+            return []
+        named = metric_rows(results, is_brief=not has_context) if is_few else []
+        rows = {row.name: row for row in (*usual, *named)}
+        return harms.table_lines(list(rows.values()), ending=ending, in_words=is_whole)
 
     strips_in = cache(partial(strip_lines, variants, width))
 
     def draw(form: Form) -> list[Text | str]:
         has_context, is_short = form < Form.NO_CONTEXT, form >= Form.NO_CHART
-        strips = strips_in(has_leaders=form < Form.NO_LEADERS, is_brief=form >= Form.ONE_STRIP and not is_few)
-        above: list[Lines] = [
+        parts: list[Lines] = [
             [_heading(results, untested_count(harms.table), width), *descriptions * has_context, *setup],
-            curve,
             () if is_short else chart,
-            strips * (is_few or not is_short),
         ]
-        below: list[Lines] = [
-            () if is_few else metric_lines(results, width, is_brief=is_short),
-            [*(as_expected_lines(by_variant, together, results) if has_context else ()), *ending],
-            verdict,
+        if has_cells and (is_few or not is_short):
+            parts.append(strips_in(has_leaders=form < Form.NO_LEADERS, is_brief=form >= Form.ONE_STRIP and not is_few))
+        parts += [
+            table(has_context=has_context and is_few),
+            [*(as_expected_lines(by_variant, together, results) if has_context else ()), *remarks],
+            answer,
         ]
-        gap = [] if is_few and form >= Form.DENSE else [""]
-        return _joined([*above, table(has_context=has_context and is_few), *below], gap)
+        return _joined(parts, [] if is_few and form >= Form.DENSE else [""])
 
+    # The usual numbers and the table of designs push nothing else off the screen.
+    sizes = [FEW_LINES + len(USUAL), LINES + len(USUAL)] if is_few else [LINES + len(answer)]
     for most, form in product(sizes, Form):
         lines = draw(form)
         if is_whole or height(lines, max(width, COLUMNS)) <= most:

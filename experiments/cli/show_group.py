@@ -7,7 +7,8 @@ from msgspec.structs import replace
 from rich.console import Console
 
 from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.cli.group_answer import group_document, judged_together, verdict_in
+from splitbrain.experiments.cli.ending import ending_of
+from splitbrain.experiments.cli.group_answer import group_document, judged_together
 from splitbrain.experiments.cli.group_view import print_all_metrics, print_group
 from splitbrain.experiments.cli.output import Answer
 from splitbrain.experiments.cli.survival_screen import print_survival
@@ -63,7 +64,7 @@ def show_markdown(name: str, runs: Sequence[StoredRun]) -> Answer:
     """Show a group's table of scenarios in Markdown."""
     runs = _with_harms(runs)
     lost = paragraphs(f"Lost: {one}" for one in lost_runs(runs))
-    lines = [*group_lines(_table(name, runs, "--markdown"), verdict_in(_finished(runs))), *lost]
+    lines = [*group_lines(_table(name, runs, "--markdown")), *ending_of(_finished(runs)).markdown(), *lost]
     return show_group(name, runs)._replace(view=lambda out: print(*lines, sep="\n", file=out.file))
 
 

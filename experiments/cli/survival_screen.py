@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from rich.console import Console
 from rich.text import Text
 
-from splitbrain.experiments.cli.group_answer import verdict_in
+from splitbrain.experiments.cli.ending import ending_of
 from splitbrain.experiments.cli.group_view import more_and_page, store_option_of
 from splitbrain.experiments.cli.run_view import GREEN, RED, YELLOW, print_claims
 from splitbrain.experiments.harms.layout import table_lines, wrapped
@@ -46,12 +46,14 @@ def print_survival(
     total: int,
     is_full: bool = False,
     more: Lines = (),
+    metrics: Sequence[str] = (),
 ) -> bool:
     """Print the table of these runs, and return whether they have one.
 
     Args:
         is_full: add each place, and all notes.
         more: a command's own lines.
+        metrics: the only ones by which the designs are compared.
     """
     if (table := shown_survival([(run.plan, run.summary) for run in done])) is None:
         return False
@@ -67,10 +69,17 @@ def print_survival(
         return whole if is_full or most is None else _cut(whole, most, width)
 
     print_lines(out, [*heading, *lines([*descriptions, *words.facts(table, None if is_full else width)]), ""])
-    print_lines(out, (table_lines if is_full else fitted_lines)(harms, width, words.heads(table)))
+    ending = ending_of(done, metrics)
+    if is_full:
+        print_lines(out, table_lines(ending.with_numbers(harms), width, words.heads(table)))
+    elif not ending.replaces_cells:
+        print_lines(out, fitted_lines(ending.with_numbers(harms), width, words.heads(table)))
     print_lines(out, lines([*_problems(table, together), *words.left_out(table)]))
     print_lines(out, [*lines(_limits(table), MOST_LIMITS), *lines(_passed(table, together), MOST_PASSED)])
-    print_lines(out, lines(verdict_in(done)))
+    if ending.is_table and not is_full:
+        print_lines(out, [*commands, "", *ending.lines(width)])
+        return True
+    print_lines(out, ["", *ending.lines(width)] if ending.is_table else ending.lines(width))
     if is_full:
         if _texts(by_place := table_by_place(table, harms, is_whole=True)) != _texts(harms):
             print_lines(out, ["", Text("All harms at each place", "bold"), *table_lines(by_place, width), ""])

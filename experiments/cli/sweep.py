@@ -1,7 +1,7 @@
 """`splitbrain sweep`: an experiment over a grid of parameters."""
 
 import sys
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from math import ceil
 from pathlib import Path
 from typing import Any
@@ -12,6 +12,7 @@ from rich.console import Console
 
 from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
 from splitbrain.experiments import expect
+from splitbrain.experiments.cli.ending import ending_of
 from splitbrain.experiments.cli.group_view import print_group
 from splitbrain.experiments.cli.harms_view import width_of
 from splitbrain.experiments.cli.kept_code import current_code_option, use_kept_code
@@ -24,6 +25,7 @@ from splitbrain.experiments.cli.output import (
     console,
     experiment_argument,
     interrupt_on_signals,
+    is_json_output,
     print_reused,
     store_option,
     text,
@@ -76,6 +78,9 @@ PROGRESS_LINES = 10  # for scenarios, which are many runs
 @click.option("--fabric", type=click.Choice(tuple(FABRIC_TABLE)), default=SIMULATOR, show_default=True)
 @click.option("--address", help="Run as tasks of this Ray cluster; `local` starts Ray on this machine.")
 @click.option("--jobs", type=WholeNumber(1), help="Runs at a time; by default one per core, and one on a local Ray.")
+@click.option(
+    "--metric", "metrics", metavar="NAME", multiple=True, help="Compare by this metric alone; may be repeated."
+)
 @click.option("--full", is_flag=True, help="Print every run and all that does not fit one screen.")
 @current_code_option
 @store_option
@@ -109,7 +114,9 @@ def sweep(file: Path, store: Path, **options: Any) -> Answer:
         rows = finish_sweep(begun, store, address=options["address"], on_row=report, jobs=options.get("jobs"))
     print_reused(sum(row.is_reused for row in rows), len(rows))
     path = write_parquet(grid, rows, store)
-    return _answer(grid, measured_together(rows), path, is_full=options.get("full", False))
+    return _answer(
+        grid, measured_together(rows), path, is_full=options.get("full", False), chosen=options.get("metrics", ())
+    )
 
 
 def _planned(file: Path, store: Path, options: dict[str, Any]) -> Sweep:
@@ -118,7 +125,7 @@ def _planned(file: Path, store: Path, options: dict[str, Any]) -> Sweep:
     return plan_sweep(file, axes, sets=overrides(changes), fabric=options["fabric"], store=store)
 
 
-def _answer(grid: Sweep, rows: list[Row], path: Path, *, is_full: bool) -> Answer:
+def _answer(grid: Sweep, rows: list[Row], path: Path, *, is_full: bool, chosen: Sequence[str]) -> Answer:
     own = own_among(name for row in rows if row.summary is not None for name in row.summary.metrics)
     by_point = _metrics_by_point(rows)
     ran_out = clients_ran_out_in(by_point)
@@ -144,15 +151,20 @@ def _answer(grid: Sweep, rows: list[Row], path: Path, *, is_full: bool) -> Answe
         "notes": [ran_out] if ran_out else [],
         "ok": together.ok,
     }
-    if table := survival_of((row.plan, row.summary) for row in rows if row.summary):
-        document["scenarios"] = table.to_json()
+    if survival := survival_of((row.plan, row.summary) for row in rows if row.summary):
+        document["scenarios"] = survival.to_json()
     if untested := untested_in((row.plan, row.summary) for row in rows):
         document["untested"] = untested
     if lost:
         document |= {"error": f"{len(lost)} of {len(rows)} runs were lost: {lost[0].lost}", "problems": []}
 
+    if is_json_output() and (table := ending_of(_finished(rows), chosen).to_json().get("table")):
+        document["table"] = table
+
     code = FABRIC_FAILED if lost else OK if together.ok else NOT_OK
-    return Answer(document, lambda out: _show(out, grid, rows, together, path=path, is_full=is_full), code)
+    return Answer(
+        document, lambda out: _show(out, grid, rows, together, path=path, is_full=is_full, metrics=chosen), code
+    )
 
 
 def _metrics_by_point(rows: list[Row]) -> dict[str, list[Mapping[str, float]]]:
@@ -163,27 +175,40 @@ def _metrics_by_point(rows: list[Row]) -> dict[str, list[Mapping[str, float]]]:
     return by_point
 
 
-def _show(out: Console, grid: Sweep, rows: list[Row], together: GroupJudgement, *, path: Path, is_full: bool) -> None:
-    """The screen of `run`, with latency against staleness, the lost runs and the Parquet file."""
-    names, lost = short_names(grid.plans), [row for row in rows if row.lost]
-    done = [
+def _finished(rows: list[Row]) -> list[Finished]:
+    return [
         Finished(path=row.path, plan=row.plan, summary=row.summary, recording=None)
         for row in rows
         if row.summary and row.path
     ]
+
+
+def _show(
+    out: Console,
+    grid: Sweep,
+    rows: list[Row],
+    together: GroupJudgement,
+    *,
+    path: Path,
+    is_full: bool,
+    metrics: Sequence[str],
+) -> None:
+    """The screen of `run`, with latency against staleness, the lost runs and the Parquet file."""
+    names, lost = short_names(grid.plans), [row for row in rows if row.lost]
+    done = _finished(rows)
     drawn = points_of({names[name]: runs for name, runs in _metrics_by_point(rows).items()})
     chart = list(tradeoff_lines(drawn, out.width if is_full else width_of(out))) if drawn else []
     more = [f"lost: {names[point_name(row.plan)]}, seed {row.plan.seed}: {row.lost}" for row in lost[:LOST_SHOWN]]
     if lost:
         more.append(f"{len(lost)} of {len(rows)} runs were lost, and are in no median; the same command repeats them")
     more.append(f"one row per run: {near(path)}")
-    if print_survival(out, done, grid.name, together, total=len(rows), is_full=is_full, more=more):
+    if print_survival(out, done, grid.name, together, total=len(rows), is_full=is_full, more=more, metrics=metrics):
         return
     if is_full:
-        print_group(out, done, grid.name, together, total=len(rows))
+        print_group(out, done, grid.name, together, total=len(rows), metrics=metrics)
         print_lines(out, [*chart, *[""] * bool(chart), *more])
     else:
-        print_screen(out, done, grid.name, together, total=len(rows), chart=chart, more=more)
+        print_screen(out, done, grid.name, together, total=len(rows), chart=chart, more=more, metrics=metrics)
 
 
 def _named(grid: Sweep) -> list[str]:

@@ -128,7 +128,7 @@ def _row_lines(measured: Measured, width: int, notes: Notes) -> Iterator[Text]:
 
 def _record(trial: Trial, design: Design) -> dict[str, Any]:
     sets, verdict = design.sets_for(trial.values), trial.verdict
-    losses = [clause(loss, verdict.of) for loss in quoted(verdict.losses)] if verdict else []
+    losses = [clause(loss, verdict.of) for loss in quoted(verdict.losses, verdict.of)] if verdict else []
     return {
         "sets": sets,
         "outcome": trial.outcome,

@@ -9,22 +9,28 @@ from splitbrain.experiments.compare.doubts import ONE_SEED, doubt_of
 from splitbrain.experiments.compare.outcome import verdicts_of
 from splitbrain.experiments.compare.scenarios import cell_records
 from splitbrain.experiments.compare.sentences import sentence, sentences
-from splitbrain.experiments.compare.tables import shown_tables as shown_tables
 
 
 def verdict(comparison: Comparison) -> list[str]:
-    """The sentences on the sides, and at most one each on an untested step, another doubt, and a single seed."""
+    """The sentences on the sides, and one on each doubt."""
+    doubts = (f"{text[:1].upper()}{text[1:]}." for text in doubts_of(comparison))
+    return [*sentences(verdicts_of(comparison)), *doubts]
+
+
+def doubts_of(comparison: Comparison) -> list[str]:
+    """At most one clause each on an untested step, on another doubt, and on a single seed."""
     verdicts = verdicts_of(comparison)
-    lines = list(sentences(verdicts))
-    if all(side.outcome in ("trade", "worse") for side in verdicts):  # more evidence would not make those pass
-        doubt = doubt_of(comparison, with_seeds=False)
-    else:
-        gaps = (f"not all was compared: {gap}" for side in verdicts for gap in side.not_compared)
-        doubt = doubt_of(comparison, with_seeds=False) or next(gaps, "") or doubt_of(comparison)
-    untested = (f"not all was compared: {gap}" for side in verdicts if side.unearned for gap in side.not_tested)
-    one_seed = ONE_SEED * any(side.seeds == 1 and side.findings for side in verdicts)
-    doubts = dict.fromkeys((next(untested, ""), doubt, one_seed))
-    return [*lines, *(f"{text[:1].upper()}{text[1:]}." for text in doubts if text)]
+    doubts = []
+    if untested := [gap for side in verdicts if side.unearned for gap in side.not_tested]:
+        doubts.append(f"not all was compared: {untested[0]}")
+    gaps = [gap for side in verdicts for gap in side.not_compared]
+    if doubt := doubt_of(comparison, with_seeds=False):
+        doubts.append(doubt)
+    elif not all(side.outcome in ("trade", "worse") for side in verdicts):  # more evidence would not make those pass
+        doubts.append(f"not all was compared: {gaps[0]}" if gaps else doubt_of(comparison))
+    if any(side.seeds == 1 and side.findings for side in verdicts):
+        doubts.append(ONE_SEED)
+    return [doubt for doubt in dict.fromkeys(doubts) if doubt]
 
 
 def result(comparison: Comparison) -> str:
@@ -52,5 +58,6 @@ def outcome_records(comparison: Comparison) -> list[dict[str, Any]]:
 
 def in_words(comparison: Comparison) -> dict[str, Any]:
     """The keys of the JSON that hold verdicts: `result`, `outcomes`, and the cells of scenarios with their `change`."""
+    comparison = comparison.with_released_titles()
     cells = {"scenarios": {"cells": list(cell_records(comparison))}} if comparison.survival else {}
     return {"result": result(comparison), "outcomes": outcome_records(comparison), **cells}

@@ -10,7 +10,7 @@ If the sides have several variants or matrix points in common, `points` has a co
 and judged; the rows of the whole comparison are then of each seed's mean over the points.
 """
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from enum import IntEnum
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, Literal, NamedTuple, TypeAlias
@@ -21,7 +21,7 @@ from splitbrain.experiments.compare.measures import Measure
 from splitbrain.experiments.harms.table import HarmTable
 from splitbrain.experiments.over_seeds import OverSeeds
 from splitbrain.experiments.overview.cell import Mark
-from splitbrain.experiments.overview.curve import Curve
+from splitbrain.experiments.store import StoredRun
 from splitbrain.experiments.store.harms import Harm
 from splitbrain.experiments.store.summary import StepRecord
 from splitbrain.experiments.survival.table import Survival
@@ -29,6 +29,7 @@ from splitbrain.experiments.survival.table import Survival
 if TYPE_CHECKING:
     from splitbrain.experiments.compare.outcome import Verdict
     from splitbrain.experiments.compare.sides import Matched
+    from splitbrain.experiments.compare.titles import Names
 
 Valid: TypeAlias = "bool | Literal['unknown'] | None"
 
@@ -216,7 +217,7 @@ class UserRow(NamedTuple):
     share: float  # of their workload's requests
     spreads: tuple[OverSeeds | None, ...]  # for each side
     changes: tuple[Change | None, ...]
-    answered: tuple[OverSeeds | None, ...] = ()  # of a latency that changed: `spreads` of only the answered requests
+    quoted: tuple[OverSeeds | None, ...] = ()  # what a sentence has in place of `spreads`: see `sections._quoted`
 
 
 class Section(NamedTuple):
@@ -263,7 +264,7 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     shift: tuple[ShiftRow, ...] = ()
     notes: tuple[str, ...] = ()
     lost: tuple[str, ...] = ()  # runs that are missing from the sides: see `store.lost`
-    gaps: tuple[str, ...] = ()  # why a gate can't pass, each with its remedy: see `gaps.py`
+    gaps: dict[str, tuple[str, ...]] = {}  # by letter: why a gate can't pass, each with its remedy
     warnings: tuple[str, ...] = ()  # why the values may describe the clients, and not the system
     faults: tuple[str, ...] = ()  # by their labels in `metrics`
     points: tuple["Comparison", ...] = ()  # one for each variant or matrix point, if the sides share several
@@ -276,7 +277,10 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     cells: tuple[MetricRow, ...] = ()  # those of the table of users that changed, or may have; the largest first
     outages: dict[str, Outage] = {}  # by the letter of the side
     heading: str = ""  # `election: simulated, 5 seeds, 15 s`
-    curve: Curve | None = None  # if the sides differ in a numeric setting
+    names: "Names | None" = None  # of the sides, with the settings in which they differ; None in a point
+    released_titles: dict[str, str] = {}  # by letter: see `with_released_titles`
+    runs: Mapping[str, Sequence[StoredRun]] = {}  # by letter: all of each side, also those without a partner
+    requested: tuple[str, ...] = ()  # the metrics that the user chose, if any
     harms: tuple[SidesTable, ...] = ()  # none if the runs have no history, or the command names the metrics
     named: tuple[str, ...] = ()  # the metrics that get a row below those tables even without a change
     scenario: str = ""  # its name, if this is a point under scenarios
@@ -312,6 +316,21 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         lines = tuple(dict.fromkeys(lost))
         return msgspec.structs.replace(self, lost=lines, notes=(*(f"lost: {line}" for line in lines), *self.notes))
 
+    def with_released_titles(self) -> "Comparison":
+        """A copy whose sides have the titles by which scripts know them in the JSON."""
+
+        def retitled(part: Comparison) -> Comparison:
+            sides = (msgspec.structs.replace(side, title=self.released_titles[side.letter]) for side in part.sides)
+            return msgspec.structs.replace(part, sides=tuple(sides), points=tuple(map(retitled, part.points)))
+
+        titles = tuple(self.released_titles.get(side.letter, side.title) for side in self.sides)
+        if titles == tuple(side.title for side in self.sides):
+            return self
+        survival = self.survival
+        if len(survival) == 1:  # it has a column for each side
+            survival = (survival[0]._replace(designs=titles),)
+        return msgspec.structs.replace(retitled(self), survival=survival)
+
     def title(self, letter: str) -> str:
         """The display name of the side with this letter."""
         return next(side.title or side.name for side in self.sides if side.letter == letter)
@@ -344,7 +363,11 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
 
     def to_json(self) -> dict[str, Any]:
         """The comparison as plain values, which `compare --json` prints."""
-        bare = msgspec.structs.replace(self, points=(), users=(), failovers=(), harms=(), survival=(), matched={})
+        if (released := self.with_released_titles()) is not self:
+            return released.to_json()
+        bare = msgspec.structs.replace(
+            self, points=(), users=(), failovers=(), harms=(), survival=(), matched={}, names=None, runs={}
+        )
         plain: dict[str, Any] = msgspec.to_builtins(bare)
         rows = (row for key in ("metrics", "groups", "labelled", "cells", "shift") for row in plain[key])
         for row in (*rows, *plain["outages"].values()):

@@ -7,6 +7,7 @@ from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.compare.answer import outcome_records, verdict
 from splitbrain.experiments.compare.builder import compare_sides
 from splitbrain.experiments.compare.comparison import Comparison
+from splitbrain.experiments.compare.design_table import design_table
 from splitbrain.experiments.compare.sides import Runs, as_in_file, by_design
 from splitbrain.experiments.plan.plan import matrix_label
 from splitbrain.experiments.plan.scenarios import has_designs, has_fault_variants
@@ -14,14 +15,15 @@ from splitbrain.experiments.store import StoredRun, StoreError
 from splitbrain.experiments.store.lost import lost_runs
 
 
-def compare_designs(runs: Sequence[StoredRun]) -> Comparison:
+def compare_designs(runs: Sequence[StoredRun], metrics: Sequence[str] = ()) -> Comparison:
     """Compare each design with the file's first, as `splitbrain compare GROUP` does.
 
     Raises:
-        BadRequest: there are too few or too many designs, or one has no complete run.
+        BadRequest: there are too few or too many designs, one has no complete run, or no run has one of `metrics`.
         StoreError: a run can't be read.
     """
-    return compare_sides(_designs(runs), with_shift=False, with_identical=False, brief=True).with_lost(lost_runs(runs))
+    comparison = compare_sides(_designs(runs), metrics=metrics, with_shift=False, with_identical=False, brief=True)
+    return comparison.with_lost(lost_runs(runs))
 
 
 def verdict_on_designs(runs: Sequence[StoredRun]) -> list[str]:
@@ -32,13 +34,11 @@ def verdict_on_designs(runs: Sequence[StoredRun]) -> list[str]:
         return no_verdict(error)["sentences"]
 
 
-def verdict_record(runs: Sequence[StoredRun]) -> dict[str, list[Any]]:
-    """The verdict as plain values: its `sentences`, and the `outcomes` of `compare --json`."""
-    try:
-        comparison = compare_designs(runs)
-    except (BadRequest, StoreError) as error:
-        return no_verdict(error)
-    return {"sentences": verdict(comparison), "outcomes": outcome_records(comparison)}
+def verdict_record(comparison: Comparison) -> dict[str, Any]:
+    """The verdict as plain values: its `sentences`, and the `outcomes` and the `table` of `compare --json`."""
+    released = comparison.with_released_titles()
+    table = design_table(comparison).to_json()
+    return {"sentences": verdict(released), "outcomes": outcome_records(released), "table": table}
 
 
 def no_verdict(error: Exception) -> dict[str, list[Any]]:

@@ -2,13 +2,38 @@
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
-from splitbrain.experiments.compare.comparison import Comparison, Side
+from splitbrain.experiments.compare.comparison import Comparison, JudgedRow, Side
 from splitbrain.experiments.compare.faults import has_equal_faults, has_unequal_times
 from splitbrain.experiments.compare.periods import SAME_TIME_NS
 from splitbrain.experiments.compare.sides import ComparableSide, Matched, unmatched
 from splitbrain.experiments.compare.words import listed
 from splitbrain.experiments.store.harms import DELIVERY
 from splitbrain.experiments.users.table import Table
+
+
+def gaps_by_side(
+    sides: Sequence[ComparableSide],
+    matched: Mapping[str, Matched],
+    points: Mapping[str, Mapping[str, Matched]],
+    *,
+    parts: Sequence[Comparison],
+    tables: Mapping[str, Table],
+    in_cells: Collection[str],
+) -> dict[str, tuple[str, ...]]:
+    """By letter, what was not compared between a side and the baseline. Each line has its remedy."""
+    gaps = {}
+    for other in sides[1:]:
+        letter, both = other.side.letter, (sides[0].side, other.side)
+        pair = {letter: matched[letter]}
+        of_pair = {point: {letter: points[point][letter]} for point in points if letter in points[point]}
+        gaps[letter] = (
+            *missing_cells((sides[0], other), pair, in_cells),
+            *unequal_faults(of_pair),
+            *missing_checks(both, [row for part in parts for row in part.judged if row.of == letter]),
+            *missing_deliveries(both, pair, tables),
+            *unmeasured_faults(both, of_pair, tables),
+        )
+    return gaps
 
 
 def missing_cells(
@@ -41,9 +66,9 @@ def unequal_faults(points: Mapping[str, Mapping[str, Matched]]) -> Iterator[str]
         yield f"the faults differ{where}; give both sides the same steps{hint}"
 
 
-def missing_checks(sides: Sequence[Side], parts: Sequence[Comparison]) -> Iterator[str]:
+def missing_checks(sides: Sequence[Side], judged: Sequence[JudgedRow]) -> Iterator[str]:
     """A line with the remedy for each side that lacks a check of another."""
-    rows = [row for part in parts for row in part.judged if row.kind == "check" and row.word == "not comparable"]
+    rows = [row for row in judged if row.kind == "check" and row.word == "not comparable"]
     for side in sides:
         if names := sorted({row.name for row in rows if side.letter == (row.of if row.counts_a else "a")}):
             yield f"{side.title} was not checked for {listed(names, most=2)}; give both sides the same `check`"

@@ -3,6 +3,7 @@
 from typing import Literal, NamedTuple
 
 from splitbrain.experiments.compare.comparison import CHANGES, Comparison
+from splitbrain.experiments.compare.finding import Finding
 from splitbrain.experiments.compare.outcome import verdicts_of
 from splitbrain.experiments.compare.sentences import clause, quoted
 from splitbrain.experiments.compare.words import listed
@@ -13,9 +14,13 @@ class Gate(NamedTuple):
 
     outcome: Literal["passed", "undecided", "failed"]
     reason: str
+    cause: tuple[str, Finding] | None = None  # of a failure: a side's letter, and the finding that the reason quotes
 
     def __str__(self) -> str:
         return f"gate {self.outcome}: {self.reason}"
+
+    def to_json(self) -> dict[str, str]:
+        return {"outcome": self.outcome, "reason": self.reason}
 
 
 def gate_of(comparison: Comparison, fail_on: str) -> Gate:
@@ -25,9 +30,9 @@ def gate_of(comparison: Comparison, fail_on: str) -> Gate:
     if failed := [(verdict, found) for word in failing for verdict in verdicts if (found := verdict.gated(word))]:
         verdict, found = failed[0]
         others = list(dict.fromkeys(other.side for other, _ in failed))[1:]
-        first = quoted(found)[0]
+        first = quoted(found, verdict.of)[0]
         reason = f"{verdict.side} {clause(first, verdict.of)}" + ", under unequal faults" * first.is_unearned
-        return Gate("failed", f"{reason}; {listed(others)} {verb} too" if others else reason)
+        return Gate("failed", f"{reason}; {listed(others)} {verb} too" if others else reason, (verdict.of, first))
     if comparison.lost:
         return Gate("failed", "runs are missing")
     if gaps := dict.fromkeys(gap for verdict in verdicts for gap in verdict.not_compared):

@@ -2,11 +2,14 @@
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
-from splitbrain.experiments.compare.comparison import Comparison, SidesTable
+from msgspec.structs import replace
+
+from splitbrain.experiments.compare.comparison import Comparison, Side, SidesTable
 from splitbrain.experiments.compare.scenarios import tables_by_design
 from splitbrain.experiments.compare.sides import ComparableSide
 from splitbrain.experiments.harms.runs import Run
 from splitbrain.experiments.harms.table import table_by_fault
+from splitbrain.experiments.store import StoredRun
 from splitbrain.experiments.survival.harm_table import harm_table
 from splitbrain.experiments.survival.table import Survival
 
@@ -26,6 +29,8 @@ def harm_tables(
     """
     if not survival:
         runs = {run.origin.run: (run.plan, run.summary) for _, own in sides for run in own if run.summary}
+        if len(sides) > 2 and not parts[0].point:  # the cells must count the runs that the table of designs does
+            parts = [replace(parts[0], sides=tuple(_with_runs(side, own) for side, own in sides))]
         yield from filter(None, (_of_part(part, runs) for part in parts))
         return
     titles = {side.letter: side.title for side, _ in sides}
@@ -34,6 +39,10 @@ def harm_tables(
         points = tuple(part.point for part in parts if not ids.isdisjoint(part.sides[0].runs))
         if not (design and all(point in skipped for point in points)):
             yield SidesTable(design, letters, points, harm_table(table))
+
+
+def _with_runs(side: Side, runs: Sequence[StoredRun]) -> Side:
+    return replace(side, runs=tuple(run.origin.run for run in runs))
 
 
 def _of_part(part: Comparison, runs: Mapping[str, Run]) -> SidesTable | None:

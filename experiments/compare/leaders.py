@@ -1,9 +1,26 @@
-"""Finds single runs whose latencies differ by the chance of an election."""
+"""Finds runs whose latencies differ by the chance of an election."""
+
+from collections.abc import Mapping, Sequence
 
 from splitbrain.experiments.compare.comparison import Comparison
+from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.store import StoredRun
 
 LASTING_CHOICES = ("preferred", "leader_priority")  # the settings that decide later elections too
+LEADER_SETTINGS = ("first_leader", *LASTING_CHOICES)
+
+
+def first_leaders(sides: Mapping[str, Sequence[StoredRun]]) -> dict[str, tuple[str, ...]]:
+    """The regions of each side's first leaders, if the sides have the same servers and some side chose none."""
+    plans = [run.plan for runs in sides.values() for run in runs]
+    if len({plan.cluster.regions for plan in plans}) > 1 or all(map(_chooses_leader, plans)):
+        return {}
+    regions = {side: {run.summary.first_leader for run in runs if run.summary} for side, runs in sides.items()}
+    return {side: tuple(sorted(filter(None, of_side))) for side, of_side in regions.items()}
+
+
+def _chooses_leader(plan: Plan) -> bool:
+    return any(part.system.settings.get(name) for part in plan.parts for name in LEADER_SETTINGS)
 
 
 def ends_with_other_leader(part: Comparison, of: str) -> bool:

@@ -3,9 +3,12 @@
 from collections.abc import Iterator
 
 from splitbrain.experiments.compare import screen, words
-from splitbrain.experiments.compare.answer import shown_tables, verdict
+from splitbrain.experiments.compare.answer import verdict
 from splitbrain.experiments.compare.comparison import Comparison
+from splitbrain.experiments.compare.design_lines import markdown_table
+from splitbrain.experiments.compare.design_table import design_table, has_design_table
 from splitbrain.experiments.compare.gate import Gate
+from splitbrain.experiments.compare.tables import shown_tables
 from splitbrain.experiments.harms.markdown import MEANING as MEANING
 from splitbrain.experiments.harms.markdown import escaped, markdown_lines
 from splitbrain.experiments.metric_titles import title_of
@@ -18,18 +21,25 @@ BOLD = ("worse", "better", "changed")
 def markdown(comparison: Comparison, gate: Gate | None = None, *, full: bool = False, requested: bool = False) -> str:
     """The screen of the terminal, with all rows. The arguments are those of `print_comparison`."""
     lines = [f"- {escaped(line)}" for line in screen.facts(comparison, full=full)]
-    for title, table in shown_tables(comparison, full=full):
-        lines += (*("", f"**{escaped(title)}**") * bool(title), "", *markdown_lines(table))
+    for title, table in shown_tables(comparison, full=full, gate=gate):
+        if title:
+            lines += ("", f"**{escaped(title)}**")
+        lines += ("", *markdown_lines(table))
     lines += (line for part in comparison.parts if full and part.users for line in _users(part))
-    for part, of in comparison.tables if full or requested else ():
-        lines += ("", f"**{escaped(words.against(part, of))}**", "")
-        lines += _metrics(part, of, by_name=requested)
-        lines += _details(part, of) if full else ()
+    if full or (requested and not has_design_table(comparison)):
+        for part, of in comparison.tables:
+            lines += ("", f"**{escaped(words.against(part, of))}**", "")
+            lines += _metrics(part, of, by_name=requested)
+            lines += _details(part, of) if full else ()
     lines += _differences(comparison) if full else ()
     lines += (line for warning in comparison.warnings for line in ("", f"> **Warning:** {escaped(warning)}"))
     lines += (line for note in comparison.notes for line in ("", f"Note: {escaped(note)}"))
-    for text in filter(None, (*verdict(comparison), str(gate or ""))):
-        lines += ("", f"**{escaped(text)}**")
+    if has_design_table(comparison):
+        lines += ("", *markdown_table(design_table(comparison, gate)))
+    else:
+        lines += (line for text in verdict(comparison) for line in ("", f"**{escaped(text)}**"))
+    if gate:
+        lines += ("", f"**{escaped(str(gate))}**")
     return "\n".join(lines) + "\n"
 
 

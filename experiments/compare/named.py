@@ -1,17 +1,102 @@
-"""Finds the sides of a comparison in a store, by the names that the user gave."""
+"""Finds the sides of a comparison in a store, by the names or the filters that the user gave."""
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from pathlib import Path
+from typing import NamedTuple
 
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.compare.sides import Runs, by_design, by_point, grouped
+from splitbrain.experiments.compare.split import split_runs
 from splitbrain.experiments.compare.tagged import has_tag, newest
+from splitbrain.experiments.compare.titles import name_sides
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plan import point_name
 from splitbrain.experiments.plan.scenarios import design_of
-from splitbrain.experiments.store import find_runs
+from splitbrain.experiments.plurals import counted
+from splitbrain.experiments.store import StoredRun, StoreError, find_runs
+from splitbrain.experiments.store.filters import NO_FILTER, RunFilter, select_runs
 from splitbrain.experiments.store.lost import lost_runs
 from splitbrain.experiments.store.naming import name_of_previous
+
+
+class Selected(NamedTuple):
+    """What a command compares."""
+
+    sides: list[Runs]  # the baseline first
+    lost: list[str]  # a line for each run that they lack
+
+
+def select_sides(
+    store: Path,
+    names: Sequence[str | Runs],
+    filters: RunFilter = NO_FILTER,
+    *,
+    group_by: str | None = None,
+    baseline: str | None = None,
+) -> Selected:
+    """The sides that some names stand for. With filters and at most one name, a side for each design that matches.
+
+    Raises:
+        BadRequest: an argument is wrong, or no run matches.
+        StoreError: a name is not in the store, or a run can't be read.
+    """
+    if filters == NO_FILTER:
+        sides = sides_named(store, names, group_by=group_by, baseline=baseline)
+        return Selected(sides, lost_among(store, names, sides))
+    found = [name if isinstance(name, Runs) else Runs(name, select_runs(store, filters, name)) for name in names]
+    runs = [run for side in found for run in side.runs] if found else select_runs(store, filters)
+    if len(found) > 1 or group_by is not None:
+        sides = sides_named(store, found or [Runs("", runs)], group_by=group_by, baseline=baseline)
+    else:
+        sides = sides_of_runs(store, runs, baseline=baseline)
+    return Selected(sides, lost_runs(runs))
+
+
+def sides_of_runs(store: Path, runs: Sequence[StoredRun], *, baseline: str | None = None) -> list[Runs]:
+    """A side for each design among some runs; the baseline is by default the oldest. Raises as `select_sides`."""
+    if not (sides := split_runs(runs)):
+        raise BadRequest(f"none of these {counted(len(runs), 'run')} is complete")
+    if baseline is None:
+        return sides
+    if (index := _index_of(sides, baseline)) is None:
+        try:
+            named = {run.path for run in find_runs(store, baseline)}
+        except StoreError:
+            raise _no_such_side(baseline, sides) from None
+        index = _index_with(sides, runs, named)
+    if index is None:
+        return _with_baseline(store, sides, baseline, split=False)
+    return [sides[index], *sides[:index], *sides[index + 1 :]]
+
+
+def _index_of(sides: Sequence[Runs], name: str) -> int | None:
+    """The first side with this title, or else with these settings, such as `fsync=1ms nodes=3`."""
+    names = name_sides(sides)
+    if name in names.titles:
+        return names.titles.index(name)
+    for index, label in enumerate(names.labels):
+        words = {label}
+        for setting in names.settings:
+            words |= {f"{key}={setting.values[index]}" for key in (setting.title, setting.path)}
+        if name.strip() and set(name.split()) <= words:
+            return index
+    return None
+
+
+def _index_with(sides: Sequence[Runs], runs: Sequence[StoredRun], named: Collection[Path]) -> int | None:
+    """The first side that has one of the named runs, or an identical one in its place."""
+    digests = {run.summary.digest for run in runs if run.path in named and run.summary and run.summary.digest}
+    having = [index for index, side in enumerate(sides) if any(run.path in named for run in side.runs)]
+    for index, side in enumerate(sides):
+        if any(run.summary and run.summary.digest in digests for run in side.runs):
+            having.append(index)
+    return having[0] if having else None
+
+
+def _no_such_side(baseline: str, sides: Sequence[Runs]) -> BadRequest:
+    return BadRequest(
+        f"--baseline {baseline}: no side is called so; {did_you_mean(baseline, name_sides(sides).titles)}"
+    )
 
 
 def lost_among(store: Path, names: Sequence[str | Runs], sides: Sequence[Runs]) -> list[str]:
@@ -38,6 +123,8 @@ def sides_named(store: Path, names: Sequence[str | Runs], *, group_by: str | Non
         points = by_point(named[0].runs) if len(named) == 1 else []
         if points and baseline not in {point.name for point in points}:
             points = by_design(named[0].runs)
+        if baseline is not None and len(points) > 1 and baseline not in {point.name for point in points}:
+            baseline = baseline if (index := _index_of(points, baseline)) is None else points[index].name
         split = len(points) > 1 and (baseline is None or baseline in {point.name for point in points})
         named = points if split else named
     if not named:
@@ -65,9 +152,7 @@ def _with_baseline(store: Path, named: Sequence[Runs], baseline: str, *, split: 
     if first:
         return [*first, *(side for side in named if side not in first)]
     if split:
-        raise BadRequest(
-            f"--baseline {baseline}: no side is called so; {did_you_mean(baseline, [side.name for side in named])}"
-        )
+        raise _no_such_side(baseline, named)
     kinds = {(run.plan.experiment, run.plan.fabric) for side in named for run in side.runs}
     taken = {run.path for side in named for run in side.runs}
     candidates = [run for run in find_runs(store, baseline) if run.path not in taken]

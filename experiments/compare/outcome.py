@@ -1,11 +1,11 @@
 """The verdict on each side of a comparison, as data. Its sentence, the gate and the JSON all follow from it."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import Any, Literal, NamedTuple
 
 from splitbrain.experiments.compare.comparison import CHANGES, UNDECIDED, Certainty, Comparison, MetricRow
 from splitbrain.experiments.compare.doubts import FEW_REQUESTS, has_few_requests, lacks_seeds
-from splitbrain.experiments.compare.findings import Finding
+from splitbrain.experiments.compare.finding import Finding
 from splitbrain.experiments.compare.quotes import quoted_findings
 from splitbrain.experiments.compare.words import listed
 from splitbrain.experiments.metric_titles import title_of
@@ -91,12 +91,15 @@ def _title_in_json(title: str) -> str:
 def verdicts_of(comparison: Comparison) -> list[Verdict]:
     """A verdict for each side but the first, over all the scenarios, variants and matrix points that they share."""
     if not (cache := comparison.verdict_cache):
-        cache.update({side.letter: _verdict(comparison, side.letter) for side in comparison.sides[1:]})
+        cache.update(
+            {side.letter: verdict_in(comparison, comparison.parts, side.letter) for side in comparison.sides[1:]}
+        )
     return list(cache.values())
 
 
-def _verdict(comparison: Comparison, of: str) -> Verdict:
-    parts = [part for part, letter in comparison.tables if letter == of]
+def verdict_in(comparison: Comparison, among: Sequence[Comparison], of: str) -> Verdict:
+    """The verdict on one side in some parts of a comparison."""
+    parts = [part for part in among if any(side.letter == of for side in part.sides)]
     findings = [finding for part in parts for finding in quoted_findings(comparison, part, of)]
     metrics = [row for part in parts for row in part.shown if row.of == of]
     users = ["what users saw"] * any(lacks_seeds(part, of) for part in parts)
@@ -108,7 +111,7 @@ def _verdict(comparison: Comparison, of: str) -> Verdict:
         comparison.title(of),
         comparison.title("a"),
         _earned(findings),
-        not_compared=(*not_tested, *comparison.gaps, *_not_compared(parts, of)),
+        not_compared=(*not_tested, *comparison.gaps.get(of, ()), *_not_compared(parts, of)),
         undecided=tuple(dict.fromkeys((*users, *(title_of(row.name) for row in undecided)))),
         may_be_worse=tuple(dict.fromkeys((*users, *(title_of(row.name) for row in undecided if _may_be_worse(row))))),
         seeds=min(len(set(side.seeds)) for side in comparison.sides if side.letter in ("a", of)),

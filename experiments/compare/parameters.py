@@ -57,13 +57,18 @@ def _part_of(path: str) -> str | None:
 
 def parameters(run: StoredRun) -> dict[str, Any]:
     """The settings in the run's plan. A number of clients that follows from the others is DERIVED."""
-    settings = parameters_of(run.plan)
+    return parameters_of(run.plan) | derived_clients(run.plan)
+
+
+def derived_clients(plan: Plan) -> dict[str, str]:
+    """DERIVED for the path of each number of clients that follows from the other settings."""
+    derived = {}
     with suppress(KeyError, NoSuchClass, msgspec.ValidationError):  # a workload of another version is shown as stored
-        for part, workload in zip(run.plan.workloads, workloads_of(run.plan), strict=True):
+        for part, workload in zip(plan.workloads, workloads_of(plan), strict=True):
             path = f"workload.{part.called}.clients"
-            if path not in run.plan.params and _has_derived_clients(workload, run.plan):
-                settings[path] = DERIVED
-    return settings
+            if path not in plan.params and _has_derived_clients(workload, plan):
+                derived[path] = DERIVED
+    return derived
 
 
 def _has_derived_clients(workload: Workload, plan: Plan) -> bool:

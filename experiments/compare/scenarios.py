@@ -4,7 +4,8 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from splitbrain.experiments.compare.comparison import Comparison
-from splitbrain.experiments.compare.findings import Finding, direction_of_changes, findings_of
+from splitbrain.experiments.compare.finding import Finding
+from splitbrain.experiments.compare.findings import direction_of_changes, findings_of
 from splitbrain.experiments.compare.sides import ComparableSide, Matched, match
 from splitbrain.experiments.survival.builder import survival_of, table_of
 from splitbrain.experiments.survival.table import Outcome, Survival

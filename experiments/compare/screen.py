@@ -23,6 +23,8 @@ def facts(comparison: Comparison, *, full: bool = False) -> list[str]:
     """What ran, and what differs."""
     if full:
         return [comparison.heading, *map(words.side_text, comparison.sides), *comparison.what_ran]
+    if len(comparison.sides) > 2:  # their table has the settings
+        return [comparison.heading]
     return ["; ".join(filter(None, (comparison.heading, _differences(comparison))))]
 
 
@@ -36,7 +38,10 @@ def _differences(comparison: Comparison) -> str:
     path, values = settings[0].path, settings[0].values.values()
     texts = ", ".join(words.value_text(path, value) for value in values)
     is_plain = not any(isinstance(value, dict | list | tuple) for value in values)
-    is_news = is_plain and len(texts) <= LONGEST_VALUES and texts != ", ".join(side.title for side in comparison.sides)
+    is_in_titles = all(
+        words.value_text(path, value) in side.title for value, side in zip(values, comparison.sides, strict=True)
+    )
+    is_news = is_plain and len(texts) <= LONGEST_VALUES and not is_in_titles
     return f"the sides differ in {path}{f' ({texts})' * is_news}"
 
 

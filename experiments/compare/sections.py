@@ -25,7 +25,7 @@ from splitbrain.experiments.compare.words import listed
 from splitbrain.experiments.harms.user_names import requests_text
 from splitbrain.experiments.metric_name import MetricName
 from splitbrain.experiments.metrics import metric_definition
-from splitbrain.experiments.over_seeds import over_seeds
+from splitbrain.experiments.over_seeds import OverSeeds, over_seeds
 
 Changes = Mapping[str, Mapping[Place, Change]]  # by the letter of the side
 
@@ -60,11 +60,19 @@ def _rows(cells: Cells, measure: Measure, period: Period, changes: Changes) -> t
 
     def named(crowd: Crowd) -> UserRow:
         peers = tuple(users for users in known if users.workload == crowd[0].workload)
-        sides = cells.sides.values() if measure in LATENCIES and any(row(crowd).changes) else ()
-        answered = tuple(cells.answered_spread(Place(measure, crowd, period), runs) for runs in sides)
-        return row(crowd)._replace(title=_title(crowd, peers), share=_share(crowd, cells), answered=answered)
+        quoted = _quoted(cells, Place(measure, crowd, period)) if any(row(crowd).changes) else ()
+        return row(crowd)._replace(title=_title(crowd, peers), share=_share(crowd, cells), quoted=quoted)
 
     return tuple(map(named, _merged(known, measure, row)))
+
+
+def _quoted(cells: Cells, place: Place) -> tuple[OverSeeds | None, ...]:
+    """A latency is quoted for the answered requests, and downtime as the share served: only cells state outages."""
+    if place.measure in LATENCIES:
+        return tuple(cells.answered_spread(place, runs) for runs in cells.sides.values())
+    if place.measure is DOWNTIME:
+        return tuple(cells.spread(place._replace(measure=SERVED), runs) for runs in cells.sides.values())
+    return ()
 
 
 def _merged(finest: Crowd, measure: Measure, row: Callable[[Crowd], UserRow]) -> list[Crowd]:

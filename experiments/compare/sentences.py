@@ -1,9 +1,12 @@
-"""Verdicts in a few fixed forms of sentence. Each clause has the side's value, and then the baseline's."""
+"""Verdicts in a few fixed forms of sentence. Each clause has the side's value, and then the baseline's.
+
+Screens have the sentence on two sides. Those on more are only in the JSON, since a table reads better.
+"""
 
 from collections.abc import Iterator, Sequence
 from math import inf
 
-from splitbrain.experiments.compare.findings import Finding
+from splitbrain.experiments.compare.finding import Finding
 from splitbrain.experiments.compare.measures import (
     ANSWERED,
     DOWNTIME,
@@ -24,7 +27,7 @@ MOST_CLAUSES = 2  # of a sentence, each way
 MOST_DETAILED = 2  # sides that get so many; of more, each gets one
 MOST_SIDES = 4  # that get a sentence each
 FORMS = {
-    DOWNTIME: "answers {users} late or never for {b}, not {a}",
+    DOWNTIME: "serves {b} of {requests} in time, not {a}",  # see `Finding.texts`
     SERVED: "serves {b} of {requests} in time, not {a}",
     ANSWERED: "answers {b} of {requests}, not {a}",
     REFUSED: "refuses {b} of {requests}, not {a}",
@@ -35,6 +38,7 @@ FORMS = {
     TAIL: "has a p99 of {b} {for_users}, not {a}",
     STALE: "has {b} stale reads {among_users}, not {a}",
 }
+WITHOUT_FIGURES = "is {word} in {title} {for_users}"
 COUNT_FORM, OTHER_FORM = "has {b} {title}, not {a}", "has {title} of {b} {for_users}, not {a}"
 AVAILABILITY, SPEED = (REFUSED, ANSWERED, FAILED, DOWNTIME, SERVED, FAILOVER), (MEDIAN, THROUGHPUT, TAIL)
 HEADINGS = {
@@ -68,9 +72,8 @@ def sentences(verdicts: Sequence[Verdict]) -> Iterator[str]:
 
 def _by_outcome(verdicts: Sequence[Verdict]) -> Iterator[str]:
     """All sides with each outcome, and the values of the one with the gravest finding."""
-    doubtful = [verdict for verdict in verdicts if verdict.gains and verdict.contrary]  # a list would hide the loss
     for outcome, heading in HEADINGS.items():
-        alike = [verdict for verdict in verdicts if verdict.outcome == outcome and verdict not in doubtful]
+        alike = [verdict for verdict in verdicts if verdict.outcome == outcome]
         if len(alike) == 1:
             yield sentence(alike[0], most=1)
         elif alike:
@@ -78,7 +81,6 @@ def _by_outcome(verdicts: Sequence[Verdict]) -> Iterator[str]:
             sides = listed([verdict.side for verdict in alike], most=len(alike))
             scope = " in this run" * (first.seeds == 1)
             yield f"{heading} {first.baseline}{scope}: {sides}. For example, {first.side} {_differences(first, 1)}."
-    yield from (sentence(verdict, most=1) for verdict in doubtful)
 
 
 def sentence(verdict: Verdict, *, most: int = MOST_CLAUSES) -> str:
@@ -92,27 +94,31 @@ def sentence(verdict: Verdict, *, most: int = MOST_CLAUSES) -> str:
 def _differences(verdict: Verdict, most: int) -> str:
     first, against = (", and ".join(clause(finding, verdict.of) for finding in half) for half in halves(verdict, most))
     if against:
-        return f"{first}; but {'perhaps it' if verdict.contrary else 'it'} {against}"
-    return first + ", which may be chance" * (verdict.outcome == "undecided")
+        return f"{first}; but it {against}"
+    return f"{first}, which may be chance" if verdict.outcome == "undecided" else first
 
 
 def halves(verdict: Verdict, most: int = MOST_CLAUSES) -> tuple[list[Finding], list[Finding]]:
     """The findings of a side's sentence: those before its `but`, and those after it."""
     first = verdict.gains or verdict.losses or verdict.confirmed("changed") or verdict.possible[:1]
-    against = verdict.losses if verdict.outcome == "trade" else verdict.contrary[:1]
-    before, after = quoted(first), quoted(against)
+    against = verdict.losses if verdict.outcome == "trade" else ()
+    before, after = quoted(first, verdict.of), quoted(against, verdict.of)
     if verdict.gains:  # a gain in a window that no row shows may be a harm that came at another time
         before = [gain for gain in before if gain.quote or not gain.when] or before
     subjects = set(map(_subject, before[:most]))
     return before[:most], [*after[:most], *(loss for loss in after[most:] if _subject(loss) in subjects)]
 
 
-def quoted(findings: Sequence[Finding]) -> list[Finding]:
-    """One finding on each subject, and the cluster's own time after what users saw."""
+def quoted(findings: Sequence[Finding], of: str) -> list[Finding]:
+    """One finding on each subject, and the cluster's own time after what users saw. Equal figures are no reason."""
+    findings = [finding for finding in findings if finding.has_figures(of)] or findings
     subjects: dict[object, list[Finding]] = {}
     for finding in sorted(findings, key=lambda finding: finding.measure is FAILOVER):
         subjects.setdefault(_subject(finding), []).append(finding)
-    return list({finding.quote or finding.label: finding for finding in map(_plainest, subjects.values())}.values())
+    distinct = {}
+    for finding in map(_plainest, subjects.values()):
+        distinct[finding.quote.clause if finding.quote else finding.label] = finding
+    return list(distinct.values())
 
 
 def _subject(finding: Finding) -> object:
@@ -135,7 +141,7 @@ def _plainest(findings: Sequence[Finding]) -> Finding:
 def clause(finding: Finding, of: str) -> str:
     """What the side with this letter does, such as `answers reads in 1.4 ms, not 360 ms`."""
     if finding.quote:
-        return finding.quote
+        return finding.quote.clause
     text = _of_check(finding) if finding.kind in ("check", "expect") else _of_values(finding, of)
     others = "others are affected too" if finding.users and finding.has_others and finding.word == "worse" else ""
     remarks = "; ".join(filter(None, (finding.point, others)))
@@ -146,10 +152,11 @@ def clause(finding: Finding, of: str) -> str:
 def _of_values(finding: Finding, of: str) -> str:
     a, b = (finding.texts.get(letter, NO_VALUE) for letter in ("a", of))
     users = finding.users
-    text = _form(finding).format(
+    text = _form(finding, of).format(
+        word=finding.word,
         a=a,
         b=b,
-        title=finding.title,
+        title=finding.subject,
         users=users,
         requests=users or "requests",
         for_users=users and f"for {users}",
@@ -158,7 +165,9 @@ def _of_values(finding: Finding, of: str) -> str:
     return " ".join(text.split()).replace(" ,", ",")
 
 
-def _form(finding: Finding) -> str:
+def _form(finding: Finding, of: str) -> str:
+    if not finding.has_figures(of):
+        return WITHOUT_FIGURES
     if finding.measure and inf not in finding.values:
         return FORMS[finding.measure]
     return COUNT_FORM if finding.is_of_safety else OTHER_FORM

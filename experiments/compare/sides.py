@@ -1,8 +1,11 @@
 """Assigns runs to the sides of a comparison, and pairs the runs of two sides."""
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from itertools import product
 from string import ascii_lowercase
 from typing import Any, NamedTuple
+
+from msgspec.structs import replace
 
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.compare.comparison import Side
@@ -15,7 +18,8 @@ from splitbrain.experiments.plan.repeatable import is_repeatable
 from splitbrain.experiments.plan.scenarios import design_of, design_point, is_baseline, scenario_of
 from splitbrain.experiments.store import StoredRun
 
-MOST_SIDES = len(ascii_lowercase)
+LETTERS = (*ascii_lowercase, *map("".join, product(ascii_lowercase, repeat=2)))  # a, ..., z, aa, ab, ...
+MOST_SIDES = len(LETTERS)
 OF_SEEDS = ("seed", "repeat")  # settings that only choose seeds
 PAIR_WORTH = 2  # pairing is abandoned if each side has more than this many unshared seeds per shared one
 
@@ -54,7 +58,7 @@ def ready(sides: Sequence[Runs]) -> list[ComparableSide]:
         )
     if len(sides) > MOST_SIDES:
         raise BadRequest(f"{len(sides)} sides are too many; {MOST_SIDES} are allowed")
-    return [_ready(letter, given) for letter, given in zip(ascii_lowercase, sides, strict=False)]
+    return [_ready(letter, given) for letter, given in zip(LETTERS, sides, strict=False)]
 
 
 def _ready(letter: str, given: Runs) -> ComparableSide:
@@ -125,8 +129,13 @@ def by_design(runs: Sequence[StoredRun]) -> list[Runs]:
     """Like `by_point`, but if there are several designs, each keeps all its scenarios."""
     designs: dict[str, list[StoredRun]] = {}
     for run in as_in_file(runs):
-        designs.setdefault(design_of(run.plan), []).append(run)
+        designs.setdefault(design_of(without_seed_axis(run.plan)), []).append(run)
     return [Runs(name, members) for name, members in designs.items()] if len(designs) > 1 else by_point(runs)
+
+
+def without_seed_axis(plan: Plan) -> Plan:
+    """Runs that differ only in their seed are one design, even if the seeds are an axis of the matrix."""
+    return replace(plan, matrix={path: value for path, value in plan.matrix.items() if path not in OF_SEEDS})
 
 
 def without_baselines(runs: Sequence[StoredRun]) -> Sequence[StoredRun]:
@@ -168,6 +177,12 @@ class Matched(NamedTuple):
     def is_controlled(self) -> bool:
         """Whether equal sides would give equal results, because the runs are repeatable and have the same seeds."""
         return self.paired and all(is_repeatable(run.plan) for run in (*self.a, *self.b))
+
+
+def by_letter(matched: Mapping[str, Matched]) -> dict[str, list[StoredRun]]:
+    """The runs of each side that have a partner, given each side's match with the baseline."""
+    baseline = {run.path: run for pair in matched.values() for run in pair.a}
+    return {"a": list(baseline.values())} | {letter: list(pair.b) for letter, pair in matched.items()}
 
 
 class MatrixPoint(NamedTuple):

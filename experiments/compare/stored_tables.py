@@ -1,12 +1,15 @@
 """Reads a run's table of users from its file of evidence, which is many times faster than reading its history."""
 
+from collections.abc import Callable, Iterable
+
 import numpy as np
 
 from splitbrain.experiments.harms.classes import classify
 from splitbrain.experiments.harms.evidence import Evidence
 from splitbrain.experiments.harms.evidence_file import read_evidence
 from splitbrain.experiments.harms.runs import stored_evidence
-from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.plurals import counted
+from splitbrain.experiments.store import StoredRun, StoreError
 from splitbrain.experiments.store.harms import DELIVERY, LOAD_CHANGE
 from splitbrain.experiments.store.other_releases import release_of, this_release
 from splitbrain.experiments.store.users import load_table
@@ -46,6 +49,21 @@ def classified_table(run: StoredRun) -> Table:
             refused[group] = classes.refused[rows] > 0
     faults = [fault for fault in facts.faults if fault.step != LOAD_CHANGE]
     return Table(facts.span, faults, requests, facts.closed_loops, facts.step_ns, refused)
+
+
+def tables_of(
+    runs: Iterable[StoredRun], read: Callable[[StoredRun], Table] = recorded_table
+) -> tuple[dict[str, Table], list[str]]:
+    """The table of users by the id of each run whose requests can be judged, and a note if some can't be read."""
+    tables, errors = {}, []
+    for run in runs:
+        if run.summary and not run.summary.too_small and run.path.exists():
+            try:
+                tables[run.origin.run] = read(run)
+            except StoreError as error:
+                errors.append(error)
+    notes = [f"the users of {counted(len(errors), 'run')} are not judged: {error}" for error in errors[:1]]
+    return tables, notes
 
 
 def _requests(evidence: Evidence, index: int) -> Requests:

@@ -70,7 +70,8 @@ def fitted_lines(table: HarmTable, width: int, heads: Sequence[str] = ()) -> lis
 def _lines(table: HarmTable, width: int, heads: Sequence[str]) -> Iterator[Text]:
     from splitbrain.experiments.harms.row_strips import row_strips  # lazy: it imports numpy
 
-    table = without_harmless_places(table._replace(rows=tuple(joined_places(table.rows))))
+    table = table._replace(rows=tuple(joined_places(table.rows)), more=(*table.more, *table.beside_captions))
+    table = without_harmless_places(table)
     strips, notes = row_strips(table.rows, STEPS), Notes()
     grid = [[_Entry(), *(_Entry(caption=head, style="bold") for head in heads)]]
     for row in table.all_rows:

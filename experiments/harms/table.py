@@ -90,6 +90,7 @@ class HarmTable(NamedTuple):
     checks: Row | None = None  # of a single schedule; under scenarios, each cell has its own
     has_all_writes: bool = False  # final reads show that no run lost a write; `checks` says that itself
     more: tuple[Row, ...] = ()  # what a view adds, such as the metrics that a file names; never left out
+    beside_captions: tuple[Row, ...] = ()  # figures of cells that a view needs, even if it has only their captions
     start: Row | None = None  # only if requests failed before a cluster's first answer
     checks_losses: bool = True  # false: some run would not show a lost write
     harmless: tuple[str, ...] = ()  # sentences that stand for rows which a long view has taken out

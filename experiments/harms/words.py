@@ -89,8 +89,7 @@ def harm_text(harm: Harm, everyone: Collection[UserGroup], *, rest: Sequence[Har
     """
     if harm.kind in ("check", "lost"):
         return _grave_text(harm)
-    outages = (each for each in rest if each.is_total and each.slot == "failed" and each.count >= FEW)
-    if outage := next((each for each in outages if each.users != harm.users), None):
+    if outage := second_outage(harm, rest):
         first = harm_text(harm, everyone, rest=[each for each in rest if each is not outage], is_usual=is_usual)
         return f"{first}, and {harm_text(outage, everyone, is_usual=is_usual)}"
     requests, where = _whom([harm], everyone)
@@ -113,6 +112,14 @@ def harm_text(harm: Harm, everyone: Collection[UserGroup], *, rest: Sequence[Har
         text += f": {_latencies_text(harm)}" if harm.kind == "slow" else ""
     counts = ", ".join(filter(None, (count, more))) + f"; {harm.waited:,} slow" * bool(harm.waited)
     return text + f" ({counts})" * bool(counts) + f": {detail}" * bool(detail)
+
+
+def second_outage(harm: Harm, rest: Sequence[Harm]) -> Harm | None:
+    """The first total outage of other users among the smaller harms of a phrase, which spells it out."""
+    for other in rest:
+        if other.is_total and other.slot == "failed" and other.count >= FEW and other.users != harm.users:
+            return other
+    return None
 
 
 def caption_text(harm: Harm, everyone: Collection[UserGroup], rest: Sequence[Harm] = ()) -> str:

@@ -5,8 +5,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from splitbrain.experiments.metric_titles import short_value, title_of
-from splitbrain.experiments.overview.readings import ANSWERED, DOWNTIME, P50, over_runs
-from splitbrain.experiments.overview.user_rows import THROUGHPUT
+from splitbrain.experiments.overview.readings import ANSWERED, DOWNTIME, P50, THROUGHPUT, over_runs
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.plan import last_word
 from splitbrain.experiments.spec.quantities import BITS, BYTES, NS

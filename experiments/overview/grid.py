@@ -20,28 +20,11 @@ STYLES = {"ok": "green", "bad": "red", "expected": "yellow", "unsure": "yellow"}
 _Column: TypeAlias = list[tuple[Sequence[str], str]]  # the lines and the style of its head, and of each cell
 
 
-def grid(
-    corner: str,
-    variants: Sequence[str],
-    rows: Sequence[Row],
-    width: int,
-    *,
-    axes: Mapping[str, Sequence[str]] | None = None,
-) -> list[Text]:
-    """The lines of a table.
-
-    Args:
-        axes: the variants' values of each setting, which replace their names in rows.
-    """
+def grid(corner: str, variants: Sequence[str], rows: Sequence[Row], width: int) -> list[Text]:
+    """The lines of a table."""
     if len(variants) <= MOST_COLUMNS:
         return by_column(corner, variants, rows, width)
-    return [Text(corner, "bold")] * bool(corner) + _by_row(axes or {"": variants}, rows, width)
-
-
-def fits(labels: Mapping[str, Sequence[str]], rows: Iterable[Row], width: int) -> bool:
-    """Whether the medians of these results fit side by side, in a table with a row for each variant."""
-    columns = (_narrowed(row.title, _column(row.title, without_ranges(row).cells, width)) for row in rows)
-    return _width([*_label_columns(labels, width), *columns]) <= width
+    return [Text(corner, "bold")] * bool(corner) + by_row({"": variants}, rows, width)
 
 
 def shared_line(rows: Sequence[Row]) -> Text:
@@ -71,8 +54,8 @@ def by_column(corner: str, heads: Sequence[str], rows: Sequence[Row], width: int
     return lines[1:]
 
 
-def _by_row(labels: Mapping[str, Sequence[str]], rows: Sequence[Row], width: int) -> list[Text]:
-    """If the table is too wide, what is the same in all variants goes into a line below it."""
+def by_row(labels: Mapping[str, Sequence[str]], rows: Sequence[Row], width: int) -> list[Text]:
+    """A table with a column for each of `rows`. If it is too wide, those with one value go into a line below it."""
     names = _label_columns(labels, width)
     columns = {row: _column(row.title, row.cells, width) for row in rows}
     same = []

@@ -18,6 +18,8 @@ Variants: TypeAlias = Mapping[str, Sequence[Metrics]]
 LOST, MISSING = "writes_lost", "writes_missing"
 OUTAGE, STALE = "longest_outage_ms", "stale_reads_share"
 ANSWERED, DOWNTIME, P50, P99 = "availability", "downtime_ms", "latency_p50_ms", "latency_p99_ms"
+THROUGHPUT, ELECTIONS = "throughput_ops_s", "elections"
+USUAL = (ANSWERED, THROUGHPUT, P50, P99, ELECTIONS)  # the numbers below the cells of one or two designs
 
 
 def key_metrics(runs: Iterable[Metrics]) -> list[str]:

@@ -33,10 +33,11 @@ from splitbrain.experiments.overview.readings import (
     P50,
     P99,
     STALE,
+    THROUGHPUT,
     WORST_OUTAGE,
     key_metrics,
 )
-from splitbrain.experiments.overview.user_rows import THROUGHPUT, detailed_rows, reason_rows
+from splitbrain.experiments.overview.user_rows import detailed_rows, reason_rows
 from splitbrain.experiments.overview.wait_rows import Columns
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.plan import last_word

@@ -10,13 +10,12 @@ from splitbrain.experiments.metric_titles import short_value, title_of
 from splitbrain.experiments.metrics.reading import counts_all_losses
 from splitbrain.experiments.over_seeds import over_seeds
 from splitbrain.experiments.overview.cell import Cell, Row, cell_of
-from splitbrain.experiments.overview.readings import ANSWERED, DOWNTIME, LOST, MISSING, P50, P99, over_runs
+from splitbrain.experiments.overview.readings import ANSWERED, DOWNTIME, LOST, MISSING, P50, P99, THROUGHPUT, over_runs
 from splitbrain.experiments.overview.wait_rows import Columns, wait_rows
 from splitbrain.experiments.store import Summary
 from splitbrain.experiments.store.summary import OTHER_ERRORS
 from splitbrain.experiments.store.timeline import PoolSteps, Users
 
-THROUGHPUT = "throughput_ops_s"
 MOST_REASONS = 5
 NEARLY_WORST = 0.8  # of the longest downtime, from which a pool is named with it
 
@@ -85,7 +84,7 @@ def metric_cell(name: str, runs: Sequence[Summary]) -> Cell:
     if overall == parsed.metric and all(_users(run).workloads == [workload] for run in runs):
         name = overall  # the only workload of a run has no label
     cell = cell_of(name, over_runs(name, [run.metrics for run in runs]))
-    if name == ANSWERED and (refused := over_seeds(map(_refused_share, runs))) and refused.median:
+    if name == ANSWERED and (refused := over_seeds(map(refused_share, runs))) and refused.median:
         return cell._replace(note=f"but {short_value(ANSWERED, refused.median)} refused")
     return cell
 
@@ -97,7 +96,8 @@ def _has_downtime(run: Summary) -> bool:
     )
 
 
-def _refused_share(run: Summary) -> float:
+def refused_share(run: Summary) -> float:
+    """The share of a run's requests that a service refused."""
     due = run.metrics.get("operations", 0) + run.metrics.get("unsent", 0)
     return run.effects.refused / due if run.effects and due else 0
 

@@ -1,9 +1,9 @@
 """A plan's parameters, named as in an experiment file: dotted path -> value."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from functools import lru_cache
 from itertools import islice
-from typing import Any
+from typing import Any, NamedTuple
 
 import msgspec
 from msgspec.structs import replace
@@ -59,9 +59,29 @@ BANDWIDTHS = {"disk_throughput_bytes_s": ("disk_throughput", 1), "bandwidth_bits
 _fields = lru_cache(maxsize=128)(msgspec.structs.fields)  # it evaluates a class's annotations anew for each run
 
 
+class _Nested(NamedTuple):
+    """A setting that has settings of its own, such as a workload's `retry`."""
+
+    settings: Settings
+    annotation: Any
+
+
 def parameters_of(plan: Plan) -> dict[str, Any]:
-    """All parameters of the plan."""
-    return dict(_plan(plan))
+    """All parameters of the plan. One with settings of its own is a single text."""
+    return {path: value_text(*value) if isinstance(value, _Nested) else value for path, value in _plan(plan)}
+
+
+def flat_parameters_of(plan: Plan) -> dict[str, Any]:
+    """Like `parameters_of`, but each nested setting has its own path: `workload.register.retry.attempts`."""
+    return dict(_flat(_plan(plan)))
+
+
+def _flat(parameters: Iterable[tuple[str, Any]]) -> Iterator[tuple[str, Any]]:
+    for path, value in parameters:
+        if isinstance(value, _Nested):
+            yield from _flat(_settings(path, value.settings))
+        else:
+            yield path, value
 
 
 def default_parameters_of(plan: Plan) -> dict[str, Any]:
@@ -196,9 +216,18 @@ def _part(path: str, part: PartPlan | Step, kind: type[Settings] | None) -> Iter
         for name, value in part.settings.items():
             yield from _plain(f"{path}.{file_key(name)}", name, value)
         return
+    yield from _settings(path, settings)
+
+
+def _settings(path: str, settings: Settings) -> Iterator[tuple[str, Any]]:
     for field, value in zip(_fields(type(settings)), msgspec.structs.astuple(settings), strict=True):
-        plain = isinstance(value, bool | int | float | str) and unit_of(field.type) is None
-        yield f"{path}.{file_key(field.name)}", value if plain or value is None else value_text(value, field.type)
+        field_path = f"{path}.{file_key(field.name)}"
+        if isinstance(value, Settings):
+            yield field_path, _Nested(value, field.type)
+        elif value is None or (isinstance(value, bool | int | float | str) and unit_of(field.type) is None):
+            yield field_path, value
+        else:
+            yield field_path, value_text(value, field.type)
 
 
 def _step(path: str, step: Step) -> Iterator[tuple[str, Any]]:

@@ -8,6 +8,7 @@ from typing import Any
 from splitbrain.experiments.plan.plan import Plan, last_word, plain_text, point_name
 
 LONGEST = 24  # characters for a list or a mapping
+LONGEST_TEXT = 40  # characters for any value
 
 
 def short_names(plans: Iterable[Plan]) -> dict[str, str]:
@@ -47,6 +48,20 @@ def short_values(values: Sequence[Any]) -> list[str]:
         texts[text] = shorten(telling, LONGEST, placeholder="..") if _is_nested(unique[text]) else text
     texts = _distinct(texts)
     return [texts[plain_text(value)] for value in values]
+
+
+def short_texts(texts: Sequence[str]) -> list[str]:
+    """The texts of one setting's values. If one is long, each keeps only the words that not all have."""
+    if max(map(len, texts)) <= LONGEST_TEXT:
+        return list(texts)
+    words = {text: text.split() for text in texts}
+    common = set.intersection(*map(set, words.values()))
+    shortened = {}
+    for text in words:
+        telling = " ".join(word for word in words[text] if word not in common) or text
+        shortened[text] = telling if len(telling) <= LONGEST_TEXT else f"{telling[: LONGEST_TEXT - 2]}.."
+    shortened = _distinct(shortened)
+    return [shortened[text] for text in texts]
 
 
 def _is_nested(value: Any) -> bool:

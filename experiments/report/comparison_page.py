@@ -4,11 +4,11 @@ from collections.abc import Iterator, Mapping, Sequence
 from types import MappingProxyType
 from typing import Any, NamedTuple
 
-from splitbrain.experiments.compare.answer import shown_tables
 from splitbrain.experiments.compare.builder import compare_sides
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.designs import verdict_on_designs
 from splitbrain.experiments.compare.sides import MOST_SIDES, NewestRuns, Runs, by_point
+from splitbrain.experiments.compare.tables import shown_tables
 from splitbrain.experiments.harms.table import HarmTable, untested_count
 from splitbrain.experiments.metrics.client_waits import clients_ran_out_in
 from splitbrain.experiments.overview.broken import untested_in

@@ -12,9 +12,9 @@ from splitbrain.experiments.overview.readings import value_in
 from splitbrain.experiments.overview.stored import with_users
 from splitbrain.experiments.plan.plan import last_word, plain_text
 from splitbrain.experiments.plan.short_names import short_values
-from splitbrain.experiments.report.amounts import natural_order
 from splitbrain.experiments.report.markup import Markup, h
 from splitbrain.experiments.report.sweep_chart import Dot, sweep_chart
+from splitbrain.experiments.spec.amounts import natural_order
 from splitbrain.experiments.store import StoredRun
 
 

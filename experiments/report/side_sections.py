@@ -3,8 +3,8 @@
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
-from splitbrain.experiments.compare.builder import tables_of
 from splitbrain.experiments.compare.sides import Runs, by_point
+from splitbrain.experiments.compare.stored_tables import tables_of
 from splitbrain.experiments.metric_name import MetricName
 from splitbrain.experiments.metric_titles import title_of
 from splitbrain.experiments.metrics import METRICS

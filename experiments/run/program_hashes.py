@@ -2,17 +2,15 @@
 
 import os
 from collections.abc import Iterator
-from contextlib import suppress
 from pathlib import Path
 
-from splitbrain.cluster.processes.hashes import HASHES_FILE, hash_of
+from splitbrain.cluster.processes.hashes import hash_of
 from splitbrain.cluster.processes.logs import FOLDER
 from splitbrain.cluster.user_class import local_path
 from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.spec.program_command import files_of
-
-HASHES = Path(FOLDER, HASHES_FILE)
+from splitbrain.experiments.store.user_code import HASHES, kept_hashes
 
 
 def keep_hashes(folder: Path, plan: Plan) -> None:
@@ -31,11 +29,3 @@ def changed_files(folder: Path) -> Iterator[str]:
 def changed_programs(folder: Path) -> list[str]:
     """The paths of the files of a run's program that have changed since the run."""
     return [path for path, kept in kept_hashes(folder).items() if os.path.isfile(path) and hash_of(path) != kept]
-
-
-def kept_hashes(folder: Path) -> dict[str, str]:
-    """The hashes in a run's folder, by path. Real servers in virtual time have those of all that they executed."""
-    with suppress(OSError):
-        lines = (line.partition("  ") for line in (folder / HASHES).read_text(errors="replace").splitlines())
-        return {path: kept for kept, _, path in lines}
-    return {}

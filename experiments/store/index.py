@@ -199,6 +199,8 @@ def _stamp(folder: str) -> Stamp | None:
 
 def entry_of(folder: str) -> Entry:
     """Read a run's entry from its folder. The lock is not checked, so a run in progress appears as cut off."""
+    from splitbrain.experiments.store.user_code import code_hashes  # lazy: a current index needs no classes
+
     try:
         description = read_description(folder)
         plan = decoded(folder, PLAN, description.plan, _Plan)
@@ -227,7 +229,7 @@ def entry_of(folder: str) -> Entry:
         release=(plan.origin.versions.get("splitbrain"), plan.origin.engine),
         settings=checksums.sha256(b",".join(part for key, part in parts.items() if key not in OF_ONE_RUN))[:16],
         may_have_links=_may_have_links(folder),
-        code=_code_hashes(Path(folder)),
+        code=code_hashes(Path(folder)),
     )
     if plan.origin.sources:
         with suppress(msgspec.DecodeError, UnicodeDecodeError):  # the commands that need the plan report its damage
@@ -246,17 +248,6 @@ def run_key(plan: bytes, sources: str, versions: Mapping[str, str]) -> str:
     if isinstance(scenario := parts.get("scenario"), dict):
         parts["scenario"] = {key: part for key, part in scenario.items() if key not in SCENARIO_LABELS}
     return checksums.sha256(msgspec.json.encode((parts, sources, versions)))[:32]
-
-
-def _code_hashes(folder: Path) -> dict[str, str]:
-    from splitbrain.experiments.store.user_code import kept_code  # lazy: a current index needs no classes
-
-    with suppress(StoreError, OSError, ValueError):  # the commands that need the code report its damage
-        if code := kept_code(folder):
-            sources = {Path(source.path).name: source for source in code.files}
-            sources |= {f"{name.replace('.', '/')}.py": source for name, source in code.modules.items()}
-            return {name: checksums.sha256(msgspec.json.encode(source.text))[:16] for name, source in sources.items()}
-    return {}
 
 
 def _may_have_links(folder: str) -> bool:

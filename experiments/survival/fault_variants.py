@@ -4,10 +4,8 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
-from splitbrain.experiments.overview.curve import curve_of
 from splitbrain.experiments.overview.results import Run
 from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.plan import point_name
 from splitbrain.experiments.plan.scenarios import has_fault_variants
 from splitbrain.experiments.scenario import ScenarioPlan
 from splitbrain.experiments.survival.builder import survival_of
@@ -15,8 +13,8 @@ from splitbrain.experiments.survival.table import Survival
 
 
 def shown_survival(runs: Sequence[Run]) -> Survival | None:
-    """The table that a screen or page shows of a group, if any. A numeric matrix keeps its curve instead."""
-    if not has_fault_variants([plan for plan, _ in runs]) or curve_of({point_name(run[0]): [run] for run in runs}):
+    """The table that a screen or page shows of a group, if any."""
+    if not has_fault_variants([plan for plan, _ in runs]):
         return survival_of(runs)
     return survival_of((_as_scenario(plan), summary) for plan, summary in runs)
 

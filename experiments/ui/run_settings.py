@@ -8,8 +8,8 @@ from splitbrain.experiments.compare.parameters import parameters as parameters_o
 from splitbrain.experiments.compare.words import value_text
 from splitbrain.experiments.plan.plan import last_word
 from splitbrain.experiments.plan.short_names import short_values
-from splitbrain.experiments.report.amounts import amount_of as amount_of  # released names of this module
-from splitbrain.experiments.report.amounts import natural_order as natural_order
+from splitbrain.experiments.spec.amounts import amount_of as amount_of  # released names of this module
+from splitbrain.experiments.spec.amounts import natural_order as natural_order
 from splitbrain.experiments.store import StoreError, open_run
 from splitbrain.experiments.store.index import Entry
 from splitbrain.experiments.ui.served import store

@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Iterator
 from statistics import median
 
-from splitbrain.experiments.compare.builder import COMPARED
+from splitbrain.experiments.compare.shown_metrics import COMPARED
 from splitbrain.experiments.metric_titles import title_of
 from splitbrain.experiments.metrics import metric_definition
 from splitbrain.experiments.overview.readings import WORST_OUTAGE

@@ -17,7 +17,13 @@ def amount_of(text: str) -> tuple[str, float] | None:
     return None
 
 
-def natural_order(text: str) -> tuple[bool, float, str]:
-    """A sort key that puts amounts in order of size, before other texts."""
-    amount = amount_of(text)
-    return amount is None, amount[1] if amount else 0, text
+def size_order(text: str) -> tuple[float, ...]:
+    """A sort key that puts amounts in order of size, before other texts. A range counts by its start, then its end."""
+    amounts = [amount_of(end) for end in text.split("..")]
+    sizes = [amount[1] for amount in amounts if amount]
+    return (0, *sizes) if len(sizes) == len(amounts) else (1,)
+
+
+def natural_order(text: str) -> tuple[tuple[float, ...], str]:
+    """Like `size_order`, with other texts in the order of the alphabet."""
+    return size_order(text), text

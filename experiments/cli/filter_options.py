@@ -1,0 +1,38 @@
+"""The options by which `list`, `compare` and `report` select runs."""
+
+from collections.abc import Callable, Mapping
+from typing import Any, TypeVar
+
+import click
+
+from splitbrain.cluster.fabric_table import FABRIC_TABLE
+from splitbrain.experiments.store.filters import RunFilter
+
+_Command = TypeVar("_Command", bound=Callable[..., Any])
+
+STATES = ("complete", "running", "cut off", "interrupted", "failed")
+_OPTIONS = (
+    click.option("--experiment", help="Only runs of this experiment."),
+    click.option("--variant", multiple=True, help="Only runs of this variant; may be repeated."),
+    click.option("--fabric", type=click.Choice(tuple(FABRIC_TABLE)), help="Only runs on this fabric."),
+    click.option("--group", help="Only runs of this group; @last-group works too."),
+    click.option("--state", type=click.Choice(STATES), help="Only runs in this state."),
+    click.option("--tag", "tags", multiple=True, help="Only runs with this tag; may be repeated."),
+    click.option("--ok/--not-ok", default=None, help="Only runs that are ok, or only finished runs that are not."),
+    click.option("--since", metavar="TIME", help="Only runs since: 2h or 7d ago, or a date such as 2026-11-25."),
+    click.option(
+        "--where", metavar="SQL", help="Only runs that fit this condition; `splitbrain sql` lists the columns."
+    ),
+)
+
+
+def filter_options(command: _Command) -> _Command:
+    """Decorator that adds an option for each field of `RunFilter`."""
+    for option in reversed(_OPTIONS):
+        command = option(command)
+    return command
+
+
+def filter_in(options: Mapping[str, Any]) -> RunFilter:
+    """The filters among a command's options."""
+    return RunFilter(**{name: options[name] for name in RunFilter._fields if name in options})

@@ -1,0 +1,218 @@
+"""Chooses the columns of the table of designs, and marks the best value in each."""
+
+from collections.abc import Callable, Iterator, Sequence
+from functools import partial
+from statistics import median
+from typing import Literal, NamedTuple
+
+from splitbrain.experiments.compare import design_values as read
+from splitbrain.experiments.compare.design_rows import Case, DesignRow
+from splitbrain.experiments.compare.design_values import Value
+from splitbrain.experiments.compare.shown_metrics import named_in_files
+from splitbrain.experiments.compare.sides import is_closed_loop
+from splitbrain.experiments.metric_name import MetricName
+from splitbrain.experiments.metric_titles import title_of
+from splitbrain.experiments.metrics import metric_definition
+from splitbrain.experiments.overview.check_results import other_expectations
+from splitbrain.experiments.overview.expectations import expectation_words
+from splitbrain.experiments.overview.margins import with_margin
+from splitbrain.experiments.overview.readings import ANSWERED, LOST, OUTAGE, P50, P99, STALE, THROUGHPUT
+from splitbrain.experiments.overview.user_rows import refused_share
+from splitbrain.experiments.store import Summary
+
+NO_ANSWERS = "no_answers_ms"
+SHORT_TITLES = {ANSWERED: "available", P50: "p50", P99: "p99"}
+OF_CALM_RUN = (P50, THROUGHPUT)  # under scenarios, they say what a design costs when nothing fails
+FEWER_SHARE = 0.01  # of all requests; a side that answers so many fewer has a p99 without its slowest ones
+OTHER_RATE = 1.1  # the factor from which two throughputs differ
+
+
+class Column(NamedTuple):
+    """A metric, a harm or a check, with a value for each row."""
+
+    name: str  # in JSON and data frames: a metric's, or else such as `no_answers_ms` or `check linearizable`
+    title: str
+    values: tuple[Value, ...]
+    better: Literal["higher", "lower", ""] = ""
+    metric: str = ""  # whose unit its numbers have; empty if they can't be drawn
+    has_excluded: bool = False  # a side has a lower latency than the best, but answers fewer requests
+
+    @property
+    def differs(self) -> bool:
+        return len({value.whole_text for value in self.values}) > 1
+
+
+def columns_of(rows: Sequence[DesignRow], requested: Sequence[str]) -> list[Column]:
+    """The columns with a value, for the metrics that the user `requested` or else the usual ones.
+
+    Checks count in every verdict, so one that fails always has a column.
+    """
+    columns = [_metric_column(name, rows) for name in requested] or list(_usual_columns(rows))
+    columns = [_with_best(column, rows) for column in columns]
+    if len({row.seeds for row in rows}) > 1:
+        columns.insert(0, Column("seeds", "seeds", tuple(Value(f"{row.seeds:,}", row.seeds) for row in rows)))
+    columns += _verdict_columns(rows)
+    return [column for column in columns if column.name in requested or any(value.text for value in column.values)]
+
+
+def passed_checks(rows: Sequence[DesignRow]) -> list[str]:
+    """The checks that every run passes."""
+    runs = _summaries(rows)
+    return [name for name in runs[0].verdicts if all(_is_valid(run, name) for run in runs)]
+
+
+def _is_valid(run: Summary, check: str) -> bool:
+    return check in run.verdicts and run.verdicts[check].valid is True
+
+
+def _summaries(rows: Sequence[DesignRow]) -> list[Summary]:
+    return [run.summary for row in rows for run in row.runs if run.summary]
+
+
+def _usual_columns(rows: Sequence[DesignRow]) -> Iterator[Column]:
+    named = {name: _metric_column(name, rows) for name in named_in_files([run for row in rows for run in row.runs])}
+    yield from named.values()
+    others = [_metric_column(ANSWERED, rows)]
+    refused = _column("refused_share", "refused", rows, read.refused_value, metric=ANSWERED)
+    if any(value.number for value in refused.values):
+        others.append(refused)
+    others.append(_column(NO_ANSWERS, "no answers", rows, read.outage_value, metric=OUTAGE))
+    others += (_metric_column(P50, rows), _metric_column(P99, rows))
+    if _throughputs_differ(rows):
+        others.append(_metric_column(THROUGHPUT, rows))
+    if (stale := _metric_column(STALE, rows)).differs and any(value.points for value in stale.values):
+        others.append(stale)
+    yield from (column for column in others if column.name not in named)
+    for column in _loss_columns(rows):
+        if LOST not in named or [value.number for value in column.values] != [
+            value.number for value in named[LOST].values
+        ]:
+            yield column
+
+
+def _metric_column(name: str, rows: Sequence[DesignRow]) -> Column:
+    """Under scenarios it has the calm run's value, unless it measures a harm."""
+    plans = [run.plan for row in rows for run in row.runs]
+    title = SHORT_TITLES.get(name) or with_margin(title_of(name), name, plans)
+    better, value_of = metric_definition(name).better, partial(read.metric_value, name)
+    if not better or MetricName.parse(name).metric in OF_CALM_RUN:
+        calm = [[case for case in row.cases if case.is_calm or not row.has_failures] for row in rows]
+        if all(calm) and any(row.has_failures for row in rows):
+            values = tuple(value_of(cases[0]) for cases in calm)
+            if any(value.text for value in values):
+                return Column(name, f"{title} without a fault", values, better, name)
+    return _column(name, title, rows, value_of, better=better, metric=name)
+
+
+def _column(
+    name: str,
+    title: str,
+    rows: Sequence[DesignRow],
+    value_of: Callable[[Case], Value],
+    *,
+    better: Literal["higher", "lower", ""] = "lower",
+    metric: str = "",
+) -> Column:
+    return Column(name, title, tuple(_worst(row, value_of, better) for row in rows), better, metric)
+
+
+def _worst(row: DesignRow, value_of: Callable[[Case], Value], better: str) -> Value:
+    """The value of a row's worst case, with the name of its failure unless all cases are alike."""
+    values = [(value, case) for case in row.cases if (value := value_of(case)).text]
+    if not values:
+        return Value()
+
+    def gravity(pair: tuple[Value, Case]) -> tuple[float, ...]:
+        value, case = pair
+        number = -(value.number or 0) if better == "higher" else value.number or 0
+        return value.is_bad, number, value.number is None, bool(value.note), case.is_calm
+
+    worst, case = max(values, key=gravity)
+    if len({value.whole_text for value, _ in values}) == 1 and len(values) == len(row.cases):
+        return worst
+    return worst.noted(case.failure)
+
+
+def _throughputs_differ(rows: Sequence[DesignRow]) -> bool:
+    """In an open loop, a throughput that only follows the availability is no news."""
+    rates = []
+    for row in rows:
+        case = _plainest_case(row)
+        rate, share = read.metric_value(THROUGHPUT, case).number, read.metric_value(ANSWERED, case).number
+        if rate is not None and is_closed_loop(row.runs[0]):
+            rates.append(rate)
+        elif rate is not None and share:
+            rates.append(rate / share)
+    return bool(rates) and max(rates) > OTHER_RATE * min(rates)
+
+
+def _plainest_case(row: DesignRow) -> Case:
+    return max(row.cases, key=lambda case: case.is_calm)
+
+
+def _loss_columns(rows: Sequence[DesignRow]) -> Iterator[Column]:
+    for loss in dict.fromkeys(loss for row in rows for case in row.cases for loss in read.losses_in(case)):
+        title = f"{loss.item}s {'overwritten' if loss.is_overwritten else 'lost'}"
+        yield _column(title, title, rows, partial(read.loss_value, loss), metric=LOST)
+
+
+def _verdict_columns(rows: Sequence[DesignRow]) -> Iterator[Column]:
+    """The checks that don't pass in all runs, the expectations that fail in some, and the untested steps."""
+    runs, passed = _summaries(rows), passed_checks(rows)
+    for name in dict.fromkeys(name for run in runs for name in run.verdicts if name not in passed):
+        yield _column(f"check {name}", f"check {name}", rows, partial(read.check_value, name))
+    lines = (line for run in runs for line in other_expectations(run.verdicts, run.expect))
+    for text in dict.fromkeys(line.text for line in lines if line.holds is False):
+        yield _column(f"expect {text}", expectation_words(text), rows, partial(read.expectation_value, text))
+    if any(run.untested_steps for run in runs):
+        yield _column("not tested", "not tested", rows, read.untested_value)
+
+
+def _with_best(column: Column, rows: Sequence[DesignRow]) -> Column:
+    """Marks the best value of each variant's rows, and those that read the same, unless all do."""
+    if not column.better:
+        return column
+    values, has_excluded = list(column.values), False
+    is_latency = MetricName.parse(column.name).metric.startswith("latency_")
+    choose = max if column.better == "higher" else min
+    for point in dict.fromkeys(row.point for row in rows):
+        known = {
+            index: value
+            for index, value in enumerate(values)
+            if rows[index].point == point and value.number is not None
+        }
+        eligible = {
+            index: value for index, value in known.items() if not value.is_bound and not _is_untested(rows[index])
+        }
+        if is_latency:
+            eligible = {index: eligible[index] for index in _answering_most(eligible, rows)}
+        if not eligible or len({value.whole_text for value in known.values()}) == 1:
+            continue
+        best = choose(eligible.values(), key=lambda value: (value.number, bool(value.note) and not value.number))
+        for index, value in known.items():
+            if index in eligible and value.text == best.text and (value.number or value.note == best.note):
+                values[index] = value._replace(is_best=True)
+            elif is_latency and (value.text == best.text or (value.number or 0) < (best.number or 0)):
+                has_excluded = True
+    return column._replace(values=tuple(values), has_excluded=has_excluded)
+
+
+def _is_untested(row: DesignRow) -> bool:
+    """A side wins nothing by a fault that did not happen to it."""
+    return row.verdict is not None and any(finding.word == "better" for finding in row.verdict.unearned)
+
+
+def _answering_most(values: dict[int, Value], rows: Sequence[DesignRow]) -> list[int]:
+    """The rows that don't answer clearly fewer requests than another, in the runs that their latency is of."""
+    shares, rates = {}, {}
+    for index, value in values.items():
+        runs = [point.run for point in value.points]
+        shares[index] = median(run.metrics.get(ANSWERED, 1) - refused_share(run) for run in runs)
+        if is_closed_loop(rows[index].runs[0]):
+            rates[index] = median(run.metrics.get(THROUGHPUT, 0) for run in runs)
+    most_share, most_rate = max(shares.values(), default=0), max(rates.values(), default=0)
+    return [
+        index
+        for index in values
+        if shares[index] > most_share - FEWER_SHARE and OTHER_RATE * rates.get(index, most_rate) >= most_rate
+    ]

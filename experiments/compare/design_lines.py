@@ -1,0 +1,96 @@
+"""The table of designs as lines of a terminal, and in Markdown."""
+
+from collections.abc import Iterator, Mapping, Sequence
+
+from rich.text import Text
+
+from splitbrain.experiments.compare.design_table import BEST, DesignTable
+from splitbrain.experiments.compare.design_values import Value
+from splitbrain.experiments.compare.sentences import NO_VALUE
+from splitbrain.experiments.compare.settings import LACKING, Setting
+from splitbrain.experiments.harms.layout import wrapped
+from splitbrain.experiments.harms.markdown import escaped, paragraphs
+from splitbrain.experiments.overview.cell import Cell, Mark, Row
+from splitbrain.experiments.overview.grid import by_row
+
+OUTCOME = "outcome"
+MARKS: Mapping[str, Mark] = {"better": "ok", "worse": "bad", "trade": "unsure", "undecided": "unsure"}
+
+
+def design_lines(table: DesignTable, width: int) -> list[Text]:
+    """The table with its notes. The settings fold into the names of the rows if that takes fewer lines."""
+    results = [Row(column.name, column.title, tuple(map(_cell, column.values))) for column in table.columns]
+    outcomes = (Cell(row.outcome, mark=MARKS.get(row.outcome, "")) for row in table.rows)
+    results.append(Row(OUTCOME, OUTCOME, tuple(outcomes)))
+    names, usual = _folded_names(table)
+    layouts = [by_row(name_columns(table), results, width), [*by_row(names, results, width), *_notes(usual, width)]]
+    fitting = [lines for lines in layouts if all(line.cell_len <= width for line in lines)]
+    return [*min(fitting or layouts[1:], key=len), *_notes(table.notes, width)]
+
+
+def markdown_table(table: DesignTable) -> Iterator[str]:
+    """The table, with the best values in bold, and then its notes as paragraphs."""
+    names = name_columns(table)
+    heads = (*names, *(column.title for column in table.columns), OUTCOME)
+    yield _markdown_row(list(map(escaped, heads)))
+    yield _markdown_row(["---"] * len(heads))
+    for index, row in enumerate(table.rows):
+        values = (_markdown_value(column.values[index]) for column in table.columns)
+        yield _markdown_row([*(escaped(texts[index]) for texts in names.values()), *values, row.outcome])
+    yield from paragraphs(table.notes)
+
+
+def name_columns(table: DesignTable) -> dict[str, Sequence[str]]:
+    """By title, the columns that say what each row is: its label if any has one, and each setting."""
+    columns: dict[str, Sequence[str]] = {}
+    labels = [_label(row.point, row.label) for row in table.rows]
+    if any(labels) or not table.settings:
+        columns[""] = labels if table.settings else [_label(row.point, row.title) for row in table.rows]
+    return columns | {setting.title: setting.texts for setting in table.settings}
+
+
+def _label(point: str, name: str) -> str:
+    return ": ".join(filter(None, (point, name)))
+
+
+def _folded_names(table: DesignTable) -> tuple[dict[str, Sequence[str]], list[str]]:
+    """One column of names, each with its unusual settings, and a note on the usual ones."""
+    labels = [row.label for row in table.rows]
+    settings = [setting for setting in table.settings if not _follows_from(labels, setting)]
+    words = [[label] for label in labels]
+    usual = []
+    for setting in settings:
+        for index, word in enumerate(setting.words):
+            if setting.values[index] not in (setting.usual, LACKING):
+                words[index].append(word)
+        if setting.usual != LACKING:
+            usual.append(setting.words[setting.values.index(setting.usual)])
+    names = (" ".join(of_row).strip() or "usual" for of_row in words)
+    column = [_label(row.point, name) for row, name in zip(table.rows, names, strict=True)]
+    return {"": column}, [f"usual, unless a row says otherwise: {' '.join(usual)}"] if usual else []
+
+
+def _follows_from(labels: Sequence[str], setting: Setting) -> bool:
+    """Whether the name of a variant or a tag stands for its value."""
+    return all(labels) and len(set(zip(labels, setting.values, strict=True))) == len(set(labels))
+
+
+def _cell(value: Value) -> Cell:
+    text = f"{value.text} {BEST}" if value.is_best else value.text or NO_VALUE
+    mark: Mark = "bad" if value.is_bad else "ok" if value.is_best else ""
+    return Cell(text, mark=mark, note=f"({value.note})" if value.note else "")
+
+
+def _notes(notes: Sequence[str], width: int) -> list[Text]:
+    return [Text(line, "dim") for note in notes for line in wrapped(note, width)]
+
+
+def _markdown_value(value: Value) -> str:
+    text = escaped(value.text or NO_VALUE)
+    if value.is_best:
+        text = f"**{text}** {escaped(BEST)}"
+    return f"{text} ({escaped(value.note)})" if value.note else text
+
+
+def _markdown_row(cells: Sequence[str]) -> str:
+    return f"| {' | '.join(cells)} |"

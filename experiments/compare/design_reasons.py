@@ -1,0 +1,70 @@
+"""The columns that the table of designs needs so that a failed gate, or an outcome, has its reason on the screen."""
+
+from collections.abc import Iterator, Sequence
+
+from splitbrain.experiments.compare.design_columns import Column
+from splitbrain.experiments.compare.design_rows import DesignRow
+from splitbrain.experiments.compare.design_values import Value
+from splitbrain.experiments.compare.finding import Finding
+from splitbrain.experiments.compare.gate import Gate
+from splitbrain.experiments.compare.sentences import quoted
+from splitbrain.experiments.compare.words import has_numbers_of
+from splitbrain.experiments.metrics import metric_definition
+
+MOST_FOR_OUTCOMES = 2  # columns
+VISIBLE = 0.02  # the relative difference between two values that a reader takes as one
+
+
+def reason_columns(rows: Sequence[DesignRow], columns: Sequence[Column], gate: Gate | None) -> list[Column]:
+    """A column for the gate's reason and for the first outcomes, unless the other columns show them."""
+    added: dict[str, Column] = {}
+    if gate and gate.cause and not _is_shown(*gate.cause, rows, columns):
+        column = _column(gate.cause[1], rows)
+        added[column.name] = column
+    for finding in _unexplained(rows, columns):
+        if len(added) < MOST_FOR_OUTCOMES:
+            column = _column(finding._replace(quote=None), rows)  # a quote has the values of only two sides
+            added.setdefault(column.name, column)
+    return list(added.values())
+
+
+def _is_shown(of: str, finding: Finding, rows: Sequence[DesignRow], columns: Sequence[Column]) -> bool:
+    """Whether one column has the figures of a finding, for its side and for the baseline."""
+    if finding.kind in ("check", "expect") or not finding.has_figures(of):
+        return True
+    texts = finding.quote.texts if finding.quote else finding.texts
+    for column in columns:
+        shown: dict[str, str] = {"a": "", of: ""}
+        for row, value in zip(rows, column.values, strict=True):
+            if row.letter in shown:
+                shown[row.letter] += f" {value.whole_text}"
+        if all(has_numbers_of(shown[letter], texts.get(letter, "")) for letter in shown):
+            return True
+    return False
+
+
+def _unexplained(rows: Sequence[DesignRow], columns: Sequence[Column]) -> Iterator[Finding]:
+    """The main loss or gain of each side that is worse or better than the baseline, but looks so in no column."""
+    baselines = {row.point: index for index, row in enumerate(rows) if row.verdict is None}
+    for word in ("worse", "better"):
+        for index, row in enumerate(rows):
+            findings = row.verdict.confirmed(word) if row.verdict else ()
+            if findings and not any(_direction(column, baselines[row.point], index) == word for column in columns):
+                yield quoted(findings, row.letter)[0]
+
+
+def _direction(column: Column, baseline: int, index: int) -> str:
+    """`worse`, `better`, or "" if a row's value looks like the baseline's."""
+    a, b = column.values[baseline], column.values[index]
+    if not column.better or a.number is None or b.number is None or a.text == b.text:
+        return ""
+    is_share = bool(column.metric) and metric_definition(column.metric).unit == "share"
+    if not is_share and abs(b.number - a.number) < VISIBLE * abs(a.number):
+        return ""
+    return "better" if (b.number > a.number) == (column.better == "higher") else "worse"
+
+
+def _column(finding: Finding, rows: Sequence[DesignRow]) -> Column:
+    title, texts = (finding.quote.title, finding.quote.texts) if finding.quote else (finding.label, finding.texts)
+    values = (Value(texts.get(row.letter, "")) if row.point in finding.point else Value() for row in rows)
+    return Column(title, title, tuple(values))

@@ -1,0 +1,145 @@
+"""The rows of the table of designs: each side with its runs, its cells and its outcome."""
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import NamedTuple
+
+from splitbrain.experiments.compare.comparison import Comparison
+from splitbrain.experiments.compare.outcome import Verdict, verdict_in, verdicts_of
+from splitbrain.experiments.harms.result import Result, at_the_end, before_faults, whole
+from splitbrain.experiments.harms.runs import Run
+from splitbrain.experiments.harms.table import table_by_fault
+from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan.scenarios import design_of, has_fault_variants, row_title, scenario_of
+from splitbrain.experiments.store import StoredRun
+
+BASELINE = "baseline"
+
+
+class Case(NamedTuple):
+    """The seeds of a side under one failure at one place. Without scenarios, a side has one case."""
+
+    failure: str  # its title; empty without scenarios
+    is_calm: bool
+    runs: Sequence[Run]
+    cells: Sequence[Result]  # in the table of harms, with the checks and losses
+
+
+class DesignRow(NamedTuple):
+    """A side, or one of its variants if the sides share several."""
+
+    letter: str
+    title: str
+    label: str  # the part of the title that is no setting
+    point: str  # that variant
+    runs: Sequence[StoredRun]
+    cases: Sequence[Case]
+    verdict: Verdict | None  # None for the baseline
+
+    @property
+    def outcome(self) -> str:
+        """Against the baseline, in a word."""
+        return self.verdict.outcome if self.verdict else BASELINE
+
+    @property
+    def seeds(self) -> int:
+        return len({run.plan.seed for run in self.runs})
+
+    @property
+    def has_failures(self) -> bool:
+        """Whether it ran under several scenarios."""
+        return len(self.cases) > 1
+
+
+class _Block(NamedTuple):
+    """Rows that have the same baseline."""
+
+    point: str
+    parts: Sequence[Comparison]
+    runs: Mapping[str, Sequence[StoredRun]]  # by letter
+
+
+def rows_of(comparison: Comparison) -> list[DesignRow]:
+    """The rows, by their labels as given and then by the size of their values."""
+    names = comparison.names
+    assert names is not None  # only a point has none
+    letters = [side.letter for side in comparison.sides]
+    orders = [setting.order for setting in names.settings]
+
+    def rank(letter: str) -> list[int]:
+        index = letters.index(letter)
+        places = (order.index(setting.values[index]) for setting, order in zip(names.settings, orders, strict=True))
+        return [names.labels.index(names.labels[index]), *places]
+
+    rows = []
+    for block in _blocks(comparison):
+        cases, verdicts = _cases(block.runs), _verdicts(comparison, block)
+        for letter in sorted(block.runs, key=rank):
+            index = letters.index(letter)
+            title, label = names.titles[index], names.labels[index]
+            rows.append(
+                DesignRow(letter, title, label, block.point, block.runs[letter], cases[letter], verdicts.get(letter))
+            )
+    return rows
+
+
+def _blocks(comparison: Comparison) -> Iterator[_Block]:
+    """All sides in one block, or a block for each variant or matrix point that they share."""
+    stored = {run.origin.run: run for runs in comparison.runs.values() for run in runs}
+    points: dict[str, list[Comparison]] = {}
+    for part in comparison.points:
+        point = design_of(stored[part.sides[0].runs[0]].plan) if part.scenario else part.point_title
+        points.setdefault(point, []).append(part)
+    if len(points) < 2 or has_fault_variants([run.plan for run in stored.values()]):
+        yield _Block("", comparison.parts, comparison.runs)
+        return
+    for point, parts in points.items():
+        ids: dict[str, dict[str, None]] = {}
+        for side in (side for part in parts for side in part.sides):
+            ids.setdefault(side.letter, {}).update(dict.fromkeys(side.runs))
+        runs = {letter: [run for run in comparison.runs[letter] if run.origin.run in ids[letter]] for letter in ids}
+        yield _Block(point, parts, runs)
+
+
+def _verdicts(comparison: Comparison, block: _Block) -> dict[str, Verdict]:
+    if not block.point:
+        return {verdict.of: verdict for verdict in verdicts_of(comparison)}
+    return {letter: verdict_in(comparison, block.parts, letter) for letter in block.runs if letter != "a"}
+
+
+def _cases(sides: Mapping[str, Sequence[StoredRun]]) -> dict[str, list[Case]]:
+    """By letter. The sides without scenarios share one table of harms, whose rows depend on all their schedules."""
+    has_variants = has_fault_variants([run.plan for runs in sides.values() for run in runs])
+    cases: dict[str, list[Case]] = {}
+    plain: dict[str, list[Run]] = {}
+    for letter, stored in sides.items():
+        by_failure: dict[str, list[Run]] = {}
+        for run in stored:
+            if run.summary:
+                by_failure.setdefault(_failure_key(run.plan, has_variants), []).append((run.plan, run.summary))
+        if len(by_failure) == 1:
+            (plain[letter],) = by_failure.values()
+        else:
+            cases[letter] = [_case_of_failure(runs) for runs in by_failure.values()]
+    if plain:
+        table = table_by_fault(plain)
+        for column, (letter, runs) in enumerate(plain.items()):
+            results = (row.cells[column].result for row in table.all_rows if row is not table.checks)
+            cases[letter] = [Case("", False, runs, [*filter(None, results), at_the_end(runs)])]
+    return cases
+
+
+def _failure_key(plan: Plan, has_variants: bool) -> str:
+    """`has_variants`: the variants differ only in their faults."""
+    if scenario := scenario_of(plan):
+        return f"{scenario.selector} {scenario.setup}"
+    return str(plan.variant) if has_variants else ""
+
+
+def _case_of_failure(runs: Sequence[Run]) -> Case:
+    plans = [plan for plan, _ in runs]
+    if scenario := scenario_of(plans[0]):
+        title, is_calm = row_title(plans), scenario.is_calm or (scenario.is_baseline and not scenario.setup)
+    else:
+        title, is_calm = str(plans[0].variant), not plans[0].chaos
+    requests = whole(runs) if plans[0].chaos else before_faults(runs)
+    return Case(title, is_calm, runs, [requests, at_the_end(runs)])

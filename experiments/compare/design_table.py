@@ -1,0 +1,87 @@
+"""The table of designs, as data: a row for each side, a column for each setting that differs and for each metric.
+
+`run`, `sweep`, `compare`, Markdown, the page, the UI and data frames all show this one table.
+"""
+
+from collections.abc import Iterator, Sequence
+from typing import Any, NamedTuple
+
+from splitbrain.experiments.compare.answer import doubts_of
+from splitbrain.experiments.compare.comparison import Comparison
+from splitbrain.experiments.compare.design_columns import Column, columns_of, passed_checks
+from splitbrain.experiments.compare.design_reasons import reason_columns
+from splitbrain.experiments.compare.design_rows import DesignRow, rows_of
+from splitbrain.experiments.compare.gate import Gate
+from splitbrain.experiments.compare.settings import Setting
+from splitbrain.experiments.compare.words import listed
+from splitbrain.experiments.harms.table import checks_losses
+
+LEAST_SIDES = 3  # that end in this table; two end in a sentence
+BEST = "*"
+
+
+class DesignTable(NamedTuple):
+    """Sides beside their settings, metrics and outcomes."""
+
+    rows: tuple[DesignRow, ...]  # in the order of their values
+    settings: tuple[Setting, ...]  # with a value for each row
+    columns: tuple[Column, ...]  # likewise
+    notes: tuple[str, ...]  # what stands below it
+
+    def to_json(self) -> dict[str, Any]:
+        """Plain values. A metric's value is in its own unit; that of a check is the share of runs that fail it."""
+        columns = [{"name": column.name, "title": column.title, "better": column.better} for column in self.columns]
+        rows = [self._record(index) for index in range(len(self.rows))]
+        return {"settings": [setting.path for setting in self.settings], "columns": columns, "rows": rows}
+
+    def _record(self, index: int) -> dict[str, Any]:
+        row = self.rows[index]
+        values = {column.name: column.values[index] for column in self.columns}
+        return {
+            "title": row.title,
+            "letter": row.letter,
+            "point": row.point,
+            "runs": [run.origin.run for run in row.runs],
+            "settings": {setting.path: setting.values[index] for setting in self.settings},
+            "values": {name: value.number for name, value in values.items()},
+            "texts": {name: value.whole_text for name, value in values.items()},
+            "best": [name for name, value in values.items() if value.is_best],
+            "outcome": row.outcome,
+        }
+
+
+def has_design_table(comparison: Comparison) -> bool:
+    """Whether views end in the table, and have no sentences."""
+    return len(comparison.sides) >= LEAST_SIDES
+
+
+def design_table(comparison: Comparison, gate: Gate | None = None) -> DesignTable:
+    """The table of a comparison with any number of sides. The reason of a failed gate gets a column."""
+    rows = rows_of(comparison)
+    letters = [side.letter for side in comparison.sides]
+    settings = []
+    for setting in comparison.names.settings if comparison.names else ():
+        values = tuple(setting.values[letters.index(row.letter)] for row in rows)
+        settings.append(setting._replace(values=values))
+    columns = columns_of(rows, comparison.requested)
+    columns += reason_columns(rows, columns, gate)
+    return DesignTable(tuple(rows), tuple(settings), tuple(columns), tuple(_notes(comparison, rows, columns)))
+
+
+def _notes(comparison: Comparison, rows: Sequence[DesignRow], columns: Sequence[Column]) -> Iterator[str]:
+    keys = []
+    if any(value.is_best for column in columns for value in column.values):
+        keys.append(f"{BEST} best")
+    if any(column.has_excluded for column in columns):
+        keys.append("a side that answers fewer requests wins no latency")
+    if any(row.has_failures for row in rows):
+        keys.append("each value is that of the worst failure, unless its title names another")
+    if any(row.seeds > 1 for row in rows):
+        keys.append("medians over the seeds")
+    if passed := passed_checks(rows):
+        keys.append(f"check {passed[0]} passes in all" if len(passed) == 1 else f"checks {listed(passed)} pass in all")
+    if not comparison.requested and not all(checks_losses(case.runs) for row in rows for case in row.cases):
+        keys.append("lost writes were not checked: add `final: {}`")
+    if keys:
+        yield "; ".join(keys)
+    yield from doubts_of(comparison)

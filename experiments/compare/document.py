@@ -1,0 +1,16 @@
+"""A comparison as `compare --json` prints it."""
+
+from typing import Any
+
+from splitbrain.experiments.compare.answer import in_words
+from splitbrain.experiments.compare.comparison import Comparison
+from splitbrain.experiments.compare.design_table import design_table
+from splitbrain.experiments.compare.gate import gate_of
+
+
+def document_of(comparison: Comparison, fail_on: str | None = None) -> dict[str, Any]:
+    """Plain values. Only `table` has today's titles; the keys of earlier releases keep theirs."""
+    released = comparison.with_released_titles()
+    gate = gate_of(released, fail_on).to_json() if fail_on else None
+    table = design_table(comparison, gate_of(comparison, fail_on) if fail_on else None)
+    return released.to_json() | in_words(released) | {"gate": gate, "table": table.to_json()}

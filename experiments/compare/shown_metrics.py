@@ -1,0 +1,83 @@
+"""Which metrics a comparison shows, and which of them vote."""
+
+from collections.abc import Sequence
+
+from splitbrain.experiments import expect
+from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.compare.faults import LOSSES
+from splitbrain.experiments.compare.rows import ANOMALIES, metric_names
+from splitbrain.experiments.compare.sides import is_closed_loop
+from splitbrain.experiments.metric_name import MetricName
+from splitbrain.experiments.metrics import METRICS, own_among
+from splitbrain.experiments.metrics.reading import counts_all_losses, shows_lost_writes
+from splitbrain.experiments.near_words import did_you_mean
+from splitbrain.experiments.overview.results import named_metrics
+from splitbrain.experiments.store import StoredRun
+
+COMPARED = (
+    *("latency_p99_ms", "latency_p50_ms", "throughput_ops_s", "availability"),
+    *ANOMALIES,
+    *("recovery_max_ms", "leaderless_ms", "elections"),
+)
+"""The metrics shown by default. They are few, since each further one makes a change in the others harder to detect."""
+
+
+def named_in_files(runs: Sequence[StoredRun]) -> list[str]:
+    """The metrics that the files define, expect or claim."""
+    return [*own_among(metric_names(runs)), *named_metrics(run.plan for run in runs)]
+
+
+def voting_metrics(runs: Sequence[StoredRun]) -> list[str]:
+    """The metrics that vote beside the table of users."""
+    return [*LOSSES, *named_in_files(runs)]
+
+
+def shown_metrics(runs: Sequence[StoredRun], metrics: Sequence[str], *, every: bool, labelled: bool) -> list[str]:
+    """The names of the metrics to be shown. The arguments are those of `compare_sides`. Raises BadRequest."""
+    available = metric_names(runs)
+    metrics = [_stored_name(name, available) for name in metrics]
+    if metrics and labelled and not every:
+        variants = (name for metric in metrics for name in available if MetricName.parse(name).metric == metric)
+        return list(dict.fromkeys((*metrics, *variants)))
+    if every or labelled:
+        return list(
+            dict.fromkeys((*metrics, *(name for name in available if labelled or not MetricName.parse(name).labels)))
+        )
+    if metrics:
+        return list(dict.fromkeys(metrics))
+    in_expectations = named_metrics(run.plan for run in runs)
+    shown = [name for name in dict.fromkeys((*own_among(available), *COMPARED, *in_expectations)) if name in available]
+    if "writes_missing" not in in_expectations and not any(map(_has_only_bound_of_losses, runs)):
+        shown = [name for name in shown if name != "writes_missing"]
+    measured = (run.summary.metrics for run in runs if run.summary)
+    if "writes_lost" not in in_expectations and not any(map(shows_lost_writes, measured)):
+        shown = [name for name in shown if name != "writes_lost"]
+    if "uptime" in available and "availability" not in in_expectations and any(map(is_closed_loop, runs)):
+        shown = ["uptime" if name == "availability" else name for name in shown if name != "uptime"]
+    return shown
+
+
+def _has_only_bound_of_losses(run: StoredRun) -> bool:
+    """Whether a run has `writes_missing` but no exact `writes_lost`, as with registers. Otherwise they are equal."""
+    metrics = run.summary.metrics if run.summary else {}
+    return "writes_missing" in metrics and not counts_all_losses(metrics)
+
+
+def _stored_name(text: str, available: Sequence[str]) -> str:
+    """The name of a metric that `--metric` gives, with its labels in their stored order."""
+    if text in available:
+        return text
+    if MetricName.parse(text).metric not in METRICS:
+        raise BadRequest(f"--metric {text}: {did_you_mean(text, available)}")
+    try:
+        reference = expect.reference(text)
+    except expect.MalformedExpectation as error:
+        raise BadRequest(f"--metric {text}: {error}") from error
+    if (name := reference.name + reference.labels) in available:
+        return name
+    alike = [
+        str(one)
+        for one in map(MetricName.parse, available)
+        if reference.labels and one.labels and one.metric == reference.name
+    ]
+    raise BadRequest(f"--metric {text}: no run has a value{f'; {did_you_mean(name, alike)}' if alike else ''}")

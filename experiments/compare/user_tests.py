@@ -1,0 +1,76 @@
+"""Tests each side's table of users against the baseline's, and puts the result into a comparison."""
+
+from collections.abc import Mapping, Sequence
+from typing import TypeVar
+
+from msgspec.structs import replace
+
+from splitbrain.experiments.compare.cells import Cells
+from splitbrain.experiments.compare.comparison import Comparison, MetricRow, Section
+from splitbrain.experiments.compare.faults import cut_to_equal_faults, has_unequal_times
+from splitbrain.experiments.compare.lateness import with_shared_limits
+from splitbrain.experiments.compare.marks import Marks
+from splitbrain.experiments.compare.measures import FAILOVER
+from splitbrain.experiments.compare.sections import cell_rows, sections_of
+from splitbrain.experiments.compare.sides import Matched, by_letter
+from splitbrain.experiments.users.table import Table
+
+_Value = TypeVar("_Value")
+
+
+def with_users_tested(
+    part: Comparison, matched: Mapping[str, Matched], tables: Mapping[str, Table], *, pairs: int, is_table: bool
+) -> Comparison | None:
+    """The part with its cells of users; None unless every side has requests.
+
+    Args:
+        tables: by the id of the run.
+        pairs, is_table: see `Marks`.
+    """
+    sides = by_letter(matched)
+    ids = (run.origin.run for runs in sides.values() for run in runs)
+    tables = {run: tables[run] for run in ids if run in tables and tables[run].groups()}
+    if not all(any(run.origin.run in tables for run in runs) for runs in sides.values()):
+        return None
+    tables = with_shared_limits(sides.values(), tables)
+    sections: list[Section] = []
+    rows: list[MetricRow] = []
+    undecided: dict[str, tuple[str, ...]] = {}
+    for batch in _batches(matched):
+        unequal = [pair for pair in batch.values() if has_unequal_times(pair)]
+        cells = Cells(by_letter(batch), cut_to_equal_faults(unequal, tables) if unequal else tables)
+        marks = {letter: Marks(cells, pair, pairs=pairs, is_table=is_table) for letter, pair in batch.items()}
+        changes = {letter: marks[letter].changes() for letter in batch}
+        sections += (_for_all(section, list(cells.sides), list(sides)) for section in sections_of(cells, changes))
+        rows += cell_rows(cells, changes, paired={letter: pair.paired for letter, pair in batch.items()})
+        undecided |= {letter: marks[letter].undecided(changes[letter]) for letter in batch}
+    return replace(
+        part,
+        cells=tuple(rows),
+        undecided=undecided,
+        users=tuple(section for section in sections if section.measure is not FAILOVER),
+        failovers=tuple(section for section in sections if section.measure is FAILOVER),
+    )
+
+
+def _batches(matched: Mapping[str, Matched]) -> list[dict[str, Matched]]:
+    """The sides that measure the same time. Tested together, a short side would hide the faults of the others."""
+    batches: dict[object, dict[str, Matched]] = {}
+    for letter, pair in matched.items():
+        times_ns = frozenset((run.plan.warm_up_ns, run.plan.duration_ns) for run in pair.b)
+        batches.setdefault(times_ns, {})[letter] = pair
+    return list(batches.values())
+
+
+def _for_all(section: Section, tested: Sequence[str], letters: Sequence[str]) -> Section:
+    """A section of the `tested` sides, with an empty column for each other side."""
+
+    def widened(values: Sequence[_Value]) -> tuple[_Value | None, ...]:
+        by_side = dict(zip(tested, values, strict=False))
+        return tuple(by_side.get(letter) for letter in letters) if values else ()
+
+    rows = (
+        row._replace(spreads=widened(row.spreads), changes=widened(row.changes), quoted=widened(row.quoted))
+        for row in section.rows
+    )
+    return section._replace(rows=tuple(rows))

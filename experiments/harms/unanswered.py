@@ -1,0 +1,34 @@
+"""The time without answers, as a cell states it. Every view that has one figure for an outage takes it from here."""
+
+from typing import NamedTuple
+
+from splitbrain.experiments.harms import words
+from splitbrain.experiments.harms.result import Result, Shown
+from splitbrain.experiments.store.harms import Harm
+
+
+class Unanswered(NamedTuple):
+    """A cell's phrase `no answers`."""
+
+    harm: Harm
+    shown: Shown  # which has it
+
+    @property
+    def length_ms(self) -> float:
+        return self.harm.length_ms or 0
+
+    @property
+    def whom(self) -> str:
+        """`in eu`, `to writes`; empty for all users."""
+        requests, where = words.whom(self.harm.users, self.shown.seed.impact.users)
+        return f"to {requests} {where}".strip() if requests else where
+
+
+def longest_outage(result: Result) -> Unanswered | None:
+    """The longest time without answers that a cell states; None if it states none. A refusal is an answer."""
+    stated = []
+    for shown in result.shown:
+        for harm in filter(None, (shown.harm, words.second_outage(shown.harm, shown.rest))):
+            if harm.is_total and harm.slot != "refused" and not harm.is_unknown:
+                stated.append(Unanswered(harm, shown))
+    return max(stated, key=lambda outage: outage.length_ms, default=None)
