@@ -7,13 +7,13 @@ from rich.text import Text
 from splitbrain.experiments.compare.design_table import BEST, DesignTable
 from splitbrain.experiments.compare.design_values import Value
 from splitbrain.experiments.compare.sentences import NO_VALUE
-from splitbrain.experiments.compare.settings import LACKING, Setting
 from splitbrain.experiments.harms.layout import wrapped
 from splitbrain.experiments.harms.markdown import escaped, paragraphs
 from splitbrain.experiments.overview.cell import Cell, Mark, Row
 from splitbrain.experiments.overview.grid import by_row
 
 OUTCOME = "outcome"
+NARROWEST_NAME = 14  # characters, to which the name of a row is wrapped
 MARKS: Mapping[str, Mark] = {"better": "ok", "worse": "bad", "trade": "unsure", "undecided": "unsure"}
 
 
@@ -22,10 +22,12 @@ def design_lines(table: DesignTable, width: int) -> list[Text]:
     results = [Row(column.name, column.title, tuple(map(_cell, column.values))) for column in table.columns]
     outcomes = (Cell(row.outcome, mark=MARKS.get(row.outcome, "")) for row in table.rows)
     results.append(Row(OUTCOME, OUTCOME, tuple(outcomes)))
-    names, usual = _folded_names(table)
-    layouts = [by_row(name_columns(table), results, width), [*by_row(names, results, width), *_notes(usual, width)]]
+    layouts = [by_row(name_columns(table), results, width)]
+    usual = _notes([f"unless a row says otherwise: {' '.join(table.usual)}"] if table.usual else [], width)
+    for name_width in range(width // 2, NARROWEST_NAME, -4):
+        layouts.append([*by_row({"": _folded_names(table)}, results, width, label_width=name_width), *usual])
     fitting = [lines for lines in layouts if all(line.cell_len <= width for line in lines)]
-    return [*min(fitting or layouts[1:], key=len), *_notes(table.notes, width)]
+    return [*min(fitting or layouts[-1:], key=len), *_notes(table.notes, width)]
 
 
 def markdown_table(table: DesignTable) -> Iterator[str]:
@@ -53,26 +55,9 @@ def _label(point: str, name: str) -> str:
     return ": ".join(filter(None, (point, name)))
 
 
-def _folded_names(table: DesignTable) -> tuple[dict[str, Sequence[str]], list[str]]:
-    """One column of names, each with its unusual settings, and a note on the usual ones."""
-    labels = [row.label for row in table.rows]
-    settings = [setting for setting in table.settings if not _follows_from(labels, setting)]
-    words = [[label] for label in labels]
-    usual = []
-    for setting in settings:
-        for index, word in enumerate(setting.words):
-            if setting.values[index] not in (setting.usual, LACKING):
-                words[index].append(word)
-        if setting.usual != LACKING:
-            usual.append(setting.words[setting.values.index(setting.usual)])
-    names = (" ".join(of_row).strip() or "usual" for of_row in words)
-    column = [_label(row.point, name) for row, name in zip(table.rows, names, strict=True)]
-    return {"": column}, [f"usual, unless a row says otherwise: {' '.join(usual)}"] if usual else []
-
-
-def _follows_from(labels: Sequence[str], setting: Setting) -> bool:
-    """Whether the name of a variant or a tag stands for its value."""
-    return all(labels) and len(set(zip(labels, setting.values, strict=True))) == len(set(labels))
+def _folded_names(table: DesignTable) -> list[str]:
+    names = (" ".join((row.label, *row.words)).strip() if row.words else row.title for row in table.rows)
+    return [_label(row.point, name) for row, name in zip(table.rows, names, strict=True)]
 
 
 def _cell(value: Value) -> Cell:

@@ -1,31 +1,31 @@
-"""The columns that the table of designs needs so that a failed gate, or an outcome, has its reason on the screen."""
+"""The figures that the table of designs adds so that a failed gate, or an outcome, has its reason on the screen."""
 
 from collections.abc import Iterator, Sequence
 
 from splitbrain.experiments.compare.design_columns import Column
 from splitbrain.experiments.compare.design_rows import DesignRow
-from splitbrain.experiments.compare.design_values import Value
 from splitbrain.experiments.compare.finding import Finding
 from splitbrain.experiments.compare.gate import Gate
-from splitbrain.experiments.compare.sentences import quoted
+from splitbrain.experiments.compare.sentences import NO_VALUE, quoted
 from splitbrain.experiments.compare.words import has_numbers_of
 from splitbrain.experiments.metrics import metric_definition
 
-MOST_FOR_OUTCOMES = 2  # columns
+MOST_REASONS = 3
 VISIBLE = 0.02  # the relative difference between two values that a reader takes as one
 
 
-def reason_columns(rows: Sequence[DesignRow], columns: Sequence[Column], gate: Gate | None) -> list[Column]:
-    """A column for the gate's reason and for the first outcomes, unless the other columns show them."""
-    added: dict[str, Column] = {}
+def reason_lines(rows: Sequence[DesignRow], columns: Sequence[Column], gate: Gate | None) -> list[str]:
+    """A line for the gate's reason and for the first outcomes, unless the columns show them."""
+    reasons = list(_unexplained(rows, columns))
     if gate and gate.cause and not _is_shown(*gate.cause, rows, columns):
-        column = _column(gate.cause[1], rows)
-        added[column.name] = column
-    for finding in _unexplained(rows, columns):
-        if len(added) < MOST_FOR_OUTCOMES:
-            column = _column(finding._replace(quote=None), rows)  # a quote has the values of only two sides
-            added.setdefault(column.name, column)
-    return list(added.values())
+        reasons.insert(0, gate.cause)
+    titles = {row.letter: row.title for row in rows}
+    lines = []
+    for of, finding in reasons:
+        title, texts = (finding.quote.title, finding.quote.texts) if finding.quote else (finding.label, finding.texts)
+        if finding.has_figures(of):
+            lines.append(f"{titles[of]}: {title}: {texts.get(of, NO_VALUE)}, baseline {texts.get('a', NO_VALUE)}")
+    return list(dict.fromkeys(lines))[:MOST_REASONS]
 
 
 def _is_shown(of: str, finding: Finding, rows: Sequence[DesignRow], columns: Sequence[Column]) -> bool:
@@ -43,14 +43,14 @@ def _is_shown(of: str, finding: Finding, rows: Sequence[DesignRow], columns: Seq
     return False
 
 
-def _unexplained(rows: Sequence[DesignRow], columns: Sequence[Column]) -> Iterator[Finding]:
+def _unexplained(rows: Sequence[DesignRow], columns: Sequence[Column]) -> Iterator[tuple[str, Finding]]:
     """The main loss or gain of each side that is worse or better than the baseline, but looks so in no column."""
     baselines = {row.point: index for index, row in enumerate(rows) if row.verdict is None}
     for word in ("worse", "better"):
         for index, row in enumerate(rows):
             findings = row.verdict.confirmed(word) if row.verdict else ()
             if findings and not any(_direction(column, baselines[row.point], index) == word for column in columns):
-                yield quoted(findings, row.letter)[0]
+                yield row.letter, quoted(findings, row.letter)[0]
 
 
 def _direction(column: Column, baseline: int, index: int) -> str:
@@ -62,9 +62,3 @@ def _direction(column: Column, baseline: int, index: int) -> str:
     if not is_share and abs(b.number - a.number) < VISIBLE * abs(a.number):
         return ""
     return "better" if (b.number > a.number) == (column.better == "higher") else "worse"
-
-
-def _column(finding: Finding, rows: Sequence[DesignRow]) -> Column:
-    title, texts = (finding.quote.title, finding.quote.texts) if finding.quote else (finding.label, finding.texts)
-    values = (Value(texts.get(row.letter, "")) if row.point in finding.point else Value() for row in rows)
-    return Column(title, title, tuple(values))

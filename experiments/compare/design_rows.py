@@ -30,6 +30,7 @@ class DesignRow(NamedTuple):
     letter: str
     title: str
     label: str  # the part of the title that is no setting
+    words: Sequence[str]  # the settings in the title, none left out
     point: str  # that variant
     runs: Sequence[StoredRun]
     cases: Sequence[Case]
@@ -75,10 +76,17 @@ def rows_of(comparison: Comparison) -> list[DesignRow]:
         cases, verdicts = _cases(block.runs), _verdicts(comparison, block)
         for letter in sorted(block.runs, key=rank):
             index = letters.index(letter)
-            title, label = names.titles[index], names.labels[index]
-            rows.append(
-                DesignRow(letter, title, label, block.point, block.runs[letter], cases[letter], verdicts.get(letter))
+            row = DesignRow(
+                letter=letter,
+                title=names.titles[index],
+                label=names.labels[index],
+                words=names.words[index],
+                point=block.point,
+                runs=block.runs[letter],
+                cases=cases[letter],
+                verdict=verdicts.get(letter),
             )
+            rows.append(row)
     return rows
 
 

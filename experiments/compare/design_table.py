@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 from splitbrain.experiments.compare.answer import doubts_of
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.design_columns import Column, columns_of, passed_checks
-from splitbrain.experiments.compare.design_reasons import reason_columns
+from splitbrain.experiments.compare.design_reasons import reason_lines
 from splitbrain.experiments.compare.design_rows import DesignRow, rows_of
 from splitbrain.experiments.compare.gate import Gate
 from splitbrain.experiments.compare.settings import Setting
@@ -26,13 +26,19 @@ class DesignTable(NamedTuple):
     rows: tuple[DesignRow, ...]  # in the order of their values
     settings: tuple[Setting, ...]  # with a value for each row
     columns: tuple[Column, ...]  # likewise
-    notes: tuple[str, ...]  # what stands below it
+    notes: tuple[str, ...]  # what stands below it: the reasons that no column shows, a key, and doubts
+    usual: tuple[str, ...] = ()  # see `Names`
 
     def to_json(self) -> dict[str, Any]:
         """Plain values. A metric's value is in its own unit; that of a check is the share of runs that fail it."""
         columns = [{"name": column.name, "title": column.title, "better": column.better} for column in self.columns]
         rows = [self._record(index) for index in range(len(self.rows))]
-        return {"settings": [setting.path for setting in self.settings], "columns": columns, "rows": rows}
+        return {
+            "settings": [setting.path for setting in self.settings],
+            "columns": columns,
+            "rows": rows,
+            "notes": list(self.notes),
+        }
 
     def _record(self, index: int) -> dict[str, Any]:
         row = self.rows[index]
@@ -56,16 +62,17 @@ def has_design_table(comparison: Comparison) -> bool:
 
 
 def design_table(comparison: Comparison, gate: Gate | None = None) -> DesignTable:
-    """The table of a comparison with any number of sides. The reason of a failed gate gets a column."""
+    """The table of any number of sides. The reason of a failed gate gets a note, unless a column has it."""
     rows = rows_of(comparison)
+    assert comparison.names is not None  # only a point has none
     letters = [side.letter for side in comparison.sides]
     settings = []
-    for setting in comparison.names.settings if comparison.names else ():
+    for setting in comparison.names.settings:
         values = tuple(setting.values[letters.index(row.letter)] for row in rows)
         settings.append(setting._replace(values=values))
     columns = columns_of(rows, comparison.requested)
-    columns += reason_columns(rows, columns, gate)
-    return DesignTable(tuple(rows), tuple(settings), tuple(columns), tuple(_notes(comparison, rows, columns)))
+    notes = (*reason_lines(rows, columns, gate), *_notes(comparison, rows, columns))
+    return DesignTable(tuple(rows), tuple(settings), tuple(columns), notes, comparison.names.usual)
 
 
 def _notes(comparison: Comparison, rows: Sequence[DesignRow], columns: Sequence[Column]) -> Iterator[str]:

@@ -34,11 +34,6 @@ class Setting(NamedTuple):
         return sorted(dict.fromkeys(self.values), key=size_order)
 
     @property
-    def usual(self) -> str:
-        """Its commonest value; of several, the first."""
-        return Counter(self.values).most_common(1)[0][0]
-
-    @property
     def words(self) -> list[str]:
         """For each side `fsync=1ms`."""
         return [f"{self.title}={text}" for text in self.texts]

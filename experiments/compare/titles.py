@@ -5,10 +5,11 @@ have the same one. A reference such as `@last~1`, `NAME~1` or an id says nothing
 run. It only names sides that differ in nothing.
 """
 
-from collections.abc import Iterator, Sequence
+from collections import Counter
+from collections.abc import Sequence
 from typing import NamedTuple
 
-from splitbrain.experiments.compare.settings import Designs, Setting, differing_details, differing_settings
+from splitbrain.experiments.compare.settings import LACKING, Designs, Setting, differing_details, differing_settings
 from splitbrain.experiments.compare.setups import setups_of
 from splitbrain.experiments.compare.sides import Runs, without_seed_axis
 from splitbrain.experiments.compare.words import seeds_text
@@ -28,6 +29,8 @@ class Names(NamedTuple):
     titles: tuple[str, ...]  # each stands alone: `dynamo`, `fsync=10ms`, `raft nodes=5`
     labels: tuple[str, ...]  # the part of each title that is no setting, such as its variant; it may be empty
     settings: tuple[Setting, ...]  # all that differ
+    words: tuple[tuple[str, ...], ...] = ()  # the settings in each title, also those that a long one only counts
+    usual: tuple[str, ...] = ()  # the values that the titles leave out, such as `fsync=1ms`
 
 
 def name_sides(sides: Sequence[Runs]) -> Names:
@@ -52,22 +55,22 @@ def name_designs(
     chosen = chosen or [""] * len(sides)
     labels = [name or label for name, label in zip(chosen, _labels(sides), strict=True)]
     settings = differing_settings(sides)
-    titles = _titles(labels, settings, chosen)
+    words, usual = _words(labels, settings)
     for detail in differing_details(sides):
-        if (finer := _told_apart(titles, detail.words)) != titles:
-            titles = finer
+        if any(telling := _telling(_joined(labels, words), detail.words)):
+            words = [[*of_side, word] if word else of_side for of_side, word in zip(words, telling, strict=True)]
             settings.append(detail)
     for texts in last_resorts:
-        if (finer := _told_apart(titles, texts)) != titles:
-            for index, text in enumerate(texts):
-                if finer[index] != titles[index]:
-                    labels[index] = f"{labels[index]} {text}".strip()
-            titles = finer
+        telling = _telling(_joined(labels, words), texts)
+        labels = [f"{label} {text}".strip() for label, text in zip(labels, telling, strict=True)]
+    titles = _titles(labels, words)
     experiments = [next(iter(side.values())).experiment for side in sides]
     return Names(
         titles=tuple(title or experiment for title, experiment in zip(titles, experiments, strict=True)),
         labels=tuple(_without_repeated(labels, settings)),
         settings=tuple(settings),
+        words=tuple(map(tuple, words)),
+        usual=tuple(usual),
     )
 
 
@@ -93,45 +96,57 @@ def _short_reference(side: Runs) -> str:
 
 
 def _labels(sides: Sequence[Designs]) -> list[str]:
-    """Each side's experiment, variant and fabric, as far as these tell it from the others."""
-    labels = [""] * len(sides)
-    for field in ("variant", "experiment", "fabric"):
-        values = [{getattr(setup, field) for setup in side.values()} for side in sides]
-        texts = [min(of_side) if len(of_side) == 1 else "" for of_side in values]
-        if field == "experiment":  # it stands before its variants
-            labels = [f"{text} {label}".strip() for text, label in zip(_telling(labels, texts), labels, strict=True)]
-        else:
-            labels = _told_apart(labels, texts)
-    return labels
+    """Each side's variant; and its experiment and fabric, unless the variants are enough."""
+    variants, experiments, fabrics = (_shared(sides, field) for field in ("variant", "experiment", "fabric"))
+    labels = _told_apart([""] * len(sides), variants)
+    if len(set(experiments)) > 1 and not (all(labels) and len(set(labels)) == len(labels)):
+        labels = [f"{experiment} {label}".strip() for experiment, label in zip(experiments, labels, strict=True)]
+    return _told_apart(labels, fabrics)
 
 
-def _titles(labels: Sequence[str], settings: Sequence[Setting], chosen: Sequence[str]) -> list[str]:
-    """Each label with the settings that it leaves open; a long list is cut short if that confuses no two sides."""
-    words = list(_words(labels, settings, chosen))
-    whole = [" ".join((label, *of_side)).strip() for label, of_side in zip(labels, words, strict=True)]
-    short = []
-    for label, of_side in zip(labels, words, strict=True):
+def _shared(sides: Sequence[Designs], field: str) -> list[str]:
+    """For each side, the value that all its designs have in a field of `Setup`; else ""."""
+    values = ({getattr(setup, field) for setup in side.values()} for side in sides)
+    return [min(of_side) if len(of_side) == 1 else "" for of_side in values]
+
+
+def _words(labels: Sequence[str], settings: Sequence[Setting]) -> tuple[list[list[str]], list[str]]:
+    """For each side the settings that belong in its title, and the usual values that some titles leave out."""
+    peers: dict[str, list[int]] = {"": list(range(len(labels)))}
+    for index, label in enumerate(labels):
+        if label:
+            peers.setdefault(label, []).append(index)
+    open_paths = {
+        label: {setting.path for setting in settings if len({setting.values[index] for index in indexes}) > 1}
+        for label, indexes in peers.items()
+    }
+    words: list[list[str]] = [[] for _ in labels]
+    usual: dict[str, None] = {}
+    for setting in settings:
+        concerned = [index for index, label in enumerate(labels) if setting.path in open_paths[label]]
+        commonest = Counter(setting.values[index] for index in concerned).most_common(1)
+        of_sides = setting.words
+        for index in concerned:
+            is_brief = len(open_paths[labels[index]]) > MOST_IN_ALL and not setting.is_axis
+            if not is_brief or setting.values[index] not in (commonest[0][0], LACKING):
+                words[index].append(of_sides[index])
+            elif setting.values[index] != LACKING:
+                usual[of_sides[index]] = None
+    return words, list(usual)
+
+
+def _titles(labels: Sequence[str], words: Sequence[Sequence[str]]) -> list[str]:
+    """A long list of settings is cut short, unless that gives two sides one title."""
+    kept = []
+    for of_side in words:
         rest = len(of_side) - MOST_IN_TITLE
-        kept = [*of_side[:MOST_IN_TITLE], f"and {rest} more"] if rest > 1 else of_side
-        short.append(" ".join((label, *kept)).strip())
+        kept.append([*of_side[:MOST_IN_TITLE], f"and {rest} more"] if rest > 1 else of_side)
+    short, whole = _joined(labels, kept), _joined(labels, words)
     return short if len(set(short)) == len(set(whole)) else whole
 
 
-def _words(labels: Sequence[str], settings: Sequence[Setting], chosen: Sequence[str]) -> Iterator[list[str]]:
-    """For each side, the settings that belong in its title."""
-    words = {setting.path: setting.words for setting in settings}
-    usual = {setting.path: setting.usual for setting in settings}
-    for index, label in enumerate(labels):
-        peers = [other for other in range(len(labels)) if labels[other] == label or not label]
-        if chosen[index] and len(peers) == 1:
-            yield []
-            continue
-        open_settings = [setting for setting in settings if len({setting.values[peer] for peer in peers}) > 1]
-        if len(open_settings) > MOST_IN_ALL:
-            open_settings = [
-                setting for setting in open_settings if setting.is_axis or setting.values[index] != usual[setting.path]
-            ]
-        yield [words[setting.path][index] for setting in open_settings]
+def _joined(labels: Sequence[str], words: Sequence[Sequence[str]]) -> list[str]:
+    return [" ".join((label, *of_side)).strip() for label, of_side in zip(labels, words, strict=True)]
 
 
 def _telling(titles: Sequence[str], texts: Sequence[str]) -> list[str]:

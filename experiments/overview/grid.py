@@ -9,7 +9,6 @@ from rich.cells import cell_len
 from rich.text import Text
 
 from splitbrain.experiments.overview.cell import Cell, Row
-from splitbrain.experiments.overview.results import TWO_LEADERS
 from splitbrain.experiments.printable import printable
 from splitbrain.experiments.text_table import GAP
 
@@ -27,15 +26,18 @@ def grid(corner: str, variants: Sequence[str], rows: Sequence[Row], width: int) 
     return [Text(corner, "bold")] * bool(corner) + by_row({"": variants}, rows, width)
 
 
-def shared_line(rows: Sequence[Row]) -> Text:
-    """`in all: availability 100%; downtime 0 ms`."""
-    texts = (Text(f"{row.title} {row.cells[0].text}", STYLES.get(row.cells[0].mark, "")) for row in rows)
-    return Text("in all: ") + Text("; ").join(texts)
-
-
-def without_ranges(row: Row) -> Row:
-    """That of two leaders stays, since a median hides what few runs have."""
-    return row if row.name == TWO_LEADERS else row._replace(cells=tuple(cell._replace(range="") for cell in row.cells))
+def _shared_lines(rows: Sequence[Row], width: int) -> list[Text]:
+    """`in all: availability 100%; stale reads 0%`."""
+    lines = [Text("in all:")]
+    for number, row in enumerate(rows, 1):
+        cell = row.cells[0]
+        text = Text(
+            printable(f"{row.title} {cell.text}") + (";" if number < len(rows) else ""), STYLES.get(cell.mark, "")
+        )
+        if lines[-1].cell_len + 1 + text.cell_len > width:
+            lines.append(Text(" "))
+        lines[-1].append(" ").append_text(text)
+    return lines
 
 
 def by_column(corner: str, heads: Sequence[str], rows: Sequence[Row], width: int) -> list[Text]:
@@ -54,9 +56,13 @@ def by_column(corner: str, heads: Sequence[str], rows: Sequence[Row], width: int
     return lines[1:]
 
 
-def by_row(labels: Mapping[str, Sequence[str]], rows: Sequence[Row], width: int) -> list[Text]:
-    """A table with a column for each of `rows`. If it is too wide, those with one value go into a line below it."""
-    names = _label_columns(labels, width)
+def by_row(labels: Mapping[str, Sequence[str]], rows: Sequence[Row], width: int, *, label_width: int = 0) -> list[Text]:
+    """A table with a column for each of `rows`. If it is too wide, those with one value go into a line below it.
+
+    Args:
+        label_width: to which the labels are wrapped; by default half of `width`.
+    """
+    names = [_label_column(head, texts, label_width or width // 2) for head, texts in labels.items()]
     columns = {row: _column(row.title, row.cells, width) for row in rows}
     same = []
     if _width([*names, *columns.values()]) > width:
@@ -67,11 +73,16 @@ def by_row(labels: Mapping[str, Sequence[str]], rows: Sequence[Row], width: int)
     lines = []
     for band in _bands(names, list(columns.values()), width):
         lines += [Text(), *(line for row in band for line in row)]
-    return lines[1:] + [shared_line(same)] * bool(same)
+    return lines[1:] + (_shared_lines(same, width) if same else [])
 
 
-def _label_columns(labels: Mapping[str, Sequence[str]], width: int) -> list[_Column]:
-    return [_column(head, list(map(Cell, texts)), width // 2) for head, texts in labels.items()]
+def _label_column(head: str, texts: Sequence[str], width: int) -> _Column:
+    """A label that wraps is indented, so that its second line is not read as another row."""
+    labels = (
+        wrap(printable(text), width, subsequent_indent=" ", break_long_words=False, break_on_hyphens=False)
+        for text in texts
+    )
+    return [(_wrapped((head,), width), "bold"), *((lines, "") for lines in labels)]
 
 
 def _narrowed(head: str, column: _Column) -> _Column:

@@ -5,7 +5,7 @@ from support.stores.made_up_users import Harm, compared, table
 
 from splitbrain.experiments.compare.answer import result
 from splitbrain.experiments.compare.comparison import Certainty
-from splitbrain.experiments.compare.findings import Finding
+from splitbrain.experiments.compare.finding import Finding
 from splitbrain.experiments.compare.measures import DOWNTIME
 from splitbrain.experiments.compare.outcome import Verdict
 from splitbrain.experiments.compare.sentences import sentence
