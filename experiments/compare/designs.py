@@ -22,7 +22,7 @@ def compare_designs(runs: Sequence[StoredRun], metrics: Sequence[str] = ()) -> C
         BadRequest: there are too few or too many designs, one has no complete run, or no run has one of `metrics`.
         StoreError: a run can't be read.
     """
-    comparison = compare_sides(_designs(runs), metrics=metrics, with_shift=False, with_identical=False, brief=True)
+    comparison = compare_sides(designs_of(runs), metrics=metrics, with_shift=False, with_identical=False, brief=True)
     return comparison.with_lost(lost_runs(runs))
 
 
@@ -46,7 +46,7 @@ def no_verdict(error: Exception) -> dict[str, list[Any]]:
     return {"sentences": [f"No verdict: {error}."], "outcomes": []}
 
 
-def _designs(runs: Sequence[StoredRun]) -> list[Runs]:
+def designs_of(runs: Sequence[StoredRun]) -> list[Runs]:
     """Variants that differ only in their faults are the rows of their table, and the matrix has its designs."""
     if not has_fault_variants([run.plan for run in runs]):
         return by_design(runs)
