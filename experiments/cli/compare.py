@@ -74,7 +74,7 @@ def compare(
 
     \b
     splitbrain compare @last~1 @last
-    splitbrain compare --experiment failover --since 7d
+    splitbrain compare --since 7d --ok
     splitbrain tag @last-group~1 main
     splitbrain compare --baseline main @last-group --fail-on worse --junit compare.xml
     splitbrain compare --group-by variant

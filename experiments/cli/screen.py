@@ -69,7 +69,7 @@ def print_screen(
     descriptions = [" ".join(text.split()) for text in results.descriptions]
     remarks = [*problem_lines(by_variant, together), *more, *_commands(done, group, total, width)]
     answer = ending.lines(width)
-    usual = usual_rows(variants) if len(variants) == 1 else []
+    usual = usual_rows(variants) if len(variants) == 1 and harms.has_requests else []
 
     @cache
     def table(*, has_context: bool) -> list[Text]:

@@ -221,8 +221,12 @@ def _usual_latency(finding: Finding, a: Result, b: Result) -> Contrast | None:
         return None
     before_ms, now_ms = list(_range_ends_ms(old_ms, moved)), list(_range_ends_ms(new_ms, moved))
     before, now = words.range_text(before_ms), words.range_text(now_ms)
-    subject = " ".join(filter(None, ("answers", *words.whom(moved, new_ms))))
-    return Contrast(f"{subject} in {now}, not {before}", f"{subject} in", before, now, sum(before_ms), sum(now_ms))
+    whom = " ".join(filter(None, words.whom(moved, new_ms)))
+    if whom:
+        clause, title = f"answers {whom} in {now}, not {before}", f"latency of {whom}"
+    else:
+        clause, title = f"answers in {now}, not {before}", "latency"
+    return Contrast(clause, title, before, now, sum(before_ms), sum(now_ms))
 
 
 def _call(group: UserGroup) -> tuple[str, str]:

@@ -39,7 +39,7 @@ class Column(NamedTuple):
 
     @property
     def differs(self) -> bool:
-        return len({value.whole_text for value in self.values}) > 1
+        return len({value.whole_text for value in self.values if value.text}) > 1
 
 
 def columns_of(rows: Sequence[DesignRow], requested: Sequence[str]) -> list[Column]:
@@ -80,7 +80,7 @@ def _usual_columns(rows: Sequence[DesignRow]) -> Iterator[Column]:
     others += (_metric_column(P50, rows), _metric_column(P99, rows))
     if _throughputs_differ(rows):
         others.append(_metric_column(THROUGHPUT, rows))
-    if (stale := _metric_column(STALE, rows)).differs and any(value.points for value in stale.values):
+    if (stale := _metric_column(STALE, rows)).differs:
         others.append(stale)
     yield from (column for column in others if column.name not in named)
     for column in _loss_columns(rows):

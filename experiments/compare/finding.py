@@ -16,6 +16,7 @@ class Quote(NamedTuple):
     title: str  # for a row that has only these figures: `no answers (kill)`
     texts: Mapping[str, str]  # the figures of the baseline and of the side, by letter
     is_in_cells: bool = False  # whether the cells spell them out
+    is_of_failure: bool = False  # whether a long table may shorten those cells to captions
 
 
 class Finding(NamedTuple):

@@ -33,7 +33,7 @@ def gaps_by_side(
             *missing_deliveries(both, pair, tables),
             *unmeasured_faults(both, of_pair, tables),
         )
-    return gaps
+    return {letter: lines for letter, lines in gaps.items() if lines}
 
 
 def missing_cells(

@@ -23,6 +23,7 @@ class _Cells(NamedTuple):
     b: Result
     text_a: str  # as displayed
     text_b: str
+    is_of_failure: bool
 
 
 def quoted_findings(comparison: Comparison, part: Comparison, of: str) -> list[Finding]:
@@ -44,12 +45,13 @@ def _rows(comparison: Comparison, part: Comparison, of: str) -> Iterator[_Cells]
         for row in filter(None, rows):
             a, b = (row.cells[column] for column in columns)
             if a.result and b.result:
-                yield _Cells(_title(design, row, table), a.result, b.result, a.text, b.text)
+                is_of_failure = row is not table.usual and row is not table.checks
+                yield _Cells(_title(design, row, table), a.result, b.result, a.text, b.text, is_of_failure)
         if comparison.survival and of not in part.unequal:
             of_scenario = [row for row in table.rows if part.scenario in row.names]
             text_a, text_b = (" ".join(row.cells[column].text for row in of_scenario) for column in columns)
             runs = part.matched[of]
-            yield _Cells(part.point_title, _result(runs.a), _result(runs.b), text_a, text_b)
+            yield _Cells(part.point_title, _result(runs.a), _result(runs.b), text_a, text_b, is_of_failure=True)
 
 
 def _title(design: str, row: Row, table: HarmTable) -> str:
@@ -77,6 +79,7 @@ def _quote(finding: Finding, rows: Sequence[_Cells], of: str) -> Quote | None:
                 clause=contrast.clause + where,
                 title=contrast.title + where,
                 texts={"a": contrast.text_a, of: contrast.text_b},
+                is_of_failure=cells.is_of_failure,
                 is_in_cells=has_numbers_of(cells.text_a, contrast.text_a)
                 and has_numbers_of(cells.text_b, contrast.text_b),
             )

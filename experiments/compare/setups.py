@@ -1,25 +1,21 @@
 """What a design is, apart from its seeds: its settings, faults and code, as texts by their dotted paths."""
 
-from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from splitbrain.chaos.schedule import every_step
 from splitbrain.experiments.compare.parameters import derived_clients
 from splitbrain.experiments.compare.sides import OF_SEEDS, as_in_file, without_seed_axis
-from splitbrain.experiments.plan import Plan, plain_text
+from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.parameters import flat_parameters_of
 from splitbrain.experiments.plan.scenarios import design_of, design_point, scenario_of, setup_of
+from splitbrain.experiments.plan.setting_texts import FAULTS, setting_text, setting_texts
 from splitbrain.experiments.scenario import is_under_chaos
 from splitbrain.experiments.store import StoredRun
 from splitbrain.experiments.store.user_code import code_hashes, kept_hashes
 
-FAULTS = "faults"  # the path of the kinds of faults in a schedule
 CODE = "code."  # before the name of one of the user's files
-UNSET = "default"
 HASH_DIGITS = 7
-IDENTITY = ("experiment", "variant", "fabric", "seed")  # parameters that are no settings
 
 
 class Setup(NamedTuple):
@@ -68,17 +64,8 @@ def setup_of_design(runs: Sequence[StoredRun]) -> Setup:
 
 
 def settings_of(plan: Plan) -> dict[str, str]:
-    """All settings of a plan, defaults included. `faults`, `workload` and `final` say which parts it has."""
-    settings = {}
-    for path, value in (flat_parameters_of(plan) | derived_clients(plan)).items():
-        if path not in IDENTITY and not path.startswith("cluster.regions."):
-            settings[path] = _text(value)
-    kinds = dict.fromkeys(step.fault for step in every_step(plan.chaos) if step.fault)
-    settings[FAULTS] = "+".join(kinds) or "none"
-    settings["cluster.regions"] = _regions_text(plan.cluster.regions)
-    settings["workload"] = "+".join(workload.called for workload in plan.workloads) or "none"
-    settings["final"] = plain_text(plan.final is not None)
-    return settings
+    """All settings of a plan. A number of clients that follows from the others is no difference."""
+    return setting_texts(plan) | derived_clients(plan)
 
 
 def owner_of(path: str) -> str | None:
@@ -95,22 +82,6 @@ def owner_of(path: str) -> str | None:
     if parts[0] == "check_options":
         return "check"
     return path if path.startswith(CODE) else None
-
-
-def _text(value: Any) -> str:
-    if value is None:
-        return UNSET
-    if isinstance(value, list | tuple | dict):
-        return ",".join(map(plain_text, value)) or "none"
-    return plain_text(value)
-
-
-def _regions_text(regions: Sequence[str]) -> str:
-    """`eu:2,us:1`. Equal shares need no numbers, since `cluster.nodes` has their sum."""
-    counts = Counter(regions)
-    if len(set(counts.values())) == 1:
-        return ",".join(counts)
-    return ",".join(f"{region}:{count}" for region, count in counts.items())
 
 
 def _code_of(folder: Path) -> dict[str, str]:
@@ -132,5 +103,5 @@ def _steps_of_scenarios(runs: Sequence[StoredRun]) -> dict[str, str]:
     for name, plan in plans.items():
         for path, value in flat_parameters_of(plan).items():
             if _is_of_scenario(path):
-                steps[f"scenarios.{name}.{path.removeprefix('chaos.')}"] = _text(value)
+                steps[f"scenarios.{name}.{path.removeprefix('chaos.')}"] = setting_text(value)
     return steps

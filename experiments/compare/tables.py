@@ -78,7 +78,8 @@ def _with_rows(
             continue
         title, texts = (finding.quote.title, finding.quote.texts) if finding.quote else (finding.label, finding.texts)
         if finding.quote and finding.quote.is_in_cells:
-            beside_captions[title] = texts
+            if finding.quote.is_of_failure:
+                beside_captions[title] = texts
         elif not _is_among(finding, texts, numbers):
             if not finding.is_confirmed:
                 title += ", may be chance"

@@ -37,8 +37,8 @@ def name_sides(sides: Sequence[Runs]) -> Names:
     """Distinct titles for some sides. A name that the user chose, such as a tag, is kept."""
     chosen = ["" if _is_reference(side) else side.name for side in sides]
     seeds = [seeds_text([run.plan.seed for run in side.runs]) for side in sides]
-    references = [_short_reference(side) for side in sides]
-    numbers = [f"({number})" for number in range(1, len(sides) + 1)]
+    references = ["" if name else _short_reference(side) for name, side in zip(chosen, sides, strict=True)]
+    numbers = [f"{reference} ({number})".strip() for number, reference in enumerate(references, 1)]
     designs = [setups_of(side.runs) for side in sides]
     return name_designs(designs, chosen=chosen, last_resorts=(seeds, references, numbers))
 
@@ -56,17 +56,22 @@ def name_designs(
     labels = [name or label for name, label in zip(chosen, _labels(sides), strict=True)]
     settings = differing_settings(sides)
     words, usual = _words(labels, settings)
+    experiments = [next(iter(side.values())).experiment for side in sides]
+
+    def telling(texts: Sequence[str]) -> list[str]:
+        titles = _joined(labels, words)
+        if usual:  # a side that has only usual values is told apart by that
+            titles = [title or experiment for title, experiment in zip(titles, experiments, strict=True)]
+        return _telling(titles, texts)
+
     for detail in differing_details(sides):
-        if any(telling := _telling(_joined(labels, words), detail.words)):
-            words = [[*of_side, word] if word else of_side for of_side, word in zip(words, telling, strict=True)]
+        if any(added := telling(detail.words)):
+            words = [[*of_side, word] if word else of_side for of_side, word in zip(words, added, strict=True)]
             settings.append(detail)
     for texts in last_resorts:
-        telling = _telling(_joined(labels, words), texts)
-        labels = [f"{label} {text}".strip() for label, text in zip(labels, telling, strict=True)]
-    titles = _titles(labels, words)
-    experiments = [next(iter(side.values())).experiment for side in sides]
+        labels = [f"{label} {text}".strip() for label, text in zip(labels, telling(texts), strict=True)]
     return Names(
-        titles=tuple(title or experiment for title, experiment in zip(titles, experiments, strict=True)),
+        titles=tuple(title or name for title, name in zip(_titles(labels, words), experiments, strict=True)),
         labels=tuple(_without_repeated(labels, settings)),
         settings=tuple(settings),
         words=tuple(map(tuple, words)),
@@ -150,8 +155,8 @@ def _joined(labels: Sequence[str], words: Sequence[Sequence[str]]) -> list[str]:
 
 
 def _telling(titles: Sequence[str], texts: Sequence[str]) -> list[str]:
-    """Each text if it differs among the sides that have the same title; else ""."""
-    by_title: dict[str, set[str]] = {}
+    """Each text if it differs among the sides that have the same title, or among all if it has none; else ""."""
+    by_title: dict[str, set[str]] = {"": set(texts)}
     for title, text in zip(titles, texts, strict=True):
         by_title.setdefault(title, set()).add(text)
     return [text if len(by_title[title]) > 1 else "" for title, text in zip(titles, texts, strict=True)]

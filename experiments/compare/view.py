@@ -15,8 +15,9 @@ from splitbrain.experiments.compare.details import print_details, print_metrics
 from splitbrain.experiments.compare.gate import Gate
 from splitbrain.experiments.compare.screen import facts
 from splitbrain.experiments.compare.tables import shown_tables
-from splitbrain.experiments.harms.layout import table_lines, wrapped
+from splitbrain.experiments.harms.layout import MOST_NAMES, table_lines, wrapped
 from splitbrain.experiments.harms.lines import fitted_lines
+from splitbrain.experiments.harms.table import HarmTable
 from splitbrain.experiments.overview.fitting import COLUMNS, print_lines
 from splitbrain.experiments.plurals import counted
 
@@ -36,7 +37,9 @@ def print_comparison(
     print_lines(out, _wrapped(facts(comparison, full=full), width))
     lines_of = table_lines if full else fitted_lines
     for title, table in shown_tables(comparison, full=full, gate=gate):
-        print_lines(out, (Text(), *_wrapped([title], width, "bold"), *lines_of(table, width)))
+        naming, table = _with_short_names(comparison, table)
+        print_lines(out, (Text(), *_wrapped([title], width, "bold"), *_wrapped([naming], width, "dim")))
+        print_lines(out, lines_of(table, width))
     if full:
         print_details(out, comparison, by_name=requested)
     elif requested and not has_design_table(comparison):
@@ -51,6 +54,18 @@ def ending_lines(comparison: Comparison, width: int, gate: Gate | None = None) -
     else:
         lines = list(_wrapped(verdict(comparison), width, "bold"))
     return [*lines, *_wrapped([str(gate or "")], width, "bold")]
+
+
+def _with_short_names(comparison: Comparison, table: HarmTable) -> tuple[str, HarmTable]:
+    """Long titles of many sides become their values alone, below a line that names the settings."""
+    names = comparison.names
+    if not names or any(names.labels) or names.usual or table.designs != names.titles:
+        return "", table
+    if not has_design_table(comparison) or max(map(len, table.designs)) < MOST_NAMES:
+        return "", table
+    values = zip(*(setting.texts for setting in names.settings), strict=True)
+    naming = "/".join(setting.title for setting in names.settings)
+    return f"by {naming}:", table._replace(designs=tuple(map("/".join, values)))
 
 
 def _caveats(comparison: Comparison, width: int, *, full: bool) -> list[Text]:

@@ -4,6 +4,8 @@ from typing import NamedTuple
 
 from splitbrain.experiments.harms import words
 from splitbrain.experiments.harms.result import Result, Shown
+from splitbrain.experiments.harms.runs import Run
+from splitbrain.experiments.harms.table import table_by_fault
 from splitbrain.experiments.store.harms import Harm
 
 
@@ -32,3 +34,10 @@ def longest_outage(result: Result) -> Unanswered | None:
             if harm.is_total and harm.slot != "refused" and not harm.is_unknown:
                 stated.append(Unanswered(harm, shown))
     return max(stated, key=lambda outage: outage.length_ms, default=None)
+
+
+def longest_outage_of_run(run: Run) -> Unanswered | None:
+    """The longest time without answers in any cell of a single run."""
+    results = (row.cells[0].result for row in table_by_fault({"": [run]}).all_rows)
+    outages = filter(None, map(longest_outage, filter(None, results)))
+    return max(outages, key=lambda outage: outage.length_ms, default=None)

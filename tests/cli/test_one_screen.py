@@ -139,8 +139,8 @@ def test_many_designs_are_each_compared_with_the_first(tmp_path):
         "chaos: [{at: 2s, crash: {nodes: [n1, n2]}, for: 2s}]\n"
         "variants: {three: {}, four: {cluster.nodes: 4}, five: {cluster.nodes: 5}}\n",
     )
-    assert "five is better than three" in out
-    assert "four is" not in out
+    assert re.search(r"^five .* better$", out, re.MULTILINE), out
+    assert not re.search(r"^four .* (better|worse)$", out, re.MULTILINE), out
 
 
 def test_the_point_of_a_matrix_with_the_slowest_failover_is_worse(tmp_path):
@@ -150,7 +150,7 @@ def test_the_point_of_a_matrix_with_the_slowest_failover_is_worse(tmp_path):
         "chaos: [{at: 2500ms, crash: {nodes: leader}}]\n"
         "matrix: {system.raft.election_timeout: [100ms..150ms, 600ms..700ms, 1500ms..1700ms]}\n",
     )
-    assert "1500ms..1700ms is worse than" in out
+    assert re.search(r"^1500ms..1700ms .* worse$", out, re.MULTILINE), out
 
 
 def test_a_run_without_requests_has_its_metrics_and_claims_no_absence_of_harm(tmp_path):

@@ -8,10 +8,11 @@ import re
 import pytest
 from support.command import SMALL, splitbrain, write
 
+from splitbrain.experiments.compare import sides
 from splitbrain.experiments.compare.builder import compare_sides
 from splitbrain.experiments.compare.designs import compare_designs
 from splitbrain.experiments.compare.outcome import verdicts_of
-from splitbrain.experiments.compare.sides import MOST_SIDES, by_design
+from splitbrain.experiments.compare.sides import by_design
 from splitbrain.experiments.store import find_runs
 
 DESIGNS = (
@@ -66,9 +67,30 @@ def test_all_views_have_one_verdict_which_swapping_mirrors(seed, tmp_path):
     assert (len(swapped.gains), len(swapped.losses)) == (len(verdict.losses), len(verdict.gains))
 
 
-def test_a_group_that_cannot_be_compared_is_still_ok(tmp_path):
-    variants = {f"v{number}": {} for number in range(MOST_SIDES + 1)}
+def numbers(text):
+    return set(re.findall(r"(?<![\w.-])\d+(?:[,.]\d+)*", text))
+
+
+@pytest.mark.parametrize("seed", [2, 3, *(pytest.param(seed, marks=pytest.mark.long) for seed in range(4, 60))])
+def test_a_sentence_and_a_gate_quote_only_figures_that_stand_above_them_and_differ(seed, tmp_path):
+    def command(*args):
+        return splitbrain(*args, store=tmp_path / "runs").out
+
+    file = write(tmp_path, json.dumps(drawn(seed)))
+    for screen in (command("run", file, "--jobs", 1), command("compare", "--fail-on", "change")):
+        above, *ending = re.split(
+            r"\n(?=In this run|new |No diff|These runs|old and new)(?!new +(?:all|leader))", screen
+        )
+        said = " ".join(re.sub(r"(?s)(One seed|why:|cell:|more:).*?(?=gate|$)", "", " ".join(ending)).split())
+        assert ending
+        assert numbers(re.sub(r"\(\S+ to \S+ s\)", "", said)) <= numbers(above) | {"0"}, screen
+        assert not re.search(r"(?<![\d.])([\d.]+ m?s), not \1|late or never|but perhaps", said)
+
+
+def test_a_group_that_cannot_be_compared_is_still_ok(tmp_path, monkeypatch):
+    monkeypatch.setattr(sides, "MOST_SIDES", 2)
+    variants = {f"v{number}": {} for number in range(3)}
     file = write(tmp_path, f"{SMALL}\nvariants: {json.dumps(variants)}\n")
     said = splitbrain("run", file, "--jobs", 1, "--json", store=tmp_path / "runs")
     assert said.code == 0
-    assert said.document["verdict"]["sentences"] == ["No verdict: 27 sides are too many; 26 are allowed."]
+    assert said.document["verdict"]["sentences"] == ["No verdict: 3 sides are too many; 2 are allowed."]

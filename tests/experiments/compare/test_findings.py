@@ -6,7 +6,7 @@ from support.stores.made_up_users import Harm, compared, table
 from splitbrain.experiments.compare.answer import result
 from splitbrain.experiments.compare.comparison import Certainty
 from splitbrain.experiments.compare.finding import Finding
-from splitbrain.experiments.compare.measures import DOWNTIME
+from splitbrain.experiments.compare.measures import DOWNTIME, SERVED
 from splitbrain.experiments.compare.outcome import Verdict
 from splitbrain.experiments.compare.sentences import sentence
 
@@ -28,23 +28,26 @@ def test_a_loss_without_final_reads_may_be_a_lag(is_bound, title):
     assert f"new is worse than old: it has 5 {title}, not 0" in verdict([], [], metrics=metrics)
 
 
-def downtime(word, certainty):
-    values = (0, 8_100) if word == "worse" else (8_100, 0)
-    texts = dict(zip("ab", map(DOWNTIME.text, values), strict=True))
+def downtime(word, certainty, shares=(1, 0.6)):
+    values, shares = ((0, 8_100), shares) if word == "worse" else ((8_100, 0), shares[::-1])
+    texts = dict(zip("ab", map(SERVED.text, shares), strict=True))
     return Finding(word, certainty, "users", DOWNTIME.name, DOWNTIME.title, texts, values, measure=DOWNTIME)
 
 
 @pytest.mark.parametrize(
-    ("sure", "possible", "outcome", "text"),
+    ("sure", "possible", "text"),
     [
-        ("better", "worse", "better", "is better than old: it {gain}; but perhaps it {loss}."),
-        ("worse", "better", "worse", "is worse than old: it {loss}; but perhaps it {gain}."),
-        ("better", "better", "better", "is better than old: it {gain}."),
+        ("better", "worse", "is better than old: it serves 100% of requests in time, not 60%, over the whole run."),
+        ("worse", "better", "is worse than old: it serves 60% of requests in time, not 100%, over the whole run."),
     ],
 )
-def test_a_possible_change_the_other_way_is_stated_but_changes_no_outcome(sure, possible, outcome, text):
+def test_a_possible_change_the_other_way_changes_neither_the_outcome_nor_the_sentence(sure, possible, text):
     findings = downtime(sure, Certainty.SURE), downtime(possible, Certainty.POSSIBLE)
     judged = Verdict("b", "new", "old", findings, (), (), (), seeds=3, is_identical=False)
-    assert judged.to_json()["outcome"] == outcome
-    form = "answers late or never for {}, not {}, over the whole run"
-    assert text.format(gain=form.format("0 ms", "8.1 s"), loss=form.format("8.1 s", "0 ms")) in sentence(judged)
+    assert (judged.to_json()["outcome"], sentence(judged)) == (sure, f"new {text}")
+
+
+def test_equal_figures_are_not_quoted():
+    findings = (downtime("worse", Certainty.SURE, shares=(0.9, 0.9)),)
+    judged = Verdict("b", "new", "old", findings, (), (), (), seeds=3, is_identical=False)
+    assert sentence(judged) == "new is worse than old: it is worse in share served, over the whole run."

@@ -9,13 +9,14 @@ from rich.console import Console
 
 import splitbrain
 from splitbrain.experiments.compare import Runs, by_point, compare_sides
-from splitbrain.experiments.compare.answer import result, shown_tables, verdict
+from splitbrain.experiments.compare.answer import result, verdict
 from splitbrain.experiments.compare.doubts import FEW_REQUESTS
 from splitbrain.experiments.compare.gate import gate_of
 from splitbrain.experiments.compare.junit import junit
 from splitbrain.experiments.compare.markdown import markdown
 from splitbrain.experiments.compare.outcome import verdicts_of
 from splitbrain.experiments.compare.stored_tables import table_in_evidence
+from splitbrain.experiments.compare.tables import shown_tables
 from splitbrain.experiments.compare.view import print_comparison
 from splitbrain.experiments.store.users import load_table
 
@@ -79,7 +80,7 @@ def test_too_few_requests_leave_the_gate_undecided(runs):
     variants = {"three": {}, "five": {"cluster.nodes": 5}}
     chaos = [{"at": "4s", "for": "2s", "crash": {"nodes": "n1"}}]
     comparison, gate = compared(by_point(runs(system="dynamo", workload=rare, chaos=chaos, variants=variants)))
-    assert gate == ("undecided", FEW_REQUESTS)
+    assert (gate.outcome, gate.reason) == ("undecided", FEW_REQUESTS)
     assert FEW_REQUESTS in verdict(comparison)[-1].lower()
 
 
@@ -153,7 +154,7 @@ def test_the_table_of_twelve_sides_fits_one_screen(runs):
     out = screen(compare_sides(sides, with_shift=False, brief=True))
     lines, table = out.splitlines(), out.split("\n\n")[1]
     assert len(table.splitlines()) <= 40, out
-    assert all(f"={2**power}ms" in table for power in range(12)), out
+    assert [line.split()[0] for line in table.splitlines()[2:14]] == [f"{2**power}ms" for power in range(12)], out
     assert max(map(len, lines)) <= 80
 
 

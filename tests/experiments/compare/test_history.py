@@ -49,7 +49,7 @@ def test_compare_takes_the_previous_group_only_if_the_last_has_nothing_to_compar
     run(tmp_path)
     assert sides("disk") == ["disk"]
     run(tmp_path, cluster={"nodes": 1, "fsync": "7ms"})
-    assert "disk~1" in splitbrain.compare("disk", store=tmp_path).text()
+    assert "fsync=7ms is worse than fsync=1ms" in splitbrain.compare("disk", store=tmp_path).text()
     assert sides("@last-group") == ["@last-group"]
     run(tmp_path, variants={"a": {}, "b": {}})
     assert (sides("disk"), sides("disk~1")) == (["a", "b"], ["disk~2", "disk~1"])

@@ -102,11 +102,12 @@ class TestTerminal:
             for name, times in zip("xyz", (1, 2.01, 3), strict=True)
         ]
         text = shown(compare_sides(sides))
-        assert text.endswith(
-            "y is worse than x: it has latency p99 of 10 ms, not 5.2 ms.\n"
-            "z is worse than x: it has latency p99 of 15 ms, not 5.2 ms.\n"
-        )
-        assert re.search(r"latency p99\s+x +5.2 ms\s+y +10 ms \(\S+\)\s+z +15 ms", text)
+        assert [line.split() for line in text.splitlines()[-5:-1]] == [
+            ["p99", "outcome"],
+            ["x", "5.2", "ms", "*", "baseline"],
+            ["y", "10", "ms", "worse"],
+            ["z", "15", "ms", "worse"],
+        ]
 
     def test_every_view_has_the_verdict_and_has_names_for_letters(self) -> None:
         comparison = example("old", "new")

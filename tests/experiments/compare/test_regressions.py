@@ -103,7 +103,7 @@ def test_a_loss_that_only_the_servers_prove_is_worse(run):
             "chaos": [{"at": "3s", "for": "5s", "region_cut": {"region": "us"}}],
         }
 
-    assert losses(run(database("majority"), 6), run(database("none")))["writes_lost"].quote.startswith("loses")
+    assert losses(run(database("majority"), 6), run(database("none")))["writes_lost"].quote.clause.startswith("loses")
 
 
 def test_a_start_that_outlasts_the_warm_up_is_worse(run):

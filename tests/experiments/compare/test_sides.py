@@ -141,8 +141,8 @@ class TestGrouping:
             assert [side.name for side in grouped(runs, "variant")] == ["variant=old", "variant=new"]
 
     def test_more_sides_than_letters_are_refused(self) -> None:
-        with pytest.raises(BadRequest, match="27 sides"):
-            compare_sides([Runs(str(number), [stored()]) for number in range(27)])
+        with pytest.raises(BadRequest, match="703 sides"):
+            compare_sides([Runs(str(number), [stored()]) for number in range(703)])
 
 
 class TestMatching:

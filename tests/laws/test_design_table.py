@@ -1,0 +1,185 @@
+"""The table of designs agrees with plain arithmetic on the runs, however they were made and selected."""
+
+import json
+import random
+import re
+from statistics import median
+
+import pytest
+from support.command import splitbrain, write
+
+FSYNCS, TIMEOUTS, NODES = ("500us", "2ms", "10ms"), ("90ms..180ms", "400ms..800ms", "1s..2s"), (1, 3)
+PATHS = ("cluster.nodes", "cluster.fsync", "system.raft.election_timeout")
+
+
+def experiment(nodes=3, fsync="2ms", timeout="400ms..800ms", **more):
+    return json.dumps(
+        {
+            "name": "week",
+            "cluster": {"nodes": nodes, "fsync": fsync},
+            "system": {"raft": {"election_timeout": timeout, "first_leader": "n1"}},
+            "workload": {"register": {"rate": "30/s", "timeout": "300ms"}},
+            "duration": "5s",
+            "warm_up": "1s",
+            "chaos": [{"at": "2s", "for": "1s", "kill": {"nodes": "n1"}}],
+        }
+        | more
+    )
+
+
+@pytest.fixture
+def command(tmp_path):
+    return lambda *args: splitbrain(*args, store=tmp_path / "runs")
+
+
+def a_week(seed, tmp_path, command):
+    """Run designs by edits, --set and sweeps. Returns: design -> seed -> its run as JSON."""
+    draw, made = random.Random(seed), {}
+    while len(made) < 5:
+        design = draw.choice(NODES), draw.choice(FSYNCS), draw.choice(TIMEOUTS)
+        first, seeds, way = draw.choice([1, 2]), draw.choice([1, 2]), draw.choice(["edit", "set", "sweep"])
+        file = write(tmp_path, experiment(*design) if way == "edit" else experiment())
+        sets = [word for path, value in zip(PATHS, design, strict=True) for word in ("--set", f"{path}={value}")]
+        if way == "sweep":
+            over = f"cluster.fsync={','.join(FSYNCS)}"
+            command("sweep", file, *sets[:2], *sets[4:], "--over", over, "--seed", first, "--seeds", seeds, "--jobs", 1)
+        else:
+            command("run", file, *(sets if way == "set" else ()), "--seed", first, "--repeat", seeds, "--jobs", 1)
+        for run in command("show", "@last-group", "--json").document.get("runs") or [
+            command("show", "@last", "--json").document
+        ]:
+            fsync = run["params"]["cluster.fsync"] if way == "sweep" else design[1]
+            made.setdefault((design[0], fsync, design[2]), {})[run["seed"]] = run
+    return made
+
+
+def design_of(row, made):
+    known = dict(zip(PATHS, map(str, next(iter(made))), strict=True)) | row["settings"]
+    return int(known[PATHS[0]]), known[PATHS[1]], known[PATHS[2]]
+
+
+@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.long) for seed in range(1, 20))])
+def test_a_week_of_runs_has_a_row_for_each_design_with_the_medians_of_its_seeds(seed, tmp_path, command):
+    made = a_week(seed, tmp_path, command)
+    table = command("compare", "--since", "1d", "--json").document["table"]
+    designs = [design_of(row, made) for row in table["rows"]]
+    assert designs == sorted(made, key=lambda design: (design[0], FSYNCS.index(design[1]), TIMEOUTS.index(design[2])))
+    assert table["settings"] == [path for at, path in enumerate(PATHS) if len({design[at] for design in made}) > 1]
+    assert len({row["title"] for row in table["rows"]}) == len(made)
+    assert [row["outcome"] for row in table["rows"]].count("baseline") == 1
+    for row, design in zip(table["rows"], designs, strict=True):
+        runs = made[design].values()
+        assert len(row["runs"]) == len(runs)
+        for name in ("availability", "latency_p50_ms", "latency_p99_ms"):
+            assert row["values"][name] == pytest.approx(median(run["metrics"][name] for run in runs))
+    most = max(row["values"]["availability"] for row in table["rows"])
+    for row in table["rows"]:
+        assert row["values"]["availability"] < most or "availability" in row["best"]
+        assert row["values"]["availability"] > most - 0.01 or not {"latency_p50_ms", "latency_p99_ms"} & {*row["best"]}
+
+    screen, markdown = (command("compare", "--since", "1d", *more).out for more in ((), ("--markdown",)))
+    assert max(map(len, screen.splitlines())) <= 80
+    for row in table["rows"]:
+        assert all(text in screen.replace(" *", "") for text in row["texts"].values())
+        assert all(text in re.sub(r"\*\*| \\\*|\\", "", markdown) for text in row["texts"].values())
+
+
+def test_run_sweep_show_and_compare_have_one_table_whose_outages_are_those_of_the_cells(tmp_path, command):
+    file = write(tmp_path, experiment(matrix={PATHS[2]: list(reversed(TIMEOUTS))}, repeat=2))
+    screens = [command(*args).out for args in (("run", file, "--jobs", 1), ("compare",), ("sweep", file, "--jobs", 1))]
+    table = screens[0][screens[0].rindex("\nelection_timeout ") :]
+    assert all(screen.endswith(table) for screen in screens)
+    assert table in command("show").out
+    assert [line.split()[0] for line in table.splitlines()[2:5]] == list(TIMEOUTS)
+    assert not re.search("downtime|better than|worse than", screens[0])
+    cells = screens[1].removesuffix(table)
+    for row in command("compare", "--json").document["table"]["rows"]:
+        if row["values"]["no_answers_ms"]:
+            timeout, length = row["settings"][PATHS[2]], row["texts"]["no_answers_ms"].split(" (")[0]
+            assert re.search(rf"{re.escape(timeout)} +no answers for {length}", cells)
+
+
+def test_thirty_sides_fit_the_width_and_keep_every_loss_and_failed_check(tmp_path, command):
+    matrix = {
+        "system.dynamo.w": [1, 2, 3],
+        "system.dynamo.conflicts": ["lww", "dvv"],
+        "cluster.fsync": ["1ms", "2ms", "3ms", "4ms", "5ms"],
+    }
+    wipe = [{"at": "1s", "wipe": {"nodes": "all"}, "max_affected": "all"}]
+    keys = {"system": "dynamo", "workload": {"set": {"rate": "20/s"}}, "final": {"wait": "100ms"}, "check": ["set"]}
+    file = write(tmp_path, experiment(matrix=matrix, chaos=wipe, duration="2s", warm_up="0s", **keys))
+    document = command("run", file, "--jobs", 1, "--json").document
+    rows, screen = document["verdict"]["table"]["rows"], command("compare").out
+    runs = {run["run"]: run for run in document["runs"]}
+    assert len(rows) == 30
+    for row in rows:
+        (run,) = (runs[name] for name in row["runs"])
+        lost = sum(harm["count"] for harm in run["harms"] if harm["kind"] == "lost")
+        assert (row["values"]["writes lost"], row["texts"]["check set"]) == (lost, "fails")
+    assert "writes" in screen
+    assert "at the end" not in screen
+    assert "at the end" in command("compare", "--full").out
+    assert max(map(len, screen.splitlines())) <= 80
+
+
+def test_under_scenarios_a_harm_is_that_of_the_worst_failure(tmp_path, command):
+    scenarios = {
+        "calm": [],
+        "short": [{"at": "2s", "for": "500ms", "pause": {"nodes": "all"}, "max_affected": "all"}],
+        "long": [{"at": "2s", "for": "1500ms", "pause": {"nodes": "all"}, "max_affected": "all"}],
+    }
+    file = write(tmp_path, experiment(nodes=1, chaos=[], scenarios=scenarios, matrix={"cluster.fsync": list(FSYNCS)}))
+    document = command("run", file, "--jobs", 1, "--json").document
+    runs = {run["run"]: run["metrics"] for run in document["runs"]}
+    for row in document["verdict"]["table"]["rows"]:
+        assert row["values"]["availability"] == min(runs[name]["availability"] for name in row["runs"])
+        assert all(row["texts"][name].endswith("(long)") for name in ("availability", "no_answers_ms"))
+
+
+def test_metric_chooses_the_columns_and_what_the_gate_judges(tmp_path, command):
+    command("run", write(tmp_path, experiment(chaos=[], matrix={"cluster.fsync": list(FSYNCS)}, repeat=3)), "--jobs", 1)
+    for metric, code in (("availability", 0), ("latency_p50_ms", 1)):
+        said = command("compare", "--metric", metric, "--fail-on", "worse", "--json")
+        assert ([column["name"] for column in said.document["table"]["columns"]], said.code) == ([metric], code)
+
+
+def test_a_side_has_one_name_however_it_is_selected_and_released_keys_keep_theirs(tmp_path, command):
+    file = write(tmp_path, experiment(chaos=[]))
+    for fsync in ("2ms", "10ms"):
+        command("run", file, "--set", f"cluster.fsync={fsync}")
+    for names in (("week~1", "week"), ("@last~1", "@last"), ("week",), ("--experiment", "week")):
+        assert "fsync=10ms is worse than fsync=2ms" in command("compare", *names).out
+    document = command("compare", "week~1", "week", "--json").document
+    assert [side["title"] for side in document["sides"]] == ["week~1", "week"]
+    assert (document["outcomes"][0]["side"], document["outcomes"][0]["baseline"]) == ("week", "week~1")
+    assert [row["title"] for row in document["table"]["rows"]] == ["fsync=2ms", "fsync=10ms"]
+    assert "fsync=2ms is better than fsync=10ms" in command("compare", "--since", "1h", "--baseline", "fsync=10ms").out
+    assert "week and week" not in command("compare", "week", "week", "week~1").out
+
+
+def test_a_short_side_hides_no_fault_of_the_others(tmp_path, command):
+    file = write(tmp_path, experiment(timeout="90ms..180ms"))
+    for setting in ("seed=1", "system.raft.election_timeout=1s..2s", "duration=2s"):
+        command("run", file, "--set", setting)
+    rows = command("compare", "--since", "1h", "--json").document["table"]["rows"]
+    assert {row["title"]: row["outcome"] for row in rows}["duration=5s election_timeout=1s..2s"] == "worse"
+
+
+def test_in_a_closed_loop_less_downtime_is_no_gain_for_the_side_whose_throughput_fell(tmp_path, command):
+    patient, quick = {}, {"system.raft.election_timeout": "150ms..300ms", "system.raft.heartbeat": "40ms"}
+    for variants, outcome in (
+        ({"patient": patient, "quick": quick}, "better"),
+        ({"quick": quick, "patient": patient}, "worse"),
+    ):
+        text = experiment(
+            cluster={"nodes": 3, "latency": {"p50": "15ms", "p99": "18ms"}},
+            system={"raft": {"like": "etcd", "first_leader": "n1"}},
+            workload={
+                "register": {"clients": 3, "timeout": "4s", "mix": {"write": "100%"}, "routing": {"choose": "leader"}}
+            },
+            chaos=[{"at": "4s", "for": "8s", "slow_fsync": {"nodes": "n1", "time": "450ms"}}],
+            duration="14s",
+            variants=variants,
+        )
+        (verdict,) = command("run", write(tmp_path, text), "--jobs", 1, "--json").document["verdict"]["outcomes"]
+        assert verdict["outcome"] == outcome
