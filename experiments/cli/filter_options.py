@@ -21,7 +21,10 @@ _OPTIONS = (
     click.option("--ok/--not-ok", default=None, help="Only runs that are ok, or only finished runs that are not."),
     click.option("--since", metavar="TIME", help="Only runs since: 2h or 7d ago, or a date such as 2026-11-25."),
     click.option(
-        "--where", metavar="SQL", help="Only runs that fit this condition; `splitbrain sql` lists the columns."
+        "--where",
+        metavar="SQL",
+        help="Only runs that fit this condition on settings, such as 'cluster.fsync>=5ms', or on the columns that "
+        "`splitbrain sql` lists.",
     ),
 )
 

@@ -88,15 +88,9 @@ def _group(store: Path, name: str) -> str:
 
 
 def _where(store: Path, candidates: Sequence[Entry], condition: str) -> set[str]:
-    """The folders of the runs that match an SQL condition."""
-    from splitbrain.experiments.store.query import QueryError, query
+    from splitbrain.experiments.store.conditions import folders_where  # lazy: it loads DuckDB
 
-    try:
-        return {
-            folder for (folder,) in query(store, f"SELECT folder FROM runs WHERE ({condition}\n)", runs=candidates).rows
-        }
-    except QueryError as error:
-        raise BadRequest(f"--where {condition}: {error}") from error
+    return folders_where(store, candidates, condition)
 
 
 def _moment_ns(text: str) -> int:

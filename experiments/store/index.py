@@ -14,7 +14,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import Any, Literal, TypeAlias
+from typing import Any, Literal, NamedTuple, TypeAlias
 
 import msgspec
 
@@ -28,7 +28,7 @@ from splitbrain.experiments.store.errors import StoreError
 from splitbrain.experiments.store.marks import MARKS, Marks, read_marks
 
 INDEX = ".index"
-FORMAT = 6  # of the index; it changes with the fields of `Entry`
+FORMAT = 7  # of the index; it changes with the fields of `Entry`
 LOCK = "lock"
 FOLDER_NAME = re.compile(r"(\d{8}-\d{6})-.+-([0-9a-f]{8})")  # when the run began, and its id
 OF_ONE_RUN = ("origin", "seed", "place", "params", "defaults")  # a plan's keys that may differ if its settings don't
@@ -37,6 +37,13 @@ SCENARIO_LABELS = ("name", "title", "place", "row", "left_out", "places_in_all")
 
 State: TypeAlias = Literal["running", "complete", "cut off", "failed", "interrupted", "unreadable"]
 Stamp: TypeAlias = tuple[int, ...]
+
+
+class NoAnswers(NamedTuple):
+    """The longest time without answers that a run's cells state."""
+
+    length_ms: float | None = None  # None: it has no cells on requests
+    is_bound: bool = False
 
 
 class Entry(msgspec.Struct, kw_only=True, array_like=True):
@@ -75,6 +82,13 @@ class Entry(msgspec.Struct, kw_only=True, array_like=True):
     bounds: tuple[str, ...] = ()  # those of `metrics` that are only lower bounds
     code: dict[str, str] = {}  # a hash of each of the user's Python files, by its name
     key: str = ""  # see `run_key`; "" if the sources that ran it are not known
+    programs: str = ""  # a hash of the files of its programs
+    no_answers: NoAnswers | None = NoAnswers()  # None: it had an outage, and `remember` was not called yet
+
+    @property
+    def setup(self) -> tuple[str, ...]:
+        """Runs that share it have the same settings and code."""
+        return self.settings, self.programs, *self.code.values()
 
 
 class _Origin(msgspec.Struct):
@@ -110,6 +124,18 @@ class _Expected(msgspec.Struct):
     holds: bool | str
 
 
+class _Harm(msgspec.Struct):
+    is_total: bool = False
+
+
+class _Impact(msgspec.Struct):
+    users: tuple[msgspec.Raw, ...] = ()
+    harms: tuple[_Harm, ...] = ()
+    usual_harms: tuple[_Harm, ...] = ()
+    start_harms: tuple[_Harm, ...] = ()
+    version: int = 1
+
+
 class _Summary(msgspec.Struct):
     """The fields of `summary.json` that the index needs."""
 
@@ -124,6 +150,7 @@ class _Summary(msgspec.Struct):
     metrics: dict[str, float] = {}
     verdicts: dict[str, _Verdict] = {}
     expect: tuple[_Expected, ...] = ()
+    impact: _Impact | None = None
 
 
 class _Cached(msgspec.Struct, array_like=True):
@@ -167,6 +194,15 @@ def entries(store: Path) -> list[Entry]:
     return sorted(rows + broken, key=lambda row: (row.created_ns, row.state != "cut off", row.folder))
 
 
+def remember(store: Path, times: Mapping[str, NoAnswers]) -> None:
+    """Keep the `no_answers` of some folders until they change. It takes the rules of harms, which no store knows."""
+    cache = _load(store)
+    if known := cache.keys() & times.keys():
+        for folder in known:
+            cache[folder].entry.no_answers = times[folder]
+        _save(store, cache.values())
+
+
 def _folders(store: Path) -> list[str]:
     """The paths of all folders that may be runs, sorted by name."""
     try:
@@ -199,7 +235,10 @@ def _stamp(folder: str) -> Stamp | None:
 
 def entry_of(folder: str) -> Entry:
     """Read a run's entry from its folder. The lock is not checked, so a run in progress appears as cut off."""
-    from splitbrain.experiments.store.user_code import code_hashes  # lazy: a current index needs no classes
+    from splitbrain.experiments.store.user_code import (
+        code_hashes,
+        kept_hashes,
+    )  # lazy: a current index needs no classes
 
     try:
         description = read_description(folder)
@@ -231,6 +270,8 @@ def entry_of(folder: str) -> Entry:
         may_have_links=_may_have_links(folder),
         code=code_hashes(Path(folder)),
     )
+    if programs := kept_hashes(Path(folder)):
+        entry.programs = checksums.sha256(msgspec.json.encode(sorted(programs.values())))[:16]
     if plan.origin.sources:
         with suppress(msgspec.DecodeError, UnicodeDecodeError):  # the commands that need the plan report its damage
             entry.key = run_key(description.plan, plan.origin.sources, plan.origin.versions)
@@ -283,6 +324,7 @@ def _identity(folder: Path) -> Identity:
 
 def _with_summary(entry: Entry, summary: _Summary) -> Entry:
     from splitbrain.experiments.metrics import reading  # lazy: a current index needs no metrics
+    from splitbrain.experiments.store.harms import VERSION
 
     entry.state = "failed" if summary.failed is not None else "interrupted" if summary.interrupted else "complete"
     entry.ok, entry.too_small, entry.digest = summary.ok, summary.too_small, summary.digest
@@ -292,6 +334,9 @@ def _with_summary(entry: Entry, summary: _Summary) -> Entry:
     entry.bounds = tuple(name for name in entry.metrics if reading.is_lower_bound(name, summary.metrics))
     entry.verdicts = {name: verdict.valid for name, verdict in summary.verdicts.items()}
     entry.unmet = {line.text: line.holds for line in summary.expect if line.holds is not True}
+    if (impact := summary.impact) and impact.users and impact.version >= VERSION:
+        has_outage = any(harm.is_total for harm in (*impact.harms, *impact.usual_harms, *impact.start_harms))
+        entry.no_answers = None if has_outage else NoAnswers(0)
     return entry
 
 

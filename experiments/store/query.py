@@ -7,11 +7,11 @@ somewhere else can harm nothing.
 import errno
 import os
 import re
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Any, Literal, NamedTuple, TypeVar
+from typing import Any, Literal, NamedTuple, TypeAlias, TypeVar
 
 import duckdb
 import msgspec
@@ -44,6 +44,7 @@ NO_ROOM = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG)
 POLL_S = 0.05
 MAX_DEPTH = 256  # of a query's brackets; DuckDB's time grows with the cube of a list's depth
 T = TypeVar("T")
+Flags: TypeAlias = Mapping[str, Mapping[str, bool | None]]  # further columns of `runs`, with their values by folder
 LISTS_TABLES = re.compile(
     r"\bshow\b|\binformation_schema\b|\bduckdb_\w+", re.IGNORECASE
 )  # queries that list the tables
@@ -60,6 +61,7 @@ class QueryScope(NamedTuple):
     runs: Sequence[Entry]  # their ids are unique
     files: RecordFiles
     warn: Warn  # called for each run or file that is left out
+    flags: Flags = {}
 
 
 def silently(_: str) -> None:
@@ -75,7 +77,13 @@ class Rows(NamedTuple):
 
 
 def query(
-    store: Path, sql: str, *, runs: Sequence[Entry] | None = None, warn: Warn = silently, left_out: Warn | None = None
+    store: Path,
+    sql: str,
+    *,
+    runs: Sequence[Entry] | None = None,
+    warn: Warn = silently,
+    left_out: Warn | None = None,
+    flags: Flags | None = None,
 ) -> Rows:
     """Run a query over a store.
 
@@ -93,7 +101,7 @@ def query(
         described = cursor.description or []
         return Rows([column[0] for column in described], [str(column[1]) for column in described], cursor.fetchall())
 
-    return _run_query(store, sql, runs, rows, warn=warn, left_out=left_out or warn)
+    return _run_query(store, sql, runs, rows, warn=warn, left_out=left_out or warn, flags=flags)
 
 
 FORMULA = r"'^[=+\-@\t\r]'"
@@ -171,6 +179,7 @@ def _run_query(
     warn: Warn,
     left_out: Warn,
     may_write: Path | None = None,
+    flags: Flags | None = None,
 ) -> T:
     """Call `execute` with a connection that has the query's tables. Files that can't be read are left out."""
     rows = entries(store) if runs is None else runs
@@ -180,7 +189,7 @@ def _run_query(
     files = RecordFiles(store.resolve(), readable, left_out)
     while True:
         try:
-            with _sandboxed(sql, QueryScope(store, readable, files, left_out), may_write) as connection:
+            with _sandboxed(sql, QueryScope(store, readable, files, left_out, flags or {}), may_write) as connection:
                 result = _interruptibly(execute, connection)
                 break
         except QueryError as error:
@@ -319,6 +328,9 @@ def _runs(subject: QueryScope) -> tuple[dict[str, str], dict[str, list[Any]]]:
     for metric in sorted({name for entry in runs for name in entry.metrics} - RUNS.keys()):
         kinds[metric] = "DOUBLE"
         columns[metric] = [entry.metrics.get(metric) for entry in runs]
+    for name, values in subject.flags.items():
+        kinds[name] = "BOOLEAN"
+        columns[name] = [values.get(entry.folder) for entry in runs]
     return kinds, columns
 
 

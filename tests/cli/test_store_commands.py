@@ -9,7 +9,7 @@ import pytest
 from support.command import Said, refused, splitbrain, write
 from support.stores.made_store import made_store, make_run
 
-from splitbrain.experiments.cli.list import _line
+from splitbrain.experiments.plan import PartPlan
 from splitbrain.experiments.store.views import EXAMPLES, VIEWS
 
 HOUR_NS = 3600 * 10**9
@@ -61,22 +61,18 @@ class TestList:
     def test_filters_and_sort(self, store: Path, args: list[str], expected: list[int]) -> None:
         assert numbers(splitbrain("list", *args, "--json", store=store)) == expected
 
-    def test_a_name_that_finds_no_room_keeps_its_end_where_variants_differ(self) -> None:
-        assert _line(["debug-and-compare slower"], [12]) == "debug-…lower"
-
     def test_the_column_of_tags_takes_no_room_while_no_run_has_one(self, tmp_path: Path) -> None:
         make_run(tmp_path, 1)
-        assert splitbrain("list", store=tmp_path).out.splitlines()[0].endswith("downtime")
+        assert splitbrain("list", store=tmp_path).out.splitlines()[0].endswith("available")
         assert splitbrain("tag", "@last", "main", store=tmp_path).code == 0
         assert splitbrain("list", store=tmp_path).out.splitlines()[0].endswith("tags")
 
     def test_runs_of_a_matrix_show_their_place_in_it(self, tmp_path: Path) -> None:
         for number, batch in enumerate((1, 16)):
-            make_run(tmp_path, number, matrix={"system.raft.batch": batch, "system.raft.pre_vote": True}, group="g")
+            system = PartPlan(name="raft", settings={"batch": batch})
+            make_run(tmp_path, number, system=system, matrix={"system.raft.batch": batch}, group="g")
         lines = splitbrain("list", store=tmp_path).out.splitlines()[1:]
-        assert [line.split()[3:6] for line in lines] == [
-            ["made-up", f"batch={batch}", "pre_vote=true"] for batch in (16, 1)
-        ]
+        assert [line.split()[3:6] for line in lines] == [["made-up", f"batch={batch}", "sim"] for batch in (16, 1)]
 
     def test_tags_filter_and_show(self, store: Path) -> None:
         for run, tag in (("00000001", "main"), ("00000004", "main"), ("00000004", "fast")):

@@ -1,0 +1,149 @@
+"""The columns of `list`, each with the order that `--sort` gives it."""
+
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from functools import partial
+from typing import Any, NamedTuple
+
+from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.cli.list_groups import when
+from splitbrain.experiments.cli.output import run_label
+from splitbrain.experiments.metric_titles import short_value, title_of
+from splitbrain.experiments.metrics.reading import is_lower_bound
+from splitbrain.experiments.over_seeds import bounded
+from splitbrain.experiments.plan.plan import last_word, plain_text
+from splitbrain.experiments.store.description import SUMMARY, decoded, read_description
+from splitbrain.experiments.store.errors import StoreError
+from splitbrain.experiments.store.index import Entry, NoAnswers, remember
+from splitbrain.experiments.store.listed_plans import ListedPlans, no_such_name
+from splitbrain.experiments.store.summary import Summary
+
+NO_ANSWERS = "no_answers_ms"
+ALIASES = {
+    "when": "created_ns",
+    "created": "created_ns",
+    "on": "fabric",
+    "result": "ok",
+    "available": "availability",
+    "no_answers": NO_ANSWERS,
+}
+"""What `--sort` takes for the name of a column."""
+
+
+class Column(NamedTuple):
+    """A column of the list."""
+
+    name: str  # for `--sort`
+    title: str
+    text: Callable[[Entry], str]
+    is_number: bool = False
+
+
+def _result_text(entry: Entry) -> str:
+    return run_label(entry.state, ok=entry.ok) + (" (small)" if entry.too_small else "")
+
+
+def _metric_text(name: str, entry: Entry) -> str:
+    value = entry.metrics.get(name)
+    return "" if value is None else bounded(short_value(name, value), is_bound=is_lower_bound(name, entry.metrics))
+
+
+def _no_answers_text(entry: Entry) -> str:
+    length_ms, is_bound = entry.no_answers or NoAnswers()
+    if not length_ms:
+        return "" if length_ms is None else "0 s"
+    from splitbrain.experiments.harms.words import length_text  # lazy: only an outage needs it
+
+    return bounded(length_text(length_ms), is_bound=is_bound)
+
+
+USUAL = (
+    Column("run", "run", lambda entry: entry.run),
+    Column("created_ns", "when", when),
+    Column("experiment", "experiment", lambda entry: entry.experiment),
+    Column("fabric", "on", lambda entry: entry.fabric),
+    Column("seed", "seed", lambda entry: str(entry.seed), is_number=True),
+    Column("ok", "result", _result_text),
+    Column("availability", "available", partial(_metric_text, "availability"), is_number=True),
+    Column(NO_ANSWERS, "no answers", _no_answers_text, is_number=True),
+    Column("tags", "tags", lambda entry: " ".join(entry.tags)),
+)
+
+
+def sort_name(option: str) -> str:
+    """The name of the column that a value of `--sort` means."""
+    name = option.removeprefix("-")
+    return ALIASES.get(name, name)
+
+
+def columns_of(runs: Sequence[Entry], plans: ListedPlans, name: str) -> list[Column]:
+    """The usual columns, and before the tags the named one, if any."""
+    if not name or name in {column.name for column in USUAL}:
+        return list(USUAL)
+    if name in Entry.__struct_fields__:
+        column = Column(name, name, partial(_field_text, name))
+    elif any(name in plans.settings(entry) for entry in runs if name not in entry.metrics):
+        column = Column(name, last_word(name), lambda entry: plans.settings(entry).get(name, ""), is_number=True)
+    else:
+        from splitbrain.experiments.overview.margins import with_margin  # lazy: only a sorted list needs it
+
+        title = with_margin(title_of(name), name, (run.plan for run in map(plans.run_like, runs) if run))
+        column = Column(name, title, partial(_metric_text, name), is_number=True)
+    return [*USUAL[:-1], column, USUAL[-1]]
+
+
+def _field_text(name: str, entry: Entry) -> str:
+    value = getattr(entry, name)
+    if isinstance(value, float):
+        return f"{value:,.3f}"
+    return "" if value is None else plain_text(value)
+
+
+def sorted_runs(runs: list[Entry], plans: ListedPlans, option: str) -> list[Entry]:
+    """Sort runs by a column, a metric or a setting; those without a value come last."""
+    values = list(zip(_sort_keys(runs, plans, option), runs, strict=True))
+    with_value = [(value, entry) for value, entry in values if value is not None]
+    with_value.sort(key=lambda pair: pair[0], reverse=option.startswith("-"))
+    return [entry for _, entry in with_value] + [entry for value, entry in values if value is None]
+
+
+def _sort_keys(runs: Sequence[Entry], plans: ListedPlans, option: str) -> list[Any]:
+    name = sort_name(option)
+    if name in Entry.__struct_fields__:
+        fields = (getattr(entry, name) for entry in runs)
+        return [str(value) if isinstance(value, dict) else value for value in fields]
+    if not runs or any(name in entry.metrics for entry in runs):
+        return [entry.metrics.get(name) for entry in runs]
+    if name == NO_ANSWERS:
+        measure_no_answers(runs, plans)
+        return [entry.no_answers.length_ms if entry.no_answers else None for entry in runs]
+    from splitbrain.experiments.spec.amounts import size_order  # lazy: only settings need units
+
+    texts = [plans.settings(entry).get(name) for entry in runs]
+    if not any(texts):
+        columns = dict.fromkeys((*Entry.__struct_fields__, *(metric for entry in runs for metric in entry.metrics)))
+        paths = dict.fromkeys(path for entry in runs for path in plans.settings(entry))
+        raise BadRequest(f"--sort {option}: {no_such_name(name, columns, paths)}")
+    return [None if text is None else (size_order(text), text) for text in texts]
+
+
+def measure_no_answers(runs: Sequence[Entry], plans: ListedPlans) -> None:
+    """Fill in `no_answers` where the index does not have it yet, and add it there."""
+    times = {}
+    for entry in runs:
+        if entry.no_answers is None and (time := _no_answers(entry, plans)):
+            entry.no_answers = times[entry.folder] = time
+    if times:
+        remember(plans.store, times)
+
+
+def _no_answers(entry: Entry, plans: ListedPlans) -> NoAnswers | None:
+    """None if the run was removed or damaged since it was listed."""
+    from splitbrain.experiments.harms.unanswered import longest_outage_of_run  # lazy: the index has most
+
+    folder = plans.store / entry.folder
+    with suppress(StoreError):
+        if (like := plans.run_like(entry)) and (content := read_description(folder).summary):
+            outage = longest_outage_of_run((like.plan, decoded(folder, SUMMARY, content, Summary)))
+            return NoAnswers(outage.length_ms, outage.harm.lasts_to_end) if outage else NoAnswers(0)
+    return None

@@ -1,0 +1,81 @@
+"""The lines of `list`. They are formatted here, because rich takes seconds to lay out 10,000 rows."""
+
+from collections.abc import Mapping, Sequence
+from textwrap import wrap
+
+import click
+from rich.console import Console
+
+from splitbrain.experiments.cli.list_columns import NO_ANSWERS, columns_of, measure_no_answers, sort_name
+from splitbrain.experiments.cli.list_names import name_runs
+from splitbrain.experiments.folding import screen_width
+from splitbrain.experiments.printable import one_line
+from splitbrain.experiments.store.index import Entry
+from splitbrain.experiments.store.listed_plans import ListedPlans
+
+STYLES = {
+    "ok": "green",
+    "NOT OK": "red",
+    "running": "cyan",
+    "failed": "red",
+    "cut off": "yellow",
+    "interrupted": "yellow",
+}
+NAME, TAGS = "experiment", "tags"
+UNLESS_EMPTY = (NO_ANSWERS, TAGS)
+GAP, INDENT = "  ", " "
+NARROWEST = 12  # characters of a name or of tags, however narrow the terminal is
+DISPENSABLE = {"fabric": 50, "created_ns": 50, "availability": 32, "seed": 30, TAGS: NARROWEST, NO_ANSWERS: NARROWEST}
+"""The columns in the order in which a terminal drops them, each until so many characters of a name fit on a line."""
+
+
+def print_runs(out: Console, runs: Sequence[Entry], plans: ListedPlans, sort: str | None) -> None:
+    """Print a line for each run. On a terminal a long name continues below, so that none of its values is lost."""
+    measure_no_answers(runs, plans)
+    sorted_by = sort_name(sort or "")
+    columns, names = columns_of(runs, plans, sorted_by), name_runs(runs, plans, beside=sorted_by)
+    cells = {column.name: [column.title, *map(column.text, runs)] for column in columns}
+    cells[NAME][1:] = names.titles
+    cells = {name: list(map(one_line, texts)) for name, texts in cells.items()}
+    widths = {name: max(map(len, texts)) for name, texts in cells.items() if name not in UNLESS_EMPTY or any(texts[1:])}
+    if screen_width(out.file) is not None:
+        widths = _narrowed(widths, out.width, kept=sorted_by)
+    numbers = {column.name for column in columns if column.is_number}
+    lines = []
+    for index, result in enumerate(cells["ok"]):
+        text = _row({name: cells[name][index] for name in widths}, widths, numbers)
+        style = STYLES.get(result) if out.color_system else None
+        lines.append(click.style(text, fg=style) if style else text)
+    out.file.write("\n".join(lines) + "\n")
+    for experiment, words in names.usual.items():
+        out.print(one_line(f"{experiment}, unless its name differs: {' '.join(words)}"), soft_wrap=True)
+
+
+def _narrowed(natural: Mapping[str, int], room: int, *, kept: str) -> dict[str, int]:
+    """The widths of the columns that fit. Tags are shortened, then columns are left out, and the name gets the rest."""
+    widths = {name: min(width, NARROWEST) if name in (NAME, TAGS) else width for name, width in natural.items()}
+
+    def spare() -> int:
+        return room + len(GAP) - sum(width + len(GAP) for width in widths.values())
+
+    for name, wanted in DISPENSABLE.items():
+        if name in widths and name != kept and widths[NAME] + spare() < min(natural[NAME], wanted):
+            del widths[name]
+    for name in (NAME, TAGS):
+        if name in widths:
+            widths[name] = min(natural[name], widths[name] + max(0, spare()))
+    return widths
+
+
+def _row(cells: Mapping[str, str], widths: Mapping[str, int], numbers: set[str]) -> str:
+    parts, below = list[str](), []
+    for name, width in widths.items():
+        text = cells[name]
+        if name == NAME and len(text) > width:
+            text, *rest = wrap(text, width, subsequent_indent=INDENT, break_on_hyphens=False) or [""]
+            margin = " " * len(GAP.join((*parts, "")))
+            below = [margin + line for line in rest]
+        elif len(text) > width:
+            text = f"{text[: width - 1]}…"
+        parts.append(text.rjust(width) if name in numbers else text.ljust(width))
+    return "\n".join((GAP.join(parts).rstrip(), *below))
