@@ -64,17 +64,11 @@ def rows_of(comparison: Comparison) -> list[DesignRow]:
     names = comparison.names
     assert names is not None  # only a point has none
     letters = [side.letter for side in comparison.sides]
-    orders = [setting.order for setting in names.settings]
-
-    def rank(letter: str) -> list[int]:
-        index = letters.index(letter)
-        places = (order.index(setting.values[index]) for setting, order in zip(names.settings, orders, strict=True))
-        return [names.labels.index(names.labels[index]), *places]
-
+    ordered = [letters[index] for index in names.order]
     rows = []
     for block in _blocks(comparison):
         cases, verdicts = _cases(block.runs), _verdicts(comparison, block)
-        for letter in sorted(block.runs, key=rank):
+        for letter in sorted(block.runs, key=ordered.index):
             index = letters.index(letter)
             row = DesignRow(
                 letter=letter,

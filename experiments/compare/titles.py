@@ -32,6 +32,17 @@ class Names(NamedTuple):
     words: tuple[tuple[str, ...], ...] = ()  # the settings in each title, also those that a long one only counts
     usual: tuple[str, ...] = ()  # the values that the titles leave out, such as `fsync=1ms`
 
+    @property
+    def order(self) -> list[int]:
+        """The indexes of the sides, by their labels as given and then by the size of their values."""
+        orders = [setting.order for setting in self.settings]
+
+        def rank(index: int) -> list[int]:
+            places = (order.index(setting.values[index]) for setting, order in zip(self.settings, orders, strict=True))
+            return [self.labels.index(self.labels[index]), *places]
+
+        return sorted(range(len(self.titles)), key=rank)
+
 
 def name_sides(sides: Sequence[Runs]) -> Names:
     """Distinct titles for some sides. A name that the user chose, such as a tag, is kept."""
