@@ -240,7 +240,11 @@ def _judge_run(run: str, store: Path, within_ns: int | None, *, trust: bool) -> 
         out.print(f"{stored.plan.experiment}  run {stored.origin.run}{partial_note}", soft_wrap=True)
         out.print()
         explained = {name: msgspec.structs.replace(judged.verdicts[name], reason="") for name in judged.anomalies}
-        out.print(verdicts_table(judged.verdicts | explained, judged.expect, judged.metrics, ok=judged.ok))
+        out.print(
+            verdicts_table(
+                judged.verdicts | explained, judged.expect, judged.metrics, ok=judged.ok, plans=[stored.plan]
+            )
+        )
         for anomaly in judged.anomalies.values():
             out.print("\n".join(("", *lines_of(anomaly))), soft_wrap=True)
         print_untested(out, judged.untested)

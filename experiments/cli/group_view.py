@@ -41,12 +41,12 @@ from splitbrain.experiments.overview.fitting import Lines, print_lines
 from splitbrain.experiments.overview.formatting import format_metric
 from splitbrain.experiments.overview.grid import by_column, grid
 from splitbrain.experiments.overview.leader_groups import leader_lines
+from splitbrain.experiments.overview.margins import with_margin
 from splitbrain.experiments.overview.measured import metrics_named
 from splitbrain.experiments.overview.readings import Variants, metric_text, over_runs
 from splitbrain.experiments.overview.results import named_metrics
 from splitbrain.experiments.overview.surfaces import surfaces
-from splitbrain.experiments.overview.user_rows import detailed_rows, reason_rows
-from splitbrain.experiments.overview.wait_rows import region_waits
+from splitbrain.experiments.overview.user_rows import detailed_rows, reason_rows, region_rows
 from splitbrain.experiments.plan import point_name
 from splitbrain.experiments.plan.plan import last_word
 from splitbrain.experiments.plan.repeatable import known_to_repeat
@@ -64,7 +64,7 @@ HEADS = {metric: head for head, metric in OPERATION_COLUMNS.items()} | {
     "stale_age_max_ms": "age of stale reads ms",
     "writes_lost": "lost writes",
 }
-SHOWN = ("availability", "downtime_ms", "latency_p50_ms", "latency_p99_ms")
+SHOWN = ("availability", "latency_p50_ms", "latency_p99_ms")
 
 
 def print_group(
@@ -96,10 +96,10 @@ def print_all_metrics(out: Console, done: Sequence[Finished]) -> None:
     """Print every metric with every label for each variant, and why some have no value."""
     variants = {name: [run.summary.metrics for run in runs] for name, runs in side_by_side(done).items()}
     names = dict.fromkeys(name for run in done for name in run.summary.metrics)
-    rows = [
-        Row(name, name, tuple(Cell(metric_text(name, runs, format_metric)) for runs in variants.values()))
-        for name in names
-    ]
+    plans, rows = [run.plan for run in done], []
+    for name in names:
+        cells = (Cell(metric_text(name, runs, format_metric)) for runs in variants.values())
+        rows.append(Row(name, with_margin(name, name, plans), tuple(cells)))
     statistic = statistic_name(max(map(len, variants.values()), default=0))
     out.print()
     print_lines(out, by_column(statistic or "metric", list(variants), rows, out.width))
@@ -143,9 +143,10 @@ def group_view(
         _print_surfaces(out, done)
         print_models(out, {name: [run.summary.verdicts for run in runs] for name, runs in columns.items()})
         print_staleness(out, measured)
-    print_phases(out, {name: [run.summary for run in runs] for name, runs in columns.items()})
+    plans = [run.plan for run in done]
+    print_phases(out, {name: [run.summary for run in runs] for name, runs in columns.items()}, plans)
     if expected:
-        out.print(verdicts_table({}, expected, {}))
+        out.print(verdicts_table({}, expected, {}, plans=plans))
         out.print()
 
 
@@ -267,10 +268,10 @@ def _tables(done: Sequence[Finished], width: int) -> Lines:
     """The tables of `run`, with the other key metrics."""
     variants = side_by_side(done)
     columns = [[run.summary for run in runs] for runs in variants.values()]
-    rows = detailed_rows(
-        columns, metrics_named((run.plan, run.summary.metrics) for run in done), named_metrics(run.plan for run in done)
-    )
+    plans = [run.plan for run in done]
+    usual = metrics_named((run.plan, run.summary.metrics) for run in done)
+    rows = detailed_rows(columns, usual, named_metrics(plans), plans=plans)
+    if not any(plan.chaos for plan in plans):  # otherwise the table of phases has the regions
+        rows += [row for row in region_rows(columns) if row not in rows]
     corner = statistic_name(max(map(len, columns))) or "metric"
     yield from grid(corner, list(variants), [*rows, *reason_rows(columns)], width)
-    corner, rows = region_waits(columns)
-    yield from (Text(), *grid(corner, list(variants), rows, width)) if rows else ()

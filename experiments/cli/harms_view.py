@@ -23,7 +23,7 @@ NO_ENDING = Ending()
 WIDEST = 120  # columns
 RAW_METRICS = (
     "Metrics have their own definitions (`splitbrain explain NAME`), and may differ from the harms above: "
-    "a late answer counts as downtime, and a refusal as answered."
+    "a refusal counts as answered, and a latency leaves out the unanswered."
 )
 
 

@@ -11,16 +11,18 @@ from splitbrain.experiments.metrics.phases import STEADY, faults_among
 from splitbrain.experiments.overview.cell import Row
 from splitbrain.experiments.overview.fitting import print_lines
 from splitbrain.experiments.overview.grid import by_column
+from splitbrain.experiments.overview.margins import with_margin
 from splitbrain.experiments.overview.readings import ANSWERED, DOWNTIME, P50, THROUGHPUT
-from splitbrain.experiments.overview.user_rows import metric_cell
-from splitbrain.experiments.overview.wait_rows import MOST_FUNCTIONS
+from splitbrain.experiments.overview.results import named_metrics
+from splitbrain.experiments.overview.user_rows import MOST_FUNCTIONS, metric_cell
+from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.store import Summary
 
 MOST_ROWS = 36  # with more, regions share a row, and then the faults with the least downtime are left out
 
 
-def print_phases(out: Console, variants: Mapping[str, Sequence[Summary]]) -> None:
+def print_phases(out: Console, variants: Mapping[str, Sequence[Summary]], plans: Sequence[Plan]) -> None:
     """Print a row for each phase, variant and region; nothing without faults or requests."""
     runs = [run for of_variant in variants.values() for run in of_variant]
     groups = {group for run in runs if run.users for pool in run.users.pools for group in pool.groups}
@@ -32,21 +34,21 @@ def print_phases(out: Console, variants: Mapping[str, Sequence[Summary]]) -> Non
     regions = sorted({group.region for group in groups})
     if len(regions) == 1 or len(phases) * len(variants) * len(regions) > MOST_ROWS:
         regions = [""]
-    columns = list(_columns(runs, sorted({group.function for group in groups if group.function})))
+    columns = list(_columns(runs, plans, sorted({group.function for group in groups if group.function})))
     columns = [name for name in columns if _is_measured(name, phases, runs)]
     rows = []
     for phase in phases:
-        own = []
+        of_phase = []
         for variant, region in product(variants, regions):
             place = (("region", region),) if region else ()
             names = (str(MetricName(metric, (*place, *labels, phase))) for metric, labels in columns)
             cells = [metric_cell(name, variants[variant]) for name in names]
             if any(cell.value for cell in cells):
-                own.append(("  " + f"{variant * (len(variants) > 1)} {region}".strip(), cells))
-        if own:
+                of_phase.append(("  " + f"{variant if len(variants) > 1 else ''} {region}".strip(), cells))
+        if of_phase:
             title = "steady state" if phase == STEADY else " ".join(phase)
-            rows += [(title, own[0][1])] if len(variants) * len(regions) == 1 else [(title, []), *own]
-    heads = [title_of(str(name)) for name in columns]
+            rows += [(title, of_phase[0][1])] if len(variants) * len(regions) == 1 else [(title, []), *of_phase]
+    heads = [with_margin(title_of(str(name)), name.metric, plans) for name in columns]
     print_lines(out, by_column("phase", heads, [Row("", title, tuple(cells)) for title, cells in rows], out.width))
     if left_out := len(faults) - len(kept):
         out.print(f"and {counted(left_out, 'more fault')}; see show --labels")
@@ -62,7 +64,9 @@ def _is_measured(name: MetricName, phases: Sequence[tuple[str, str]], runs: Sequ
     return any(str(name._replace(labels=(*name.labels, phase))) in run.metrics for phase in phases for run in runs)
 
 
-def _columns(runs: Sequence[Summary], functions: Sequence[str]) -> Iterator[MetricName]:
+def _columns(runs: Sequence[Summary], plans: Sequence[Plan], functions: Sequence[str]) -> Iterator[MetricName]:
     is_closed = any(run.users and run.users.closed_loops for run in runs)
-    yield from map(MetricName, (THROUGHPUT if is_closed else ANSWERED, DOWNTIME))
+    yield MetricName(THROUGHPUT if is_closed else ANSWERED)
+    if any(MetricName.parse(name).metric == DOWNTIME for name in named_metrics(plans)):
+        yield MetricName(DOWNTIME)
     yield from (MetricName(P50).with_labels(op=function) for function in functions[:MOST_FUNCTIONS])

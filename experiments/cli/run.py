@@ -315,7 +315,7 @@ def answer(finished: list[Finished], group: str, *, total: int, is_full: bool = 
             return
         for done in finished:
             run_view(out, done.path, done.plan, done.summary)
-            print_metrics(out, done.summary)
+            print_metrics(out, done.plan, done.summary)
         print_claims(out, judgement.claims)
 
     return Answer(

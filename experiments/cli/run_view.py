@@ -41,8 +41,10 @@ from splitbrain.experiments.overview.check_results import (
 )
 from splitbrain.experiments.overview.claim_words import measured_text, notes, statement_text, subject_text, verdict_text
 from splitbrain.experiments.overview.formatting import format_metric, recovery_text, seconds
-from splitbrain.experiments.overview.measured import judged_by
-from splitbrain.experiments.overview.readings import key_metrics, metric_text, value_in
+from splitbrain.experiments.overview.margins import with_margin
+from splitbrain.experiments.overview.measured import judged_by, references
+from splitbrain.experiments.overview.readings import DOWNTIME, OUTAGE, key_metrics, metric_text, value_in
+from splitbrain.experiments.overview.results import named_metrics
 from splitbrain.experiments.overview.user_rows import reason_rows
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import topology_of
@@ -65,8 +67,8 @@ OPERATION_COLUMNS = {
     "p50 ms": "latency_p50_ms",
     "p99 ms": "latency_p99_ms",
     "availability": "availability",
-    "downtime ms": "downtime_ms",
 }
+OF_OUTAGES = (DOWNTIME, "downtime_is_bound", OUTAGE)  # only on request, since the cells state how long an outage was
 
 
 def run_view(out: Console, path: Path, plan: Plan, summary: Summary) -> None:
@@ -99,7 +101,7 @@ def run_view(out: Console, path: Path, plan: Plan, summary: Summary) -> None:
         for remark in summary.remarks_beside_harms:
             out.print(remark, soft_wrap=True)
     out.print()
-    print_phases(out, {"": [summary]})
+    print_phases(out, {"": [summary]}, [plan])
     print_staleness(out, {"": [summary.metrics]})
     out.print(_statistics_line(summary), soft_wrap=True)
     for note in map(short_lists, summary.notes):
@@ -107,7 +109,7 @@ def run_view(out: Console, path: Path, plan: Plan, summary: Summary) -> None:
             out.print(f"note: {note}", soft_wrap=True)
     if summary.verdicts or summary.expect:
         out.print()
-        out.print(verdicts_table(summary.verdicts, summary.expect, summary.metrics, ok=summary.ok))
+        out.print(verdicts_table(summary.verdicts, summary.expect, summary.metrics, ok=summary.ok, plans=[plan]))
     print_untested(out, summary.untested)
     for anomaly in summary.anomalies.values():
         out.print("\n".join(("", *lines_of(anomaly))), soft_wrap=True)
@@ -137,12 +139,13 @@ def _costs_line(metrics: Mapping[str, float]) -> str:
     return "  ".join(f"{title_of(name)}: {metric_text(name, [metrics], format_metric)}" for name in names)
 
 
-def print_metrics(out: Console, summary: Summary, *, labels: bool = False) -> None:
-    """Print all metrics of a run by their identifiers, and why some have no value."""
+def print_metrics(out: Console, plan: Plan, summary: Summary, *, labels: bool = False) -> None:
+    """Print the metrics of a run by their identifiers, and why some have no value. With `labels`, that is all."""
+    named = named_metrics([plan])
     table = plain_table("metric", "value", right=1)
     for name in summary.metrics:
-        if labels or not MetricName.parse(name).labels:
-            table.add_row(name, metric_text(name, [summary.metrics], format_metric))
+        if labels or (not MetricName.parse(name).labels and (name not in OF_OUTAGES or name in named)):
+            table.add_row(with_margin(name, name, [plan]), metric_text(name, [summary.metrics], format_metric))
     out.print(table)
     for line in caveats.of_missing_values(summary.no_value, labelled=labels):
         out.print(line, soft_wrap=True)
@@ -263,7 +266,12 @@ def faults_table(effects: Effects) -> Table:
 
 
 def verdicts_table(
-    verdicts: dict[str, Verdict], expected: Sequence[Expected], metrics: Mapping[str, float | None], *, ok: bool = False
+    verdicts: dict[str, Verdict],
+    expected: Sequence[Expected],
+    metrics: Mapping[str, float | None],
+    *,
+    ok: bool = False,
+    plans: Sequence[Plan] = (),
 ) -> Table:
     """The results of checkers and expectations, for a run with these metrics; a group has none."""
     table = plain_table("check", "result", "details")
@@ -271,7 +279,10 @@ def verdicts_table(
         shown = f"{FAILED}, as expected" if result == EXPECTED_FAILURE else result  # as in `run`
         table.add_row(name, Text(shown, style=RESULT_STYLES.get(result, RED)), details)
     for line in other_expectations(verdicts, expected):
-        because = "; ".join((judged_by(line, metrics), *caveats.caveats(line.text, metrics)))
+        measured = judged_by(line, metrics)
+        if plans and any(reference.name == DOWNTIME for reference in references(line.text)):
+            measured = with_margin(measured, DOWNTIME, plans)
+        because = "; ".join((measured, *caveats.caveats(line.text, metrics)))
         table.add_row(line.text, word(line.holds), because)
     return table
 

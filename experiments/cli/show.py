@@ -26,7 +26,7 @@ from splitbrain.experiments.survival.calm_runs import measured_in_group
 
 @click.command
 @click.argument("run", metavar="[RUN|GROUP]", required=False)
-@click.option("--labels", is_flag=True, help="Show metrics by region and function too.")
+@click.option("--labels", is_flag=True, help="Show all metrics, also by region and function.")
 @click.option("--variant", multiple=True, help="Show only this variant's runs; with --scenario, its cell.")
 @click.option(
     "--scenario", multiple=True, metavar="NAME[@PLACE]", help="Show this cell and its run; default: at its worst place."
@@ -107,7 +107,7 @@ def _run(stored: StoredRun, *, labels: bool) -> Answer:
             out.print(f"check:  splitbrain check {stored.origin.run}")
             return
         run_view(out, stored.path, stored.plan, summary)
-        print_metrics(out, summary, labels=labels)
+        print_metrics(out, stored.plan, summary, labels=labels)
 
     return Answer(document(stored), view)
 

@@ -11,8 +11,14 @@ from pathlib import Path
 
 import msgspec
 
+from splitbrain.experiments.harms.runs import Run
+from splitbrain.experiments.harms.unanswered import longest_outage_of_run
+from splitbrain.experiments.harms.words import length_text
+from splitbrain.experiments.over_seeds import bounded
 from splitbrain.experiments.overview.formatting import format_metric
-from splitbrain.experiments.overview.readings import OUTAGE, metric_text
+from splitbrain.experiments.overview.margins import with_margin
+from splitbrain.experiments.overview.readings import DOWNTIME, OUTAGE, metric_text
+from splitbrain.experiments.overview.results import named_metrics
 from splitbrain.experiments.plan import Plan, Step
 from splitbrain.experiments.run.execute import execute
 from splitbrain.experiments.store.summary import Summary
@@ -67,7 +73,8 @@ def why(plan: Plan, watch: Callable[[str], None]) -> Why:
         for path, step in steps_within(plan.chaos):
             name = name_of(step, *path)
             rest = without(plan.chaos, path)
-            removed.append(_removed(step, name, baseline, summary_of(rest, f"without {name}")))
+            other = msgspec.structs.replace(plan, chaos=rest), summary_of(rest, f"without {name}")
+            removed.append(_removed(step, name, (plan, baseline), other))
         fault_free = summary_of((), "without any fault") if len(removed) > 1 else None
     failed = failures(baseline)
     if fault_free is None and removed:
@@ -122,7 +129,8 @@ def failures(summary: Summary) -> list[str]:
     return checks + [line.text for line in summary.expect if line.holds is not True]
 
 
-def _removed(step: Step, name: str, baseline: Summary, rest: Summary) -> Removed:
+def _removed(step: Step, name: str, with_step: Run, without_step: Run) -> Removed:
+    (plan, baseline), (_, rest) = with_step, without_step
     still = failures(rest)
     violations = [failure for failure in failures(baseline) if failure not in still]
     metrics = {
@@ -131,13 +139,23 @@ def _removed(step: Step, name: str, baseline: Summary, rest: Summary) -> Removed
         if _worse(metric, baseline.metrics.get(metric), rest.metrics.get(metric))
     }
     caused = [f"{failure} fails with this fault and passes without it" for failure in violations]
-    caused += [
-        f"{metric}: {metric_text(metric, [baseline.metrics], format_metric)} with this fault, "
-        f"{metric_text(metric, [rest.metrics], format_metric)} without it"
-        for metric in metrics
-        if metric != OUTAGE  # JSON keeps it; in words, downtime takes its place
-    ]
+    (with_ms, with_text), (without_ms, without_text) = _no_answers(with_step), _no_answers(without_step)
+    if _worse(OUTAGE, with_ms, without_ms):
+        caused.append(f"no answers: {with_text} with this fault, {without_text} without it")
+    for metric in metrics:
+        if metric not in (DOWNTIME, OUTAGE) or metric in named_metrics([plan]):  # JSON has them all
+            caused.append(
+                f"{with_margin(metric, metric, [plan])}: {metric_text(metric, [baseline.metrics], format_metric)} "
+                f"with this fault, {metric_text(metric, [rest.metrics], format_metric)} without it"
+            )
     return Removed(step=name, fault=step.name, caused=caused, violations=violations, metrics=metrics)
+
+
+def _no_answers(run: Run) -> tuple[float, str]:
+    """The longest time without answers that a run's cells state, in ms and in words."""
+    if (outage := longest_outage_of_run(run)) is None:
+        return 0, "0 s"
+    return outage.length_ms, bounded(length_text(outage.length_ms), is_bound=outage.harm.lasts_to_end)
 
 
 def _worse(name: str, value: float | None, without: float | None) -> bool:

@@ -7,8 +7,8 @@ metric_lines.py   those of them that `run` shows
 heads.py          a design's name with its first leaders
 curve.py          its curve, if a numeric setting varies
 fitting.py        the size of a screen
-user_rows.py      its rows on answers, downtime and errors
-wait_rows.py      its rows on waits
+user_rows.py      its rows on answers, latencies and errors
+margins.py        the margin that stands beside a downtime
 expectations.py   an expectation in words
 users.py          what a summary keeps of the table of users
 stored.py         the same for the runs of earlier releases

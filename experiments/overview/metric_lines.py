@@ -4,12 +4,12 @@ from collections.abc import Mapping, Sequence
 
 from splitbrain.experiments.metric_name import MetricName
 from splitbrain.experiments.overview.cell import Row
-from splitbrain.experiments.overview.readings import ANSWERED, DOWNTIME, ELECTIONS, LOST, P50, STALE, USUAL
+from splitbrain.experiments.overview.readings import ANSWERED, ELECTIONS, LOST, P50, STALE, USUAL
 from splitbrain.experiments.overview.results import TWO_LEADERS, Overview, Run
 from splitbrain.experiments.overview.user_rows import metric_row
 
 MOST_ROWS = 6  # of a brief table
-IN_HARMS = (ANSWERED, DOWNTIME, P50, STALE, LOST)  # the table of harms tells what these measure
+IN_HARMS = (ANSWERED, P50, STALE, LOST)  # the table of harms tells what these measure
 
 
 def metric_rows(results: Overview, *, is_brief: bool = False) -> list[Row]:

@@ -23,13 +23,13 @@ USUAL = (ANSWERED, THROUGHPUT, P50, P99, ELECTIONS)  # the numbers below the cel
 
 
 def key_metrics(runs: Iterable[Metrics]) -> list[str]:
-    """KEY_METRICS, with downtime in place of uptime and the longest outage.
+    """KEY_METRICS, without those on outages: a screen has one figure for these, the length that its cells state.
 
     If a run has lost writes that it can't count in full, as with registers, their lower bound is added. A bound of
     0 is left out, since it would read as proof that nothing was lost.
     """
     runs = list(runs)
-    names = list(dict.fromkeys(DOWNTIME if name in ("uptime", OUTAGE) else name for name in KEY_METRICS))
+    names = [name for name in KEY_METRICS if name not in ("uptime", OUTAGE)]
     if any(run.get(MISSING) and not counts_all_losses(run) for run in runs):
         names.insert(names.index(LOST) + 1, MISSING)
     if any(LOST in run for run in runs) and not any(map(shows_lost_writes, runs)):

@@ -37,8 +37,7 @@ from splitbrain.experiments.overview.readings import (
     WORST_OUTAGE,
     key_metrics,
 )
-from splitbrain.experiments.overview.user_rows import detailed_rows, reason_rows
-from splitbrain.experiments.overview.wait_rows import Columns
+from splitbrain.experiments.overview.user_rows import Columns, detailed_rows, reason_rows
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.plan import last_word
 from splitbrain.experiments.plan.short_names import short_names, short_titles, short_values
@@ -243,7 +242,7 @@ def _metric_rows(plans: Sequence[Plan], columns: Columns) -> list[Row]:
     overlap = [TWO_LEADERS] if any(run.get(TWO_LEADERS) for run in measured) else []
     own = own_among(name for run in measured for name in run)
     named = [*named_metrics(plans)[:MOST_NAMED], *own[:MOST_NAMED]]
-    return detailed_rows(columns, [STALE, *losses, *overlap], named)
+    return detailed_rows(columns, [STALE, *losses, *overlap], named, plans=plans)
 
 
 def _expectation_rows(columns: Columns) -> Iterator[Row]:

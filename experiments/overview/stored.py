@@ -36,7 +36,7 @@ def _with_steps(run: StoredRun) -> StoredRun:
 def _with_table(run: StoredRun) -> StoredRun:
     summary = run.summary
     users = summary.users if summary else None
-    if summary is None or (users and (not users.pools or (users.percentiles and DOWNTIME in summary.metrics))):
+    if summary is None or (users and (not users.pools or DOWNTIME in summary.metrics)):
         return run
     from splitbrain.experiments.overview.users import users_of  # lazy: only old runs need them
     from splitbrain.experiments.store.users import load_table

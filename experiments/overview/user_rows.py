@@ -2,6 +2,7 @@
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
+from typing import TypeAlias
 
 from splitbrain.actors.errors import ERRORS
 from splitbrain.experiments.harms.user_names import users_text
@@ -10,41 +11,75 @@ from splitbrain.experiments.metric_titles import short_value, title_of
 from splitbrain.experiments.metrics.reading import counts_all_losses
 from splitbrain.experiments.over_seeds import over_seeds
 from splitbrain.experiments.overview.cell import Cell, Row, cell_of
+from splitbrain.experiments.overview.margins import with_margin
 from splitbrain.experiments.overview.readings import ANSWERED, DOWNTIME, LOST, MISSING, P50, P99, THROUGHPUT, over_runs
-from splitbrain.experiments.overview.wait_rows import Columns, wait_rows
+from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.store import Summary
 from splitbrain.experiments.store.summary import OTHER_ERRORS
 from splitbrain.experiments.store.timeline import PoolSteps, Users
 
+Columns: TypeAlias = Sequence[Sequence[Summary]]  # the runs of each variant
+
 MOST_REASONS = 5
+MOST_FUNCTIONS = 4  # with more, only the median has rows
+REGIONS_APART = 1.5  # the factor from which their latencies differ
 NEARLY_WORST = 0.8  # of the longest downtime, from which a pool is named with it
 
 
 def user_rows(columns: Columns) -> Iterator[Row]:
-    """Answered, downtime and a closed loop's throughput for each workload, and the waits for each of its functions."""
+    """Availability and a closed loop's throughput for each workload, and the latency of each of its functions."""
     seen = [_users(run) for runs in columns for run in runs]
     is_apart = any(len(users.workloads) > 1 for users in seen)
     workloads = sorted({workload for users in seen for workload in users.workloads}) if is_apart else [""]
     closed = {workload * is_apart for users in seen for workload in users.closed_loops}
     has_faults = any(users.fault_throughputs_ops_s for users in seen)
-    for metric in (ANSWERED, DOWNTIME, THROUGHPUT):
+    for metric in (ANSWERED, THROUGHPUT):
         for workload in workloads:
             if metric != THROUGHPUT or (workload in closed and not has_faults):
                 yield metric_row(str(MetricName(metric).with_labels(workload=workload or None)), columns)
     for workload in sorted(closed) if has_faults else ():
         yield from (_throughput_row(workload, columns, is_calm=is_calm) for is_calm in (True, False))
-    yield from wait_rows(columns, by_workload=is_apart)
-    if any(P50 in run.metrics and not _users(run).percentiles for runs in columns for run in runs):
-        yield from (metric_row(name, columns) for name in (P50, P99))  # an earlier release's run without its history
+    calls = _calls(seen, by_workload=is_apart)
+    for metric in (P50, P99) if len(calls) <= MOST_FUNCTIONS else (P50,):
+        for workload, function in calls:
+            yield metric_row(
+                str(MetricName(metric).with_labels(op=function or None, workload=workload or None)), columns
+            )
 
 
-def detailed_rows(columns: Columns, usual: Sequence[str], named: Sequence[str]) -> list[Row]:
+def _calls(seen: Sequence[Users], *, by_workload: bool) -> list[tuple[str, str]]:
+    """Each workload and function, or "" for one that needs no name. Runs without a history have one for all."""
+    functions: dict[str, set[str]] = {}
+    for users in seen:
+        for pool in users.pools:
+            called = functions.setdefault(pool.workload if by_workload else "", set())
+            called.update(group.function for group in pool.groups if group.function)
+    calls = []
+    for workload, called in sorted(functions.items()):
+        calls += [(workload, function) for function in sorted(called)] if len(called) > 1 else [(workload, "")]
+    return calls or [("", "")]
+
+
+def region_rows(columns: Columns) -> list[Row]:
+    """The median latency of each region of clients. No rows if the regions are alike in every run."""
+    runs = [run for of_variant in columns for run in of_variant]
+    regions = sorted({group.region for run in runs for pool in _users(run).pools for group in pool.groups})
+    names = [str(MetricName(P50).with_labels(region=region)) for region in regions]
+    for run in runs:
+        medians_ms = [run.metrics[name] for name in names if name in run.metrics]
+        if medians_ms and max(medians_ms) > REGIONS_APART * min(medians_ms):
+            return [metric_row(name, columns) for name in names]
+    return []
+
+
+def detailed_rows(columns: Columns, usual: Sequence[str], named: Sequence[str], *, plans: Sequence[Plan]) -> list[Row]:
     """The `user_rows`, the usual metrics that these don't cover, and the named ones; all only if they have a value."""
     rows = list(user_rows(columns))
     covered = {MetricName.parse(row.name).metric for row in rows} | {P50, P99}
     for name in (*(name for name in usual if name not in covered), *named):
         if all(row.name != name for row in rows):
-            rows.append(metric_row(name, columns))
+            row = metric_row(name, columns)
+            rows.append(row._replace(title=with_margin(row.title, name, plans)))
     return [row for row in rows if any(cell.value for cell in row.cells)]
 
 

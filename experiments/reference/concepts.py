@@ -119,7 +119,7 @@ CONCEPTS: dict[str, dict[str, str]] = {
         ),
         "latency": (
             "The time until a request is answered. Metrics such as `latency_p99_ms` leave unanswered requests out. "
-            "Charts, comparisons of users and rows such as `latency p99, all reads` count them as the slowest."
+            "Charts and comparisons of users count them as the slowest."
         ),
         "wait": "Latency, in JSON keys such as `wait_ms`.",
         "strip": "A small chart of when some users' requests failed, or were refused, stale or slow.",

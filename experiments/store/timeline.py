@@ -62,7 +62,7 @@ class Users(msgspec.Struct, frozen=True, kw_only=True):
     """What screens need of the table of users."""
 
     pools: tuple[PoolSteps, ...] = ()
-    percentiles: tuple[Wait, ...] = ()
+    percentiles: tuple[Wait, ...] = ()  # only in earlier releases
     closed_loops: tuple[str, ...] = ()
     fault_throughputs_ops_s: dict[str, float] = {}  # of each of those, while any fault was active
     calm_throughputs_ops_s: dict[str, float] = {}  # outside the faults and their recoveries

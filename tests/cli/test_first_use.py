@@ -35,8 +35,9 @@ def test_a_copy_of_a_workload_that_comes_along_is_one_of_the_users_own(tmp_path)
 
 
 def test_the_outage_of_one_region_stands_beside_the_variants(tmp_path):
-    out = splitbrain("run", write(tmp_path, REGIONS), "--full", store=tmp_path / "runs").out
-    (line,) = (line for line in out.splitlines() if line.startswith("downtime"))
+    file = write(tmp_path, REGIONS + "expect: [downtime_ms < 1h]")
+    out = splitbrain("run", file, "--full", store=tmp_path / "runs").out
+    (line,) = (line for line in out.splitlines() if line.startswith("downtime (late_margin 1s)"))
     assert line.count("for ap-southeast-1") == 2
 
 
@@ -46,7 +47,7 @@ def test_a_table_of_many_figures_fits(tmp_path, monkeypatch, width):
     out = splitbrain("run", write(tmp_path, REGIONS), "--variant", "a", "--full", store=tmp_path / "runs").out
     table = [line for line in out.splitlines() if line.startswith(("clients", "us-east-1", "ap-southeast-1", "all"))]
     assert max(map(len, table)) <= width
-    assert all(head in " ".join(table) for head in ("ops", "unsent", "downtime"))
+    assert all(head in " ".join(table) for head in ("ops", "unsent", "availability"))
 
 
 def test_a_setting_is_explained_by_its_path_too():

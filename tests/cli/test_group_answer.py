@@ -47,7 +47,7 @@ def test_what_broke_is_a_line_a_variant_with_counts(tmp_path: Path) -> None:
 
 @pytest.mark.parametrize(
     ("name", "variants", "copies"),
-    [("a-rather-long-name", 2, 2), ("a-lengthy-name", 12, 12), ("a-rather-long-name", 12, 1)],
+    [("a-rather-long-name", 2, 2), ("a-lengthy-name", 12, 12), ("a-name-that-is-longer-than-most", 12, 1)],
 )
 def test_ids_heads_and_figures_are_whole(tmp_path: Path, name: str, variants: int, copies: int) -> None:
     """If the table of variants is too wide, the values that all share stand once, below it."""
@@ -57,9 +57,10 @@ def test_ids_heads_and_figures_are_whole(tmp_path: Path, name: str, variants: in
     text = shown(tmp_path)
     assert "…" not in text
     words = text.split()
-    assert {f"{number:08x}" for number in range(variants)} | set(names) | {"availability", "downtime"} <= set(words)
+    assert {f"{number:08x}" for number in range(variants)} | set(names) | {"availability", "p99"} <= set(words)
     assert words.count("12,345.6") == variants * 2, "two in the line of a run"
-    assert text.count("12 s") + words.count("12,346/s") == copies * 3, "three in its variant's column"
+    raw = text.partition("Raw metrics")[2]
+    assert raw.count("12 s") + raw.split().count("12,346/s") == copies * 3, "three in its variant's column"
     assert max(len(line.rstrip()) for line in text.splitlines()) <= 80
 
 

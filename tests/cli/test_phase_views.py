@@ -63,4 +63,4 @@ def test_a_closed_loop_is_shown_by_time(tmp_path):
     path = tmp_path / "closed.yaml"
     path.write_text(FILE.replace(", rate: 40/s", ""))
     out = splitbrain("run", path, "--variant", "raft", "--full", store=tmp_path / "runs").out
-    assert re.search(r"^phase +throughput +downtime", out, re.MULTILINE)
+    assert re.search(r"^phase +throughput +latency p50", out, re.MULTILINE)

@@ -176,7 +176,8 @@ def test_why_tells_the_fault_that_caused_a_failure_from_one_that_did_not() -> No
     harmless, two_down = found.faults
     assert two_down.step == "two down"
     assert {"availability", "downtime_ms", "longest_outage_ms"} <= two_down.metrics.keys()
-    assert [name in str(two_down.caused) for name in ("downtime_ms", "longest_outage_ms")] == [True, False]
+    named = [name for name in ("no answers: ", "downtime_ms", "longest_outage_ms") if name in str(two_down.caused)]
+    assert named == ["no answers: "]
     assert harmless.violations == []
     assert harmless.metrics.keys() <= {"latency_p99_ms", "elections"}
 

@@ -41,11 +41,9 @@ SERVED = """
         ended_ns - intended_ns) FILTER (answered AND ended_ns <= 2e9) OVER (PARTITION BY region, function), true)
     FROM read_parquet(?)
 """
-WAITS = """
-    SELECT function, quantile_disc(if(answered, wait_ms, 'inf'), $share),
-        quantile_disc(wait_ms, $share) FILTER (answered)
-    FROM (SELECT *, (return_ns - intended_ns) / 1e6 AS wait_ms FROM read_parquet($history))
-    WHERE intended_ns >= 1e9 AND intended_ns < 6e9 GROUP BY function
+LATENCIES = """
+    SELECT function, quantile_disc((return_ns - intended_ns) / 1e6, $share), count(*) FROM read_parquet($history)
+    WHERE answered AND intended_ns >= 1e9 AND intended_ns < 6e9 GROUP BY function
 """
 
 
@@ -133,20 +131,19 @@ def test_the_charts_of_the_dashboard_agree_with_sql(tmp_path_factory, experiment
 
 @settings(max_examples=EXAMPLES)
 @given(experiment=experiments([OPEN_LOOP, CLOSED_LOOP]))
-def test_the_waits_of_the_page_agree_with_sql(tmp_path_factory, experiment):
+def test_the_latencies_of_the_page_agree_with_sql(tmp_path_factory, experiment):
     folder = tmp_path_factory.mktemp("waits")
     _, page, _ = views_of(folder, experiment)
     (run,) = find_runs(folder, "@last")
     for percent in (50, 99):
         with duckdb.connect() as connection:
             values = {"share": percent / 100, "history": str(run.path / tables.HISTORY)}
-            rows = connection.execute(WAITS, values).fetchall()
+            rows = connection.execute(LATENCIES, values).fetchall()
         assert rows
-        for function, wait_ms, answered_ms in rows:
-            text = "no answer" if wait_ms == math.inf else short_value("latency_p50_ms", wait_ms)
-            if wait_ms == math.inf and answered_ms:
-                text += f" ({short_value('latency_p50_ms', answered_ms)} if answered)"
-            assert f"latency p{percent}, all {function}s {text}" in " ".join(words_of(page))
+        for function, latency_ms, count in rows:
+            if percent == 50 or count >= 100:
+                text = f"latency p{percent}, {function} {short_value('latency_p50_ms', latency_ms)}"
+                assert text in " ".join(words_of(page))
 
 
 def test_an_expectation_between_variants_fails_in_every_view(tmp_path):

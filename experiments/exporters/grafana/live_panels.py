@@ -6,10 +6,11 @@ from splitbrain.experiments.exporters.grafana.panels import Panel, Query, State,
 from splitbrain.experiments.exporters.grafana.promql import RUN, last, quoted
 from splitbrain.experiments.metric_titles import title_of
 from splitbrain.experiments.metrics import metric_definition
+from splitbrain.experiments.overview.margins import with_margin
 from splitbrain.experiments.overview.results import named_metrics
 from splitbrain.experiments.plan import Plan
 
-MAX_NAMED = 11  # metrics that the file names; the panels then fill two rows
+MAX_NAMED = 12  # metrics that the file names; the panels then fill two rows
 _UNITS = {"share": "percentunit", "ms": "ms", "s": "s", "bytes": "decbytes", "ops/s": "ops"}
 _VERDICTS = (State(1, "ok", "green"), State(0, "NOT OK", "red"), State(-1, "none yet", "text"))
 _OF_ONE_RUN = "Expectations between variants, and claims, are judged when the finished group is pushed."
@@ -33,12 +34,13 @@ def live_panels(plans: Sequence[Plan]) -> list[Panel]:
     so_far = Query(f"{_total('splitbrain_run_ok')} or -1 * {_total('splitbrain_run_info')}", "{{run}}")
     verdict = Panel("verdict of each run", "short", (so_far,), kind="stat", states=_VERDICTS, description=_OF_ONE_RUN)
     named = dict.fromkeys((*named_metrics(plans), *(name for plan in plans for name in plan.metrics)))
-    return [verdict, *map(_metric, dict.fromkeys((*_ESTIMATES, "downtime_ms", *list(named)[:MAX_NAMED])))]
+    return [verdict, *(_metric(name, plans) for name in dict.fromkeys((*_ESTIMATES, *list(named)[:MAX_NAMED])))]
 
 
-def _metric(name: str) -> Panel:
+def _metric(name: str, plans: Sequence[Plan]) -> Panel:
     expression, description = _total("splitbrain_run_metric", labels=f"{RUN}, name={quoted(name)}"), ""
     if name in _ESTIMATES:
         expression, description = f"{expression} or {_ESTIMATES[name]}", _ESTIMATED
     unit = _UNITS.get(metric_definition(name).unit, "short")
-    return Panel(title_of(name), unit, (Query(expression, "{{run}}"),), kind="stat", description=description)
+    title = with_margin(title_of(name), name, plans)
+    return Panel(title, unit, (Query(expression, "{{run}}"),), kind="stat", description=description)

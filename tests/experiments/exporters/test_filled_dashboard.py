@@ -247,11 +247,11 @@ def test_a_run_on_ray_fills_a_dashboard_while_it_runs_and_afterwards(folder, ser
     options = {"scraped": f"--metrics-port={scraped_port}", "written": f"--remote-write={server.url}"}
     command = ["-m", "splitbrain", "run", file, "--fabric=ray", f"--store={tmp_path}", *map(options.get, ways)]
     with subprocess.Popen([sys.executable, *command], stdout=subprocess.DEVNULL) as process:
-        while set(empty_panels(View(early, server))) - {"downtime"}:
+        while empty_panels(View(early, server)):
             assert process.poll() is None, View(early, server).panels()
             time.sleep(0.5)
         running, _ = pushed(tmp_path)
-        assert set(empty_panels(View(running, server))) <= {"downtime"}
+        assert not empty_panels(View(running, server))
         assert running["time"]["to"] == "now" or find_runs(tmp_path, "@last")[0].state != "running"
     (run,) = find_runs(tmp_path, "@last")
     watched = View(early, server).panels()
