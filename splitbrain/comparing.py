@@ -1,18 +1,27 @@
 """`compare`: the command of that name, for scripts and notebooks."""
 
+from __future__ import annotations
+
 from collections.abc import Iterator, Sequence
 from html import escape
 from io import StringIO
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from splitbrain.cluster.user_imports import UserImports
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.compare import builder, comparison, named, sides
 from splitbrain.experiments.compare.answer import result
 from splitbrain.experiments.compare.by_phase.user_table import user_table
+from splitbrain.experiments.compare.design_table import design_table
 from splitbrain.experiments.compare.document import document_of
+from splitbrain.experiments.compare.titles import name_sides
+from splitbrain.experiments.notebook.design_frame import design_frame, require_pandas
+from splitbrain.experiments.store.lost import lost_runs
 from splitbrain.results import Run, Runs
+
+if TYPE_CHECKING:
+    import pandas
 
 FRAME_HEIGHT_PX = 900
 OWN_LINKS = '<base href="about:srcdoc">'  # without it, a link to `#checks` would load the notebook into the frame
@@ -70,6 +79,17 @@ class Comparison:
         """
         return [cell for part in self._compared.with_released_titles().parts for cell in _window_cells(part)]
 
+    def to_frame(self) -> pandas.DataFrame:
+        """The table of designs, with a row for each side.
+
+        The columns are `design` (its title), `point` (the variant, if the sides share several), each setting that
+        differs by its path, the numbers of the command's table, and `outcome` (against the baseline). Settings sort by
+        size. A number is in its metric's unit, and may be a lower bound. A check has the share of runs that fail it.
+
+        Raises: ImportError without pandas.
+        """
+        return design_frame(design_table(self._compared))
+
     def to_json(self) -> dict[str, Any]:
         """What `splitbrain compare --json` prints, as plain values."""
         return document_of(self._compared)
@@ -87,8 +107,8 @@ def compare(
     Args:
         runs: the sides. Each is a result of `run`, a `Run`, a list of runs, or a name in the store such as a tag or
             `@last-group`. One side alone is split by its variants and matrix points; an experiment without any is
-            compared with its previous group, `NAME~1`.
-        baseline: the side to compare all with: a variant, a value of `group_by`, or a name in the store.
+            compared with its previous group, `NAME~1`. A selection of `load_runs` alone is split into its designs.
+        baseline: the side to compare all with: a variant, a setting such as "fsync=1ms", or a name in the store.
         group_by: split the runs by this setting, such as "system.raft.pre_vote".
         metrics: judge only these, such as ["latency_p99_ms"].
         store: the folder in which names are looked up.
@@ -97,18 +117,37 @@ def compare(
         BadRequest: there are fewer than two sides, or an argument is wrong.
         StoreError: a name is not in the store, or a run can't be read.
     """
-    given = [_side(side) for side in runs]
     metrics = [metrics] if isinstance(metrics, str) else list(metrics)
     with UserImports():
-        found, lost = named.select_sides(Path(store), given, group_by=group_by, baseline=baseline)
+        found, lost = _select(runs, Path(store), group_by=group_by, baseline=baseline)
         return Comparison(builder.compare_sides(found, metrics=metrics).with_lost(lost), found, metrics)
+
+
+def frame_of(runs: Runs, *, metrics: Sequence[str], baseline: str | None) -> pandas.DataFrame:
+    """See `Runs.to_frame`."""
+    require_pandas()
+    metrics = [metrics] if isinstance(metrics, str) else list(metrics)
+    with UserImports():
+        found, _ = _select([runs], runs.runs[0].stored.path.parent, group_by=None, baseline=baseline)
+        if len(found) > 1:
+            return design_frame(design_table(builder.compare_sides(found, metrics=metrics, with_shift=False)))
+        table = design_table(builder.compare_sides([found[0], found[0]], metrics=metrics, with_shift=False))
+        frame = design_frame(table).head(1)  # only a comparison has a table, so the design met itself
+        return frame.assign(design=name_sides(found).titles[0])
+
+
+def _select(runs: Sequence[object], store: Path, *, group_by: str | None, baseline: str | None) -> named.Selected:
+    if len(runs) == 1 and isinstance(runs[0], Runs) and not runs[0].group and group_by is None:
+        stored = [run.stored for run in runs[0].runs]
+        return named.Selected(named.sides_of_runs(store, stored, baseline=baseline), lost_runs(stored))
+    return named.select_sides(store, [_side(side) for side in runs], group_by=group_by, baseline=baseline)
 
 
 def _side(given: object) -> sides.Runs | str:
     if isinstance(given, str | Path):
         return str(given)
     if isinstance(given, Runs):
-        return sides.Runs(given.group, [run.stored for run in given.runs])
+        return sides.Runs(given.group or given.runs[0].stored.origin.run, [run.stored for run in given.runs])
     runs = [given] if isinstance(given, Run) else given
     if not isinstance(runs, Sequence) or not runs or not all(isinstance(run, Run) for run in runs):
         raise BadRequest(

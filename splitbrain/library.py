@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from numbers import Integral
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -210,26 +210,88 @@ def _names_runs(store: Path, name: str) -> bool:
         return False
 
 
-def load_runs(name: str | Path, *, store: str | Path = "runs") -> Runs:
+def load_runs(
+    name: str | Path | Sequence[str | Path] | None = None,
+    *names: str | Path,
+    store: str | Path = "runs",
+    experiment: str | None = None,
+    variant: str | Sequence[str] = (),
+    fabric: str | None = None,
+    group: str | None = None,
+    state: str | None = None,
+    tag: str | Sequence[str] = (),
+    ok: bool | None = None,
+    since: str | None = None,
+    where: str | None = None,
+) -> Runs:
     """Recorded runs, as `run` returned them. Reading them executes none of the Python files that they name or hold.
 
     A group that lacks runs is not `ok`. It has no `expect` or `claims`, nor has a single run out of a group.
 
-    Args:
-        name: as for `splitbrain show`: an experiment (its last group), `NAME~1`, the id of a group or a sweep,
-            `@last-group`, a tag (all its runs), or a name that `load_run` takes.
-        store: the folder that holds the runs.
+    Several names, or filters, give a selection: its `group` is empty, and `compare` and `to_frame` split it into its
+    designs. With filters, it has no `expect` or `claims`. Without a name or a filter, it has all runs of the store.
 
-    Raises: StoreError if the name matches nothing or is ambiguous, or a run can't be read.
+    Args:
+        name: as for `splitbrain show`: an experiment (its last group; with filters, all), `NAME~1`, the id of a group
+            or a sweep, `@last-group`, a tag (all its runs), or a name that `load_run` takes. Or a list of such names.
+        names: more of them.
+        store: the folder that holds the runs.
+        experiment: only its runs. This, `variant`, `fabric`, `group`, `state`, `tag` and `ok` are the filters of
+            `splitbrain list`.
+        since: only runs since then, such as "7d" or "2026-11-25".
+        where: only runs that fit this condition, such as "cluster.fsync>=5ms AND availability < 0.99".
+
+    Raises:
+        BadRequest: a filter is wrong, or no run matches.
+        StoreError: a name matches nothing or is ambiguous, or a run can't be read.
     """
+    from splitbrain.experiments.store.filters import NO_FILTER, RunFilter, select_runs
+
+    given = [*_as_list(name), *_as_list(names)]
+    if name is not None and not given:
+        raise BadRequest("the list of names is empty; to load all runs, leave it out")
+    filters = RunFilter(
+        experiment=experiment,
+        variant=tuple(_as_list(variant)),
+        fabric=fabric,
+        group=group,
+        state=state,
+        tags=tuple(_as_list(tag)),
+        ok=ok,
+        since=since,
+        where=where,
+    )
+    if given and filters == NO_FILTER:
+        parts = [_load_named(text, Path(store)) for text in dict.fromkeys(given)]
+        return parts[0] if len(given) == 1 else _selection(parts)
+    with UserImports():
+        found = [select_runs(Path(store), filters, text) for text in given] or [select_runs(Path(store), filters)]
+    runs = [Run(stored) for of_name in found for stored in of_name]
+    return _selection([Runs(runs, "", all(run.ok for run in runs), ())])
+
+
+def _as_list(names: object) -> list[str]:
+    if names is None:
+        return []
+    return list(map(str, names)) if isinstance(names, list | tuple | set) else [str(names)]
+
+
+def _selection(parts: Sequence[Runs]) -> Runs:
+    """The runs of all parts, each once."""
+    runs = {run.stored.path: run for part in parts for run in part.runs}
+    expect = tuple(line for part in parts for line in part.expect)
+    claims = tuple(claim for part in parts for claim in part.claims)
+    return Runs(list(runs.values()), "", all(part.ok for part in parts), expect, claims)
+
+
+def _load_named(name: str, store: Path) -> Runs:
     from splitbrain.experiments.judge.group import judgement_of
     from splitbrain.experiments.store import find_runs
     from splitbrain.experiments.store.lost import lost_runs, names_group
     from splitbrain.experiments.store.marks import read_marks
 
-    name = str(name)
     with UserImports():
-        found = find_runs(Path(store), name)
+        found = find_runs(store, name)
         first = found[0]
         if len(found) == 1 and first.origin.group_size != 1 and not names_group(name, first):
             return Runs([Run(first)], first.origin.run, Run(first).ok, ())

@@ -9,6 +9,7 @@ from splitbrain.cluster.user_imports import UserImports
 
 if TYPE_CHECKING:
     import duckdb
+    import pandas
 
     from splitbrain.checking import Checked
     from splitbrain.experiments.checkers.verdict import Verdict
@@ -155,14 +156,15 @@ class Runs(NamedTuple):
     """
 
     runs: list[Run]  # one for each variant, matrix point and seed
-    group: str  # the name by which commands find these runs
+    group: str  # the name by which commands find these runs; empty for a selection of `load_runs`
     ok: bool  # all checks and expectations hold, in every run and for all together
     expect: Sequence[GroupExpected]  # the expectations on several runs together
     claims: Sequence[JudgedClaim] = ()  # statements of a text, each with the measured value
 
     def __repr__(self) -> str:
         good = sum(run.ok for run in self.runs)
-        return f"<group {self.group}: {good} of {len(self.runs)} runs ok{'' if self.ok else ', not ok as a whole'}>"
+        name = f"group {self.group}" if self.group else "selection"
+        return f"<{name}: {good} of {len(self.runs)} runs ok{'' if self.ok else ', not ok as a whole'}>"
 
     def history(self) -> duckdb.DuckDBPyRelation:
         """One row per operation, from all runs."""
@@ -182,6 +184,19 @@ class Runs(NamedTuple):
 
         return summary_rows([run.stored for run in self.runs])
 
+    def to_frame(self, *, metrics: Sequence[str] = (), baseline: str | None = None) -> pandas.DataFrame:
+        """The table of designs, as `Comparison.to_frame` gives it for `compare` of these runs. One design is enough.
+
+        Args:
+            metrics: the columns, in place of the usual ones.
+            baseline: the design that the outcomes refer to, such as "fsync=1ms"; by default the first or oldest.
+
+        Raises: ImportError without pandas, and the errors of `compare`.
+        """
+        from splitbrain.comparing import frame_of
+
+        return frame_of(self, metrics=metrics, baseline=baseline)
+
     def scenarios(self) -> list[dict[str, Any]]:
         """One row per cell of the table of designs under scenarios; none unless several scenarios or places ran.
 
@@ -198,19 +213,11 @@ class Runs(NamedTuple):
         return [run.verdicts for run in self.runs]
 
     def plot(self, metric: str = "latency_p50_ms") -> Plot:
-        """A plot of one metric with a dot per run, grouped by variant and matrix point."""
-        from splitbrain.experiments.metric_titles import title_with_unit
-        from splitbrain.experiments.metrics.reading import is_lower_bound
-        from splitbrain.experiments.notebook.plots import spread
-        from splitbrain.experiments.plan import point_name
+        """A plot of one metric with a dot per run, and a row for each design, named as `compare` names it."""
+        from splitbrain.experiments.notebook.design_plot import design_plot
 
-        groups: dict[str, list[float | None]] = {}
-        bounds: dict[str, list[bool]] = {}
-        for run in self.runs:
-            name = point_name(run.stored.plan)
-            groups.setdefault(name, []).append(run.metrics.get(metric))
-            bounds.setdefault(name, []).append(is_lower_bound(metric, run.metrics))
-        return spread(title_with_unit(metric), groups, bounds=bounds)
+        with UserImports():
+            return design_plot([run.stored for run in self.runs], metric)
 
     def _relation(self, table: str) -> duckdb.DuckDBPyRelation:
         from splitbrain.experiments.notebook.frames import relation

@@ -16,7 +16,7 @@ MODULES = ("splitbrain", *(f"splitbrain.{name}" for name in ("nodes", "faults", 
 FIELDS = "*"
 MEMBERS: dict[str, str] = {
     "Service": "settings_type at_most_once any_order request call spawn sleep promise first",
-    "Comparison": "verdict text users windows to_json",
+    "Comparison": "verdict text users windows to_frame to_json",
     "Promise": "done end",
     "Failed": "__init__",
     "Workload": "* call",
