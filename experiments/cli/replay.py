@@ -54,7 +54,7 @@ from splitbrain.experiments.run.request import Changes, plans_of
 from splitbrain.experiments.run.shared_state import note_on
 from splitbrain.experiments.run.trial import try_plan
 from splitbrain.experiments.store import StoredRun
-from splitbrain.experiments.store.user_code import kept_hashes
+from splitbrain.experiments.store.program_hashes import kept_hashes
 
 LONG = 400  # characters
 

@@ -47,7 +47,7 @@ class DesignTable(NamedTuple):
             "title": row.title,
             "letter": row.letter,
             "point": row.point,
-            "runs": [run.origin.run for run in row.runs],
+            "seeds": sorted({run.plan.seed for run in row.runs}),
             "settings": {setting.path: setting.values[index] for setting in self.settings},
             "values": {name: value.number for name, value in values.items()},
             "texts": {name: value.whole_text for name, value in values.items()},

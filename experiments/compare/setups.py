@@ -12,7 +12,8 @@ from splitbrain.experiments.plan.scenarios import design_of, design_point, scena
 from splitbrain.experiments.plan.setting_texts import FAULTS, setting_text, setting_texts
 from splitbrain.experiments.scenario import is_under_chaos
 from splitbrain.experiments.store import StoredRun
-from splitbrain.experiments.store.user_code import code_hashes, kept_hashes
+from splitbrain.experiments.store.program_hashes import kept_hashes
+from splitbrain.experiments.store.user_code import code_hashes
 
 CODE = "code."  # before the name of one of the user's files
 HASH_DIGITS = 7

@@ -10,7 +10,7 @@ from splitbrain.cluster.user_class import local_path
 from splitbrain.cluster.whole_files import write_atomically
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.spec.program_command import files_of
-from splitbrain.experiments.store.user_code import HASHES, kept_hashes
+from splitbrain.experiments.store.program_hashes import HASHES, kept_hashes
 
 
 def keep_hashes(folder: Path, plan: Plan) -> None:

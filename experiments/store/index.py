@@ -235,10 +235,8 @@ def _stamp(folder: str) -> Stamp | None:
 
 def entry_of(folder: str) -> Entry:
     """Read a run's entry from its folder. The lock is not checked, so a run in progress appears as cut off."""
-    from splitbrain.experiments.store.user_code import (
-        code_hashes,
-        kept_hashes,
-    )  # lazy: a current index needs no classes
+    from splitbrain.experiments.store.program_hashes import kept_hashes  # lazy: a current index needs no classes
+    from splitbrain.experiments.store.user_code import code_hashes
 
     try:
         description = read_description(folder)

@@ -5,15 +5,12 @@ from pathlib import Path
 
 import msgspec
 
-from splitbrain.cluster.processes.hashes import HASHES_FILE
-from splitbrain.cluster.processes.logs import FOLDER
 from splitbrain.cluster.user_class import Source, is_current, keep_copy, loaded_sources
 from splitbrain.experiments.decoding import decode_json
 from splitbrain.experiments.store import checksums
 from splitbrain.experiments.store.errors import StoreError
 
 CODE = "code.json"
-HASHES = Path(FOLDER, HASHES_FILE)  # of the files of a program
 
 
 class OwnCode(msgspec.Struct, frozen=True):
@@ -75,14 +72,6 @@ def code_hashes(folder: Path) -> dict[str, str]:
             sources = {Path(source.path).name: source for source in code.files}
             sources |= {f"{name.replace('.', '/')}.py": source for name, source in code.modules.items()}
             return {name: checksums.sha256(msgspec.json.encode(source.text))[:16] for name, source in sources.items()}
-    return {}
-
-
-def kept_hashes(folder: Path) -> dict[str, str]:
-    """The hashes in a run's folder, by path. Real servers in virtual time have those of all that they executed."""
-    with suppress(OSError):
-        lines = (line.partition("  ") for line in (folder / HASHES).read_text(errors="replace").splitlines())
-        return {path: kept for kept, _, path in lines}
     return {}
 
 

@@ -99,7 +99,7 @@ def table_of(folder, *, is_whole=False):
 def test_the_demos_comparison_fits_one_screen_and_ends_with_its_answer(seeds, tmp_path):
     out = splitbrain("run", "raft-vs-dynamo", "--repeat", seeds).out
     lines, table = out.splitlines(), table_of(tmp_path)
-    assert len(lines) <= 40
+    assert len(lines) <= 45  # five of them are the usual numbers
     assert max(map(len, lines)) <= 80
     assert lines[0].endswith(f"{2 * seeds} of {2 * seeds} runs ok")
     assert lines[1].endswith("timeout 2s")

@@ -61,7 +61,9 @@ def design_of(row, made):
 @pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.long) for seed in range(1, 20))])
 def test_a_week_of_runs_has_a_row_for_each_design_with_the_medians_of_its_seeds(seed, tmp_path, command):
     made = a_week(seed, tmp_path, command)
-    table = command("compare", "--since", "1d", "--json").document["table"]
+    document = command("compare", "--since", "1d", "--json").document
+    table = document["table"]
+    assert sum(len(side["runs"]) for side in document["sides"]) == sum(map(len, made.values()))
     designs = [design_of(row, made) for row in table["rows"]]
     assert designs == sorted(made, key=lambda design: (design[0], FSYNCS.index(design[1]), TIMEOUTS.index(design[2])))
     assert table["settings"] == [path for at, path in enumerate(PATHS) if len({design[at] for design in made}) > 1]
@@ -69,7 +71,7 @@ def test_a_week_of_runs_has_a_row_for_each_design_with_the_medians_of_its_seeds(
     assert [row["outcome"] for row in table["rows"]].count("baseline") == 1
     for row, design in zip(table["rows"], designs, strict=True):
         runs = made[design].values()
-        assert len(row["runs"]) == len(runs)
+        assert row["seeds"] == sorted(made[design])
         for name in ("availability", "latency_p50_ms", "latency_p99_ms"):
             assert row["values"][name] == pytest.approx(median(run["metrics"][name] for run in runs))
     most = max(row["values"]["availability"] for row in table["rows"])
@@ -99,6 +101,13 @@ def test_run_sweep_show_and_compare_have_one_table_whose_outages_are_those_of_th
             assert re.search(rf"{re.escape(timeout)} +no answers for {length}", cells)
 
 
+def runs_of(row, document):
+    def has_settings(run):
+        return all(str(run["params"][path]) == value for path, value in row["settings"].items())
+
+    return list(filter(has_settings, document["runs"]))
+
+
 def test_thirty_sides_fit_the_width_and_keep_every_loss_and_failed_check(tmp_path, command):
     matrix = {
         "system.dynamo.w": [1, 2, 3],
@@ -110,10 +119,9 @@ def test_thirty_sides_fit_the_width_and_keep_every_loss_and_failed_check(tmp_pat
     file = write(tmp_path, experiment(matrix=matrix, chaos=wipe, duration="2s", warm_up="0s", **keys))
     document = command("run", file, "--jobs", 1, "--json").document
     rows, screen = document["verdict"]["table"]["rows"], command("compare").out
-    runs = {run["run"]: run for run in document["runs"]}
     assert len(rows) == 30
     for row in rows:
-        (run,) = (runs[name] for name in row["runs"])
+        (run,) = runs_of(row, document)
         lost = sum(harm["count"] for harm in run["harms"] if harm["kind"] == "lost")
         assert (row["values"]["writes lost"], row["texts"]["check set"]) == (lost, "fails")
     assert "writes" in screen
@@ -130,9 +138,8 @@ def test_under_scenarios_a_harm_is_that_of_the_worst_failure(tmp_path, command):
     }
     file = write(tmp_path, experiment(nodes=1, chaos=[], scenarios=scenarios, matrix={"cluster.fsync": list(FSYNCS)}))
     document = command("run", file, "--jobs", 1, "--json").document
-    runs = {run["run"]: run["metrics"] for run in document["runs"]}
     for row in document["verdict"]["table"]["rows"]:
-        assert row["values"]["availability"] == min(runs[name]["availability"] for name in row["runs"])
+        assert row["values"]["availability"] == min(run["metrics"]["availability"] for run in runs_of(row, document))
         assert all(row["texts"][name].endswith("(long)") for name in ("availability", "no_answers_ms"))
 
 
