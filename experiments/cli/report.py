@@ -1,20 +1,22 @@
 """`splitbrain report`: a run, a group or a comparison as one self-contained HTML page."""
 
 import re
-import shlex
 import webbrowser
 from collections.abc import Sequence
 from pathlib import Path
+from typing import Any, NamedTuple
 
 import click
 from rich.console import Console
 
 from splitbrain.cluster.whole_files import write_atomically, write_output
 from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.cli.filter_options import filter_in, filter_options
 from splitbrain.experiments.cli.last_group import last_group
 from splitbrain.experiments.cli.output import Answer, answering, store_option
+from splitbrain.experiments.cli.report_commands import compare_command, group_command, pinned
 from splitbrain.experiments.compare import Runs
-from splitbrain.experiments.compare.tagged import newest
+from splitbrain.experiments.compare.named import select_sides
 from splitbrain.experiments.exporters.files import writing
 from splitbrain.experiments.report import bundle
 from splitbrain.experiments.report.commands import run_commands
@@ -23,6 +25,7 @@ from splitbrain.experiments.report.page import Page
 from splitbrain.experiments.report.run_page import run_page
 from splitbrain.experiments.short_path import near
 from splitbrain.experiments.store import StoredRun, find_runs
+from splitbrain.experiments.store.filters import NO_FILTER, RunFilter
 from splitbrain.experiments.store.lost import lacks_others, lost_runs
 from splitbrain.experiments.store.source import opened
 
@@ -32,19 +35,37 @@ SHORT_RUN = 10_000  # messages; recording the steps of such a run takes about tw
 LINKED = bundle.MOST_RUNS  # the released name
 
 
+class _Subject(NamedTuple):
+    """What a page is about."""
+
+    sides: Sequence[Runs]
+    lost: Sequence[str]
+    commands: dict[str, str]
+    path: Path  # without -o
+    is_run: bool = False
+
+
 @click.command
 @click.argument("names", metavar="[RUN|GROUP|FILE] [OTHER...]", nargs=-1)
 @click.option("-o", "--out", type=click.Path(path_type=Path, dir_okay=False), help="Write the page there.")
 @click.option("--open", "show", is_flag=True, help="Open it in the browser.")
 @click.option("--steps", is_flag=True, help="Add the steps of one simulated run. This executes the run's own code.")
+@click.option(
+    "--baseline", metavar="NAME", help="Compare all with this: a tag, a run, a group, or a side such as fsync=1ms."
+)
+@click.option(
+    "--metric", "metrics", metavar="NAME", multiple=True, help="Compare by this metric alone; may be repeated."
+)
+@filter_options
 @store_option
 @answering
-def report(names: Sequence[str], *, out: Path | None, show: bool, steps: bool, store: Path) -> Answer:
+def report(names: Sequence[str], *, out: Path | None, show: bool, steps: bool, store: Path, **chosen: Any) -> Answer:
     """Make one HTML page of a run, of a group, or of a comparison with the first.
 
     A name is a run (a folder, an id, a unique prefix, @last, @last~1) or a group (@last-group, the default). The page
     needs no other files. Without -o it goes into the run's folder, or beside the runs in the store. A group is
-    compared by its variants. A comparison holds the pages of its runs, so it can be mailed as one file.
+    compared by its variants. A comparison holds the pages of its runs, so it can be mailed as one file. With
+    the filters of `list`, each design among the matching runs is a side, as in `compare`.
 
     A counterexample or another experiment file is run, and gets a page beside it to step through. A short run of
     built-in systems that fails a check gets its steps without --steps.
@@ -53,21 +74,56 @@ def report(names: Sequence[str], *, out: Path | None, show: bool, steps: bool, s
     splitbrain report @last --open
     splitbrain report -o group.html
     splitbrain report @last-group~1 @last-group
+    splitbrain report --experiment failover --since 7d
     """
-    names = names or [last_group(store)]
+    filters, baseline, metrics = filter_in(chosen), chosen.get("baseline"), chosen.get("metrics", ())
+    is_chosen = filters != NO_FILTER or baseline is not None
+    if not names and filters == NO_FILTER:
+        names = [last_group(store)]
     if len(names) == 1 and Path(names[0]).suffix in (".yaml", ".yml"):
+        if is_chosen or metrics:
+            raise BadRequest("filters, --baseline and --metric are for stored runs; name a run or a group")
         path = out or Path(names[0]).with_suffix(".html")
         return _written(_file_page(names[0], store), path, is_named=out is not None, show=show)
-    runs_by_name = [newest(find_runs(store, name), [name] if len(names) > 1 else []) for name in names]
-    sides = [_side(runs, name) for name, runs in zip(names, runs_by_name, strict=True)]
-    lost = [line for name, runs in zip(names, runs_by_name, strict=True) for line in lost_runs(runs, name)]
-    if steps and (len(sides) > 1 or _is_group(sides[0])):
+    if is_chosen or len(names) > 1:
+        subject = _comparison(store, names, filters, baseline=baseline, metrics=metrics)
+    else:
+        subject = _run_or_group(store, names[0], metrics)
+    if steps and not subject.is_run:
         raise BadRequest("--steps shows one run; name it alone, such as @last")
-    path = out or _default_path(sides, store)
+    if metrics and len(subject.sides) == 1:
+        raise BadRequest("--metric chooses what is compared, and these runs are of one design; name others too")
+    runs = [run for side in subject.sides for run in side.runs]
+    path = out or subject.path
     with writing(path.absolute()):
-        page = _comparison(sides, names, lost) if len(sides) > 1 else _page(sides[0], lost, steps=steps)
-    ids = [run.origin.run for side in sides for run in side.runs]
-    return _written(page, path, is_named=out is not None, show=show, ids=ids, lost=lost)
+        if subject.is_run:
+            page = _run_page(runs[0], steps=steps)
+        else:
+            page = bundle.with_runs(subject.sides, subject.commands, lost=subject.lost, metrics=metrics)
+    ids = [run.origin.run for run in runs]
+    return _written(page, path, is_named=out is not None, show=show, ids=ids, lost=subject.lost)
+
+
+def _comparison(
+    store: Path, names: Sequence[str], filters: RunFilter, *, baseline: str | None, metrics: Sequence[str]
+) -> _Subject:
+    """The sides of `compare`. Those that differ in nothing go by their ids, since @last moves with the next run."""
+    command = compare_command(store, names, filters, baseline=baseline, metrics=metrics)
+    if filters == NO_FILTER and baseline is None:
+        names = [pinned(store, name) for name in names]
+    sides, lost = select_sides(store, names, filters, baseline=baseline)
+    ids = dict.fromkeys(runs[0].origin.run if len(runs) == 1 else runs[0].origin.group for _, runs in sides)
+    name = re.sub(r"[^a-z0-9]+", "-", "-".join(ids).lower()).strip("-")[:NAME_LENGTH]
+    return _Subject(sides, lost, command if len(sides) > 1 else {}, store / f"compare-{name}.html")
+
+
+def _run_or_group(store: Path, name: str, metrics: Sequence[str]) -> _Subject:
+    runs = find_runs(store, name)
+    lost = lost_runs(runs, name)
+    if len(runs) == 1 and not lacks_others(runs[0], name):
+        return _Subject([Runs(name, runs)], lost, {}, runs[0].path / REPORT, is_run=True)
+    path = store / f"report-{runs[0].origin.group}.html"
+    return _Subject(sides_of_group(runs, lost), lost, group_command(store, name, metrics), path)
 
 
 def _written(
@@ -92,38 +148,7 @@ def _written(
     return Answer({"report": str(path), "bytes": len(html), "runs": ids, "lost": lost}, view)
 
 
-def _side(runs: Sequence[StoredRun], name: str) -> Runs:
-    """Label runs with their run or group id, which unlike @last does not change with later runs."""
-    origin = runs[0].origin
-    return Runs(origin.run if len(runs) == 1 and not lacks_others(runs[0], name) else origin.group, runs)
-
-
-def _is_group(side: Runs) -> bool:
-    return side.name == side.runs[0].origin.group
-
-
-def _default_path(sides: Sequence[Runs], store: Path) -> Path:
-    """The default path of a page."""
-    first = sides[0]
-    if len(sides) > 1:
-        name = re.sub(r"[^a-z0-9]+", "-", "-".join(side.name for side in sides).lower()).strip("-")[:NAME_LENGTH]
-        return store / f"compare-{name}.html"
-    return store / f"report-{first.name}.html" if _is_group(first) else first.runs[0].path / REPORT
-
-
-def _comparison(sides: Sequence[Runs], names: Sequence[str], lost: Sequence[str]) -> Page:
-    """The page of a comparison. A tag or an experiment keeps its name, which is more informative than an id."""
-    named = [side if name[0] == "@" else Runs(name, side.runs) for side, name in zip(sides, names, strict=True)]
-    command = {"The same in a terminal": shlex.join(["splitbrain", "compare", *(side.name for side in named)])}
-    return bundle.with_runs(named, command, lost=lost)
-
-
-def _page(side: Runs, lost: Sequence[str], *, steps: bool) -> Page:
-    """The page of a run or a group."""
-    if _is_group(side):
-        command = {"The same in a terminal": shlex.join(["splitbrain", "show", side.name])}
-        return bundle.with_runs(sides_of_group(side.runs, lost), command, lost=lost)
-    stored = side.runs[0]
+def _run_page(stored: StoredRun, *, steps: bool) -> Page:
     with opened(stored) as source:
         page = run_page(source, run_commands(source))
     if not steps and not _is_short_failure(stored):

@@ -5,7 +5,6 @@ results.py        the overview of a run or a group
 grid.py           its metrics as a table in the terminal
 metric_lines.py   those of them that `run` shows
 heads.py          a design's name with its first leaders
-curve.py          its curve, if a numeric setting varies
 fitting.py        the size of a screen
 user_rows.py      its rows on answers, latencies and errors
 margins.py        the margin that stands beside a downtime

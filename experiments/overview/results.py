@@ -22,7 +22,6 @@ from splitbrain.experiments.overview.check_results import (
     other_expectations,
     result_word,
 )
-from splitbrain.experiments.overview.curve import Curve, curve_of
 from splitbrain.experiments.overview.expectations import expectation_words
 from splitbrain.experiments.overview.fault_titles import fault_titles
 from splitbrain.experiments.overview.readings import (
@@ -74,7 +73,6 @@ class Overview(NamedTuple):
     reasons: tuple[Row, ...] = ()  # the requests that were refused or failed, by reason
     faults: Mapping[str, str] = {}  # by label: `n1 crashed at 20 s`
     axes: Mapping[str, Sequence[str]] = {}  # if the variants are points of a matrix: their values of each setting
-    curve: Curve | None = None
     named: Sequence[str] = ()  # the metrics that the files expect, claim or define
 
     @property
@@ -111,7 +109,6 @@ def overview(variants: Mapping[str, Sequence[Run]], *, total: int = 0, is_group_
         reasons=tuple(reason_rows(columns)),
         faults=fault_titles(summary for _, summary in runs),
         axes=axes_of(variants),
-        curve=curve_of(variants, named) if len(variants) > 1 else None,
         named=list(dict.fromkeys((*named, *own_among(name for _, run in runs for name in run.metrics)))),
     )
 

@@ -33,7 +33,7 @@ def with_runs(
     sides: Sequence[Runs], commands: dict[str, str], *, lost: Sequence[str] = (), metrics: Sequence[str] = ()
 ) -> Page:
     """`sides_page` with the runs' pages, or `survival_page`. An unreadable run is only counted. Raises DamagedRun."""
-    if not metrics and (survival := survival_page(sides, commands, stored_scene, pages={}, lost=lost)):
+    if survival := survival_page(sides, commands, stored_scene, pages={}, lost=lost, metrics=metrics):
         return survival
     runs = by_interest(sides)
     chosen = runs[:MOST_RUNS]
@@ -97,7 +97,7 @@ def _left_out(total: int, *, chosen: int, drawn: int, included: int) -> Iterator
     """Sentences on the runs that the file holds less of."""
     if chosen < total:
         yield (
-            f"The sentences and tables count all {total:,} runs. To keep this file small, its charts over time and its "
+            f"The results and tables count all {total:,} runs. To keep this file small, its charts over time and its "
             f"pages of runs cover only {chosen}, seeds with failures first."
         )
     if drawn < chosen:

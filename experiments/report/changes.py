@@ -10,6 +10,8 @@ from splitbrain.experiments.compare.outcome import Outcome, verdicts_of
 from splitbrain.experiments.metric_name import MetricName
 from splitbrain.experiments.metric_titles import title_of
 from splitbrain.experiments.overview.formatting import duration
+from splitbrain.experiments.overview.margins import with_margin
+from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.report import verdicts
 from splitbrain.experiments.report.axes import Axis, category_axis, grid_line
 from splitbrain.experiments.report.markup import Child, Markup, h, with_code
@@ -18,6 +20,7 @@ from splitbrain.experiments.report.users_view import every_user
 from splitbrain.experiments.report.words import SIGNS, State, table
 
 STATES: dict[str, State] = {"worse": "bad", "better": "ok"}
+MOST_DETAILED = 40  # sides that get tables of their own changes
 NAMED_SIDES = 4  # the most in a page's header
 MEDIANS = "Values are medians over the seeds, with their range."
 TRADE_OFF = "Trade-off"
@@ -58,6 +61,11 @@ def warnings(comparison: Comparison) -> list[Markup]:
     return [h("p", with_code(f"{text[0].upper()}{text[1:]}."), cls="note caveat") for text in comparison.warnings]
 
 
+def requested(comparison: Comparison) -> list[Child]:
+    """The metrics that are compared, with their intervals."""
+    return _headed(comparison, lambda part, of: [_metrics(part, part.shown, of, _plans(comparison))])
+
+
 def details(comparison: Comparison) -> list[Markup]:
     """The details of a comparison, collapsed."""
     users = every_user(comparison)
@@ -93,7 +101,8 @@ def _against(comparison: Comparison, of: str) -> str:
 
 def _headed(comparison: Comparison, content: Callable[[Comparison, str], Child]) -> list[Child]:
     """The content for each point and side that has any, under a heading if there are several."""
-    contents = [(_against(part, of), content(part, of)) for part, of in comparison.tables]
+    detailed = {side.letter for side in comparison.sides[:MOST_DETAILED]}
+    contents = [(_against(part, of), content(part, of)) for part, of in comparison.tables if of in detailed]
     if len(contents) == 1:
         return [body for _, body in contents if body]
     return [[h("h3", title, style="margin-top:24px"), body] for title, body in contents if body]
@@ -111,12 +120,14 @@ def _values(row: MetricRow) -> list[Child]:
 def _changes(comparison: Comparison) -> Markup:
     """The section with each side's metrics against those of the baseline."""
     parts: list[Child] = [h("p", MEDIANS, cls="lead")]
-    parts += _headed(comparison, lambda part, of: [_metrics(part, part.shown, of)])
+    if len(comparison.sides) > MOST_DETAILED:
+        parts.append(h("p", f"These are the first {MOST_DETAILED} of {len(comparison.sides)} sides.", cls="note"))
+    parts += requested(comparison)
     footnotes = dict.fromkeys(wording.footnote(part, of) for part, of in comparison.tables)
     parts += [h("p", note, cls="note") for note in footnotes if note]
     parts += [h("p", f"Note: {note}", cls="note") for note in comparison.notes]
     if others := {row.name for row in _others(comparison)}:
-        tables = _headed(comparison, lambda part, of: _metrics(part, _others(part), of))
+        tables = _headed(comparison, lambda part, of: _metrics(part, _others(part), of, _plans(comparison)))
         parts.append(h("details", h("summary", f"All other metrics ({len(others)})"), tables))
     return h("div", parts)
 
@@ -125,13 +136,20 @@ def _others(comparison: Comparison) -> list[MetricRow]:
     return [row for row in comparison.metrics if not row.shown and not MetricName.parse(row.name).labels]
 
 
-def _metrics(comparison: Comparison, among: Sequence[MetricRow], of: str) -> Markup:
+def _plans(comparison: Comparison) -> list[Plan]:
+    return [runs[0].plan for runs in comparison.runs.values()]
+
+
+def _metrics(comparison: Comparison, among: Sequence[MetricRow], of: str, plans: Sequence[Plan]) -> Markup:
     """One side's metrics with their intervals, drawn on one axis."""
     rows = [row for row in among if row.of == of]
     edge = _edge(rows)
     cells: list[list[Child]] = [
         [
-            [title_of(row.name), h("span", wording.remark(row), cls="more") if wording.remark(row) else None],
+            [
+                with_margin(title_of(row.name), row.name, plans),
+                h("span", wording.remark(row), cls="more") if wording.remark(row) else None,
+            ],
             _word(wording.assessment(row)),
             *_values(row),
             wording.change(row),

@@ -4,28 +4,35 @@ from collections.abc import Iterator, Mapping, Sequence
 from types import MappingProxyType
 from typing import Any, NamedTuple
 
+from splitbrain.experiments.compare import answer
 from splitbrain.experiments.compare.builder import compare_sides
 from splitbrain.experiments.compare.comparison import Comparison
-from splitbrain.experiments.compare.designs import verdict_on_designs
-from splitbrain.experiments.compare.sides import MOST_SIDES, NewestRuns, Runs, by_point
-from splitbrain.experiments.compare.tables import shown_tables
+from splitbrain.experiments.compare.design_table import design_table, has_design_table
+from splitbrain.experiments.compare.designs import designs_of
+from splitbrain.experiments.compare.sides import MOST_SIDES, NewestRuns, Runs, by_point, without_seed_axis
+from splitbrain.experiments.compare.tables import MOST_WITH_CELLS, shown_tables
+from splitbrain.experiments.compare.titles import name_sides
 from splitbrain.experiments.harms.table import HarmTable, untested_count
 from splitbrain.experiments.metrics.client_waits import clients_ran_out_in
 from splitbrain.experiments.overview.broken import untested_in
 from splitbrain.experiments.overview.leader_groups import leader_lines
 from splitbrain.experiments.overview.results import Overview
 from splitbrain.experiments.overview.stored import with_users
+from splitbrain.experiments.plan import point_name
+from splitbrain.experiments.plan.scenarios import has_designs
 from splitbrain.experiments.plan.short_names import short_names
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.report import changes, first_screen, harms_view, overlay, side_sections, verdicts
 from splitbrain.experiments.report.checks_table import checks_table
-from splitbrain.experiments.report.curve import curve_chart
+from splitbrain.experiments.report.design_charts import design_charts
+from splitbrain.experiments.report.design_view import design_view
 from splitbrain.experiments.report.group_outcome import GroupOutcome, group_outcome
 from splitbrain.experiments.report.markup import Child, Markup, h, with_code
 from splitbrain.experiments.report.page import Page, Section, details_section
 from splitbrain.experiments.report.scene import scene
 from splitbrain.experiments.report.users_view import users_alone, users_compared
 from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.store.naming import some
 
 MOST_SCENES = 12  # sides with strips
 
@@ -40,8 +47,10 @@ class Drawn(NamedTuple):
 
 
 def sides_of_group(runs: Sequence[StoredRun], lost: Sequence[str]) -> list[Runs]:
-    """A side for each variant and matrix point. If no run is lost, a resumed sweep has repeated each unfinished one."""
-    return by_point(runs if lost else [run for run in runs if run.state == "complete"] or runs)
+    """A side for each design. If no run is lost, a resumed sweep has repeated each unfinished one."""
+    current = runs if lost else [run for run in runs if run.state == "complete"] or runs
+    designs = designs_of(current)
+    return designs if len(designs) > 1 else by_point(current)
 
 
 def sides_page(
@@ -59,17 +68,20 @@ def sides_page(
         metrics: those that are compared, in place of the usual ones.
     """
     sides = list(map(completed, sides))
-    comparison, left_out = _compared(sides, metrics)
+    comparison, left_out = compared(sides, metrics, lost, with_shift=len(sides) <= changes.MOST_DETAILED)
     columns = columns_of(sides, comparison)
     runs = [run for column in columns for run in column.runs]
     outcome = group_outcome(runs, lost)
     strips, strip_data = _strips(columns, drawn.scenes)
-    curves = side_sections.latency_curves_of(columns, drawn.timelines)
+    curves = side_sections.latency_curves_of(columns)
     checks = [part for part in (checks_table(columns, drawn.pages), outcome.tables()) if part]
     results = first_screen.overview_of(columns, is_group_ok=outcome.is_met)
     figures = first_screen.figures(results, users_compared(comparison) if comparison else users_alone(*columns[0]))
     changed = changes.details(comparison) if comparison else []
+    cells = _cells(results, columns, comparison)
+    has_cells_below = len(sides) > MOST_WITH_CELLS
     sections = [
+        *([Section("harms", "Harms", h("div", h("h2", "Harms"), cells, cls="answer"))] if has_cells_below else []),
         *([Section("strips", "What happened", strips)] if strips else []),
         *([Section("time", "Over time", overlay.section(runs, drawn.timelines))] if drawn.timelines else []),
         *([Section("checks", "Checks", h("div", h("h2", "Checks"), checks))] if checks else []),
@@ -81,8 +93,15 @@ def sides_page(
     notes = [h("p", with_code(caveat), cls="note caveat") for caveat in caveats]
     state = state_of(results, outcome, [first_screen.harms_of(columns)])
     heading = first_screen.heading(title, _facts(results, comparison, state), runs)
-    answer = _answer(results, columns, comparison, outcome=outcome, pages=drawn.pages)
-    head = h("header", heading, answer, notes, cls="head answer")
+    head = h(
+        "header",
+        heading,
+        answer_of(results, comparison, outcome, drawn.pages),
+        None if has_cells_below else cells,
+        first_screen.failures(columns, drawn.pages),
+        notes,
+        cls="head answer",
+    )
     data = {"curves": curves, "overlay": overlay.data(columns, drawn.timelines, drawn.pages), **strip_data}
     return Page(title=f"{title}, {counted(len(runs), 'run')}", head=head, sections=sections, data=data)
 
@@ -93,51 +112,104 @@ def completed(side: Runs) -> Runs:
     return side._replace(runs=NewestRuns(runs, side.runs.left_out) if isinstance(side.runs, NewestRuns) else runs)
 
 
-def _compared(sides: Sequence[Runs], metrics: Sequence[str]) -> tuple[Comparison | None, list[str]]:
+def compared(
+    sides: Sequence[Runs], metrics: Sequence[str], lost: Sequence[str], *, with_shift: bool
+) -> tuple[Comparison | None, list[str]]:
     """The comparison of the sides that have a complete run, if two have, and sentences on the others."""
-    whole = [side for side in sides if any(run.state == "complete" for run in side.runs)]
-    notes = [f"{side.name} has no complete run, so it is not compared." for side in sides if side not in whole]
+    if len(sides) == 1:
+        return None, []
+    whole = list(filter(_has_complete_run, sides))
+    notes = []
+    if len(whole) < len(sides):
+        for side, title in zip(sides, name_sides(sides).titles, strict=True):
+            if not _has_complete_run(side):
+                notes.append(f"{title} has no complete run, so it is not compared.")
     if len(whole) > MOST_SIDES:
         notes.append(f"The comparison covers the first {MOST_SIDES} of {len(whole)} sides.")
-    comparison = compare_sides(whole[:MOST_SIDES], metrics=metrics, brief=True) if len(whole) > 1 else None
-    return comparison, notes if len(sides) > 1 else []
+    if len(whole) < 2:
+        return None, notes
+    comparison = compare_sides(
+        whole[:MOST_SIDES], metrics=metrics, with_shift=with_shift, with_identical=with_shift, brief=True
+    )
+    return comparison.with_lost(lost), notes
+
+
+def _has_complete_run(side: Runs) -> bool:
+    return any(run.state == "complete" for run in side.runs)
 
 
 def columns_of(sides: Sequence[Runs], comparison: Comparison | None) -> list[Runs]:
     """The sides under their titles. One with several variants is split, since no client saw a median over them."""
-    titles: dict[str, list[str]] = {}
-    for compared in comparison.sides if comparison else ():
-        titles.setdefault(compared.name, []).append(compared.title)
-    columns, short = [], short_names(run.plan for side in sides for run in side.runs)
-    for side in sides:
-        title, points = (titles.get(side.name) or [short.get(side.name, side.name)]).pop(0), by_point(side.runs)
-        columns += [Runs(f"{title}: {short[name]}" if len(points) > 1 else title, runs) for name, runs in points]
+    has_all = comparison and len(comparison.sides) == len(sides)
+    titles = [side.title for side in comparison.sides] if comparison and has_all else name_sides(sides).titles
+    columns = []
+    for side, title in zip(sides, titles, strict=True):
+        points: dict[str, list[StoredRun]] = {}
+        for _, runs in by_point(side.runs):
+            points.setdefault(point_name(without_seed_axis(runs[0].plan)), []).extend(runs)
+        short = short_names(without_seed_axis(runs[0].plan) for runs in points.values())
+        for name, runs in points.items():
+            columns.append(Runs(title if len(points) == 1 else _point_title(title, short[name]), runs))
     return columns
 
 
-def _answer(
-    results: Overview,
-    columns: Sequence[Runs],
-    comparison: Comparison | None,
-    *,
-    outcome: GroupOutcome,
-    pages: Mapping[str, str],
+def _point_title(side: str, point: str) -> str:
+    return point if point.startswith(f"{side} ") else f"{side}: {point}"
+
+
+def answer_of(
+    results: Overview, comparison: Comparison | None, outcome: GroupOutcome, pages: Mapping[str, str]
 ) -> Child:
-    runs = [run for column in columns for run in column.runs]
-    are_designs = len({run.origin.group for run in runs}) == 1 and len(by_point(runs)) == len(columns)
-    chosen = None if are_designs else comparison  # the designs of one group get the answer of `run`
-    compared = shown_tables(chosen, full=True) if chosen else []
-    harms = None if compared else first_screen.harms_of(columns)
-    lines = verdict_on_designs(runs) if are_designs else []
-    return (
-        curve_chart(results.curve, columns, pages) if results.curve else None,
-        verdict_of(results, chosen, outcome, lines),
-        changes.warnings(comparison) if comparison and not chosen else None,
-        [harms_view.drawn(table, title=title) for title, table in compared],
-        first_screen.harms_table(harms),
-        first_screen.asked_for(results),
-        first_screen.failures(columns, pages),
-    )
+    """Why the runs are not ok, and then the sentence on two sides, or the table of more with its charts."""
+    problems = [h("p", with_code(line), cls="unmet") for line in outcome.problems]
+    if comparison is None:
+        return _banner(results, outcome, problems)
+    is_of_group = _is_of_group(comparison)
+    if has_design_table(comparison):
+        table = design_table(comparison)
+        banner = _banner(results, outcome, problems) if is_of_group else problems
+        return banner, design_view(table), changes.warnings(comparison), design_charts(table, pages)
+    requested = changes.requested(comparison) if comparison.requested else None
+    settings = _settings_beside_titles(comparison, is_of_group=is_of_group)
+    if is_of_group:
+        verdict = harms_view.verdict(answer.verdict(comparison))
+        return _banner(results, outcome, problems), verdict, settings, changes.warnings(comparison), requested
+    return changes.verdict(comparison), settings, problems, requested
+
+
+def _settings_beside_titles(comparison: Comparison, *, is_of_group: bool) -> Child:
+    """What differs between two sides beyond their titles, such as tags. A group's file explains its variants."""
+    assert comparison.names is not None  # only a point has none
+    titles, texts = comparison.names.titles, []
+    for setting in comparison.names.settings:
+        is_in_titles = all(word in title for word, title in zip(setting.words, titles, strict=True))
+        if not is_in_titles and (setting.is_axis or not is_of_group):
+            texts.append(f"{setting.title} ({', '.join(setting.texts)})")
+    return h("p", f"{' and '.join(titles)} differ in {some(texts)}.", cls="note") if texts else None
+
+
+def _is_of_group(comparison: Comparison) -> bool:
+    """Whether the sides are designs of one group, which get the answer of `run`."""
+    runs = [run for of_side in comparison.runs.values() for run in of_side]
+    return len({run.origin.group for run in runs}) == 1 and has_designs(run.plan for run in runs)
+
+
+def _banner(results: Overview, outcome: GroupOutcome, problems: Sequence[Child]) -> Child:
+    if results.ok and not problems:
+        return None
+    if outcome.is_complete:
+        return verdicts.banner("bad", "Not ok", f"{results.verdict}.", problems)
+    return verdicts.banner("unsure", "Not complete", f"{results.verdict}.", problems)
+
+
+def _cells(results: Overview, columns: Sequence[Runs], comparison: Comparison | None) -> Child:
+    """The tables of harms, and what the files ask for. Those of two sides have all that the sentence quotes."""
+    tables = shown_tables(comparison, full=True, with_named=False) if comparison else []
+    if comparison and comparison.harms and not _is_of_group(comparison):
+        harms: Child = [harms_view.drawn(table, title=title) for title, table in tables]
+    else:
+        harms = first_screen.harms_table(first_screen.harms_of(columns)), harms_view.numbers(tables)
+    return harms, first_screen.asked_for(results)
 
 
 def _facts(results: Overview, comparison: Comparison | None, state: Markup) -> list[Child]:
@@ -150,19 +222,6 @@ def state_of(results: Overview, outcome: GroupOutcome, tables: Sequence[HarmTabl
     untested = untested_count(*filter(None, tables))
     state = "bad" if not results.ok else "unsure" if outcome.problems or untested else "ok"
     return h("b", results.verdict + untested, cls=f"word {state}", id="ok")
-
-
-def verdict_of(results: Overview, comparison: Comparison | None, outcome: GroupOutcome, lines: Sequence[str]) -> Child:
-    """The verdict on chosen sides, or else these lines on a group's designs. And why a group is not ok."""
-    problems = [h("p", with_code(line), cls="unmet") for line in outcome.problems]
-    if comparison:
-        return changes.verdict(comparison), problems
-    verdict = harms_view.verdict(lines)
-    if results.ok and not problems:
-        return verdict
-    if outcome.is_complete:
-        return verdicts.banner("bad", "Not ok", f"{results.verdict}.", problems), verdict
-    return verdicts.banner("unsure", "Not complete", f"{results.verdict}.", problems), verdict
 
 
 def _strips(columns: Sequence[Runs], scenes: Mapping[str, dict[str, Any]]) -> tuple[Markup | None, dict[str, Any]]:

@@ -76,7 +76,7 @@ def figures(results: Overview, users: Child) -> Markup:
     rows = (*results.checks, *results.metrics, *results.reasons)
     overall = h("div", _table(results, rows), id="overview") if rows else None
     cls = "results beside" if len(results.variants) <= MOST_BESIDE else "results"
-    return collapsed("figures", "Availability, downtime, latency and errors", h("div", overall, users, cls=cls))
+    return collapsed("figures", "Availability, latency and errors", h("div", overall, users, cls=cls))
 
 
 def _table(results: Overview, rows: Sequence[Row]) -> Markup:

@@ -7,6 +7,7 @@ from splitbrain.experiments.harms.severity import GRAVE
 from splitbrain.experiments.harms.table import NO_HARM, Cell, HarmTable, Row
 from splitbrain.experiments.harms.words import range_text
 from splitbrain.experiments.overview.heads import first_leaders
+from splitbrain.experiments.report import words
 from splitbrain.experiments.report.cell_charts import CellCharts
 from splitbrain.experiments.report.markup import Child, Markup, h
 
@@ -31,16 +32,28 @@ def drawn(table: HarmTable, anchor_of: Callable[[Cell], str | None] = lambda _: 
     heads: list[Child] = list(map(_head, table.designs, table.usual.cells))
     titles: list[Child] = [row.title for row in rows]
     cells = [[drawn(row, cell) for cell in row.cells] for row in rows]
-    if len(heads) > max(MOST_COLUMNS, len(rows)):
+    has_row_of_design = len(heads) > max(MOST_COLUMNS, len(rows))
+    if has_row_of_design:
         heads, titles, cells = titles, heads, [list(column) for column in zip(*cells, strict=True)]
     corner = h("th", title, scope="col") if title else h("td")
     head = h("thead", h("tr", corner, [h("th", text, charts.axis(), scope="col") for text in heads]))
     body = h("tbody", [h("tr", h("th", text, scope="row"), row) for text, row in zip(titles, cells, strict=True)])
-    element = h("table", head, body, cls="harms", style=f"--columns:{len(heads)}")
+    element = h("table", head, body, cls="harms", style=f"--columns:{len(heads)}", data_by_design=has_row_of_design)
     frame = h("div", element, cls="scroll", tabindex="0", role="region", aria_label="Table of harms")
     return h(
         "div", charts.legend(), frame, [h("p", text, cls="note") for text in (table.summary, *notes.texts) if text]
     )
+
+
+def numbers(tables: Sequence[tuple[str, HarmTable]]) -> Child:
+    """Only the rows of numbers of some `shown_tables`, for a page that has their cells elsewhere."""
+    elements = []
+    for title, table in tables:
+        rows = table.more if table.usual.cells[0].result else table.all_rows
+        if rows:
+            body: list[list[Child]] = [[row.title, *(cell.text for cell in row.cells)] for row in rows]
+            elements.append(h("div", words.table([title, *table.designs], body), cls="results numbers"))
+    return elements
 
 
 def _head(design: str, usual: Cell) -> Child:

@@ -12,7 +12,6 @@ from splitbrain.experiments.overview.formatting import duration
 from splitbrain.experiments.plan.plan import point_name
 from splitbrain.experiments.plan.short_names import short_names
 from splitbrain.experiments.report import breaks, charts, meter_lines, series
-from splitbrain.experiments.report.distribution import run_percentiles
 from splitbrain.experiments.report.markup import Markup, h
 from splitbrain.experiments.report.served import users_of
 from splitbrain.experiments.report.tally import has_failed_check
@@ -64,7 +63,6 @@ def timeline(source: Source, width_ns: int) -> Timeline:
         "warmUp": run.warm_up_ns,
         "lines": series.lines_of(waits_of(table, table.groups(), edges_ns)),
         "parts": list(_parts(table, edges_ns)),
-        "percentiles": run_percentiles(table),
         "meters": meters["lines"],
         "moreMeters": meters["more"],
         "faults": faults,

@@ -50,7 +50,6 @@ BY_REGION = {
     "failed": "failed",
     "unknown": "unknown_outcomes",
     "availability": "availability",
-    "downtime": "downtime_ms",
     "p50": "latency_p50_ms",
     "p90": "latency_p90_ms",
     "p99": "latency_p99_ms",

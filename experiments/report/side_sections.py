@@ -1,6 +1,6 @@
 """The charts and tables that set the sides of a page beside each other, below its answer."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from splitbrain.experiments.compare.sides import Runs, by_point
@@ -12,16 +12,16 @@ from splitbrain.experiments.metrics.reading import is_lower_bound
 from splitbrain.experiments.metrics.staleness_curves import HEAD, staleness_curves
 from splitbrain.experiments.over_seeds import statistic_name
 from splitbrain.experiments.overview.formatting import format_metric, plain
+from splitbrain.experiments.overview.margins import with_margin
 from splitbrain.experiments.overview.measured import metrics_named
 from splitbrain.experiments.overview.readings import Metrics, key_metrics, metric_text, value_in
 from splitbrain.experiments.overview.stored import with_users
 from splitbrain.experiments.overview.surfaces import surfaces
 from splitbrain.experiments.report import verdicts
 from splitbrain.experiments.report.charts import spread
-from splitbrain.experiments.report.distribution import median_curve, run_percentiles
+from splitbrain.experiments.report.distribution import curve_of, measured_waits
 from splitbrain.experiments.report.markup import Child, Markup, h
 from splitbrain.experiments.report.models_map import models_map
-from splitbrain.experiments.report.overlay import Timeline
 from splitbrain.experiments.report.page import Section, collapsed
 from splitbrain.experiments.report.setup_view import file_given
 from splitbrain.experiments.report.strips import strip
@@ -34,7 +34,7 @@ from splitbrain.experiments.store.what_ran import what_sides_ran
 
 RUNS_SHOWN = 2_000
 STRIPS = 10  # the maximum number of distributions that are drawn
-CURVES, CURVES_OF = 6, 200  # the most variants, and runs, for which latency curves are drawn
+CURVES, CURVES_OF = 42, 200  # the most sides, and runs, in the latency curves; so many strokes differ
 
 
 def charts(columns: Sequence[Runs], curves: list[dict[str, Any]]) -> list[Section]:
@@ -43,7 +43,7 @@ def charts(columns: Sequence[Runs], curves: list[dict[str, Any]]) -> list[Sectio
     models = models_map({name: [run.summary.verdicts for run in of_side if run.summary] for name, of_side in columns})
     judged = [(run.plan, run.summary) for run in runs if run.summary]
     matrices = [drawn(surface) for surface in surfaces(judged)] if len(by_point(runs)) == len(columns) else []
-    about = " Of each percentile the median over the runs." if len(runs) > len(columns) else ""
+    about = _about_curves(columns)
     return [
         *([Section("models", "Models", models)] if models else []),
         *([Section("surfaces", "Over the matrix", h("div", h("h2", "Over the matrix"), matrices))] if matrices else []),
@@ -89,9 +89,13 @@ def metric_table(columns: Sequence[Runs], metrics: list[str]) -> Markup:
         meaning = METRICS[metric].formula if metric in METRICS else ""
         cells = (metric_text(name, measured(side.runs), format_metric) for side in columns)
         about = h("span", h("code", name), f": {meaning}" if meaning else "", cls="more")
-        rows.append([[title_of(name), about], *cells])
+        rows.append([[_title(name, columns), about], *cells])
     head = [statistic_name(max(len(side.runs) for side in columns)) or "metric", *(side.name for side in columns)]
     return table(head, rows, figures=1)
+
+
+def _title(metric: str, columns: Sequence[Runs]) -> str:
+    return with_margin(title_of(metric), metric, (run.plan for _, runs in columns for run in runs))
 
 
 def _staleness(columns: Sequence[Runs]) -> Markup | None:
@@ -101,20 +105,28 @@ def _staleness(columns: Sequence[Runs]) -> Markup | None:
     return table(list(HEAD), rows, figures=1) if rows else None
 
 
-def latency_curves_of(columns: Sequence[Runs], timelines: Mapping[str, Timeline]) -> list[dict[str, Any]]:
-    """The distribution of each side's waits; none for large groups. Only runs without a timeline are read."""
-    if sum(len(side.runs) for side in columns) > CURVES_OF or len(columns) > CURVES:
-        return []
-    curves = (median_curve(name, list(_percentiles(runs, timelines))) for name, runs in columns)
+def latency_curves_of(columns: Sequence[Runs]) -> list[dict[str, Any]]:
+    """The distribution of each side's waits. Of a large comparison, each side has only its first runs."""
+    curves = []
+    for name, runs in columns[:CURVES]:
+        tables, _ = tables_of(list(filter(is_judged, runs))[: _runs_of_curve(columns)])
+        curves.append(curve_of(name, list(map(measured_waits, tables.values()))))
     return [curve for curve in curves if curve["points"]]
 
 
-def _percentiles(runs: Sequence[StoredRun], timelines: Mapping[str, Timeline]) -> Iterator[dict[str, Any]]:
-    for run in filter(is_judged, runs):
-        if run.origin.run in timelines:
-            yield timelines[run.origin.run]["percentiles"]
-        else:
-            yield from map(run_percentiles, tables_of([run])[0].values())
+def _runs_of_curve(columns: Sequence[Runs]) -> int:
+    return CURVES_OF // min(len(columns), CURVES)
+
+
+def _about_curves(columns: Sequence[Runs]) -> str:
+    most_runs, about = max(len(runs) for _, runs in columns), ""
+    if most_runs > _runs_of_curve(columns):
+        about = f" A curve has the operations of a side's first {_runs_of_curve(columns)} runs."
+    elif most_runs > 1:
+        about = " A curve has the operations of all of a side's runs."
+    if len(columns) > CURVES:
+        about += f" These are the first {CURVES} of {len(columns)} sides."
+    return about
 
 
 def measured(runs: Sequence[StoredRun]) -> list[Metrics]:
@@ -127,7 +139,8 @@ def _distributions(columns: Sequence[Runs], metrics: list[str]) -> Markup:
     about = "A dot is a run, the tick is the median; each strip reaches from the smallest value to the largest, "
     about += "unless they differ by less than matters."
     pictures = [
-        h("figure", h("figcaption", h("h3", title_of(name))), distribution(columns, name)) for name in metrics[:STRIPS]
+        h("figure", h("figcaption", h("h3", _title(name, columns))), distribution(columns, name))
+        for name in metrics[:STRIPS]
     ]
     return h("div", h("p", about, cls="lead"), h("div", pictures, cls="pictures"))
 
@@ -172,7 +185,7 @@ def run_list(columns: Sequence[Runs], pages: Mapping[str, str]) -> Markup:
         ended = word({"ok": True, "bad": False}.get(state, "unknown"), yes=words, no=words)
         cells = (metric_text(name, [metrics], format_metric) for name in shown)
         rows.append([run_link(run.origin.run, pages), side, plain(run.plan.seed), ended, signs, *cells])
-    head = ["run", "variant", "seed", "outcome", "checks", *map(title_of, shown)]
+    head = ["run", "variant", "seed", "outcome", "checks", *(_title(name, columns) for name in shown)]
     more = f" The first {RUNS_SHOWN:,} of {len(runs):,}." if len(runs) > RUNS_SHOWN else ""
     without = next((run.origin.run for run in runs if run.origin.run not in pages), None)
     about: list[Child] = ["Each run links to its own page."] if without is None else []

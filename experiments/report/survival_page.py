@@ -5,18 +5,25 @@ from pathlib import Path
 from typing import Any
 
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
-from splitbrain.experiments.compare.builder import compare_sides
 from splitbrain.experiments.compare.comparison import Comparison
-from splitbrain.experiments.compare.designs import verdict_on_designs
+from splitbrain.experiments.compare.design_table import has_design_table
 from splitbrain.experiments.compare.scenarios import tables_by_design
-from splitbrain.experiments.compare.sides import MOST_SIDES, Runs
+from splitbrain.experiments.compare.sides import Runs
+from splitbrain.experiments.compare.tables import MOST_WITH_CELLS, shown_tables
 from splitbrain.experiments.harms.runs import Run
 from splitbrain.experiments.harms.table import HarmTable
-from splitbrain.experiments.plan.scenarios import has_fault_variants, scenario_of
+from splitbrain.experiments.plan.scenarios import design_of, has_fault_variants, scenario_of
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.report import changes, first_screen, harms_view, side_sections, survival_cells
 from splitbrain.experiments.report.checks_table import checks_table
-from splitbrain.experiments.report.comparison_page import caveats_of, columns_of, completed, state_of, verdict_of
+from splitbrain.experiments.report.comparison_page import (
+    answer_of,
+    caveats_of,
+    columns_of,
+    compared,
+    completed,
+    state_of,
+)
 from splitbrain.experiments.report.group_outcome import group_outcome
 from splitbrain.experiments.report.markup import Child, h, with_code
 from splitbrain.experiments.report.page import Page, Section, details_section
@@ -38,19 +45,30 @@ def survival_page(
     *,
     pages: Mapping[str, str],
     lost: Sequence[str],
+    metrics: Sequence[str] = (),
 ) -> Page | None:
     """The page; None unless the sides make up one group of scenarios, or each is one. Raises DamagedRun.
 
     Args:
         pages: id of a run -> the address of its page, for those that have one.
         lost: a line for each run that the sides lack.
+        metrics: those that are compared, in place of the usual ones.
     """
     runs = [run for side in sides for run in side.runs]
     if not (all(scenario_of(run.plan) for run in runs) or has_fault_variants([run.plan for run in runs])):
         return None
     sides = list(map(completed, sides))
     runs = [run for side in sides for run in side.runs]
-    by_design, comparison = _tables(sides, is_partial=bool(lost))
+    is_group = len({run.origin.group for run in runs}) == 1 and (bool(lost) or len(runs) >= runs[0].origin.group_size)
+    if not is_group and not all(survival_of(_complete(side.runs)) for side in sides):
+        return None
+    comparison, not_compared = None, list[str]()
+    if not is_group or _are_designs(sides):
+        comparison, not_compared = compared(sides, metrics, lost, with_shift=False)
+    if metrics and comparison is None:  # they compare the failures of one design
+        return None
+    chosen = None if is_group else comparison
+    by_design = _tables(runs, chosen)
     if not (found := list(by_design.values())):
         return None
     by_id = {run.origin.run: run for run in runs}
@@ -61,23 +79,26 @@ def survival_page(
     title = ", ".join(dict.fromkeys(run.plan.experiment for run in runs))
     fabrics = "on " + " and ".join(dict.fromkeys(FABRIC_TABLE[run.plan.fabric].title for run in runs))
     state = state_of(results, outcome, [harms for _, harms in tables])
+    harms = [_table(design, *pair) for design, pair in zip(by_design, tables, strict=True)]
+    has_cells_below = comparison is not None and len(comparison.sides) > MOST_WITH_CELLS
+    caveats = (*_left_out(found), *not_compared, *caveats_of(designs, comparison))
     head = (
         first_screen.heading(title, [fabrics, words.size_text(found[-1]), state], runs),
-        None if comparison else [h("p", line, cls="note") for line in words.facts(found[0])[:1]],
-        verdict_of(results, comparison, outcome, [] if comparison else verdict_on_designs(runs)),
-        [_table(design, *pair) for design, pair in zip(by_design, tables, strict=True)],
-        [h("p", with_code(text), cls="note caveat") for text in (*_left_out(found), *caveats_of(designs, comparison))],
+        None if chosen else [h("p", line, cls="note") for line in words.facts(found[0])[:1]],
+        answer_of(results, comparison, outcome, pages),
+        None if has_cells_below else harms,
+        _numbers(comparison),
+        [h("p", with_code(text), cls="note caveat") for text in caveats],
     )
-    panels = [
-        panel
-        for design, one in by_design.items()
-        for panel in survival_cells.panels_of(one, design, is_comparison=bool(comparison))
-    ]
+    panels: list[survival_cells.Panel] = []
+    for design, table in by_design.items():
+        panels += survival_cells.panels_of(table, design, is_comparison=bool(chosen))
     frame, scenes = survival_cells.read_scenes(panels, by_id, read_scene)
     drawn = [survival_cells.drawn(panel, by_id, pages, scenes) for panel in panels]
     cells = h("div", drawn, frame, id="cells", data_first=_first_anchor([harms for _, harms in tables]))
     checks = [part for part in (checks_table(designs, pages), outcome.tables()) if part]
     sections = [
+        *([Section("harms", "Harms", h("div", h("h2", "Harms"), harms, cls="answer"))] if has_cells_below else []),
         Section("strips", "What happened", cells),
         *([Section("checks", "Checks", h("div", h("h2", "Checks"), checks))] if checks else []),
         details_section(
@@ -95,20 +116,31 @@ def survival_page(
     )
 
 
-def _tables(sides: Sequence[Runs], *, is_partial: bool) -> tuple[dict[str, Survival], Comparison | None]:
-    """The untitled table of one group, or by design one with a column for each side. Only chosen sides are compared."""
+def _are_designs(sides: Sequence[Runs]) -> bool:
+    """Whether each side has all the failures of its design. The failures of one design are not compared."""
     runs = [run for side in sides for run in side.runs]
-    if len({run.origin.group for run in runs}) == 1 and (is_partial or len(runs) >= runs[0].origin.group_size):
+    if has_fault_variants([run.plan for run in runs]):
+        return all(len({run.plan.variant for run in side.runs}) > 1 for side in sides)
+    return len({design_of(side.runs[0].plan) for side in sides}) == len(sides)
+
+
+def _numbers(comparison: Comparison | None) -> Child:
+    """The usual numbers of two sides, and the figures that their sentence quotes."""
+    if comparison is None or has_design_table(comparison):
+        return None
+    return harms_view.numbers(shown_tables(comparison))
+
+
+def _tables(runs: Sequence[StoredRun], comparison: Comparison | None) -> dict[str, Survival]:
+    """The untitled table of one group, or by design one with a column for each side that was chosen."""
+    if comparison is None:
         only = shown_survival(_complete(runs))
-        return {"": only} if only else {}, None
-    if not 1 < len(sides) <= MOST_SIDES or not all(survival_of(_complete(side.runs)) for side in sides):
-        return {}, None
-    comparison = compare_sides(sides, with_shift=False, with_identical=False, brief=True)
+        return {"": only} if only else {}
     if len(comparison.survival) < 2:
-        return dict(zip([""], comparison.survival, strict=False)), comparison
+        return dict(zip([""], comparison.survival, strict=False))
     titles = {side.letter: side.title for side in comparison.sides}
     tables = tables_by_design(titles, dict(zip(titles, comparison.survival, strict=True)))
-    return {design: table for design, _, table in tables}, comparison
+    return {design: table for design, _, table in tables}
 
 
 def _complete(runs: Sequence[StoredRun]) -> list[Run]:

@@ -6,17 +6,17 @@ from flask import Blueprint, Response, request
 
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.compare import Runs
+from splitbrain.experiments.compare.split import split_runs
 from splitbrain.experiments.compare.tagged import newest
+from splitbrain.experiments.compare.titles import name_sides
 from splitbrain.experiments.report.markup import h
-from splitbrain.experiments.store import StoredRun
-from splitbrain.experiments.store.index import Entry
 from splitbrain.experiments.store.lost import lost_runs
 from splitbrain.experiments.ui.layout import address, menu
 from splitbrain.experiments.ui.opened_runs import OpenedRuns
 from splitbrain.experiments.ui.reports import sides_response
-from splitbrain.experiments.ui.rows import Row, labels_of, rows_by_tag, rows_named, rows_of
-from splitbrain.experiments.ui.run_settings import differing, natural_order
-from splitbrain.experiments.ui.table.listing import matching_rows
+from splitbrain.experiments.ui.rows import SEEDS_OF, Row, rows_by_tag, rows_named, rows_of
+from splitbrain.experiments.ui.served import name_of
+from splitbrain.experiments.ui.table.listing import FACETS, matching_rows
 
 routes = Blueprint("comparison", __name__)
 
@@ -34,79 +34,81 @@ def compare() -> Response:
     entries = list({entry.folder: entry for row in chosen for entry in row.current}.values())
     if not 0 < len(entries) <= MOST_RUNS:
         raise BadRequest(f"These are {len(entries):,} runs. Choose or filter between 1 and {MOST_RUNS:,}.")
-    split, rows = _split(chosen, entries)
     readable = OpenedRuns(entries)
-    titles = _titles(rows := [row for row in rows if readable.of(row.entries)])
-    rows.sort(key=lambda row: row.name != request.args.get("baseline"))
-    sides = [Runs(titles[row.name], _runs_of(row, readable)) for row in rows]
-    lost = [line for row in chosen if row.kind == "group" for line in lost_runs(_runs_of(row, readable))]
+    designs = _designs(readable)
+    split = request.args.get("sides", "")
+    if split not in SIDES:
+        split = _usual_split(chosen, designs, is_picked=bool(picked))
+    sides = designs if split == "setting" and designs else _sides(_rows(split, chosen, readable), readable)
+    if baseline := _baseline(sides, readable):
+        sides = {baseline: sides[baseline]} | sides
+    titles = dict(zip(sides, name_sides(list(sides.values())).titles, strict=True))
+    lost = []
+    for row in chosen:
+        runs = newest(readable.of(row.entries), [row.tag] if row.tag else [])
+        if row.kind == "group":
+            lost += lost_runs(runs)
+        elif sides is designs:  # they have only complete runs
+            lost += [line for run in runs if run.state != "complete" for line in lost_runs([run], run.origin.run)]
     actions = (
         menu("Sides", "sides", SIDES, split),
-        menu("Baseline", "baseline", titles, rows[0].name),
-        h(
-            "a",
-            "List",
-            href=address("/", of=[row.name for row in (chosen if split == "setting" else rows)]),
-            cls="button",
-        ),
+        menu("Baseline", "baseline", titles, next(iter(titles))),
+        h("a", "List", href=_list_address(picked), cls="button"),
     )
-    return sides_response(sides, readable, lost, actions)
+    return sides_response(list(sides.values()), readable, lost, actions)
 
 
-def _runs_of(row: Row, readable: OpenedRuns) -> list[StoredRun]:
-    """A tag stands for its newest runs."""
-    return newest(readable.of(row.entries), [row.tag] if row.tag else [])
+def _list_address(picked: Sequence[str]) -> str:
+    filters = {key: request.args.getlist(key) for key in ("by", "q", "of", *FACETS)}
+    return address("/", of=picked) if picked else address("/", **filters)
 
 
-def _split(chosen: list[Row], entries: Sequence[Entry]) -> tuple[str, list[Row]]:
-    """A key of SIDES, and the sides. By default one row is split, and runs that differ only in their seed are one."""
-    settings = differing(entries)
-    started_ns = {row.first.group: row.first.created_ns for row in rows_of(entries, "group")}
-
-    def rank(row: Row) -> tuple[object, ...]:
-        values = [natural_order(row.setting(path)) for path in settings]
-        return started_ns[row.first.group], _has_failures(row), row.title, values
-
-    splits = {
-        "chosen": chosen,
-        "variant": sorted(rows_of(entries, "variant"), key=rank),
-        "setting": sorted(_by_settings(entries), key=rank),
-        "tag": [*rows_by_tag(entries), *rows_of((entry for entry in entries if not entry.tags), "group")],
-        "run": rows_of(entries, "run"),
-    }
-    usual = "chosen"
-    if len(chosen) == 1 and not chosen[0].tag:
-        usual = "variant" if len(splits["variant"]) > 1 else "run"
-    elif all(len(row.entries) == 1 and not row.tag for row in chosen):
-        usual = next((name for name in ("setting", "variant") if 1 < len(splits[name]) < len(chosen)), usual)
-    split = wanted if (wanted := request.args.get("sides", "")) in SIDES else usual
-    return split, splits[split]
+def _designs(readable: OpenedRuns) -> dict[str, Runs]:
+    """A side for each design, by its name in addresses."""
+    entries = {entry.folder: entry for entry in readable.entries}
+    sides = split_runs(readable.of(readable.entries))
+    return {SEEDS_OF + name_of(entries[side.runs[0].path.name]): side for side in sides}
 
 
-def _by_settings(entries: Sequence[Entry]) -> list[Row]:
-    """Variants, joined across groups if they differ only in their seeds. A seed that was run again is another side."""
-    sides: list[list[Entry]] = []
-    for row in rows_of(entries, "variant"):
-        seeds = {entry.seed for entry in row.entries}
-        alike = (side for side in sides if _setup(side[0]) == _setup(row.first))
-        if joined := next((side for side in alike if seeds.isdisjoint(entry.seed for entry in side)), None):
-            joined += row.entries
-        else:
-            sides.append(list(row.entries))
-    return [Row("variant", side) for side in sides]
+def _usual_split(chosen: Sequence[Row], designs: dict[str, Runs], *, is_picked: bool) -> str:
+    """A key of SIDES. Picked rows stay apart, even if they are equal, except for single runs with different seeds."""
+    if any(row.tag for row in chosen):
+        return "chosen"
+    if not is_picked or len(chosen) == 1:
+        return "setting" if len(designs) > 1 else "run"
+    are_single = all(len(row.entries) == 1 for row in chosen)
+    has_all = sum(len(side.runs) for side in designs.values()) == len(chosen)
+    return "setting" if are_single and has_all and 1 < len(designs) < len(chosen) else "chosen"
 
 
-def _setup(entry: Entry) -> tuple[object, ...]:
-    return entry.settings or entry.folder, entry.commit, entry.release
+def _rows(split: str, chosen: Sequence[Row], readable: OpenedRuns) -> list[Row]:
+    """The rows that are sides, for a key of SIDES."""
+    entries = readable.entries
+    if split == "tag":
+        return [*rows_by_tag(entries), *rows_of((entry for entry in entries if not entry.tags), "group")]
+    if split == "variant":
+        groups = list(dict.fromkeys(entry.group for entry in entries))
+        places = {run.path.name: run.plan.place for run in readable.of(entries)}
+        rows = rows_of(entries, "variant")
+        return sorted(rows, key=lambda row: (groups.index(row.first.group), places.get(row.first.folder, 0)))
+    return rows_of(entries, "run") if split == "run" else list(chosen)
 
 
-def _has_failures(row: Row) -> bool:
-    """Such a variant makes a poor baseline."""
-    return any(False in entry.verdicts.values() for entry in row.entries)
+def _sides(rows: Sequence[Row], readable: OpenedRuns) -> dict[str, Runs]:
+    """The rows with a readable run, by their names in addresses. A tag stands for its newest runs."""
+    sides = {}
+    for row in rows:
+        if runs := newest(readable.of(row.entries), [row.tag] if row.tag else []):
+            origin = runs[0].origin
+            sides[row.name] = Runs(row.tag or (row.kind == "group" and origin.group) or origin.run, runs)
+    return sides
 
 
-def _titles(rows: Sequence[Row]) -> dict[str, str]:
-    """A distinct title for the name of each row."""
-    seeds = [f"seed {row.first.seed}" if len(row.entries) == 1 else "" for row in rows]
-    labels = labels_of(rows, more=[seeds, [row.name for row in rows]])
-    return {row.name: row.tag or label or row.title for row, label in zip(rows, labels, strict=True)}
+def _baseline(sides: dict[str, Runs], readable: OpenedRuns) -> str | None:
+    """The side that the address names, or else the first that has a run of the row that it names."""
+    wanted = request.args.get("baseline", "")
+    if not wanted or wanted in sides:
+        return wanted or None
+    name = wanted.removeprefix(SEEDS_OF)
+    folders = {entry.folder for entry in readable.entries if name in (name_of(entry), entry.group)}
+    return next((key for key, side in sides.items() if any(run.path.name in folders for run in side.runs)), None)

@@ -6,6 +6,7 @@ from functools import lru_cache
 from flask import Blueprint, Response, request
 
 from splitbrain.cluster.fabric_table import SIMULATOR
+from splitbrain.experiments.compare.design_table import LEAST_SIDES
 from splitbrain.experiments.compare.sides import Runs
 from splitbrain.experiments.plan.repeatable import why_not_repeatable
 from splitbrain.experiments.report.bundle import stored_scene, with_runs
@@ -63,7 +64,7 @@ def sides_response(sides: Sequence[Runs], readable: OpenedRuns, lost: Sequence[s
     if "save" in request.args:
         html = with_runs(sides, {}, lost=[*lost, *readable.left_out], metrics=metrics).html()
         return Response(html, headers={"Content-Disposition": 'attachment; filename="comparison.html"'})
-    survival = None if metrics else survival_page(sides, {}, _scene, pages=readable.pages, lost=lost)
+    survival = survival_page(sides, {}, _scene, pages=readable.pages, lost=lost, metrics=metrics)
     page = survival or _with_settings(sides, readable, lost, metrics)
     query = {key: values for key, values in request.args.lists() if key != "token"}
     save = h("a", "Save", href=address(request.path, **query | {"save": ["html"]}), download=True, cls="button primary")
@@ -73,9 +74,8 @@ def sides_response(sides: Sequence[Runs], readable: OpenedRuns, lost: Sequence[s
 def _with_settings(sides: Sequence[Runs], readable: OpenedRuns, lost: Sequence[str], metrics: Sequence[str]) -> Page:
     """`sides_page` with a chart of any metric against any setting."""
     page = sides_page(sides, {}, readable.drawn(sides), lost=lost, metrics=metrics)
-    place = sum(section.anchor in ("strips", "time") for section in page.sections)
-    shown = {run.origin.run for side in sides for run in side.runs}
-    page.sections[place:place] = sweep_sections([entry for entry in readable.entries if entry.run in shown])
+    place = 0 if len(sides) >= LEAST_SIDES else sum(section.anchor in ("strips", "time") for section in page.sections)
+    page.sections[place:place] = sweep_sections([run for side in sides for run in side.runs], readable)
     return page
 
 

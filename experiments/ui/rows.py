@@ -6,23 +6,18 @@ from typing import NamedTuple
 
 from werkzeug.exceptions import NotFound
 
+from splitbrain.experiments.compare.settings import Designs
+from splitbrain.experiments.compare.titles import name_designs
 from splitbrain.experiments.over_seeds import OverSeeds, over_seeds
 from splitbrain.experiments.overview.readings import WORST_OUTAGE
 from splitbrain.experiments.plan.plan import matrix_label
+from splitbrain.experiments.spec.amounts import natural_order
 from splitbrain.experiments.store.index import Entry
 from splitbrain.experiments.ui.layout import address
-from splitbrain.experiments.ui.run_settings import (
-    differing,
-    distinct,
-    natural_order,
-    settings_of,
-    short_names,
-    swept_among,
-)
+from splitbrain.experiments.ui.run_settings import designs_among, distinct, settings_of
 from splitbrain.experiments.ui.served import name_of, served_entries
 
 SEEDS_OF = "seeds-of-"  # before the name of a run, it names its variant
-NAMED_SETTINGS = 3  # the most in a label, beside those that were swept or are needed to tell rows apart
 
 
 class Row(NamedTuple):
@@ -137,45 +132,18 @@ def rows_by_tag(entries: Sequence[Entry]) -> list[Row]:
     return [Row("group", [entry for entry in entries if tag in entry.tags], tag) for tag in tags]
 
 
-def labels_of(rows: Sequence[Row], *, known: str = "", more: Iterable[list[str]] = ()) -> list[str]:
-    """A label for each row, of what tells rows apart. A setting that follows from the variant is left out.
-
-    Args:
-        known: a setting whose value the reader sees anyway. Settings that follow from it are left out too.
-        more: further texts for each row, to use if the settings are not enough.
-    """
-    entries = [entry for row in rows for entry in row.entries]
-    paths = differing(entries)
-    settings = {
-        path: [f"{name}={row.setting(path) or '-'}" for row in rows] for path, name in short_names(paths).items()
-    }
-    experiments = [row.first.experiment for row in rows]
-    variants = ["" if row.kind == "group" else row.first.variant or "" for row in rows]
-    # If two settings differ and a label named only one, that one would get the blame for the other's effect.
-    is_one_variant = len({row.title for row in rows}) == 1
-    named = [] if known else swept_among(paths, entries) + (paths[:NAMED_SETTINGS] if is_one_variant else [])
-    wanted = [settings[path] for path in named if len(set(settings[path])) > 1]
-    is_one_experiment = len(set(experiments)) == 1
-    labels: list[tuple[str, ...]] = [(row.setting(known),) for row in rows]
-    for column in (experiments, variants, *settings.values(), *more):
-        finer = [(*label, text) for label, text in zip(labels, column, strict=True)]
-        if len(set(finer)) > len(set(labels)) or (is_one_experiment and column in wanted):
-            labels = finer
-    return [" ".join(filter(None, label[1:])) for label in labels]
-
-
-def settings_by_group(groups: Sequence[Row]) -> dict[str, list[str]]:
-    """For each group's name, the settings in which the groups of its experiment differ, such as `fsync=2ms`."""
-    by_experiment: dict[str, list[Row]] = {}
+def titles_of_groups(groups: Sequence[Row]) -> dict[str, str]:
+    """For each group's name, what tells it from the other groups of its experiment, such as `fsync=2ms`."""
+    by_experiment: dict[str, dict[str, Designs]] = {}
     for group in groups:
-        if settings_of(group.first):
-            by_experiment.setdefault(group.first.experiment, []).append(group)
-    texts: dict[str, list[str]] = {}
-    for rows in by_experiment.values():
-        paths = differing([entry for row in rows for entry in row.entries])
-        names = short_names([path for path in paths if len({row.setting(path) for row in rows}) > 1])
-        texts |= {row.name: [f"{name}={row.setting(path) or '-'}" for path, name in names.items()] for row in rows}
-    return texts
+        if designs := designs_among(group.entries):
+            by_experiment.setdefault(group.first.experiment, {})[group.name] = designs
+    titles: dict[str, str] = {}
+    for experiment, sides in by_experiment.items():
+        for name, title in zip(sides, name_designs(list(sides.values())).titles, strict=True):
+            if title != experiment:
+                titles[name] = title
+    return titles
 
 
 def rows_named(names: Sequence[str]) -> list[Row]:

@@ -3,7 +3,7 @@
 import json
 import re
 from itertools import pairwise
-from statistics import median
+from math import isfinite
 
 import duckdb
 import numpy as np
@@ -12,9 +12,7 @@ from hypothesis import example, given, settings
 from hypothesis import strategies as st
 from support.command import splitbrain, write
 
-from splitbrain.experiments.compare.sides import Runs
 from splitbrain.experiments.recording.span import Span
-from splitbrain.experiments.report.side_sections import latency_curves_of
 from splitbrain.experiments.store import find_runs, tables
 from splitbrain.experiments.users.requests import Group, Requests
 from splitbrain.experiments.users.table import Table
@@ -72,9 +70,16 @@ def assert_run_page(sql, drawn):
     assert drawn["curves"]
     for curve in drawn["curves"]:
         (waits_ms,) = sql.execute(MEASURED, [curve["name"]]).fetchone()
-        values, shares = zip(*curve["points"], strict=True)
-        assert curve["count"] == len(waits_ms)
-        assert_drawn(values, (waits_ms[-round(share * len(waits_ms))] for share in shares))
+        assert_curve(curve, waits_ms)
+
+
+def assert_curve(curve, waits_ms):
+    """Each point is a request, and one is the slowest that was answered."""
+    values, shares = zip(*curve["points"], strict=True)
+    assert curve["count"] == len(waits_ms)
+    assert_drawn(values, (waits_ms[-round(share * len(waits_ms))] for share in shares))
+    slowest_drawn = max(filter(isfinite, map(float, values)), default=None)
+    assert_drawn([slowest_drawn], [max(filter(isfinite, waits_ms), default=None)])
 
 
 @settings(max_examples=max(2, settings().max_examples // 20))  # each one runs an experiment
@@ -95,9 +100,7 @@ def test_the_charts_of_a_group_and_of_its_runs_agree_with_sql(tmp_path_factory, 
             for part in ({"lines": timeline["lines"]}, *timeline["parts"]):
                 assert_lines(sql, overlay["width"], **part)
             measured += sql.execute(MEASURED, ["all"]).fetchone()
-    for value, share in curve["points"]:
-        assert_drawn([value], [median(each[-1 - len(each) * round(1000 * share) // 1000] for each in measured)])
-    assert latency_curves_of([Runs(curve["name"], runs)], {}) == [curve]
+    assert_curve(curve, sorted(wait_ms for waits_ms in measured for wait_ms in waits_ms))
 
 
 @pytest.mark.parametrize("repeat", [1, 2])

@@ -58,3 +58,12 @@ def test_the_older_group_is_the_baseline_in_any_order_of_ticking(client_of, tmp_
         assert ">fsync=1ms against fsync=9ms<" in client.get("/compare", query_string={"pick": picked}).text
     page = client.get("/compare", query_string={"pick": [older, newer], "baseline": newer}).text
     assert ">fsync=9ms against fsync=1ms<" in page
+
+
+def test_identical_runs_count_once_unless_the_user_picks_them(client_of, tmp_path):
+    file, store = write(tmp_path, SMALL), tmp_path / "runs"
+    for fsync in ("1ms", "1ms", "2ms"):
+        splitbrain("run", file, "--set", f"cluster.fsync={fsync}", store=store)
+    for query, sides in (({"by": "run"}, 2), ({"pick": [entry.run for entry in entries(store)]}, 3)):
+        page = client_of(store).get("/compare", query_string=query).text
+        assert re.search('id="menu-baseline".*?</select>', page)[0].count("<option") == sides

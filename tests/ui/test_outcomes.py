@@ -48,10 +48,10 @@ def test_each_request_adds_the_outcomes_of_some_more_groups(client_of, tmp_path,
     assert outcomes(client_of(tmp_path)) == [["no harm"], ["no harm"]]
 
 
-def test_the_menu_of_metrics_leads_with_downtime_and_keeps_those_that_it_replaced(swept):
+def test_the_menu_of_metrics_leads_with_the_usual_ones_and_keeps_the_others(swept):
     names = metrics_among(entries(swept))
-    assert names[:2] == ["availability", "downtime_ms"]
-    assert min(map(names.index, ("uptime", "longest_outage_ms"))) > names.index("latency_p99_ms")
+    assert names[0] == "availability"
+    assert min(map(names.index, ("uptime", "downtime_ms", "longest_outage_ms"))) > names.index("latency_p99_ms")
 
 
 def test_a_group_shows_the_settings_in_which_those_of_its_experiment_differ(client_of, tmp_path):
@@ -60,3 +60,8 @@ def test_a_group_shows_the_settings_in_which_those_of_its_experiment_differ(clie
         splitbrain("run", file, "--jobs", "1", "--set", f"cluster.fsync={fsync}", store=tmp_path)
     names = re.findall('<th scope="row">(.*?)</th>', client_of(tmp_path).get(HOME).text)
     assert [re.findall('class="remark".*?>(.*?)<', name) for name in names] == [["fsync=9ms"], [], ["fsync=1ms"]]
+
+
+def test_more_than_two_designs_have_their_outcomes_counted(client_of, tmp_path):
+    splitbrain("run", write(tmp_path, FILE + "variants: {a: {}, b: {}, c: {}}"), "--jobs", "1", store=tmp_path)
+    assert outcomes(client_of(tmp_path)) == [["against a: 2 identical"]]

@@ -56,7 +56,8 @@ def test_the_report_of_two_groups_opens_with_the_cell_that_changed(chromium, sto
         page.goto((tmp_path / "page.html").as_uri())
         assert "worse" in page.inner_text("#outcome")
         assert page.locator(".harms [aria-pressed=true]:visible [data-layer=failed]").count() == 1
-        assert page.locator(".scene .block button").all_inner_texts() == ["one, designs~1", "one, designs"]
+        names = ["one, crash.fault=clock_jump", "one, crash.fault=crash"]
+        assert page.locator(".scene .block button").all_inner_texts() == names
 
 
 def test_a_dashboard_opens_with_the_scenario_that_did_most_harm(store, tmp_path):
@@ -70,8 +71,9 @@ def test_a_numeric_setting_opens_with_its_curve(visit, tmp_path):
     assert splitbrain("sweep", write(tmp_path, DISK), *axes, store=tmp_path / "runs").code == 0
     page = visit(tmp_path / "runs", f"/group?id={entries(tmp_path / 'runs')[0].group}")
     assert page.locator("#curve .key").all_inner_texts() == ["nodes=1", "nodes=3"]
-    assert page.locator("#curve thead th").all_text_contents() == ["cluster.fsync", "500us", "5ms", "20ms"]
-    assert page.locator("#curve circle").count() == 6
+    chart = page.locator("svg[aria-label='p50 against fsync']")
+    assert chart.locator("text.middle").all_text_contents() == ["500us", "5ms", "20ms"]
+    assert chart.locator("circle").count() == 6
 
 
 @pytest.mark.parametrize(("width", "selector"), [(420, "#facets select"), (700, "[data-name=started]")])

@@ -166,10 +166,12 @@ def starred(page, column):
     return re.findall(rf'class="figure best" data-name="{column}">.*?</span>(.*?)</td>', page)
 
 
-def test_downtime_is_a_default_column_in_place_of_the_outage(client_of, swept_once):
-    page = shown(client_of(swept_once))
-    assert 'data-name="downtime"' in page
-    assert 'data-name="longest outage' not in page
+def test_downtime_is_shown_only_on_request_and_with_its_margin(client_of, swept_once):
+    client = client_of(swept_once)
+    assert 'data-name="longest outage"' in shown(client)
+    assert 'data-name="downtime' not in shown(client) + shown(client, by="group")
+    assert 'data-name="downtime (late_margin 1s)"' in shown(client, sort="downtime_ms")
+    assert "downtime (late_margin 1s) against cluster.fsync" in shown(client, "/compare", y="downtime_ms")
 
 
 def test_the_outage_is_ranked_by_the_worst_region(client_of, swept_once, altered):
@@ -210,13 +212,13 @@ def test_a_starved_run_is_not_ok_as_in_the_terminal(client_of, swept_once, alter
 
 def test_one_setting_is_not_blamed_for_another(client_of, swept_once, altered):
     page = shown(client_of(swept_once), "/compare", pick=[altered[0].run, altered[-1].run])
-    assert "dynamo fsync=4ms against raft fsync=500us" in page
+    assert "raft and dynamo differ in fsync (500us, 4ms)" in page
     assert "may be the cause: system" in page
 
 
 def test_a_comparison_parts_variants_and_says_what_its_lines_lack(client_of, swept, tmp_path):
     splitbrain("run", write(tmp_path, re.sub("(warm_up|chaos):.*", "", SMALL)), "--duration", "20ms", store=swept)
-    page = shown(client_of(swept), "/compare", by="group")
+    page = shown(client_of(swept), "/compare", by="group", sides="chosen")
     assert "tune: raft fsync=4ms" in page
     assert "no line: 1 of 9" in page
 

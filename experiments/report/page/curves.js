@@ -71,6 +71,10 @@ function curveKeys(caption, curves) {
   curves.forEach((curve, index) => {
     const [stroke, dash] = curve.stroke ?? CURVES[index % CURVES.length];
     const sign = svg("svg", { width: 22, height: 12, "aria-hidden": "true" }, svg("path", { d: "M0 6h22", style: `stroke:${stroke};stroke-width:2`, "stroke-dasharray": dash }));
-    caption.append(html("span", { class: "key" }, sign, `${curve.name} (${formatNumber(curve.count, 9)})`));
+    const key = html("span", { class: "key" }, sign, `${curve.name} (${formatNumber(curve.count, 9)})`);
+    const line = () => caption.parentNode.querySelectorAll("[data-curve]")[index];
+    key.addEventListener("pointerenter", () => line().classList.add("marked"));
+    key.addEventListener("pointerleave", () => line().classList.remove("marked"));
+    caption.append(key);
   });
 }

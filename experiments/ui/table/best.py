@@ -5,7 +5,6 @@ from collections.abc import Iterator
 from statistics import median
 
 from splitbrain.experiments.compare.shown_metrics import COMPARED
-from splitbrain.experiments.metric_titles import title_of
 from splitbrain.experiments.metrics import metric_definition
 from splitbrain.experiments.overview.readings import WORST_OUTAGE
 from splitbrain.experiments.plurals import counted
@@ -13,7 +12,7 @@ from splitbrain.experiments.report.markup import Child, h
 from splitbrain.experiments.store.naming import some
 from splitbrain.experiments.ui.layout import address, changed_address, menu
 from splitbrain.experiments.ui.rows import Row, rows_named, variant_key
-from splitbrain.experiments.ui.run_settings import differing, short_names
+from splitbrain.experiments.ui.run_settings import differing
 from splitbrain.experiments.ui.served import served_entries
 from splitbrain.experiments.ui.table.cells import best_first, in_column, regions_of, value_text
 from splitbrain.experiments.ui.table.listing import Listing, experiments_of
@@ -28,7 +27,7 @@ def best_panel(listing: Listing) -> Child:
     metric = next((name for name in (listing.sort, USUAL_METRIC, *listing.metrics) if name in listing.all_metrics), "")
     if not metric or len(listing.rows) < 2 or listing.kind == "group":
         return None
-    options = {best_first(name): title_of(name) for name in listing.all_metrics}
+    options = {best_first(name): listing.titles[name] for name in listing.all_metrics}
     if not listing.is_ranked:
         return _choice(experiments_of(listing.rows), options)
     descending = listing.descending and metric == listing.sort
@@ -61,7 +60,7 @@ def _choice(experiments: list[str], metrics: dict[str, str]) -> Child:
 
 def _reasons(listing: Listing, ranks: Ranking) -> Iterator[Child]:
     best, *tied = ranks.best
-    settings = [(name, best.setting(path)) for path, name in short_names(listing.settings).items()]
+    settings = [(name, best.setting(path)) for path, name in listing.settings.items()]
     yield _link(best), [h("span", f"{name} = {value}", cls="chip") for name, value in settings if value]
     checks = [name for name, valid in best.first.verdicts.items() if valid is True]
     answered = best.value(ANSWERED)
@@ -98,7 +97,7 @@ def _over_seeds(best: Row, metric: str) -> Iterator[Child]:
 
 def _against(best: Row, rival: Row, metric: str) -> Child:
     """How the best row with other settings differs. The link compares all seeds, since one may have been lucky."""
-    names = short_names(differing([best.first, rival.first]))
+    names = differing([best.first, rival.first])
     changes = some(f"{name} = {rival.setting(path)}" for path, name in names.items())
     sides = [Row("variant", row.entries).name for row in (rival, best)]
     usual = [name for name in COMPARED if name in best.first.metrics]

@@ -4,7 +4,6 @@ import time
 from collections import Counter
 from functools import partial
 
-from splitbrain.experiments.metric_titles import title_of
 from splitbrain.experiments.metrics import metric_definition
 from splitbrain.experiments.metrics.client_waits import clients_ran_out_in
 from splitbrain.experiments.overview.formatting import format_metric, plain
@@ -14,8 +13,7 @@ from splitbrain.experiments.report.markup import Child, Markup, h
 from splitbrain.experiments.ui.group_result import group_result
 from splitbrain.experiments.ui.layout import address, changed_address
 from splitbrain.experiments.ui.results import RESULTS, badge, result_of, result_text
-from splitbrain.experiments.ui.rows import NAMED_SETTINGS, Row, settings_by_group
-from splitbrain.experiments.ui.run_settings import short_names
+from splitbrain.experiments.ui.rows import Row, titles_of_groups
 from splitbrain.experiments.ui.table.listing import PAGE_ROWS, Listing
 from splitbrain.experiments.ui.table.outcome import outcome_of
 from splitbrain.experiments.ui.table.ranking import best_value
@@ -24,7 +22,7 @@ STAR = "★ marks the best value among the rows without a remark on their result
 ABOUT = {
     "run": "",
     "variant": "Values are medians over the seeds, with their range below. ",
-    "group": "A group is the runs of one command. Its outcome is the verdict, and the worst harm of each variant. "
+    "group": "A group is the runs of one command. Its outcome says how its designs compare, and their worst harm. "
     "Values are ranges over its runs. ",
 }
 
@@ -33,9 +31,8 @@ def drawn_table(listing: Listing) -> Child:
     """The current page of the table."""
     ranked = listing.rows if listing.is_ranked else []
     best = {metric: best_value(ranked, metric, listing.doubts) for metric in listing.metrics}
-    on_page = listing.rows[listing.offset : listing.offset + PAGE_ROWS]
-    differences = settings_by_group(on_page) if listing.kind == "group" else {}
-    rows = [_row(listing, row, best, differences=differences.get(row.name, [])) for row in on_page]
+    differences = titles_of_groups(listing.on_page) if listing.kind == "group" else {}
+    rows = [_row(listing, row, best, differences=differences.get(row.name, "")) for row in listing.on_page]
     table = h("table", h("thead", _headings(listing)), h("tbody", rows), cls="runs")
     return h("div", table, cls="frame", id="rows", tabindex="0", role="region", aria_label="Runs"), _foot(listing)
 
@@ -59,9 +56,9 @@ def _headings(listing: Listing) -> Markup:
         heading("name", listing.kind),
         heading("result", "result"),
         h("th", "outcome", scope="col") if listing.kind == "group" else None,
-        [heading(path, name, about=path) for path, name in short_names(listing.settings).items()],
+        [heading(path, name, about=path) for path, name in listing.settings.items()],
         heading("seed", "seed", "figure") if listing.kind == "run" else None,
-        [heading(name, title_of(name), "figure", _meaning(name)) for name in listing.metrics],
+        [heading(name, listing.titles[name], "figure", _meaning(name)) for name in listing.metrics],
         heading("started", "started", "figure"),
     )
 
@@ -71,15 +68,15 @@ def _meaning(metric: str) -> str:
     return f"{metric}: {definition.formula}" + (f"; {definition.better} is better" if definition.better else "")
 
 
-def _row(listing: Listing, row: Row, best: dict[str, float | None], *, differences: list[str]) -> Markup:
+def _row(listing: Listing, row: Row, best: dict[str, float | None], *, differences: str) -> Markup:
     doubt = "" if row.kind == "group" else listing.doubts.get(row.first.folder, "")
     box = h("input", type="checkbox", value=row.name, id=f"pick-{row.name}", aria_label=f"Choose {row.name}")
-    settings = [(name, row.setting(path)) for path, name in short_names(listing.settings).items()]
+    settings = [(name, row.setting(path)) for path, name in listing.settings.items()]
     seed = None if row.first.problem else row.first.seed
     return h(
         "tr",
         h("td", box, cls="pick"),
-        h("th", _name(row), _differences(differences), scope="row"),
+        h("th", _name(row), _remark(differences), scope="row"),
         h(
             "td",
             results_of(row),
@@ -90,7 +87,7 @@ def _row(listing: Listing, row: Row, best: dict[str, float | None], *, differenc
         h("td", outcome_of(row), cls="group-outcome") if row.kind == "group" else None,
         [h("td", text, cls="setting", title=text, data_name=name) for name, text in settings],
         h("td", seed, cls="figure", data_name="seed") if row.kind == "run" else None,
-        [_metric(row, metric, None if doubt else value) for metric, value in best.items()],
+        [_metric(row, metric, None if doubt else value, listing.titles[metric]) for metric, value in best.items()],
         h("td", started(row.first.created_ns), cls="figure faint", data_name="started"),
         cls="doubted" if doubt else None,
     )
@@ -105,12 +102,6 @@ def _name(row: Row) -> Child:
     identity = h("span", row.first.run if row.kind == "run" else row.first.group, cls="mono faint")
     link = h("a", row.title, " ", identity, href=row.page, id=f"open-{row.name}", cls="name")
     return link, chips, _remark(row.first.note if row.kind == "run" else "")
-
-
-def _differences(settings: list[str]) -> Child:
-    rest = settings[NAMED_SETTINGS:]
-    more = h("span", f"and {len(rest)} more", cls="remark", title="\n".join(rest)) if rest else None
-    return [_remark(text) for text in settings[:NAMED_SETTINGS]], more
 
 
 def _shortage(row: Row) -> Child:
@@ -134,7 +125,7 @@ def results_of(row: Row) -> Child:
     return badges, group_result(row) if row.kind == "group" else None
 
 
-def _metric(row: Row, metric: str, best: float | None) -> Markup:
+def _metric(row: Row, metric: str, best: float | None, title: str) -> Markup:
     values = row.over_seeds(metric)
     if values is None:
         return h("td")
@@ -146,7 +137,7 @@ def _metric(row: Row, metric: str, best: float | None) -> Markup:
     is_best = values.median == best and not values.median_is_bound
     star = h("span", "★ ", role="img", aria_label="best") if is_best else None
     remarks = _remark(spread), _remark(regions_of(row, metric))
-    return h("td", star, text, remarks, cls="figure best" if star else "figure", data_name=title_of(metric))
+    return h("td", star, text, remarks, cls="figure best" if star else "figure", data_name=title)
 
 
 def regions_of(row: Row, metric: str) -> str:

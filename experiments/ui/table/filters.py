@@ -13,9 +13,10 @@ from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.metrics import METRICS, metric_definition
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.overview.check_results import FAILED, PASSED, UNKNOWN, result_word
+from splitbrain.experiments.spec.amounts import amount_of
 from splitbrain.experiments.store.index import Entry
 from splitbrain.experiments.ui.results import RESULTS, result_of
-from splitbrain.experiments.ui.run_settings import amount_of, distinct, settings_of
+from splitbrain.experiments.ui.run_settings import distinct, settings_of
 
 Test: TypeAlias = Callable[[Entry], bool]
 Texts: TypeAlias = Callable[[Entry], Iterable[str]]

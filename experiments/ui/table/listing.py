@@ -6,21 +6,24 @@ from typing import Any, NamedTuple
 
 from flask import request
 
+from splitbrain.experiments.metric_titles import title_of
 from splitbrain.experiments.metrics import CONSISTENCY_METRICS, own_among
 from splitbrain.experiments.metrics.client_waits import shortage_metrics
+from splitbrain.experiments.overview.margins import with_margin
 from splitbrain.experiments.overview.readings import OUTAGE, WORST_OUTAGE, key_metrics
+from splitbrain.experiments.spec.amounts import natural_order
 from splitbrain.experiments.store.index import Entry
 from splitbrain.experiments.ui.results import RESULTS, result_of
 from splitbrain.experiments.ui.rows import KINDS, Row, rows_named, rows_of
-from splitbrain.experiments.ui.run_settings import differing, natural_order
+from splitbrain.experiments.ui.run_settings import differing, plans_of
 from splitbrain.experiments.ui.served import served_entries
 from splitbrain.experiments.ui.table.filters import FIELDS, filtered
 from splitbrain.experiments.ui.table.ranking import doubts_about
 
 PAGE_ROWS = 100
 FACETS = ("experiment", "result", "tag")
-USUAL_METRICS = ("availability", "downtime_ms", "throughput_ops_s", "latency_p50_ms", "latency_p99_ms")
-GROUP_METRICS = ("downtime_ms", "latency_p50_ms")  # few, to leave room for the outcome
+USUAL_METRICS = ("availability", OUTAGE, "throughput_ops_s", "latency_p50_ms", "latency_p99_ms")
+GROUP_METRICS = ("availability", "latency_p99_ms")  # few, to leave room for the outcome, which states any outage
 OWN_METRICS, SETTINGS = 3, 4  # the most columns of each kind, until the user chooses
 SORT_KEYS: dict[str, Callable[[Row], Any]] = {
     "started": lambda row: row.first.created_ns,
@@ -39,11 +42,16 @@ class Listing(NamedTuple):
     sort: str
     descending: bool
     metrics: list[str]
-    settings: list[str]
+    settings: dict[str, str]  # the title of each path
+    titles: dict[str, str]  # of all metrics
     all_metrics: list[str]
     all_settings: list[str]  # those that differ
     doubts: dict[str, str]  # see `doubts_about`
     is_ranked: bool  # rows of several experiments are ranked only once the user has chosen a metric
+
+    @property
+    def on_page(self) -> list[Row]:
+        return self.rows[self.offset : self.offset + PAGE_ROWS]
 
 
 def matching_rows() -> list[Row]:
@@ -77,6 +85,7 @@ def listing_of(rows: Sequence[Row]) -> Listing:
     usual = [one for one in GROUP_METRICS if one in all_metrics] if has_groups else _usual_metrics(entries, all_metrics)
     metrics = _chosen("metric", usual)
     is_ranked = not has_groups and (sort in all_metrics or len(experiments_of(rows)) == 1)
+    paths = _chosen("setting", [] if has_groups else list(all_settings)[:SETTINGS])
     return Listing(
         kind=_kind(),
         rows=rows,
@@ -84,9 +93,10 @@ def listing_of(rows: Sequence[Row]) -> Listing:
         sort=sort,
         descending=descending,
         metrics=[*metrics, sort] if sort in all_metrics and sort not in metrics else metrics,
-        settings=_chosen("setting", [] if has_groups else all_settings[:SETTINGS]),
+        settings={path: all_settings.get(path, path) for path in paths},
+        titles={name: with_margin(title_of(name), name, plans_of(on_page)) for name in (*all_metrics, *metrics)},
         all_metrics=all_metrics,
-        all_settings=all_settings,
+        all_settings=list(all_settings),
         doubts=doubts_about(rows, served_entries(), are_rivals=is_ranked),
         is_ranked=is_ranked,
     )
@@ -103,8 +113,8 @@ def _usual_metrics(entries: Sequence[Entry], names: Sequence[str]) -> list[str]:
     main = {experiment for experiment, count in counts.items() if 2 * count >= counts.total()}
     own = own_among(names if len(counts) == 1 else metrics_among([one for one in entries if one.experiment in main]))
     usual = [*USUAL_METRICS, *CONSISTENCY_METRICS, "leaderless_ms", *shortage_metrics(one.metrics for one in entries)]
-    if "downtime_ms" not in names:  # only runs of earlier releases
-        usual[usual.index("downtime_ms")] = WORST_OUTAGE if WORST_OUTAGE in names else OUTAGE
+    if WORST_OUTAGE in names:
+        usual[usual.index(OUTAGE)] = WORST_OUTAGE
     return [*own[:OWN_METRICS], *(name for name in usual if name in names)]
 
 

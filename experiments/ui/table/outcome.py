@@ -1,11 +1,17 @@
 """The outcome of a group in the table: its verdict and worst harms, in the words of the terminal."""
 
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from flask import g
 
-from splitbrain.experiments.compare.designs import verdict_on_designs
+from splitbrain.experiments.bad_request import BadRequest
+from splitbrain.experiments.compare.answer import verdict
+from splitbrain.experiments.compare.comparison import Comparison
+from splitbrain.experiments.compare.design_table import has_design_table
+from splitbrain.experiments.compare.designs import compare_designs, no_verdict
+from splitbrain.experiments.compare.outcome import verdicts_of
 from splitbrain.experiments.harms import answer
 from splitbrain.experiments.harms.runs import Run, against_calm
 from splitbrain.experiments.harms.table import NO_HARM, HarmTable, table_by_fault, untested_count
@@ -18,7 +24,7 @@ from splitbrain.experiments.report.markup import Child, h
 from splitbrain.experiments.store import StoredRun, StoreError, open_run
 from splitbrain.experiments.survival.fault_variants import shown_survival
 from splitbrain.experiments.survival.harm_table import harm_table
-from splitbrain.experiments.ui.rows import Row
+from splitbrain.experiments.ui.rows import Row, variant_key
 from splitbrain.experiments.ui.served import store
 
 ENOUGH_RUNS = 80  # a request opens no further group after so many; the next poll goes on with the others
@@ -36,13 +42,18 @@ def outcome_of(group: Row) -> Child:
         return None
     folders = tuple(entry.folder for entry in group.current)
     if (key := (store(), folders)) not in _by_folders:
-        if len(folders) > MOST_RUNS or (measured := g.get("measured", 0)) >= ENOUGH_RUNS:
+        # Large groups must not hold up the many single runs beside them, so each kind has its own budget.
+        has_one_design = len(set(map(variant_key, group.current))) == 1
+        costs = g.setdefault("outcome_costs", Counter[bool]())
+        if len(folders) > MOST_RUNS or costs[has_one_design] >= ENOUGH_RUNS:
             return NO_OUTCOME
         try:
             runs = [open_run(store() / folder) for folder in folders]
         except StoreError:
             return NO_OUTCOME
-        g.measured = measured + len(runs)
+        costs[has_one_design] += len(runs)
+        if not has_one_design and len(runs) <= MOST_COMPARED:
+            costs[has_one_design] += COMPARING_COST * len(runs)
         _by_folders[key] = _outcome(sorted(runs, key=lambda run: run.plan.place))
     return _by_folders[key]
 
@@ -60,8 +71,18 @@ def _verdict(runs: Sequence[StoredRun]) -> Sequence[Child]:
         return []
     if len(runs) > MOST_COMPARED:
         return [h("span", "open it for its verdict", cls="remark")]
-    g.measured += COMPARING_COST * len(runs)
-    return [h("p", text, cls="answer") for text in verdict_on_designs(runs)]
+    try:
+        comparison = compare_designs(runs)
+        texts = [_tally(comparison)] if has_design_table(comparison) else verdict(comparison)
+    except (BadRequest, StoreError) as error:
+        texts = no_verdict(error)["sentences"]
+    return [h("p", text, cls="answer") for text in texts]
+
+
+def _tally(comparison: Comparison) -> str:
+    """The last column of the table of designs: `against raft: 1 better, 5 worse`."""
+    counts = Counter(side.outcome for side in verdicts_of(comparison))
+    return f"against {comparison.title('a')}: {', '.join(f'{count} {word}' for word, count in counts.most_common())}"
 
 
 def _table(runs: Sequence[Run]) -> HarmTable:

@@ -1,0 +1,67 @@
+"""The command that shows the sides of a page in a terminal, also after further runs were made."""
+
+import shlex
+from collections.abc import Sequence
+from pathlib import Path
+
+from splitbrain.experiments.cli.group_view import store_option_of
+from splitbrain.experiments.compare.tagged import has_tag
+from splitbrain.experiments.store import StoreError, find_runs
+from splitbrain.experiments.store.filters import NO_FILTER, RunFilter, select_runs
+from splitbrain.experiments.store.lost import lacks_others
+from splitbrain.experiments.store.naming import steps_back
+
+TITLE = "The same in a terminal"
+
+
+def pinned(store: Path, name: str) -> str:
+    """An id in place of a name that moves with the next run, such as @last or NAME~1. Raises StoreError."""
+    runs = find_runs(store, name)
+    first = runs[0]
+    if has_tag(first, name) or not (name.startswith("@") or steps_back(name)[0] == first.plan.experiment):
+        return name
+    return first.origin.run if len(runs) == 1 and not lacks_others(first, name) else first.origin.group
+
+
+def group_command(store: Path, name: str, metrics: Sequence[str]) -> dict[str, str]:
+    """The command for the page of one name, under its title."""
+    return _command(["compare" if metrics else "show", pinned(store, name)], store, metrics)
+
+
+def compare_command(
+    store: Path, names: Sequence[str], filters: RunFilter, *, baseline: str | None, metrics: Sequence[str]
+) -> dict[str, str]:
+    """The command for the page of `select_sides`, under its title. Filters become a list of the runs that match now."""
+    words = ["compare"]
+    if filters == NO_FILTER:
+        words += [pinned(store, name) for name in names]
+    else:
+        by_name = [select_runs(store, filters, name) for name in names] or [select_runs(store, filters)]
+        ids = dict.fromkeys(f"'{run.origin.run}'" for runs in by_name for run in runs)
+        if len(names) > 1:  # beside filters, an experiment's name means all its groups
+            words += [
+                name if name == runs[0].plan.experiment else pinned(store, name)
+                for name, runs in zip(names, by_name, strict=True)
+            ]
+        words += ["--where", f"run IN ({', '.join(ids)})"]
+    if baseline is not None:
+        words += ["--baseline", _pinned_baseline(store, baseline)]
+    return _command(words, store, metrics)
+
+
+def _pinned_baseline(store: Path, baseline: str) -> str:
+    try:
+        return pinned(store, baseline)
+    except StoreError:  # it is the title of a side
+        return baseline
+
+
+def _command(words: Sequence[str], store: Path, metrics: Sequence[str]) -> dict[str, str]:
+    options = [word for metric in metrics for word in ("--metric", metric)]
+    return {TITLE: " ".join(map(_quoted, ("splitbrain", *words, *options))) + store_option_of(store)}
+
+
+def _quoted(word: str) -> str:
+    """Double quotes keep a list of ids readable, if the shell expands nothing in them."""
+    is_plain = "'" in word and all(character.isalnum() or character in "'(), -" for character in word)
+    return f'"{word}"' if is_plain else shlex.quote(word)

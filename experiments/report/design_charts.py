@@ -1,0 +1,93 @@
+"""A small chart for each column of the table of designs, against the setting that varies."""
+
+from collections.abc import Mapping
+
+from splitbrain.experiments.compare.design_columns import Column
+from splitbrain.experiments.compare.design_table import DesignTable
+from splitbrain.experiments.compare.design_values import Point, metric_text
+from splitbrain.experiments.compare.settings import Setting
+from splitbrain.experiments.report.markup import Child, Markup, h
+from splitbrain.experiments.report.setting_lines import ONLY_LINE, Lines, lines_to_draw
+from splitbrain.experiments.report.sweep_chart import MOST_LINES, Dot, Line, legend, plot
+
+HEIGHT_PX = 120
+MOST_SETTINGS = 8  # that get charts; all but the first are collapsed
+MOST_NAMED = 12  # designs with names of their own, which can stand on an axis
+DESIGN = "design"  # the title of that axis
+
+
+def design_charts(table: DesignTable, pages: Mapping[str, str]) -> Markup | None:
+    """A dot is a seed, and a line goes through the table's values.
+
+    Args:
+        pages: id of a run -> the address of its page, for those that have one.
+    """
+    columns = [column for column in table.columns if column.metric and any(value.points for value in column.values)]
+    if not columns or not (axes := _axes(table)):
+        return None
+    first, *others = axes[:MOST_SETTINGS]
+    return h(
+        "div",
+        h("h2", f"By {first.setting.title}"),
+        _charts(table, columns, first, pages),
+        [
+            h("details", h("summary", f"By {lines.setting.title}"), _charts(table, columns, lines, pages))
+            for lines in others
+        ],
+        id="curve",
+    )
+
+
+def _axes(table: DesignTable) -> list[Lines]:
+    """Designs that no setting puts on lines, such as most variants, stand side by side under their names."""
+    labels = [f"{row.point} {row.label}".strip() for row in table.rows]
+    axes = lines_to_draw(table.settings, labels)
+    is_one_setting = len(axes) == 1 and len(axes[0].designs) == len(labels) and not axes[0].confounders
+    has_own_names = all(labels) and len(set(labels)) == len(labels)
+    if len(labels) > MOST_NAMED or is_one_setting or (axes and not has_own_names):
+        return axes
+    by_point: dict[str, list[int]] = {}
+    for index, row in enumerate(table.rows):
+        by_point.setdefault(row.point or ONLY_LINE, []).append(index)
+    return [Lines(Setting("", DESIGN, tuple(row.title for row in table.rows)), by_point)]
+
+
+def _charts(table: DesignTable, columns: list[Column], lines: Lines, pages: Mapping[str, str]) -> Child:
+    names = list(lines.by_name)[:MOST_LINES]
+    figures = []
+    for column in columns:
+        drawn = [_line(table, column, lines.setting, lines.by_name[name], pages) for name in names]
+        label = f"{column.title} against {lines.setting.title}"
+        chart = plot(column.metric, lines.values, drawn, label=label, height_px=HEIGHT_PX)
+        figures.append(h("figure", h("figcaption", column.title), chart))
+    note = "A dot is a seed, and a cross one that did not pass. Lines go through the table's values."
+    if len(names) < len(lines.by_name):
+        note += f" Only {len(names)} of {len(lines.by_name)} lines are drawn."
+    if len(lines.designs) < len(table.rows):
+        note += f" These are the {len(lines.designs)} of {len(table.rows)} designs that show this setting's effect."
+    return (
+        h("div", legend(names), cls="keys") if len(names) > 1 else None,
+        h("div", figures, cls="small-charts"),
+        h("p", note, cls="note"),
+        [h("p", caveat, cls="note caveat") for caveat in lines.caveats],
+    )
+
+
+def _line(table: DesignTable, column: Column, setting: Setting, designs: list[int], pages: Mapping[str, str]) -> Line:
+    texts = setting.texts
+    dots, through = [], {}
+    for index in designs:
+        value, row = column.values[index], table.rows[index]
+        seeds = {run.origin.run: run.plan.seed for run in row.runs}
+        for point in value.points:
+            title = f"{row.title}, seed {seeds[point.run.run]}: {_text(column, point)}"
+            page = pages.get(point.run.run, "")
+            dots.append(Dot(texts[index], point.number, title, page, not point.run.ok, point.is_bound))
+        if value.number is not None:
+            through[texts[index]] = value.number
+    return Line(dots, through)
+
+
+def _text(column: Column, point: Point) -> str:
+    text = metric_text(column.metric, point.number)
+    return f"at least {text}" if point.is_bound else text

@@ -1,0 +1,120 @@
+"""The page and the UI open with the terminal's table of designs, and draw its columns against the settings."""
+
+import re
+import shlex
+import shutil
+from html import unescape
+
+import pytest
+from support.command import splitbrain, write
+
+from splitbrain.experiments.compare.settings import Setting
+from splitbrain.experiments.report.setting_lines import lines_to_draw
+from splitbrain.experiments.ui.app import create_app
+from splitbrain.experiments.ui.guard import Guard
+
+FILE = """
+name: week
+cluster: {nodes: 3}
+system: {raft: {election_timeout: 150ms..300ms}}
+workload: {register: {rate: 30/s, timeout: 300ms}}
+duration: 3s
+warm_up: 1s
+"""
+CRASH = "[{at: 1500ms, for: 1s, crash: {nodes: n1}}]"
+WEEK = ((), ("--repeat", 2), ("--set", "cluster.fsync=20ms"), ("--set", "cluster.fsync=500us"))
+PRE_VOTE = ("--set", "system.raft.pre_vote=true")
+
+
+@pytest.fixture(scope="module")
+def store(tmp_path_factory):
+    """Four designs of `week` from five commands, and a group `failures` of three designs under scenarios."""
+    folder = tmp_path_factory.mktemp("designs")
+    for options in (*WEEK, PRE_VOTE):
+        splitbrain("run", write(folder, f"{FILE}chaos: {CRASH}"), "--jobs", 1, *options, store=folder / "runs")
+    more = f"scenarios: {{calm: [], crash: {CRASH}}}\nmatrix: {{cluster.nodes: [1, 3, 5]}}"
+    splitbrain("run", write(folder, FILE.replace("week", "failures") + more), "--jobs", 1, store=folder / "runs")
+    return folder / "runs"
+
+
+def text_of(markup):
+    return " ".join(unescape(re.sub("<[^>]*>", "", markup)).split())
+
+
+def rows_on(page):
+    table = re.search('<table class="designs">(.*?)</table>', page)[1]
+    rows = (re.findall(r"<t[hd]\b([^>]*)>(.*?)</t[hd]>", row) for row in table.split("</tr>")[:-1])
+    return [[text_of(cell) for attributes, cell in row if "folded" not in attributes] for row in rows]
+
+
+def rows_printed(*arguments, store):
+    markdown = splitbrain(*arguments, "--markdown", store=store).out.replace("**", "").replace("\\", "")
+    head, _, *rows = re.findall(r"(?:^\|.*\n)+", markdown, re.MULTILINE)[-1].splitlines()
+    return [[cell.strip() for cell in row.split("|")[1:-1]] for row in (head, *rows)]
+
+
+def page_of(*arguments, store, folder):
+    said = splitbrain("report", *arguments, "-o", folder / "page.html", store=store)
+    assert said.code == 0, said
+    return (folder / "page.html").read_text().partition("<template")[0]
+
+
+@pytest.mark.parametrize(
+    "arguments",
+    [
+        ("--experiment", "week"),
+        ("week", "--since", "1h", "--baseline", "fsync=20ms", "--metric", "downtime_ms"),
+        ("week~2", "week~1", "week"),
+        ("failures",),
+        ("failures", "--baseline", "nodes=3", "--metric", "latency_p99_ms"),
+    ],
+)
+def test_the_page_has_the_terminals_table_and_no_sentence(store, tmp_path, arguments):
+    page = page_of(*arguments, store=store, folder=tmp_path)
+    assert rows_on(page) == rows_printed("compare", *arguments, store=store)
+    assert not re.search('id="(verdict|outcome)"', page)
+
+
+@pytest.mark.parametrize("arguments", [("--experiment", "week", "--baseline", "week"), ("week~2", "week~1", "week")])
+def test_its_command_gives_the_same_table_after_further_runs(store, tmp_path, arguments):
+    store = shutil.copytree(store, tmp_path / "runs")
+    page = page_of(*arguments, store=store, folder=tmp_path)
+    splitbrain("run", write(tmp_path, f"{FILE}chaos: {CRASH}"), "--set", "cluster.nodes=5", store=store)
+    command = shlex.split(unescape(re.search("<code[^>]*>splitbrain (compare .*?)</code>", page)[1]))
+    assert rows_printed(*command, store=store) == rows_on(page)
+
+
+def test_compare_all_has_the_same_table_and_a_dot_for_each_seed_once(store):
+    guard = Guard(80, "token")
+    client = create_app(store, guard).test_client()
+    client.set_cookie(guard.cookie, "token")
+    page = client.get("/compare?by=group&experiment=week").text
+    assert rows_on(page) == rows_printed("compare", "--experiment", "week", store=store)
+    for label in ("p99 against fsync", "latency p99 against cluster.fsync"):
+        chart = re.search(f'<svg[^>]*aria-label="{label}".*?</svg>', page)[0]
+        assert re.findall('class="middle">(.*?)<', chart) == ["500us", "1ms", "20ms"]
+        assert chart.count("<circle") == 4
+
+
+def test_a_metric_needs_something_to_compare(store):
+    said = splitbrain("report", "week", "--metric", "availability", store=store)
+    assert (said.code, "one design" in said.err) == (2, True)
+
+
+def lines_of(labels=None, **values):
+    settings = [Setting(path, path, tuple(texts.split())) for path, texts in values.items()]
+    axes = lines_to_draw(settings, labels or [""] * len(settings[0].values))
+    return [(lines.setting.path, lines.by_name, list(lines.confounders)) for lines in axes]
+
+
+def test_a_sweep_is_drawn_against_the_setting_with_the_most_values():
+    assert lines_of(w="1 1 1 2 2 2", n="3 5 7 3 5 7") == [("n", {"w=1": [0, 1, 2], "w=2": [3, 4, 5]}, [])]
+
+
+def test_changes_of_one_setting_at_a_time_get_a_line_each():
+    assert lines_of(w="1 2 1 1", n="3 3 5 7") == [("n", {"median": [0, 2, 3]}, []), ("w", {"median": [0, 1]}, [])]
+
+
+def test_a_variant_names_its_line_and_a_setting_that_changes_along_it_is_named():
+    assert lines_of(list("aabb"), w="1 1 2 2", n="3 5 3 5") == [("n", {"a": [0, 1], "b": [2, 3]}, [])]
+    assert lines_of(w="1 2 3", n="3 5 7") == [("w", {"median": [0, 1, 2]}, ["n"])]
