@@ -4,12 +4,14 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from splitbrain.experiments.compare import setups
+from splitbrain.experiments.compare.parameters import NO_SETTINGS
 from splitbrain.experiments.compare.settings import LACKING, Designs, Setting, differing_settings
 from splitbrain.experiments.compare.sides import without_seed_axis
 from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan.parameters import parameters_of
 from splitbrain.experiments.plan.plan import last_word
 from splitbrain.experiments.plan.scenarios import design_of
-from splitbrain.experiments.plan.setting_texts import FAULTS
+from splitbrain.experiments.plan.setting_texts import FAULTS, setting_text
 from splitbrain.experiments.plan.short_names import short_values
 from splitbrain.experiments.store import StoreError, open_run
 from splitbrain.experiments.store.index import Entry
@@ -24,6 +26,7 @@ class _Read(NamedTuple):
     plan: Plan
     design: setups.Setup  # apart from its scenario
     settings: Mapping[str, str]  # of the run itself
+    by_any_path: Mapping[str, str]  # also by the other paths that addresses may have, such as `cluster.regions.NAME`
 
 
 _by_setup: dict[tuple[str, ...], _Read] = {}
@@ -45,14 +48,18 @@ def _read(entry: Entry) -> _Read | None:
             settings |= setups.settings_of(run.plan)
         words = set(map(last_word, settings))  # a file may write a path in another way than the plan
         axes = {path: short_values([value])[0] for path, value in entry.matrix.items() if last_word(path) not in words}
-        _by_setup[entry.setup] = _Read(run.plan, design, axes | settings | {"fabric": entry.fabric})
+        settings = axes | settings | {"fabric": entry.fabric}
+        others = {
+            path: setting_text(value) for path, value in parameters_of(run.plan).items() if path not in NO_SETTINGS
+        }
+        _by_setup[entry.setup] = _Read(run.plan, design, settings, others | settings)
     return _by_setup.get(entry.setup)
 
 
 def settings_of(entry: Entry) -> Mapping[str, str]:
     """A run's settings by their dotted paths, defaults included; none if it can't be read."""
     read = _read(entry)
-    return read.settings if read else {}
+    return read.by_any_path if read else {}
 
 
 def distinct(entries: Iterable[Entry]) -> list[Entry]:

@@ -96,6 +96,22 @@ def test_compare_all_has_the_same_table_and_a_dot_for_each_seed_once(store):
         assert chart.count("<circle") == 4
 
 
+@pytest.mark.parametrize(
+    "arguments",
+    [
+        ("week~3", "week~2"),
+        ("failures", "--where", "cluster.nodes < 5"),
+        ("week~3", "week~2", "--metric", "latency_p90_ms"),
+    ],
+)
+def test_each_figure_of_the_sentence_on_two_sides_stands_below_it(store, tmp_path, arguments):
+    header = page_of(*arguments, store=store, folder=tmp_path).partition("</header>")[0]
+    sentence, below = re.search('id="(?:verdict|outcome)".*?<p>(.*?)</p>(.*)', header, re.DOTALL).groups()
+    figures = re.findall(r"\d[\d.,]*(?: m?s|%)", text_of(sentence))
+    assert figures
+    assert [figure for figure in figures if figure not in text_of(below)] == []
+
+
 def test_a_metric_needs_something_to_compare(store):
     said = splitbrain("report", "week", "--metric", "availability", store=store)
     assert (said.code, "one design" in said.err) == (2, True)
