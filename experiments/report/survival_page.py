@@ -117,10 +117,7 @@ def survival_page(
 
 
 def _are_designs(sides: Sequence[Runs]) -> bool:
-    """Whether each side has all the failures of its design. The failures of one design are not compared."""
-    runs = [run for side in sides for run in side.runs]
-    if has_fault_variants([run.plan for run in runs]):
-        return all(len({run.plan.variant for run in side.runs}) > 1 for side in sides)
+    """Whether each side is another design. The scenarios of one design are not compared."""
     return len({design_of(side.runs[0].plan) for side in sides}) == len(sides)
 
 

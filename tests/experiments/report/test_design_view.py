@@ -75,6 +75,13 @@ def test_the_page_has_the_terminals_table_and_no_sentence(store, tmp_path, argum
     assert not re.search('id="(verdict|outcome)"', page)
 
 
+def test_also_if_variants_differ_only_in_their_faults(tmp_path):
+    more = f"variants: {{calm: {{}}, crash: {{chaos: {CRASH}}}}}\nmatrix: {{cluster.fsync: [1ms, 9ms]}}"
+    splitbrain("run", write(tmp_path, FILE + more), "--jobs", 1, store=tmp_path)
+    page = page_of("--experiment", "week", store=tmp_path, folder=tmp_path)
+    assert rows_on(page) == rows_printed("compare", "--experiment", "week", store=tmp_path)
+
+
 @pytest.mark.parametrize("arguments", [("--experiment", "week", "--baseline", "week"), ("week~2", "week~1", "week")])
 def test_its_command_gives_the_same_table_after_further_runs(store, tmp_path, arguments):
     store = shutil.copytree(store, tmp_path / "runs")
