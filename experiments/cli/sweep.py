@@ -12,6 +12,7 @@ from rich.console import Console
 
 from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
 from splitbrain.experiments import expect
+from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.ending import ending_of
 from splitbrain.experiments.cli.group_view import print_group
 from splitbrain.experiments.cli.harms_view import width_of
@@ -37,8 +38,10 @@ from splitbrain.experiments.cli.survival_screen import print_survival
 from splitbrain.experiments.cli.whole_number import WholeNumber
 from splitbrain.experiments.folding import print_to_stderr
 from splitbrain.experiments.judge.group import GroupJudgement, judgement_of
-from splitbrain.experiments.metrics import KEY_METRICS, own_among
+from splitbrain.experiments.metric_name import MetricName
+from splitbrain.experiments.metrics import KEY_METRICS, METRICS, own_among
 from splitbrain.experiments.metrics.client_waits import clients_ran_out_in, shortage_metrics
+from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.overview.broken import untested_in
 from splitbrain.experiments.overview.fitting import print_lines
 from splitbrain.experiments.overview.readings import DOWNTIME
@@ -95,6 +98,7 @@ def sweep(file: Path, store: Path, **options: Any) -> Answer:
     """
     use_kept_code(file, store)
     grid = _planned(file, store, options)
+    _check_metrics(options.get("metrics", ()), grid)
     for problem in grid.warnings:
         warn(text(problem))
     interrupt_on_signals()
@@ -123,6 +127,14 @@ def _planned(file: Path, store: Path, options: dict[str, Any]) -> Sweep:
     changes = Changes(seed=options["seed"], repeat=options["seeds"], sets=options["sets"])
     axes = [axis_of(spec) for spec in options["axes"]]
     return plan_sweep(file, axes, sets=overrides(changes), fabric=options["fabric"], store=store)
+
+
+def _check_metrics(names: Sequence[str], grid: Sweep) -> None:
+    """Refuse a misspelt metric before any run is made."""
+    known = [*METRICS, *(name for plan in grid.plans for name in (*plan.metrics, *plan.meters))]
+    for name in names:
+        if MetricName.parse(name).metric not in known:
+            raise BadRequest(f"--metric {name}: {did_you_mean(name, dict.fromkeys(known))}")
 
 
 def _answer(grid: Sweep, rows: list[Row], path: Path, *, is_full: bool, chosen: Sequence[str]) -> Answer:

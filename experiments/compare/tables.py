@@ -15,6 +15,7 @@ from splitbrain.experiments.harms.result import Statement
 from splitbrain.experiments.harms.table import Cell, HarmTable, Row
 from splitbrain.experiments.overview.margins import with_margin
 from splitbrain.experiments.overview.readings import ELECTIONS, USUAL
+from splitbrain.experiments.plan import Plan
 
 _Rows: TypeAlias = dict[str, Mapping[str, str]]  # by title, the text of each side by its letter
 
@@ -77,6 +78,8 @@ def _with_rows(
         if finding.kind == "check" and shown.table:
             continue
         title, texts = (finding.quote.title, finding.quote.texts) if finding.quote else (finding.label, finding.texts)
+        if finding.kind == "metric":
+            title = with_margin(title, finding.name, _plans(comparison))
         if finding.quote and finding.quote.is_in_cells:
             if finding.quote.is_of_failure:
                 beside_captions[title] = texts
@@ -138,12 +141,15 @@ def _change_text(part: Comparison, row: MetricRow) -> str:
 
 def _title(comparison: Comparison, part: Comparison, row: MetricRow) -> str:
     """The metric `availability` counts a refusal as an answer, which the verdict does not."""
-    runs = [run for of_side in comparison.runs.values() for run in of_side]
-    title = with_margin(metric_title(part, row), row.name, [run.plan for run in runs])
+    title = with_margin(metric_title(part, row), row.name, _plans(comparison))
     in_part = (run.summary for pair in part.matched.values() for run in (*pair.a, *pair.b))
     if row.name == ANSWERED.metric and any(run and run.effects and run.effects.refused for run in in_part):
         return f"{title}, with refusals"
     return title
+
+
+def _plans(comparison: Comparison) -> Iterator[Plan]:
+    return (run.plan for runs in comparison.runs.values() for run in runs)
 
 
 def _rows(texts: _Rows, letters: Sequence[str]) -> tuple[Row, ...]:

@@ -15,7 +15,7 @@ def screen_after(folder, keys, *words):
 
 
 def test_compare_takes_a_side_that_is_only_a_baseline(tmp_path):
-    assert "scenario=packet-loss" in screen_after(tmp_path, "scenarios: common", "compare", "@last-group")
+    assert "\npacket-loss " in screen_after(tmp_path, "scenarios: common", "compare", "@last-group")
 
 
 @pytest.mark.parametrize("length", ["", ", for: 3s"])

@@ -31,6 +31,11 @@ def test_the_grid_is_run_summed_up_and_kept_as_one_row_a_run(tmp_path: Path) -> 
     assert len(runs(tmp_path / "s")) == 16
 
 
+def test_a_misspelt_metric_is_refused_before_any_run(tmp_path: Path) -> None:
+    said = splitbrain("sweep", write(tmp_path, QUICK), "--metric", "availabilty", store=tmp_path / "s")
+    assert (said.code, "did you mean availability" in said.err, (tmp_path / "s").exists()) == (2, True, False)
+
+
 def test_another_file_or_axis_is_another_sweep(tmp_path: Path) -> None:
     first = splitbrain("sweep", write(tmp_path, QUICK), "--json", store=tmp_path / "s").document
     other = splitbrain(
