@@ -66,13 +66,9 @@ class Ending(NamedTuple):
         """The table of two designs, with the usual numbers and the sentence's figures before its further rows."""
         if self.comparison is None or self.is_table or len(table.designs) != 2:
             return table
-        from splitbrain.experiments.compare.tables import shown_tables
+        from splitbrain.experiments.compare.tables import with_numbers
 
-        compared = [shown for _, shown in shown_tables(self.comparison, full=True, with_named=False)]
-        numbers = {row.title: row for shown in compared for row in shown.more}
-        others = (row for row in table.more if row.title not in numbers)
-        beside_captions = tuple(row for shown in compared for row in shown.beside_captions)
-        return table._replace(more=(*numbers.values(), *others), beside_captions=beside_captions)
+        return with_numbers(table, self.comparison)
 
     def to_json(self) -> dict[str, Any]:
         """The key `verdict`; empty for a single design."""

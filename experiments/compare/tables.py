@@ -49,6 +49,16 @@ def shown_tables(
     return tables
 
 
+def with_numbers(table: HarmTable, comparison: Comparison) -> HarmTable:
+    """A group's own table of two designs, with the usual numbers and the sentence's figures before its further rows."""
+    shown = SidesTable("", ("a", "b"), (), table)
+    numbers = dict(_numbers(comparison, shown, comparison.parts, with_named=False))
+    longer = _with_rows(comparison, shown, numbers, _reasons(comparison, None, comparison.parts))
+    assert longer is not None  # since `shown` has a table
+    titles = {row.title for row in longer.more}
+    return longer._replace(more=(*longer.more, *(row for row in table.more if row.title not in titles)))
+
+
 def _without_cells(comparison: Comparison) -> Iterator[SidesTable]:
     """The parts that no table of harms covers."""
     covered = {point for shown in comparison.harms for point in shown.points}
