@@ -92,7 +92,12 @@ class Comparison:
 
     def to_json(self) -> dict[str, Any]:
         """What `splitbrain compare --json` prints, as plain values."""
-        return document_of(self._compared)
+        compared = self._compared
+        if compared.with_released_titles() is not compared:  # its notes have today's titles
+            with UserImports():
+                compared = builder.compare_sides(self._sides, metrics=self._metrics, for_json=True)
+            compared = compared.with_lost(self._compared.lost)
+        return document_of(compared)
 
 
 def compare(

@@ -11,7 +11,7 @@ from splitbrain.cluster.whole_files import write_output
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.filter_options import filter_in, filter_options
 from splitbrain.experiments.cli.last_group import last_group, nothing_to_compare
-from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, store_option
+from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, is_json_output, store_option
 from splitbrain.experiments.compare import compare_sides
 from splitbrain.experiments.compare.document import document_of
 from splitbrain.experiments.compare.gate import gate_of
@@ -99,6 +99,7 @@ def compare(
         with_identical=full or requested,
         pooled=shown.get("pool", False),
         brief=not _wants_json(),
+        for_json=is_json_output(),
     ).with_lost(lost)
     gate = gate_of(comparison, fail_on) if fail_on else None
     if junit_file is not None:

@@ -6,11 +6,10 @@ from typing import Any, TypeVar
 import click
 
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
-from splitbrain.experiments.store.filters import RunFilter
+from splitbrain.experiments.store.filters import STATES, RunFilter
 
 _Command = TypeVar("_Command", bound=Callable[..., Any])
 
-STATES = ("complete", "running", "cut off", "interrupted", "failed")
 _OPTIONS = (
     click.option("--experiment", help="Only runs of this experiment."),
     click.option("--variant", multiple=True, help="Only runs of this variant; may be repeated."),

@@ -7,7 +7,6 @@ import click
 from rich.console import Console
 
 from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.cli.filter_options import STATES as STATES
 from splitbrain.experiments.cli.filter_options import filter_options
 from splitbrain.experiments.cli.list_columns import sorted_runs
 from splitbrain.experiments.cli.list_groups import groups_of, print_rest
@@ -19,6 +18,7 @@ from splitbrain.experiments.cli.output import Answer, answering, plain_table, st
 from splitbrain.experiments.cli.whole_number import WholeNumber
 from splitbrain.experiments.folding import print_to_stderr
 from splitbrain.experiments.printable import one_line
+from splitbrain.experiments.store.filters import STATES as STATES
 from splitbrain.experiments.store.filters import RunFilter, filtered
 from splitbrain.experiments.store.index import Entry, entries
 from splitbrain.experiments.store.listed_plans import ListedPlans

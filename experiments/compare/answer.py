@@ -13,11 +13,11 @@ from splitbrain.experiments.compare.sentences import sentence, sentences
 
 def verdict(comparison: Comparison) -> list[str]:
     """The sentences on the sides, and one on each doubt."""
-    doubts = (f"{text[:1].upper()}{text[1:]}." for text in doubts_of(comparison))
+    doubts = (f"{text[:1].upper()}{text[1:]}." for text in _doubts(comparison))
     return [*sentences(verdicts_of(comparison)), *doubts]
 
 
-def doubts_of(comparison: Comparison) -> list[str]:
+def _doubts(comparison: Comparison) -> list[str]:
     """At most one clause each on an untested step, on another doubt, and on a single seed."""
     verdicts = verdicts_of(comparison)
     doubts = []

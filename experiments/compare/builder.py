@@ -52,6 +52,7 @@ def compare_sides(
     with_identical: bool = True,
     pooled: bool = False,
     brief: bool = False,
+    for_json: bool = False,
 ) -> Comparison:
     """Compare every side with the first.
 
@@ -64,6 +65,7 @@ def compare_sides(
         with_identical: under scenarios, fill `users` also where the sides are identical. It changes no verdict.
         pooled: judge the mean over the variants and matrix points that the sides share, instead of each.
         brief: leave out the metrics with labels that a text does not show.
+        for_json: give the sides their released titles, also in all notes.
 
     Raises:
         BadRequest: a side has no run that can be compared, or a metric is in no run.
@@ -73,10 +75,11 @@ def compare_sides(
     measured = _with_harms(measured)
     survival = {} if pooled else tables_of_sides(measured)
     names = name_sides([Runs(side.name, runs) for side, runs in measured])
-    checked = [
-        ComparableSide(replace(side, title=title), without_baselines(runs))
-        for (side, runs), title in zip(measured, names.titles, strict=True)
-    ]
+    checked = [ComparableSide(side, without_baselines(runs)) for side, runs in measured]
+    differs = differences({side.letter: runs for side, runs in checked})
+    released = released_titles(checked, differs)
+    titles = zip(checked, released.values() if for_json else names.titles, strict=True)
+    checked = [ComparableSide(replace(side, title=title), runs) for (side, runs), title in titles]
     titled, runs = [entry.side for entry in checked], [run for entry in checked for run in entry.runs]
     matched = {other.side.letter: match(checked[0].runs, other.runs) for other in checked[1:]}
 
@@ -93,7 +96,6 @@ def compare_sides(
     parts = list(parts_of(titled, points, scope._replace(is_table=bool(survival), skipped=skipped)))
 
     harms = () if metrics else tuple(harm_tables(checked, parts or [whole], survival, skipped=skipped))
-    differs = differences({side.letter: of_side for side, of_side in checked})
     in_cells = runs_in_shared_cells(survival)
     faults = () if metrics else tuple(faults_among(metric_names(runs)))
     ran = {side.title: [(run.plan, run.summary) for run in of_side if run.summary] for side, of_side in checked}
@@ -104,7 +106,7 @@ def compare_sides(
         harms=harms,
         differs=differs,
         names=names,
-        released_titles=released_titles(checked, differs),
+        released_titles=released,
         runs={side.letter: of_side for side, of_side in measured},
         requested=tuple(shown) if metrics or every or labelled else (),
         notes=(

@@ -1,6 +1,6 @@
 """Chooses the columns of the table of designs, and marks the best value in each."""
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import partial
 from statistics import median
 from typing import Literal, NamedTuple
@@ -36,6 +36,10 @@ class Column(NamedTuple):
     better: Literal["higher", "lower", ""] = ""
     metric: str = ""  # whose unit its numbers have; empty if they can't be drawn
     has_excluded: bool = False  # a side has a lower latency than the best, but answers fewer requests
+
+    @property
+    def numbers(self) -> list[float | None]:
+        return [value.number for value in self.values]
 
     @property
     def differs(self) -> bool:
@@ -83,11 +87,8 @@ def _usual_columns(rows: Sequence[DesignRow]) -> Iterator[Column]:
     if (stale := _metric_column(STALE, rows)).differs:
         others.append(stale)
     yield from (column for column in others if column.name not in named)
-    for column in _loss_columns(rows):
-        if LOST not in named or [value.number for value in column.values] != [
-            value.number for value in named[LOST].values
-        ]:
-            yield column
+    named_losses = named[LOST].numbers if LOST in named else None
+    yield from (column for column in _loss_columns(rows) if column.numbers != named_losses)
 
 
 def _metric_column(name: str, rows: Sequence[DesignRow]) -> Column:
@@ -96,7 +97,7 @@ def _metric_column(name: str, rows: Sequence[DesignRow]) -> Column:
     title = SHORT_TITLES.get(name) or with_margin(title_of(name), name, plans)
     better, value_of = metric_definition(name).better, partial(read.metric_value, name)
     if not better or MetricName.parse(name).metric in OF_CALM_RUN:
-        calm = [[case for case in row.cases if case.is_calm or not row.has_failures] for row in rows]
+        calm = [[case for case in row.cases if case.is_calm] for row in rows]
         if all(calm) and any(row.has_failures for row in rows):
             values = tuple(value_of(cases[0]) for cases in calm)
             if any(value.text for value in values):
@@ -123,6 +124,7 @@ def _worst(row: DesignRow, value_of: Callable[[Case], Value], better: str) -> Va
         return Value()
 
     def gravity(pair: tuple[Value, Case]) -> tuple[float, ...]:
+        """Among equal numbers, an unknown result is worse, then a rare one; and no failure is blamed for the usual."""
         value, case = pair
         number = -(value.number or 0) if better == "higher" else value.number or 0
         return value.is_bad, number, value.number is None, bool(value.note), case.is_calm
@@ -134,15 +136,15 @@ def _worst(row: DesignRow, value_of: Callable[[Case], Value], better: str) -> Va
 
 
 def _throughputs_differ(rows: Sequence[DesignRow]) -> bool:
-    """In an open loop, a throughput that only follows the availability is no news."""
-    rates = []
-    for row in rows:
-        case = _plainest_case(row)
-        rate, share = read.metric_value(THROUGHPUT, case).number, read.metric_value(ANSWERED, case).number
-        if rate is not None and is_closed_loop(row.runs[0]):
-            rates.append(rate)
-        elif rate is not None and share:
-            rates.append(rate / share)
+    """In open loops with the same load, the throughput only repeats the availability, with the noise of arrivals."""
+    plans = [row.runs[0].plan for row in rows]
+    loads = {
+        repr([(part.settings.get("rate"), part.settings.get("phases")) for part in plan.workloads]) for plan in plans
+    }
+    if len(loads) == 1 and not any(is_closed_loop(row.runs[0]) for row in rows):
+        return False
+    numbers = (read.metric_value(THROUGHPUT, _plainest_case(row)).number for row in rows)
+    rates = [number for number in numbers if number is not None]
     return bool(rates) and max(rates) > OTHER_RATE * min(rates)
 
 
@@ -188,6 +190,7 @@ def _with_best(column: Column, rows: Sequence[DesignRow]) -> Column:
             eligible = {index: eligible[index] for index in _answering_most(eligible, rows)}
         if not eligible or len({value.whole_text for value in known.values()}) == 1:
             continue
+        # A median of 0 with a note has runs above 0, so it loses to a plain 0.
         best = choose(eligible.values(), key=lambda value: (value.number, bool(value.note) and not value.number))
         for index, value in known.items():
             if index in eligible and value.text == best.text and (value.number or value.note == best.note):
@@ -204,15 +207,24 @@ def _is_untested(row: DesignRow) -> bool:
 
 def _answering_most(values: dict[int, Value], rows: Sequence[DesignRow]) -> list[int]:
     """The rows that don't answer clearly fewer requests than another, in the runs that their latency is of."""
-    shares, rates = {}, {}
-    for index, value in values.items():
-        runs = [point.run for point in value.points]
-        shares[index] = median(run.metrics.get(ANSWERED, 1) - refused_share(run) for run in runs)
-        if is_closed_loop(rows[index].runs[0]):
-            rates[index] = median(run.metrics.get(THROUGHPUT, 0) for run in runs)
-    most_share, most_rate = max(shares.values(), default=0), max(rates.values(), default=0)
-    return [
-        index
-        for index in values
-        if shares[index] > most_share - FEWER_SHARE and OTHER_RATE * rates.get(index, most_rate) >= most_rate
-    ]
+    runs = {index: {point.run.seed: point.run for point in value.points} for index, value in values.items()}
+    closed = {index for index in values if is_closed_loop(rows[index].runs[0])}
+    answering_most = []
+    for index in values:
+        if not any(_answers_fewer(runs[index], runs[other], by_rate={index, other} <= closed) for other in values):
+            answering_most.append(index)
+    return answering_most
+
+
+def _answers_fewer(runs: Mapping[int, Summary], others: Mapping[int, Summary], *, by_rate: bool) -> bool:
+    """Given the runs of two rows by their seeds. If they share some, only those count."""
+    shared = runs.keys() & others.keys()
+    here, there = ([side[seed] for seed in shared or side] for side in (runs, others))
+    if median(map(_share_answered, here)) <= median(map(_share_answered, there)) - FEWER_SHARE:
+        return True
+    rate, other_rate = (median(run.metrics.get(THROUGHPUT, 0) for run in side) for side in (here, there))
+    return by_rate and OTHER_RATE * rate < other_rate
+
+
+def _share_answered(run: Summary) -> float:
+    return run.metrics.get(ANSWERED, 1) - refused_share(run)

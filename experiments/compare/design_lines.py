@@ -1,6 +1,7 @@
 """The table of designs as lines of a terminal, and in Markdown."""
 
 from collections.abc import Iterator, Mapping, Sequence
+from itertools import product
 
 from rich.text import Text
 
@@ -14,6 +15,7 @@ from splitbrain.experiments.overview.grid import by_row
 
 OUTCOME = "outcome"
 NARROWEST_NAME = 14  # characters, to which the name of a row is wrapped
+NARROW_CELL = 16  # characters, with which the name of a failure stands below its value
 MARKS: Mapping[str, Mark] = {"better": "ok", "worse": "bad", "trade": "unsure", "undecided": "unsure"}
 
 
@@ -22,10 +24,12 @@ def design_lines(table: DesignTable, width: int) -> list[Text]:
     results = [Row(column.name, column.title, tuple(map(_cell, column.values))) for column in table.columns]
     outcomes = (Cell(row.outcome, mark=MARKS.get(row.outcome, "")) for row in table.rows)
     results.append(Row(OUTCOME, OUTCOME, tuple(outcomes)))
-    layouts = [by_row(name_columns(table), results, width)]
     usual = _notes([f"unless a row says otherwise: {' '.join(table.usual)}"] if table.usual else [], width)
-    for name_width in range(width // 2, NARROWEST_NAME, -4):
-        layouts.append([*by_row({"": _folded_names(table)}, results, width, label_width=name_width), *usual])
+    cell_widths = (width, NARROW_CELL)
+    layouts = [by_row(name_columns(table), results, width, cell_width=size) for size in cell_widths]
+    for name_width, size in product(range(width // 2, NARROWEST_NAME, -4), cell_widths):
+        folded = by_row({"": _folded_names(table)}, results, width, label_width=name_width, cell_width=size)
+        layouts.append([*folded, *usual])
     fitting = [lines for lines in layouts if all(line.cell_len <= width for line in lines)]
     return [*min(fitting or layouts[-1:], key=len), *_notes(table.notes, width)]
 

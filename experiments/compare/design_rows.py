@@ -8,8 +8,9 @@ from splitbrain.experiments.compare.outcome import Verdict, verdict_in, verdicts
 from splitbrain.experiments.harms.result import Result, at_the_end, before_faults, whole
 from splitbrain.experiments.harms.runs import Run
 from splitbrain.experiments.harms.table import table_by_fault
-from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.scenarios import design_of, has_fault_variants, row_title, scenario_of
+from splitbrain.experiments.plan import Plan, plain_text
+from splitbrain.experiments.plan.scenarios import design_of, design_point, has_fault_variants, row_title, scenario_of
+from splitbrain.experiments.spec.amounts import size_order
 from splitbrain.experiments.store import StoredRun
 
 BASELINE = "baseline"
@@ -94,7 +95,15 @@ def _blocks(comparison: Comparison) -> Iterator[_Block]:
     if len(points) < 2 or has_fault_variants([run.plan for run in stored.values()]):
         yield _Block("", comparison.parts, comparison.runs)
         return
-    for point, parts in points.items():
+    plans = {point: stored[parts[0].sides[0].runs[0]].plan for point, parts in points.items()}
+    variants = [plan.variant for plan in plans.values()]
+
+    def rank(point: str) -> tuple[int, list[tuple[float, ...]]]:
+        sizes = (size_order(plain_text(value)) for value in design_point(plans[point]).values())
+        return variants.index(plans[point].variant), list(sizes)
+
+    for point in sorted(points, key=rank):
+        parts = points[point]
         ids: dict[str, dict[str, None]] = {}
         for side in (side for part in parts for side in part.sides):
             ids.setdefault(side.letter, {}).update(dict.fromkeys(side.runs))
@@ -126,7 +135,7 @@ def _cases(sides: Mapping[str, Sequence[StoredRun]]) -> dict[str, list[Case]]:
         table = table_by_fault(plain)
         for column, (letter, runs) in enumerate(plain.items()):
             results = (row.cells[column].result for row in table.all_rows if row is not table.checks)
-            cases[letter] = [Case("", False, runs, [*filter(None, results), at_the_end(runs)])]
+            cases[letter] = [Case("", not runs[0][0].chaos, runs, [*filter(None, results), at_the_end(runs)])]
     return cases
 
 

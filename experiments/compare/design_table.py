@@ -6,15 +6,16 @@
 from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple
 
-from splitbrain.experiments.compare.answer import doubts_of
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.design_columns import Column, columns_of, passed_checks
 from splitbrain.experiments.compare.design_reasons import reason_lines
 from splitbrain.experiments.compare.design_rows import DesignRow, rows_of
+from splitbrain.experiments.compare.doubts import ONE_SEED, doubt_of
 from splitbrain.experiments.compare.gate import Gate
 from splitbrain.experiments.compare.settings import Setting
 from splitbrain.experiments.compare.words import listed
 from splitbrain.experiments.harms.table import checks_losses
+from splitbrain.experiments.overview.readings import LOST
 
 LEAST_SIDES = 3  # that end in this table; two end in a sentence
 BEST = "*"
@@ -87,8 +88,27 @@ def _notes(comparison: Comparison, rows: Sequence[DesignRow], columns: Sequence[
         keys.append("medians over the seeds")
     if passed := passed_checks(rows):
         keys.append(f"check {passed[0]} passes in all" if len(passed) == 1 else f"checks {listed(passed)} pass in all")
-    if not comparison.requested and not all(checks_losses(case.runs) for row in rows for case in row.cases):
+    shows_losses = not comparison.requested or LOST in comparison.requested
+    if shows_losses and not all(checks_losses(case.runs) for row in rows for case in row.cases):
         keys.append("lost writes were not checked: add `final: {}`")
     if keys:
         yield "; ".join(keys)
-    yield from doubts_of(comparison)
+    yield from _doubts(comparison, rows)
+
+
+def _doubts(comparison: Comparison, rows: Sequence[DesignRow]) -> Iterator[str]:
+    """What limits the values and the outcomes, with the sides that it concerns."""
+    if len({frozenset(run.plan.seed for run in row.runs) for row in rows}) > 1:
+        yield "the rows have different seeds, so a small difference may be chance; outcomes rest on the shared ones"
+    unequal = {letter for part in comparison.parts for letter in part.unequal}
+    if titles := list(dict.fromkeys(row.title for row in rows if row.letter in unequal)):
+        yield f"with other faults than the baseline: {listed(titles, most=2)}"
+    gaps = [(row, gap) for row in rows if row.verdict and row.letter not in unequal for gap in row.verdict.not_compared]
+    if gaps:
+        first = gaps[0][1]
+        titles = list(dict.fromkeys(row.title for row, gap in gaps if gap == first))
+        yield f"not all was compared for {listed(titles, most=2)}: {first}"
+    if all(row.seeds == 1 for row in rows):
+        yield ONE_SEED
+    elif not gaps and any(row.outcome == "undecided" for row in rows) and (doubt := doubt_of(comparison)):
+        yield doubt

@@ -10,7 +10,7 @@ from splitbrain.experiments.harms.table import checks_losses
 from splitbrain.experiments.harms.unanswered import longest_outage
 from splitbrain.experiments.metric_titles import short_value
 from splitbrain.experiments.metrics import metric_definition
-from splitbrain.experiments.metrics.reading import is_lower_bound
+from splitbrain.experiments.metrics.reading import counts_all_losses, is_lower_bound
 from splitbrain.experiments.over_seeds import bounded, over_seeds
 from splitbrain.experiments.overview.check_results import (
     EXPECTED_FAILURE,
@@ -19,11 +19,12 @@ from splitbrain.experiments.overview.check_results import (
     UNKNOWN,
     result_word,
 )
-from splitbrain.experiments.overview.readings import ANSWERED, STALE
+from splitbrain.experiments.overview.readings import ANSWERED, LOST, STALE
 from splitbrain.experiments.overview.results import results_by_check
 from splitbrain.experiments.overview.user_rows import refused_share
 from splitbrain.experiments.store import Summary
 
+NONE_FOUND = "none found"  # a lower bound of 0
 RESULTS = {FAILED: "fails", EXPECTED_FAILURE: "fails, as expected", UNEXPECTED_PASS: UNEXPECTED_PASS, UNKNOWN: UNKNOWN}
 """The text for each result of a check or an expectation but a pass, the worst first."""
 
@@ -78,6 +79,8 @@ def metric_value(name: str, case: Case) -> Value:
         if name in run.metrics and not (run.too_small and of_performance):
             points.append(Point(run, run.metrics[name], is_lower_bound(name, run.metrics)))
     value = _median(name, points)
+    if name == LOST and not all(counts_all_losses(point.run.metrics) for point in points):
+        value = value._replace(text=f"at least {value.text}" if value.number else NONE_FOUND, is_bound=True)
     if 0 < len(points) < len(case.runs):
         return value.noted(_some_runs(len(points), case))
     if name == STALE and value.number == 0 and (highest := max(point.number for point in points)):

@@ -3,15 +3,14 @@
 from collections.abc import Sequence
 from typing import Any
 
-from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.compare.answer import outcome_records, verdict
 from splitbrain.experiments.compare.builder import compare_sides
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.design_table import design_table
 from splitbrain.experiments.compare.sides import Runs, as_in_file, by_design
 from splitbrain.experiments.plan.plan import matrix_label
-from splitbrain.experiments.plan.scenarios import has_designs, has_fault_variants
-from splitbrain.experiments.store import StoredRun, StoreError
+from splitbrain.experiments.plan.scenarios import has_fault_variants
+from splitbrain.experiments.store import StoredRun
 from splitbrain.experiments.store.lost import lost_runs
 
 
@@ -24,14 +23,6 @@ def compare_designs(runs: Sequence[StoredRun], metrics: Sequence[str] = ()) -> C
     """
     comparison = compare_sides(designs_of(runs), metrics=metrics, with_shift=False, with_identical=False, brief=True)
     return comparison.with_lost(lost_runs(runs))
-
-
-def verdict_on_designs(runs: Sequence[StoredRun]) -> list[str]:
-    """The sentences of the verdict, or one on why there is none; nothing for a single design."""
-    try:
-        return verdict(compare_designs(runs)) if has_designs(run.plan for run in runs) else []
-    except (BadRequest, StoreError) as error:
-        return no_verdict(error)["sentences"]
 
 
 def verdict_record(comparison: Comparison) -> dict[str, Any]:

@@ -5,16 +5,18 @@ from pathlib import Path
 from typing import NamedTuple
 
 from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.compare.sides import Runs, by_design, by_point, grouped
-from splitbrain.experiments.compare.split import split_runs
+from splitbrain.experiments.compare.parameters import parameters
+from splitbrain.experiments.compare.sides import NewestRuns, Runs, by_design, by_point, grouped
+from splitbrain.experiments.compare.split import split_runs, with_settings_as_axes
 from splitbrain.experiments.compare.tagged import has_tag, newest
 from splitbrain.experiments.compare.titles import name_sides
+from splitbrain.experiments.compare.words import seeds_text
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plan import point_name
 from splitbrain.experiments.plan.scenarios import design_of
-from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.store import StoredRun, StoreError, find_runs
 from splitbrain.experiments.store.filters import NO_FILTER, RunFilter, select_runs
+from splitbrain.experiments.store.index import entries
 from splitbrain.experiments.store.lost import lost_runs
 from splitbrain.experiments.store.naming import name_of_previous
 
@@ -45,17 +47,41 @@ def select_sides(
         return Selected(sides, lost_among(store, names, sides))
     found = [name if isinstance(name, Runs) else Runs(name, select_runs(store, filters, name)) for name in names]
     runs = [run for side in found for run in side.runs] if found else select_runs(store, filters)
-    if len(found) > 1 or group_by is not None:
-        sides = sides_named(store, found or [Runs("", runs)], group_by=group_by, baseline=baseline)
+    if group_by is not None:
+        is_setting = group_by != "seed" and any(group_by in parameters(run) for run in runs)
+        selection = with_settings_as_axes(sides_of_runs(store, runs)) if is_setting else runs
+        sides = sides_named(store, [Runs("", selection)], group_by=group_by, baseline=baseline)
+    elif len(found) > 1:
+        sides = sides_named(store, found, group_by=None, baseline=baseline)
     else:
         sides = sides_of_runs(store, runs, baseline=baseline)
-    return Selected(sides, lost_runs(runs))
+    return Selected(_with_filtered_seeds(store, sides, runs), lost_runs(runs))
+
+
+def _with_filtered_seeds(store: Path, sides: Sequence[Runs], selected: Sequence[StoredRun]) -> list[Runs]:
+    """Says which sides lack seeds. A filter on a result, such as a metric, keeps only the seeds that went one way."""
+    folders = {run.path.name for run in selected}
+    points: dict[str, tuple[str, ...]] = {}
+    dropped: dict[tuple[str, ...], set[int]] = {}
+    for entry in entries(store):
+        points[entry.folder] = entry.group, entry.settings
+        if entry.state == "complete" and entry.folder not in folders:
+            dropped.setdefault(points[entry.folder], set()).add(entry.seed)
+    noted = []
+    for name, runs in sides:
+        seeds = {seed for run in runs for seed in dropped.get(points.get(run.path.name, ()), ())}
+        seeds -= {run.plan.seed for run in runs}
+        left_out = list(runs.left_out) if isinstance(runs, NewestRuns) else []
+        if seeds:
+            left_out.append(f"{seeds_text(sorted(seeds))}, by the filters; its values are those of the other seeds")
+        noted.append(Runs(name, NewestRuns(runs, left_out)))
+    return noted
 
 
 def sides_of_runs(store: Path, runs: Sequence[StoredRun], *, baseline: str | None = None) -> list[Runs]:
     """A side for each design among some runs; the baseline is by default the oldest. Raises as `select_sides`."""
     if not (sides := split_runs(runs)):
-        raise BadRequest(f"none of these {counted(len(runs), 'run')} is complete")
+        raise BadRequest("no run that matches is complete")
     if baseline is None:
         return sides
     if (index := _index_of(sides, baseline)) is None:

@@ -72,9 +72,7 @@ def _notes_on_pair(
             yield "where the places of a scenario differ, the shared and the worst ones are compared"
         if names := unmatched([run for run in alone if run.origin.run not in in_cells], ()):
             yield f"left out of {this.side.title}, with no partner in {other.side.title}: {', '.join(names)}"
-    if matched.alone > named and not is_only_pair:  # the table of designs counts all runs
-        yield "an outcome rests only on the runs that have a partner in the baseline; give all sides the same seeds"
-    elif matched.alone > named:
+    if matched.alone > named and is_only_pair:  # the table of designs counts all runs, and says so
         why = "no partner of their seed and variant" if matched.paired else "a shared seed or no partner"
         yield f"left out of {both}: {counted(matched.alone - named, 'run')} with {why}"
     real = [[run for run in runs if is_real_time(run.plan)] for runs in (matched.a, matched.b)]

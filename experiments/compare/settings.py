@@ -47,7 +47,7 @@ def differing_settings(sides: Sequence[Designs]) -> list[Setting]:
     inherited = {path for setup in setups for path in setup.inherited}
     values = {}
     for path in paths:
-        by_side = [[setup.settings.get(path, LACKING) for setup in side.values()] for side in sides]
+        by_side = _values(path, sides)
         if _differs(path, sides, by_side, is_inherited=path in inherited):
             values[path] = _own_values(by_side)
     axes = list(_axes(sides))
@@ -72,6 +72,19 @@ def _shared_designs(sides: Sequence[Designs]) -> Sequence[Designs]:
     """A variant that only some sides have is no difference in its settings."""
     shared = [design for design in sides[0] if all(design in side for side in sides)]
     return [{design: side[design] for design in shared} for side in sides] if shared else sides
+
+
+def _values(path: str, sides: Sequence[Designs]) -> list[list[str]]:
+    """The value of each design of each side. One that could have a setting, such as `like`, but has not, has `none`."""
+    owner = owner_of(path)
+    having = [setup for side in sides for setup in side.values() if path in setup.settings]
+    owners = {setup.settings.get(owner) for setup in having} if owner else set()
+
+    def value(setup: Setup) -> str:
+        could_have_it = owner is None or setup.settings.get(owner) in owners
+        return setup.settings.get(path, "none" if could_have_it else LACKING)
+
+    return [[value(setup) for setup in side.values()] for side in sides]
 
 
 def _differs(path: str, sides: Sequence[Designs], by_side: Sequence[list[str]], *, is_inherited: bool) -> bool:

@@ -1,12 +1,14 @@
 """Splits any selection of runs into sides, one for each design, whichever commands made them."""
 
 from collections.abc import Iterable, Sequence
+from typing import Any
 
 from msgspec.structs import replace
 
 from splitbrain.experiments.compare.settings import differing_settings
-from splitbrain.experiments.compare.setups import Setup, setup_of_design
+from splitbrain.experiments.compare.setups import Setup, setup_of_design, setups_of
 from splitbrain.experiments.compare.sides import OF_SEEDS, Runs, as_in_file
+from splitbrain.experiments.compare.titles import name_designs
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.scenarios import design_of, design_point, scenario_of
 from splitbrain.experiments.store import StoredRun
@@ -64,7 +66,21 @@ def split_runs(runs: Iterable[StoredRun]) -> list[Runs]:
         Runs(design if designs.count(design) == 1 else side.first.origin.group or side.first.origin.run, side.runs)
         for design, side in zip(designs, sides, strict=True)
     ]
-    return [named[index] for index in _order([side.setup for side in sides])]
+    if not sides:
+        return []
+    order = name_designs([{"": side.setup} for side in sides]).order
+    return [named[0], *(named[index] for index in order if index)]
+
+
+def with_settings_as_axes(sides: Sequence[Runs]) -> list[StoredRun]:
+    """The runs of some designs as if they were of one sweep, so that runs with equal other settings become partners."""
+    settings = differing_settings([setups_of(side.runs) for side in sides])
+    runs = []
+    for index, side in enumerate(sides):
+        point = {setting.path: setting.values[index] for setting in settings}
+        for run in side.runs:
+            runs.append(replace(run, plan=replace(run.plan, matrix=point | _point_of_scenario(run.plan), params={})))
+    return runs
 
 
 def _by_group_and_design(runs: Iterable[StoredRun]) -> list[list[StoredRun]]:
@@ -77,20 +93,6 @@ def _by_group_and_design(runs: Iterable[StoredRun]) -> list[list[StoredRun]]:
         for run in as_in_file(members):
             designs.setdefault((group, run.plan.experiment, design_of(run.plan)), []).append(run)
     return list(designs.values())
-
-
-def _order(setups: Sequence[Setup]) -> list[int]:
-    if not setups:
-        return []
-    settings = differing_settings([{"": setup} for setup in setups])
-    kinds = [(setup.experiment, setup.variant, setup.fabric) for setup in setups]
-    orders = [setting.order for setting in settings]
-
-    def rank(index: int) -> list[int]:
-        places = (order.index(setting.values[index]) for setting, order in zip(settings, orders, strict=True))
-        return [kinds.index(kinds[index]), *places]
-
-    return [0, *sorted(range(1, len(setups)), key=rank)]
 
 
 def _identity(setup: Setup) -> tuple[object, ...]:
@@ -109,5 +111,8 @@ def _digest(run: StoredRun) -> str | None:
 def _with_labels_of(first: Plan, plan: Plan) -> Plan:
     """A plan as if the command of the first had made it. A sweep, `--set` and an edit label one design differently."""
     point = {path: value for path, value in design_point(first).items() if path not in OF_SEEDS}
-    of_scenario = {path: value for path, value in plan.matrix.items() if path not in design_point(plan)}
-    return replace(plan, matrix=point | of_scenario, params=first.params)
+    return replace(plan, matrix=point | _point_of_scenario(plan), params=first.params)
+
+
+def _point_of_scenario(plan: Plan) -> dict[str, Any]:
+    return {path: value for path, value in plan.matrix.items() if path not in design_point(plan)}

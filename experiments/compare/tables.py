@@ -14,7 +14,7 @@ from splitbrain.experiments.compare.words import change, has_numbers_of
 from splitbrain.experiments.harms.result import Statement
 from splitbrain.experiments.harms.table import Cell, HarmTable, Row
 from splitbrain.experiments.overview.margins import with_margin
-from splitbrain.experiments.overview.readings import ELECTIONS, USUAL
+from splitbrain.experiments.overview.readings import ELECTIONS, STALE, USUAL
 from splitbrain.experiments.plan import Plan
 
 _Rows: TypeAlias = dict[str, Mapping[str, str]]  # by title, the text of each side by its letter
@@ -125,6 +125,8 @@ def _numbers(
     if part.matched:
         has_leaders = any(row.name == ELECTIONS and (row.a or row.b) for row in part.metrics)
         names += (name for name in USUAL if has_leaders or name != ELECTIONS)
+        if any(row.name == STALE and (row.a or row.b) for row in part.metrics):
+            names.append(STALE)
     if has_named:
         names += part.named
     where = f" ({part.point_title})" if len(parts) > 1 else ""

@@ -21,6 +21,7 @@ from splitbrain.experiments.store.naming import steps_back
 
 MOST_IN_ALL = 2  # settings that every title has; of more, a title has those in which its side is unusual
 MOST_IN_TITLE = 3
+USUAL = "usual settings"  # the title of the side that is unusual in nothing
 
 
 class Names(NamedTuple):
@@ -29,7 +30,7 @@ class Names(NamedTuple):
     titles: tuple[str, ...]  # each stands alone: `dynamo`, `fsync=10ms`, `raft nodes=5`
     labels: tuple[str, ...]  # the part of each title that is no setting, such as its variant; it may be empty
     settings: tuple[Setting, ...]  # all that differ
-    words: tuple[tuple[str, ...], ...] = ()  # the settings in each title, also those that a long one only counts
+    words: tuple[tuple[str, ...], ...] = ()  # the settings that describe each side, also if its title has fewer
     usual: tuple[str, ...] = ()  # the values that the titles leave out, such as `fsync=1ms`
 
     @property
@@ -46,11 +47,13 @@ class Names(NamedTuple):
 
 def name_sides(sides: Sequence[Runs]) -> Names:
     """Distinct titles for some sides. A name that the user chose, such as a tag, is kept."""
+    designs = [setups_of(side.runs) for side in sides]
     chosen = ["" if _is_reference(side) else side.name for side in sides]
+    if not any(_labels(designs)):
+        chosen = [name or tag for name, tag in zip(chosen, _own_tags(sides), strict=True)]
     seeds = [seeds_text([run.plan.seed for run in side.runs]) for side in sides]
     references = ["" if name else _short_reference(side) for name, side in zip(chosen, sides, strict=True)]
     numbers = [f"{reference} ({number})".strip() for number, reference in enumerate(references, 1)]
-    designs = [setups_of(side.runs) for side in sides]
     return name_designs(designs, chosen=chosen, last_resorts=(seeds, references, numbers))
 
 
@@ -63,26 +66,31 @@ def name_designs(
         chosen: for each side the name that the user gave it, or "".
         last_resorts: texts for each side, which are tried in turn for the sides that nothing else tells apart.
     """
-    chosen = chosen or [""] * len(sides)
-    labels = [name or label for name, label in zip(chosen, _labels(sides), strict=True)]
-    settings = differing_settings(sides)
+    settings, labels = differing_settings(sides), _labels(sides)
     words, usual = _words(labels, settings)
-    experiments = [next(iter(side.values())).experiment for side in sides]
+    in_titles = [list(of_side) for of_side in words]
+    for index, name in enumerate(chosen):
+        if name:
+            labels[index], in_titles[index] = name, []
+            words[index] = [word for word in words[index] if word != name]
+    untitled = USUAL if usual else ""
 
     def telling(texts: Sequence[str]) -> list[str]:
-        titles = _joined(labels, words)
-        if usual:  # a side that has only usual values is told apart by that
-            titles = [title or experiment for title, experiment in zip(titles, experiments, strict=True)]
-        return _telling(titles, texts)
+        return _telling([title or untitled for title in _joined(labels, in_titles)], texts)
 
     for detail in differing_details(sides):
         if any(added := telling(detail.words)):
-            words = [[*of_side, word] if word else of_side for of_side, word in zip(words, added, strict=True)]
             settings.append(detail)
+        for index, word in enumerate(added):
+            if word:
+                words[index].append(word)
+                in_titles[index].append(word)
     for texts in last_resorts:
         labels = [f"{label} {text}".strip() for label, text in zip(labels, telling(texts), strict=True)]
+    experiments = [next(iter(side.values())).experiment for side in sides]
+    titles = zip(_titles(labels, in_titles), experiments, strict=True)
     return Names(
-        titles=tuple(title or name for title, name in zip(_titles(labels, words), experiments, strict=True)),
+        titles=tuple(title or untitled or experiment for title, experiment in titles),
         labels=tuple(_without_repeated(labels, settings)),
         settings=tuple(settings),
         words=tuple(map(tuple, words)),
@@ -103,6 +111,13 @@ def _is_reference(side: Runs) -> bool:
     if side.name in points or steps_back(side.name)[0] == run.plan.experiment:
         return side.name not in read_marks(run.path).tags
     return is_id(side.name, run)
+
+
+def _own_tags(sides: Sequence[Runs]) -> list[str]:
+    """For each side a tag that some of its runs have, and no run of another side; else ""."""
+    tags = [{tag for run in side.runs for tag in read_marks(run.path).tags} for side in sides]
+    counts = Counter(tag for of_side in tags for tag in of_side)
+    return [min((tag for tag in of_side if counts[tag] == 1), default="") for of_side in tags]
 
 
 def _short_reference(side: Runs) -> str:

@@ -56,14 +56,17 @@ def by_column(corner: str, heads: Sequence[str], rows: Sequence[Row], width: int
     return lines[1:]
 
 
-def by_row(labels: Mapping[str, Sequence[str]], rows: Sequence[Row], width: int, *, label_width: int = 0) -> list[Text]:
+def by_row(
+    labels: Mapping[str, Sequence[str]], rows: Sequence[Row], width: int, *, label_width: int = 0, cell_width: int = 0
+) -> list[Text]:
     """A table with a column for each of `rows`. If it is too wide, those with one value go into a line below it.
 
     Args:
         label_width: to which the labels are wrapped; by default half of `width`.
+        cell_width: to which the cells are; by default `width`.
     """
     names = [_label_column(head, texts, label_width or width // 2) for head, texts in labels.items()]
-    columns = {row: _column(row.title, row.cells, width) for row in rows}
+    columns = {row: _column(row.title, row.cells, cell_width or width) for row in rows}
     same = []
     if _width([*names, *columns.values()]) > width:
         same = [row for row in rows if len(set(row.cells)) == 1]

@@ -49,7 +49,7 @@ class Surface(NamedTuple):
 def surfaces(runs: Sequence[tuple[Plan, Summary]]) -> Iterator[Surface]:
     """A surface for each variant and each metric that the file uses; none unless its matrix has two settings."""
     axes = tuple(dict.fromkeys(path for plan, _ in runs for path in plan.matrix))
-    if len(axes) != 2:
+    if len(axes) != 2 or any(len(plan.matrix) != 2 for plan, _ in runs):
         return
     claims = dict.fromkeys(claim for plan, _ in runs for claim in plan.claims if claim.metric)
     lines = dict.fromkeys(text for plan, _ in runs for text in (*plan.expect, *plan.group_expect))

@@ -13,6 +13,8 @@ from splitbrain.experiments.store.folder import StoredRun, open_run
 from splitbrain.experiments.store.index import Entry, entries
 from splitbrain.experiments.store.naming import find_runs, group_entries, looked_in
 
+STATES = ("complete", "running", "cut off", "interrupted", "failed")
+
 
 class RunFilter(NamedTuple):
     """The filters on runs; None and () match all."""
@@ -63,6 +65,8 @@ def _folders_named(store: Path, readable: Sequence[Entry], name: str) -> set[str
 
 def filtered(store: Path, candidates: Sequence[Entry], filters: RunFilter) -> Iterator[Entry]:
     """The runs that match the filters, in the order given."""
+    if filters.state is not None and filters.state not in STATES:
+        raise BadRequest(f"--state {filters.state}: {did_you_mean(filters.state, STATES)}")
     after_ns = 0 if filters.since is None else _moment_ns(filters.since)
     group = _group(store, filters.group) if filters.group is not None else None
     named = {name: getattr(filters, name) for name in ("experiment", "variant", "fabric", "state")}

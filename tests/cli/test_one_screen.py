@@ -16,7 +16,8 @@ from splitbrain.experiments.cli.group_answer import judged_together
 from splitbrain.experiments.cli.plain_console import PlainConsole
 from splitbrain.experiments.cli.run import answer
 from splitbrain.experiments.cli.screen import print_screen
-from splitbrain.experiments.compare.designs import verdict_on_designs
+from splitbrain.experiments.compare.answer import result
+from splitbrain.experiments.compare.designs import compare_designs
 from splitbrain.experiments.harms.evidence import Evidence, Rows
 from splitbrain.experiments.harms.evidence_file import read_evidence, write_evidence
 from splitbrain.experiments.harms.table import table_by_fault
@@ -105,7 +106,7 @@ def test_the_demos_comparison_fits_one_screen_and_ends_with_its_answer(seeds, tm
     assert lines[1].endswith("timeout 2s")
     assert all(has_words(out, cell.statements[0].text) for row in table.all_rows for cell in row.cells)
     assert "raft (leader in " in out
-    verdict = " ".join(verdict_on_designs(find_runs(tmp_path / "runs", "@last-group"))).split()
+    verdict = result(compare_designs(find_runs(tmp_path / "runs", "@last-group"))).split()
     assert out.split()[-len(verdict) :] == verdict
     raft, dynamo = re.findall(r" (?:eu|ap, eu|all users) +([·▁-█▒~sS]{50})", out)
     assert re.fullmatch("[▂-█]{7}[sS]{7}", raft[11:18] + dynamo[11:18])

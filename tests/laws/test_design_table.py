@@ -77,7 +77,11 @@ def test_a_week_of_runs_has_a_row_for_each_design_with_the_medians_of_its_seeds(
     most = max(row["values"]["availability"] for row in table["rows"])
     for row in table["rows"]:
         assert row["values"]["availability"] < most or "availability" in row["best"]
-        assert row["values"]["availability"] > most - 0.01 or not {"latency_p50_ms", "latency_p99_ms"} & {*row["best"]}
+    for row, design in zip(table["rows"], designs, strict=True):
+        for other in made.values() if {"latency_p50_ms", "latency_p99_ms"} & {*row["best"]} else ():
+            shared = other.keys() & made[design].keys()
+            here, there = ([side[seed]["metrics"] for seed in shared or side] for side in (made[design], other))
+            assert median(run["availability"] for run in here) > median(run["availability"] for run in there) - 0.01
 
     screen, markdown = (command("compare", "--since", "1d", *more).out for more in ((), ("--markdown",)))
     assert max(map(len, screen.splitlines())) <= 80
@@ -162,6 +166,32 @@ def test_a_side_has_one_name_however_it_is_selected_and_released_keys_keep_their
     assert [row["title"] for row in document["table"]["rows"]] == ["fsync=2ms", "fsync=10ms"]
     assert "fsync=2ms is better than fsync=10ms" in command("compare", "--since", "1h", "--baseline", "fsync=10ms").out
     assert "week and week" not in command("compare", "week", "week", "week~1").out
+
+
+def test_a_tag_names_its_side_however_that_is_selected(tmp_path, command):
+    file = write(tmp_path, experiment(chaos=[]))
+    for fsync in FSYNCS:
+        command("run", file, "--set", f"cluster.fsync={fsync}")
+    command("tag", "week~2", "main")
+    for names in (("main", "week~1", "week"), ("week~2", "week~1", "week"), ("--since", "1h")):
+        rows = command("compare", *names, "--json").document["table"]["rows"]
+        assert [row["title"] for row in rows] == ["main", "fsync=2ms", "fsync=10ms"]
+
+
+def test_sweeps_over_different_settings_share_a_page_and_group_by_pairs_their_other_settings(tmp_path, command):
+    file = write(tmp_path, experiment(chaos=[], expect=["availability > 0.5"]))
+    command("sweep", file, "--over", "cluster.fsync=2ms,10ms", "--jobs", 1)
+    command("sweep", file, "--over", "system.raft.pre_vote=true", "--jobs", 1)
+    assert command("report", "--since", "1h", "-o", tmp_path / "page.html").code == 0
+    document = command("compare", "--since", "1h", "--group-by", "system.raft.pre_vote", "--json").document
+    (p50,) = (row for row in document["metrics"] if row["name"] == "latency_p50_ms")
+    assert (p50["runs_a"], p50["runs_b"], p50["ratio"]) == (1, 1, pytest.approx(1, abs=0.1))
+
+
+def test_a_filter_that_drops_seeds_of_a_design_says_so(tmp_path, command):
+    command("run", write(tmp_path, experiment(matrix={"cluster.fsync": list(FSYNCS)}, repeat=2)), "--jobs", 1)
+    assert "left out of fsync=500us: seed 2, by the filters" in command("compare", "--where", "seed = 1").out
+    assert "left out" not in command("compare", "--where", "cluster.fsync<5ms").out
 
 
 def test_a_short_side_hides_no_fault_of_the_others(tmp_path, command):
