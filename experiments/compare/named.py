@@ -7,13 +7,14 @@ from typing import NamedTuple
 from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.compare.parameters import parameters
 from splitbrain.experiments.compare.sides import NewestRuns, Runs, by_design, by_point, grouped
-from splitbrain.experiments.compare.split import split_runs, with_settings_as_axes
+from splitbrain.experiments.compare.split import split_runs, with_partners, with_settings_as_axes
 from splitbrain.experiments.compare.tagged import has_tag, newest
 from splitbrain.experiments.compare.titles import name_sides
 from splitbrain.experiments.compare.words import seeds_text
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plan import point_name
 from splitbrain.experiments.plan.scenarios import design_of
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.store import StoredRun, StoreError, find_runs
 from splitbrain.experiments.store.filters import NO_FILTER, RunFilter, select_runs
 from splitbrain.experiments.store.index import entries
@@ -48,14 +49,25 @@ def select_sides(
     found = [name if isinstance(name, Runs) else Runs(name, select_runs(store, filters, name)) for name in names]
     runs = [run for side in found for run in side.runs] if found else select_runs(store, filters)
     if group_by is not None:
-        is_setting = group_by != "seed" and any(group_by in parameters(run) for run in runs)
-        selection = with_settings_as_axes(sides_of_runs(store, runs)) if is_setting else runs
-        sides = sides_named(store, [Runs("", selection)], group_by=group_by, baseline=baseline)
+        sides = _grouped(store, runs, group_by, baseline)
     elif len(found) > 1:
         sides = sides_named(store, found, group_by=None, baseline=baseline)
     else:
         sides = sides_of_runs(store, runs, baseline=baseline)
     return Selected(_with_filtered_seeds(store, sides, runs), lost_runs(runs))
+
+
+def _grouped(store: Path, runs: Sequence[StoredRun], path: str, baseline: str | None) -> list[Runs]:
+    """A side for each value of a setting. A design counts only beside one that has the same other settings."""
+    designs = sides_of_runs(store, runs)
+    is_setting = path != "seed" and any(path in parameters(side.runs[0]) for side in designs)
+    paired = with_partners(designs, path) if is_setting else []
+    selection = with_settings_as_axes(paired) if paired else runs
+    first, *others = sides_named(store, [Runs("", selection)], group_by=path, baseline=baseline)
+    if 0 < len(paired) < len(designs):
+        left_out = f"{counted(len(designs) - len(paired), 'design')} from which no other differs in {path} alone"
+        first = first._replace(runs=NewestRuns(first.runs, [left_out]))
+    return [first, *others]
 
 
 def _with_filtered_seeds(store: Path, sides: Sequence[Runs], selected: Sequence[StoredRun]) -> list[Runs]:

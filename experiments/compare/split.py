@@ -72,6 +72,18 @@ def split_runs(runs: Iterable[StoredRun]) -> list[Runs]:
     return [named[0], *(named[index] for index in order if index)]
 
 
+def with_partners(sides: Sequence[Runs], path: str) -> list[Runs]:
+    """The designs that differ from another in nothing but one setting."""
+    settings = [
+        setting for setting in differing_settings([setups_of(side.runs) for side in sides]) if setting.path != path
+    ]
+    rests = []
+    for index, side in enumerate(sides):
+        plan = side.runs[0].plan
+        rests.append((plan.experiment, plan.variant, plan.fabric, *(setting.values[index] for setting in settings)))
+    return [side for side, rest in zip(sides, rests, strict=True) if rests.count(rest) > 1]
+
+
 def with_settings_as_axes(sides: Sequence[Runs]) -> list[StoredRun]:
     """The runs of some designs as if they were of one sweep, so that runs with equal other settings become partners."""
     settings = differing_settings([setups_of(side.runs) for side in sides])
