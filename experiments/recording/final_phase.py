@@ -40,6 +40,8 @@ def before_final_wait(run: Recording) -> Recording:
     if key not in known:  # the whole history is kept, so that no other gets its id
         known[key] = ordinary_operations(run), _emitted_before(run.events, end_ns), run.history
     history, events, _ = known[key]
+    # Hosts report their lag only when they end, so there is none but that of the whole run.
+    traffic = replace(run.final.traffic or run.traffic, lag_p99_ns=run.traffic.lag_p99_ns)
     return replace(
         run,
         final=None,
@@ -47,7 +49,7 @@ def before_final_wait(run: Recording) -> Recording:
         history=history,
         events=events,
         messages=[sent for sent in run.messages if sent.time_ns < end_ns],
-        traffic=run.final.traffic or run.traffic,
+        traffic=traffic,
         reach=None,
         whole=run.whole and before_final_wait(run.whole),
     )
