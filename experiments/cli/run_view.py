@@ -44,7 +44,7 @@ from splitbrain.experiments.overview.formatting import format_metric, recovery_t
 from splitbrain.experiments.overview.margins import with_margin
 from splitbrain.experiments.overview.measured import judged_by, references
 from splitbrain.experiments.overview.readings import DOWNTIME, OUTAGE, key_metrics, metric_text, value_in
-from splitbrain.experiments.overview.results import named_metrics
+from splitbrain.experiments.overview.results import limits_text, named_metrics
 from splitbrain.experiments.overview.user_rows import reason_rows
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import topology_of
@@ -296,8 +296,8 @@ def word(value: bool | str, *, yes: str = PASSED, no: str = FAILED) -> Text:
 def ended(summary: Summary) -> Text:
     """Whether a run is ok, or why it ended early."""
     label = "fabric failed" if summary.state == "failed" else run_label(summary.state, ok=summary.ok)
-    small = " (machine too small)" if summary.too_small and summary.state == "complete" else ""
-    return Text(label + small, style=GREEN if label == "ok" else RED)
+    limits = limits_text([summary]) if summary.state == "complete" else ""
+    return Text(label + limits, style=GREEN if label == "ok" else RED)
 
 
 def _headline(plan: Plan, summary: Summary) -> Text:

@@ -61,6 +61,7 @@ class GroupRun(NamedTuple):
     pairing: tuple[Any, ...]  # equal in runs that are compared: seed, matrix point, fabric
     metrics: Metrics
     verdicts: Mapping[str, Verdict]
+    has_lost_clients: bool = False  # then it can break a line, but not meet one
 
 
 def judge(line: Expectation, metrics: Metrics, verdicts: Mapping[str, Verdict]) -> tuple[Holds, Any]:
@@ -112,7 +113,7 @@ def range_of(values: Sequence[Any], number: Callable[[float], str]) -> str:
 
 def _each(line: Expectation, runs: Sequence[GroupRun]) -> list[tuple[Holds, Any]]:
     meant = [run for run in runs if not line.variants or run.variant in line.variants]
-    return [judge(line, run.metrics, run.verdicts) for run in meant]
+    return [_unless_clients_lost(judge(line, run.metrics, run.verdicts), [run]) for run in meant]
 
 
 def _pairs(line: Expectation, runs: Sequence[GroupRun], compared: Sequence[str]) -> list[tuple[Holds, Any]]:
@@ -124,8 +125,17 @@ def _pairs(line: Expectation, runs: Sequence[GroupRun], compared: Sequence[str])
     outcomes = []
     for together in by_pairing.values():
         if all(variant in together for variant in compared):
-            outcomes.append(_compare(line.claim, {variant: run.metrics for variant, run in together.items()}))
+            outcome = _compare(line.claim, {variant: run.metrics for variant, run in together.items()})
+            outcomes.append(_unless_clients_lost(outcome, [together[variant] for variant in compared]))
     return outcomes
+
+
+def _unless_clients_lost(outcome: tuple[Holds, Any], runs: Iterable[GroupRun]) -> tuple[Holds, Any]:
+    """An outcome that rests on these runs. A pass becomes unknown if one of them lost clients."""
+    holds, measured = outcome
+    if holds is True and any(run.has_lost_clients for run in runs):
+        return "unknown", measured
+    return outcome
 
 
 def _compare(claim: Comparison, by_variant: Mapping[str | None, Metrics]) -> tuple[Holds, float | None]:

@@ -29,6 +29,7 @@ NO_HARM = Statement("no harm", "fine")
 ALL_ANSWERED = Statement("answers as usual", "fine")
 AS_USUAL = Statement("as without a fault", "usual", caption="as usual")
 NOT_READY = Statement("not ready when warm_up ended", "cause")
+CLIENTS_LOST = Statement("clients lost", "unknown", caption="clients lost")
 NO_STEP = "this design has no such step"
 NOT_CHECKED = "Lost writes were not checked: add `final: {}` to the file."
 OTHERS_NOT_CHECKED = "Other losses were not checked: add `final: {}` to the file."
@@ -127,7 +128,7 @@ def untested_count(*tables: HarmTable) -> str:
 
 
 def cell_of(result: Result | None, usual: Result, *, is_whole: bool = False, why_not: str = "") -> Cell:
-    """The cell of a failure. A design that fails anyway is not called unharmed.
+    """The cell of a failure. A design that fails anyway, or whose clients were lost, is not called unharmed.
 
     Args:
         why_not: the reason for which there is no result, unless the design only lacks the place.
@@ -141,6 +142,8 @@ def cell_of(result: Result | None, usual: Result, *, is_whole: bool = False, why
         return Cell(result, tuple(statements))
     if statements and not result.typical.impact.users:  # without requests, only the cluster's time says anything
         return Cell(result, tuple(statements))
+    if any(seed.run[1].lost_clients for seed in result.seeds):
+        return Cell(result, (CLIENTS_LOST, *statements))
     is_as_usual = usual.is_broken or any(seed.as_usual for seed in result.seeds)
     return Cell(result, (AS_USUAL if is_as_usual else NO_HARM, *statements))
 

@@ -119,6 +119,9 @@ def _judge(claim: ClaimPlan, runs: Sequence[tuple[Plan, Summary]]) -> JudgedClai
     if found is None:
         return unmeasured(claim)
     verdict = _compared(claim, found.median) if claim.figure else _bounded(claim, runs)
+    variant = expect.reference(claim.metric).variant
+    if verdict == "holds" and any(summary.lost_clients for plan, summary in runs if variant in (None, plan.variant)):
+        verdict = "unjudged"
     judged = replace(unmeasured(claim), runs=found.known, verdict=verdict, values=(found,))
     return replace(judged, measured=found.median, low=found.low, high=found.high)
 

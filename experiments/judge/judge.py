@@ -10,6 +10,7 @@ import msgspec
 from splitbrain.experiments import expect
 from splitbrain.experiments.checkers.own.errors import check_errors, metric_errors
 from splitbrain.experiments.checkers.verdict import Verdict
+from splitbrain.experiments.judge.lost_clients import loss_text, lost_clients, lost_clients_verdict, why_no_pass
 from splitbrain.experiments.judge.schedule import schedule_verdict
 from splitbrain.experiments.judge.untested import clauses_of, gaps_of, gaps_without_checks, steps_left_out
 from splitbrain.experiments.metrics import measure_with_reasons, trusted
@@ -21,12 +22,12 @@ from splitbrain.experiments.plan.abilities import kind_of
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.recording.final_phase import ordinary_operations
 from splitbrain.experiments.recording.services import by_service
-from splitbrain.experiments.store.summary import Anomaly, Expected, GroupExpected, Summary
+from splitbrain.experiments.store.summary import Anomaly, Expected, GroupExpected, LostClient, Summary
 
 SCHEDULE = "schedule"
 """The name of an extra verdict, added when the schedule could not be carried out."""
 CLIENTS = "clients"
-"""The name of an extra verdict, added when the clients of real servers learned too few outcomes."""
+"""The name of an extra verdict, added when clients were lost, or those of real servers learned too few outcomes."""
 PRIVATE_STATE = "private-state"
 """The name of an extra verdict, added when servers on Ray shared state without which the simulator fails them."""
 
@@ -43,6 +44,7 @@ class Judged(msgspec.Struct, frozen=True, kw_only=True):
     stored: tuple[str, ...] = ()  # the verdicts that were taken from the run's folder instead of judged again
     untested: tuple[str, ...] = ()  # what the checks that passed had no chance to find
     anomalies: dict[str, Anomaly] = {}  # by failed check; only of a stored run that is checked again
+    lost_clients: tuple[LostClient, ...] = ()
 
 
 def judge_run(
@@ -58,6 +60,7 @@ def judge_run(
     A checker that an expectation names runs even if `check` doesn't list it, and is judged by that expectation alone;
     every other one must find the run valid. If a fault hit no server, or an operator's command was not
     carried out, the run did not test what it should. Then `schedule` is unknown, unless the file allows that.
+    If a lost host took clients with it, `clients` is unknown, and so is every expectation that would pass.
 
     Args:
         known: verdicts of checkers that have judged already.
@@ -76,17 +79,14 @@ def judge_run(
     remedies, client_notes = _client_advice(plan, recording)
     if (unmet := schedule_verdict(recording, remedies)) is not None:
         verdicts[SCHEDULE] = unmet
-    if kind_of(plan).checks_clients:
-        from splitbrain.experiments.judge.real_clients import clients_verdict  # lazy: few systems need it
-
-        over_http = [part.name for part in plan.parts if isinstance(part.system.settings.get("client"), dict)]
-        if (unanswered := clients_verdict(recording, over_http)) is not None:
-            verdicts[CLIENTS] = unanswered
+    lost = lost_clients(recording)
+    if (unanswered := _clients_verdict(plan, recording, lost)) is not None:
+        verdicts[CLIENTS] = unanswered
     with_metrics = with_metrics or any(expect.parse(line).references for line in plan.expect)
     measured, no_value = measure_with_reasons(recording, views) if with_metrics else ({}, {})
     trusted_metrics = trusted(measured, too_small=too_small)
     reasons = _why_unusable(measured, no_value | _missing_phases(plan.expect, measured), too_small=too_small)
-    expected = tuple(_expected(line, trusted_metrics, verdicts, reasons) for line in plan.expect)
+    expected = tuple(_unless_lost(_expected(line, trusted_metrics, verdicts, reasons), lost) for line in plan.expect)
     unnamed = [verdict for name, verdict in verdicts.items() if name not in named]
     is_met = all(line.holds is True for line in expected) and all(verdict.valid is True for verdict in unnamed)
     notes = [*one_client.notes_on(ordinary_operations(recording)), *filter(None, [clients_ran_out(measured)])]
@@ -102,9 +102,22 @@ def judge_run(
         notes=(*client_notes, *notes),
         no_value=no_value,
         untested=_untested(plan, recording, verdicts),
+        lost_clients=lost,
     )
     judged = with_stored(judged, plan.own_checks, "it is in a Python file that the run names", recording)
     return with_stored(judged, stored, "its model is in a Python file that the run names", recording)
+
+
+def _clients_verdict(plan: Plan, recording: Recording, lost: Sequence[LostClient]) -> Verdict | None:
+    """Unknown if the clients left too little to judge; else None."""
+    if lost:
+        return lost_clients_verdict(lost, recording.topology)
+    if not kind_of(plan).checks_clients:
+        return None
+    from splitbrain.experiments.judge.real_clients import clients_verdict  # lazy: few systems need it
+
+    over_http = [part.name for part in plan.parts if isinstance(part.system.settings.get("client"), dict)]
+    return clients_verdict(recording, over_http)
 
 
 def _client_advice(plan: Plan, recording: Recording) -> tuple[dict[str, str], tuple[str, ...]]:
@@ -181,6 +194,13 @@ def _expected(
     return Expected(text=text, holds=holds, value=value, reason=reason, right=right)
 
 
+def _unless_lost(line: Expected, lost: Sequence[LostClient]) -> Expected:
+    """An expectation's result, with unknown in place of a pass if the run lost clients."""
+    if lost and line.holds is True:
+        return msgspec.structs.replace(line, holds="unknown", reason=why_no_pass(lost))
+    return line
+
+
 def _right_side_first(line: expect.Expectation) -> expect.Expectation | None:
     """A comparison with its sides exchanged, to get the value of the right one; None unless that names a metric."""
     if not isinstance(line.claim, expect.Comparison):
@@ -247,6 +267,7 @@ def _group_expected(text: str, runs: Sequence[tuple[Plan, Summary]]) -> GroupExp
     group = group_runs(runs)
     line = expect.parse(text)
     holds, value, variants = expect.judge_group(line, group)
+    meant = [(plan, summary) for plan, summary in runs if not variants or plan.variant in variants]
     relevant = (
         (
             plan.variant,
@@ -256,10 +277,12 @@ def _group_expected(text: str, runs: Sequence[tuple[Plan, Summary]]) -> GroupExp
                 too_small=summary.too_small,
             ),
         )
-        for plan, summary in runs
-        if not variants or plan.variant in variants
+        for plan, summary in meant
     )
     reason = _reason(line, relevant if holds == "unknown" else ())
+    lost = [client for _, summary in meant for client in summary.lost_clients]
+    if holds == "unknown" and reason is msgspec.UNSET and lost:
+        reason = f"it rests on a run with {loss_text(lost)}"
     right = expect.judge_group(swapped, group)[1] if (swapped := _right_side_first(line)) else msgspec.UNSET
     return GroupExpected(text=text, holds=holds, value=value, variants=variants, reason=reason, right=right)
 
@@ -274,6 +297,7 @@ def group_runs(runs: Sequence[tuple[Plan, Summary]]) -> list[expect.GroupRun]:
             _pairing(plan, by_fabric=by_fabric),
             trusted(summary.metrics, too_small=summary.too_small),
             summary.verdicts,
+            has_lost_clients=bool(summary.lost_clients),
         )
         for plan, summary in runs
     ]

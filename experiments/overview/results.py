@@ -7,6 +7,7 @@ from typing import NamedTuple, TypeAlias
 
 from splitbrain.cluster.fabric_table import FABRIC_TABLE, SIMULATOR
 from splitbrain.experiments import expect
+from splitbrain.experiments.judge.lost_clients import loss_text
 from splitbrain.experiments.metric_name import MetricName
 from splitbrain.experiments.metrics import own_among
 from splitbrain.experiments.over_seeds import statistic_name
@@ -148,24 +149,36 @@ def verdict_of(summaries: Sequence[Summary], total: int, *, is_group_ok: bool) -
     """`16 of 16 runs ok`."""
     ok_count = sum(summary.ok for summary in summaries)
     states = Counter("fabric failed" if summary.state == "failed" else summary.state for summary in summaries)
-    small = " (machine too small)" if any(summary.too_small for summary in summaries) else ""
+    limits = limits_text(summaries)
     unknown = sum(map(_is_undecided, summaries)) if is_group_ok else 0  # it must not hide a failure of the group
     if total == len(summaries) == 1:
-        not_ok = "NOT OK: a check is unknown" if unknown else "NOT OK"
-        return ("ok" if ok_count and is_group_ok else not_ok) + small if states["complete"] else next(iter(states))
+        not_ok = "NOT OK: a check is unknown" if unknown and not summaries[0].lost_clients else "NOT OK"
+        return ("ok" if ok_count and is_group_ok else not_ok) + limits if states["complete"] else next(iter(states))
     early = "".join(f", {count} {state}" for state, count in states.items() if state != "complete")
     if ok_count == total and not is_group_ok:
-        return f"NOT OK as a group; {ok_count} of {total} runs ok{small}"
+        return f"NOT OK as a group; {ok_count} of {total} runs ok{limits}"
     failed = states["complete"] - ok_count - unknown
     others = f", {failed} failed" * bool(failed) + f", {unknown} unknown" if unknown else ""
-    return f"{ok_count} of {total} runs ok{others}{early}{small}"
+    return f"{ok_count} of {total} runs ok{others}{early}{limits}"
+
+
+def limits_text(summaries: Sequence[Summary]) -> str:
+    """What a headline adds if the machines let these runs down: ` (clients lost at 2.0 s)`. Otherwise empty."""
+    limits = []
+    if losses := [summary.lost_clients for summary in summaries if summary.lost_clients]:
+        limits.append(loss_text(losses[0]) if len(summaries) == 1 else f"clients lost in {len(losses)}")
+    if any(summary.too_small for summary in summaries):
+        limits.append("machine too small")
+    return f" ({', '.join(limits)})" if limits else ""
 
 
 def _is_undecided(run: Summary) -> bool:
-    """Whether a complete run is not ok only because some of its checks are unknown."""
+    """Whether a complete run is not ok only because some of its checks are unknown, or it lost clients."""
     if run.ok or run.state != "complete":
         return False
     reasons = [broken for broken in all_broken(run) if broken.outcome != EXPECTED_FAILURE]
+    if run.lost_clients:
+        return all(broken.outcome == UNKNOWN for broken in reasons)
     return bool(reasons) and all(broken.outcome == UNKNOWN and broken.name in run.verdicts for broken in reasons)
 
 

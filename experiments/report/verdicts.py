@@ -5,6 +5,7 @@ from functools import cache
 from types import MappingProxyType
 
 from splitbrain.experiments.judge import named_checkers
+from splitbrain.experiments.judge.lost_clients import loss_text
 from splitbrain.experiments.metrics import METRICS
 from splitbrain.experiments.metrics.client_waits import clients_ran_out
 from splitbrain.experiments.node_ranges import short_lists
@@ -82,6 +83,8 @@ def outcome(stored: StoredRun) -> Markup:
         words = f"{words}: {', '.join(names[:NAMED])}{more}"
     elif any(failure.outcome == EXPECTED_FAILURE for failure in broken):
         state, sign, words = "unsure", SIGNS["bad"], EXPECTED_FAILURE.capitalize()
+    if stored.summary is not None and stored.summary.lost_clients:
+        words = f"{words} ({loss_text(stored.summary.lost_clients)})"
     if stored.summary is not None and (untested := stored.summary.untested_steps):
         state, words = "unsure" if state == "ok" else state, f"{words}, {counted(len(untested), 'step')} not tested"
     reasons: list[Child] = [

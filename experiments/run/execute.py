@@ -393,4 +393,5 @@ def summarise(folder: OpenRun, plan: Plan, result: FabricResult, *, judged: Judg
         start_s=result.start_s,
         memory_mb=result.memory_mb,
         machines=result.machines,
+        lost_clients=judged.lost_clients,
     )

@@ -28,6 +28,8 @@ CONTRACT = (
     "virtual_s",
 )
 """The keys that `--json` prints for a run, in this order."""
+OPTIONAL = ("notes", "no_value", "untested", "not_tested", "machines", "lost_clients")
+"""The keys that it prints only if they are not empty."""
 OF_IMPACT = ("harms", "usual_harms", "outages", "exits", "start_harms", "as_usual")
 """The fields of `Impact` that follow them."""
 
@@ -38,7 +40,7 @@ class Expected(msgspec.Struct, frozen=True, kw_only=True):
     text: str
     holds: bool | Literal["unknown"]
     value: Any = None
-    reason: str | msgspec.UnsetType = msgspec.UNSET  # why it is unknown, if the assumptions of a metric don't hold
+    reason: str | msgspec.UnsetType = msgspec.UNSET  # why it is unknown: a metric can't be used, or clients were lost
     right: Any = msgspec.UNSET  # like `value`, of the right side of a comparison if that names a metric
 
 
@@ -138,6 +140,14 @@ class Anomaly(msgspec.Struct, frozen=True):
     detail: str = ""  # the checker's own sentence, if title and steps don't say as much
 
 
+class LostClient(msgspec.Struct, frozen=True, kw_only=True):
+    """A client node that was lost with its host."""
+
+    node: str  # its name, such as c1
+    region: str
+    time_ns: int  # since the start of the run
+
+
 class Summary(msgspec.Struct, frozen=True, kw_only=True):
     """How a run ended."""
 
@@ -170,6 +180,7 @@ class Summary(msgspec.Struct, frozen=True, kw_only=True):
     anomalies: dict[str, Anomaly] = {}  # by failed check; earlier releases stored none
     machines: dict[str, tuple[str, ...]] = {}  # on a Ray cluster: the names of the nodes, by their machine's address
     impact: Impact | None = None  # None: nothing readable was recorded, or an earlier release ran it
+    lost_clients: tuple[LostClient, ...] = ()  # those that a lost host took with it; such a run passes nothing
 
     @property
     def state(self) -> Literal["complete", "failed", "interrupted"]:
@@ -204,7 +215,7 @@ class Summary(msgspec.Struct, frozen=True, kw_only=True):
         """The JSON object of one run that `--json` prints; it has some keys, such as `notes`, only if not empty."""
         plain = msgspec.to_builtins(self)
         plain["not_tested"] = msgspec.to_builtins(self.untested_steps)
-        optional = (name for name in ("notes", "no_value", "untested", "not_tested", "machines") if plain[name])
+        optional = (name for name in OPTIONAL if plain[name])
         impact = plain["impact"] or {}
         of_impact = {key: impact.get(key, []) for key in OF_IMPACT}
         if self.impact:

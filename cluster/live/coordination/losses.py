@@ -183,7 +183,9 @@ class Losses:
         gone = isinstance(error, ray.exceptions.ActorUnschedulableError)
         reason = "its disk is on a machine that is gone" if gone else last_line(error)
         self.notes.append(f"host {slot.title} stays down: {reason}")
-        self._fleet.lose(slot)
+        for node in self._fleet.lose(slot):
+            if node in self._setup.topology.clients:  # those of real servers share their hosts
+                self._publish(node, NodeStopped(killed_process=True))
 
 
 def _between(outage: Outage) -> str:

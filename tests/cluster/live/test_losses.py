@@ -5,9 +5,11 @@ from types import SimpleNamespace
 import pytest
 
 from splitbrain.actors.settings import MS, SECOND
+from splitbrain.cluster.fabric import FabricError
 from splitbrain.cluster.journal import FaultHealed, FaultInjected, NodeStopped
 from splitbrain.cluster.live.coordination.losses import Losses
 from splitbrain.cluster.live.host_monitor import AWAY_AFTER_NS, SILENT_AFTER_NS
+from splitbrain.cluster.topology import Topology
 
 
 def host(name, ip, node):
@@ -57,3 +59,12 @@ def test_the_nodes_of_a_lost_machine_stop_once_where_their_journal_ends(copied_n
 
     stops = [(node, at_ns) for node, event, at_ns in events if isinstance(event, NodeStopped)]
     assert stops == ([] if then == "final report" else [(0, max(SECOND, copied_ns))])
+
+
+def test_clients_stop_with_a_host_that_is_given_up():
+    slot, events = host("a", "10.0.0.2", 0), []
+    setup = SimpleNamespace(host_loss="stay_down", topology=Topology(("here",) * 2, 1))
+    fleet = SimpleNamespace(lose=lambda _: (0, 1))
+    Losses(setup, fleet, SimpleNamespace(), lambda *entry: events.append(entry))
+    fleet.unable(slot, FabricError("no answer"))
+    assert events == [(1, NodeStopped(killed_process=True))]
