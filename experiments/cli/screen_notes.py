@@ -1,6 +1,7 @@
 """The lines below the tables of `run`: what went as expected, what did not pass, claims, and warnings."""
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from itertools import chain
 from typing import TypeAlias
 
 from rich.text import Text
@@ -11,6 +12,7 @@ from splitbrain.experiments.judge.claims import JudgedClaim
 from splitbrain.experiments.judge.group import GroupJudgement
 from splitbrain.experiments.metrics import own_among
 from splitbrain.experiments.metrics.client_waits import clients_ran_out, clients_ran_out_in
+from splitbrain.experiments.metrics.reading import may_hide_losses
 from splitbrain.experiments.node_ranges import short_lists
 from splitbrain.experiments.overview import caveats
 from splitbrain.experiments.overview.broken import Broken, all_broken, untested_in
@@ -45,12 +47,13 @@ BY_ROUTES = ("stale_", "availability", "uptime", "downtime_ms")  # how the metri
 
 def as_expected_lines(variants: ByVariant, together: GroupJudgement, results: Overview) -> Lines:
     """The met expectations, and why expected failures happened."""
-    met = [row.title for row in results.expectations if all(cell.mark in ("", "ok") for cell in row.cells)]
-    met = list(dict.fromkeys((*met, *(expectation_words(one.text) for one in together.expected if one.holds is True))))
+    texts = [row.name for row in results.expectations if all(cell.mark in ("", "ok") for cell in row.cells)]
+    texts += [line.text for line in together.expected if line.holds is True]
+    met = {expectation_words(text): _pass_text(text, variants) for text in texts}
     if len(met) > MOST_MET:
         yield f"{counted(len(met), 'expectation')} passed"
     else:
-        yield from (f"expect: {words}: {PASSED}" for words in met)
+        yield from (f"expect: {words}: {result}" for words, result in met.items())
     expected = _once(
         (where, _failure(run, one, is_brief=True))
         for where, run, one in _broken(variants)
@@ -58,6 +61,18 @@ def as_expected_lines(variants: ByVariant, together: GroupJudgement, results: Ov
     )
     if len(expected) <= MOST_EXPECTED:  # the table has them all
         yield from (f"as expected: {text}" for text in expected)
+
+
+def _pass_text(text: str, variants: ByVariant) -> str:
+    """The result of a met expectation, with a reservation if it rests on final reads that can't show every loss."""
+    for run in chain.from_iterable(variants.values()):
+        if run.plan.final is None or text not in (*run.plan.expect, *run.plan.group_expect):
+            continue
+        for metric in references(text):
+            is_of_run = metric.variant in (None, run.plan.variant)
+            if is_of_run and may_hide_losses(metric.name + metric.labels, run.summary.metrics):
+                return f"{PASSED}, but a register can hide a loss"
+    return PASSED
 
 
 def problem_lines(variants: ByVariant, together: GroupJudgement) -> Lines:

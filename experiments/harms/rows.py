@@ -14,6 +14,7 @@ from splitbrain.experiments.harms.table import (
     cell_of,
     checks_losses,
     has_all_writes,
+    hides_losses,
     start_row,
     usual_cell,
 )
@@ -63,6 +64,7 @@ def table_by_failure(
         has_all_writes=has_all_writes(runs),
         start=start_row([max(map(at_the_start, column), key=lambda start: start.gravity) for column in columns]),
         checks_losses=checks_losses(runs),
+        may_hide_losses=any(map(hides_losses, runs)),
     )
 
 

@@ -17,6 +17,7 @@ from splitbrain.experiments.harms.result import (
 )
 from splitbrain.experiments.harms.runs import Run, untested_by_name
 from splitbrain.experiments.harms.severity import GRAVE, is_grave
+from splitbrain.experiments.metrics.reading import may_hide_losses
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.scenario import title_at
@@ -29,10 +30,14 @@ NO_HARM = Statement("no harm", "fine")
 ALL_ANSWERED = Statement("answers as usual", "fine")
 AS_USUAL = Statement("as without a fault", "usual", caption="as usual")
 NOT_READY = Statement("not ready when warm_up ended", "cause")
+NO_WRITE_LOST = Statement("no write lost", "fine")
+NO_LOSS_FOUND = Statement("no loss found", "fine")
 CLIENTS_LOST = Statement("clients lost", "unknown", caption="clients lost")
 NO_STEP = "this design has no such step"
 NOT_CHECKED = "Lost writes were not checked: add `final: {}` to the file."
 OTHERS_NOT_CHECKED = "Other losses were not checked: add `final: {}` to the file."
+NONE_FOUND = "No lost write was found, but a register can hide one; the workload `set` can't."
+MAY_HIDE = "A register can hide a lost write; the workload `set` can't."
 
 
 class Cell(NamedTuple):
@@ -94,6 +99,7 @@ class HarmTable(NamedTuple):
     beside_captions: tuple[Row, ...] = ()  # figures of cells that a view needs, even if it has only their captions
     start: Row | None = None  # only if requests failed before a cluster's first answer
     checks_losses: bool = True  # false: some run would not show a lost write
+    may_hide_losses: bool = False  # the final reads of some run found no loss, but its registers can hide one
     harmless: tuple[str, ...] = ()  # sentences that stand for rows which a long view has taken out
     sampled: str = ""  # sentences on the failures that were tried at only some of their places
 
@@ -109,10 +115,13 @@ class HarmTable(NamedTuple):
 
     @property
     def _losses(self) -> str:
-        if self.checks_losses:
-            return "No write was lost." * self.has_all_writes
-        aspects = {statement.aspect for row in self.all_rows for cell in row.cells for statement in cell.statements}
-        return OTHERS_NOT_CHECKED if "lost" in aspects else NOT_CHECKED
+        statements = [statement for row in self.all_rows for cell in row.cells for statement in cell.statements]
+        has_losses = any(statement.aspect == "lost" for statement in statements)
+        if not self.checks_losses:
+            return OTHERS_NOT_CHECKED if has_losses else NOT_CHECKED
+        if self.may_hide_losses:
+            return MAY_HIDE if has_losses else NONE_FOUND
+        return "No write was lost." * self.has_all_writes
 
 
 def untested_count(*tables: HarmTable) -> str:
@@ -187,6 +196,15 @@ def has_all_writes(runs: Sequence[Run]) -> bool:
     return all(summary.impact and summary.impact.has_all_writes for _, summary in runs)
 
 
+def hides_losses(run: Run) -> bool:
+    """Whether a run's final reads show no loss, although later writes may have covered one."""
+    plan, summary = run
+    if not may_hide_losses("writes_lost", summary.metrics) or plan.final is None or summary.impact is None:
+        return False
+    harms = (*summary.impact.harms, *summary.impact.usual_harms)
+    return all(harm.kind != "lost" for harm in harms)
+
+
 def checks_losses(runs: Sequence[Run]) -> bool:
     return all(summary.impact.checks_losses for _, summary in runs if summary.impact)
 
@@ -203,7 +221,9 @@ def table_by_fault(designs: Mapping[str, Sequence[Run]], *, is_whole: bool = Fal
         Row((title,), tuple(_cell_after(*pair, steps, is_whole) for pair in zip(columns, usual, strict=True)), steps)
         for title, steps in _episodes([run for runs in columns for run in runs])
     )
-    checks = Row((CHECKS,), tuple(map(_checks_cell, columns)))
+    hiding = [hides_losses(run) for runs in columns for run in runs]
+    is_said_below = all(hiding)  # then the line below the table is about every cell
+    checks = Row((CHECKS,), tuple(_checks_cell(runs, with_bound=not is_said_below) for runs in columns))
     return HarmTable(
         designs=tuple(designs),
         usual=Row((CALM,), tuple(usual_cell(one, with_checks=False, is_whole=is_whole) for one in usual)),
@@ -211,6 +231,7 @@ def table_by_fault(designs: Mapping[str, Sequence[Run]], *, is_whole: bool = Fal
         checks=checks if any(cell.statements for cell in checks.cells) else None,
         start=start_row(list(map(at_the_start, columns)), is_whole=is_whole),
         checks_losses=all(map(checks_losses, columns)),
+        may_hide_losses=any(hiding),
     )
 
 
@@ -243,11 +264,17 @@ def _cell_after(runs: Sequence[Run], usual: Result, steps: Sequence[str], is_who
     return cell
 
 
-def _checks_cell(runs: Sequence[Run]) -> Cell:
+def _checks_cell(runs: Sequence[Run], *, with_bound: bool) -> Cell:
+    """What a design shows at the end. `with_bound`: say so too if it found no loss, but can hide one."""
     result, usual = at_the_end(runs), before_faults(runs).statements()
     own = [one for one in result.statements() if one not in usual or one.aspect == "cause"]
     is_kept = has_all_writes(runs) and not any(is_grave(one.harm) and one.harm.kind == "lost" for one in result.shown)
-    return Cell(result, (*own, *_passed([run for _, run in runs]), *[Statement("no write lost", "fine")] * is_kept))
+    statements = [*own, *_passed([run for _, run in runs])]
+    if is_kept:
+        statements.append(NO_WRITE_LOST)
+    elif with_bound and not has_all_writes(runs) and all(hides_losses(run) or has_all_writes([run]) for run in runs):
+        statements.append(NO_LOSS_FOUND)
+    return Cell(result, tuple(statements))
 
 
 def _title(step: str, runs: Sequence[Run]) -> str:

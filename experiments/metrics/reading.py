@@ -35,6 +35,13 @@ def counts_all_losses(metrics: Mapping[str, float | None]) -> bool:
     return "writes_lost" in metrics and not metrics.get("writes_lost_is_bound")
 
 
+def may_hide_losses(name: str, metrics: Mapping[str, float | None]) -> bool:
+    """Whether a metric is a `writes_lost` of 0 that proves nothing, since it is only a lower bound."""
+    metric, labels = MetricName.parse(name)
+    is_bound = bool(metrics.get(str(MetricName("writes_lost_is_bound", labels))))
+    return metric == "writes_lost" and metrics.get(name) == 0 and is_bound
+
+
 def shows_lost_writes(metrics: Mapping[str, float | None]) -> bool:
     """Whether a run's `writes_lost` is exact, or has losses that `writes_missing` lacks."""
     return counts_all_losses(metrics) or bool(metrics.get("writes_lost") and not metrics.get("writes_missing"))

@@ -5,6 +5,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from splitbrain.actors.workload import Workload
 from splitbrain.experiments.metric_name import MetricName
 from splitbrain.experiments.metrics import METRICS, SERVICE, Recovery
+from splitbrain.experiments.metrics.reading import may_hide_losses
 from splitbrain.experiments.overview.formatting import duration
 from splitbrain.experiments.overview.measured import references
 from splitbrain.experiments.plurals import counted
@@ -14,6 +15,7 @@ from splitbrain.experiments.store.summary import Effects
 SERVED = ("availability", "uptime", "throughput_ops_s", "ok", "unanswered")
 """Metrics in which a shortage of clients looks like an unresponsive cluster."""
 NAMED = 4  # the most metric names in one line
+HIDDEN_LOSSES = "no loss was found, but a register can hide one; the workload `set` with `final` can't"
 RECOVERY_NOTE = "recovery counts the wait for a silent server"
 
 
@@ -22,6 +24,8 @@ def caveats(text: str, metrics: Mapping[str, float | None]) -> Iterator[str]:
     for metric in references(text):
         if metric.name not in METRICS:
             continue
+        if may_hide_losses(metric.name + metric.labels, metrics):
+            yield HIDDEN_LOSSES
         unsent = metrics.get(f"unsent{metric.labels}") or metrics.get("unsent")
         if metric.name in SERVED and unsent:
             yield (

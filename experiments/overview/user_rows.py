@@ -8,7 +8,7 @@ from splitbrain.actors.errors import ERRORS
 from splitbrain.experiments.harms.user_names import users_text
 from splitbrain.experiments.metric_name import MetricName
 from splitbrain.experiments.metric_titles import short_value, title_of
-from splitbrain.experiments.metrics.reading import counts_all_losses
+from splitbrain.experiments.metrics.reading import counts_all_losses, may_hide_losses
 from splitbrain.experiments.over_seeds import over_seeds
 from splitbrain.experiments.overview.cell import Cell, Row, cell_of
 from splitbrain.experiments.overview.margins import with_margin
@@ -118,10 +118,17 @@ def metric_cell(name: str, runs: Sequence[Summary]) -> Cell:
         return _downtime([[pool for pool in _users(run).pools if workload in (None, pool.workload)] for run in runs])
     if overall == parsed.metric and all(_users(run).workloads == [workload] for run in runs):
         name = overall  # the only workload of a run has no label
+    if _are_none_found(name, runs):
+        return Cell("none found")
     cell = cell_of(name, over_runs(name, [run.metrics for run in runs]))
     if name == ANSWERED and (refused := over_seeds(map(refused_share, runs))) and refused.median:
         return cell._replace(note=f"but {short_value(ANSWERED, refused.median)} refused")
     return cell
+
+
+def _are_none_found(name: str, runs: Sequence[Summary]) -> bool:
+    """Whether a metric counts no lost write in any run, where a 0 would read as proof that there was none."""
+    return any(may_hide_losses(name, run.metrics) for run in runs) and not any(run.metrics.get(name) for run in runs)
 
 
 def _has_downtime(run: Summary) -> bool:

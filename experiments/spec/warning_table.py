@@ -36,6 +36,7 @@ class Warn(Enum):
     FINAL_READS = "The last reads are missing, or come before the system has settled."
     UNCHECKED = "A checker can't judge this system, or the file checks nothing."
     NO_VALUE = "An expectation names a fault or a message type that no run has, or a metric of another workload."
+    LOWER_BOUND = "An expectation limits `writes_lost`, but a register can hide a lost write from the final reads."
     UNITS = "A count is compared with a share, or added to one."
     CLOSED_LOOP = "`availability` is expected of clients without a rate, which hardly notice an outage."
     FEW_RUNS = "A high percentile is judged from too few runs."

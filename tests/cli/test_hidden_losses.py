@@ -1,0 +1,81 @@
+"""Final reads of a register that find no loss: every view says so, and that it proves nothing."""
+
+import html
+
+import pytest
+from support.command import splitbrain, write
+from support.plans.small import plans_of
+
+from splitbrain.experiments.harms.markdown import markdown_lines
+from splitbrain.experiments.harms.table import MAY_HIDE, NONE_FOUND, NOT_CHECKED, table_by_fault
+from splitbrain.experiments.overview.caveats import HIDDEN_LOSSES
+from splitbrain.experiments.run.execute import execute
+
+WIPED = """\
+name: wiped
+cluster: {nodes: 3}
+system: {dynamo: {n: 3, r: 2, w: 2, storage: memory}}
+duration: 3s
+chaos: [{at: 1s, for: 200ms, kill: {nodes: all}}]
+final: {wait: 1s}
+"""
+REGISTER = "workload: {register: {rate: 50/s, keys: 2}}\n"
+VARIANTS = """\
+variants:
+  hides: {workload: {register: {rate: 50/s, keys: 2}}}
+  compares: {system: raft, workload: {register: {rate: 50/s, mix: {read: 40%, write: 30%, cas: 30%}}}}
+  loses: {workload: {register: {rate: 50/s, keys: 200}}}
+  keeps: {system: raft, workload: {set: {rate: 20/s}}}
+  unchecked: {workload: {register: {rate: 50/s, keys: 2}}, final: null}
+"""
+
+
+@pytest.fixture(scope="module")
+def designs(tmp_path_factory):
+    store = tmp_path_factory.mktemp("store")
+    done = (execute(plan, store, group="g", watch=lambda _: None) for plan in plans_of(store, WIPED + VARIANTS))
+    return {run.plan.variant: [(run.plan, run.summary)] for run in done}
+
+
+@pytest.mark.parametrize(
+    ("names", "summary"),
+    [
+        (["hides"], NONE_FOUND),
+        (["compares"], NONE_FOUND),
+        (["hides", "keeps"], NONE_FOUND),
+        (["hides", "loses"], MAY_HIDE),
+        (["hides", "unchecked"], NOT_CHECKED),
+        (["loses"], ""),
+        (["keeps"], ""),
+    ],
+)
+def test_one_line_below_the_table_says_it(designs, names, summary):
+    assert table_by_fault({name: designs[name] for name in names}).summary == summary
+
+
+def test_the_cell_is_not_blank_beside_other_designs(designs):
+    table = table_by_fault({name: designs[name] for name in ("hides", "keeps", "loses")})
+    hides, keeps, loses = (cell.text for cell in table.checks.cells)
+    assert (hides, keeps) == ("no loss found", "no write lost")
+    assert "writes lost" in loses
+    assert "no loss found" in "".join(markdown_lines(table))
+
+
+def test_the_expectation_passes_and_its_line_has_the_reservation(tmp_path):
+    ran = splitbrain("run", write(tmp_path, WIPED + REGISTER + "expect: [writes_lost == 0]"), store=tmp_path)
+    assert ran.code == 0
+    assert NONE_FOUND in ran.out
+    assert "lost writes is 0: passed, but a register can hide a loss" in ran.out
+    assert "none found" in ran.out
+    assert HIDDEN_LOSSES in " ".join(splitbrain("show", store=tmp_path).out.split())
+    splitbrain("report", "--out", tmp_path / "page.html", store=tmp_path)
+    page = html.unescape((tmp_path / "page.html").read_text())
+    assert NONE_FOUND in page
+    assert HIDDEN_LOSSES in page
+
+
+def test_a_table_of_scenarios_has_the_line_too(tmp_path):
+    text = WIPED.replace(
+        "chaos: [{at: 1s, for: 200ms, kill: {nodes: all}}]", "scenarios: {one: [{at: 1s, for: 200ms, kill: n1}]}"
+    )
+    assert NONE_FOUND in splitbrain("run", write(tmp_path, text + REGISTER), store=tmp_path).out
