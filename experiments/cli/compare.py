@@ -87,7 +87,7 @@ def compare(
     if len(sides) == 1 and filters != NO_FILTER:
         group = sides[0].runs[-1].origin.group
         raise BadRequest(f"the runs that match are all of one design; see it with `splitbrain show {group}`")
-    if len(sides) == 1 and is_bare and group_by is None:
+    if len(sides) == 1 and is_bare and group_by is None and not lost:
         raise nothing_to_compare(store, sides[0].runs[0])
     full, requested = shown.get("full", False), bool(shown["metrics"] or shown["every"] or shown["labels"])
     comparison = compare_sides(

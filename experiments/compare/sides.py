@@ -17,6 +17,7 @@ from splitbrain.experiments.plan.plan import last_word
 from splitbrain.experiments.plan.repeatable import is_repeatable
 from splitbrain.experiments.plan.scenarios import design_of, design_point, is_baseline, scenario_of
 from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.store.lost import lost_runs, names_group
 
 LETTERS = (*ascii_lowercase, *map("".join, product(ascii_lowercase, repeat=2)))  # a, ..., z, aa, ab, ...
 MOST_SIDES = len(LETTERS)
@@ -52,6 +53,8 @@ def ready(sides: Sequence[Runs]) -> list[ComparableSide]:
     Raises: BadRequest if there are fewer than two sides or more than MOST_SIDES, or a side is left without a run.
     """
     if len(sides) < 2:
+        for side in sides:
+            refuse_unfinished(side.runs, side.name)
         name = sides[0].name if sides else "nothing"
         raise BadRequest(
             f"a comparison takes two sides, and there is {name} alone; name another run or group, or --group-by"
@@ -59,6 +62,20 @@ def ready(sides: Sequence[Runs]) -> list[ComparableSide]:
     if len(sides) > MOST_SIDES:
         raise BadRequest(f"{len(sides)} sides are too many; {MOST_SIDES} are allowed")
     return [_ready(letter, given) for letter, given in zip(LETTERS, sides, strict=False)]
+
+
+def refuse_unfinished(runs: Sequence[StoredRun], name: str | None = None) -> None:
+    """Raise BadRequest if runs that make only one side are of a group that lacks others, which may be the second.
+
+    Args:
+        name: by which the runs were found. If it names a single run, its group does not matter.
+    """
+    is_single_run = name is not None and len(runs) == 1 and not names_group(name, runs[0])
+    if is_single_run or not (lost := lost_runs(runs)):
+        return
+    state = "is still running" if any(run.state == "running" for run in runs) else "was cut off"
+    details = "; ".join(dict.fromkeys((lost[0], lost[-1])))  # the last line counts the runs without a folder
+    raise BadRequest(f"the group {state}, and has only one side to compare: {details}")
 
 
 def _ready(letter: str, given: Runs) -> ComparableSide:
@@ -104,6 +121,7 @@ def grouped(runs: Iterable[StoredRun], path: str) -> list[Runs]:
     if not by_value:
         raise BadRequest(f"--group-by {path}: no run has it; {did_you_mean(path, list(all_settings))}")
     if len(by_value) == 1:
+        refuse_unfinished(next(iter(by_value.values())))
         raise BadRequest(f"--group-by {path}: it is {next(iter(by_value))} in all runs; name runs that differ in it")
     short = last_word(path)
     return [Runs(f"{short}={value}", members) for value, members in by_value.items()]

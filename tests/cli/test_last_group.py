@@ -1,9 +1,13 @@
 """`show`, `report` and `compare` without an argument."""
 
 import shlex
+import shutil
 
 import pytest
 from support.command import splitbrain, write
+from support.stores.damage import without_checksums
+
+from splitbrain.experiments.store import runs
 
 ALONE = "name: tiny\ncluster: {nodes: 1}\nsystem: raft\nworkload: {register: {rate: 20/s}}\nduration: 500ms\n"
 VARIANTS = ALONE + "variants: {a: {}, b: {cluster.fsync: 5ms}}\n"
@@ -40,6 +44,21 @@ def test_nothing_to_compare_gets_a_command_that_works(tmp_path):
         splitbrain("run", write(tmp_path, ALONE), "--store", tmp_path / "my runs")
         arguments = offered(splitbrain("compare", "--store", tmp_path / "my runs"))
         assert (arguments[0], splitbrain(*arguments).code) == (command, 0)
+
+
+@pytest.mark.parametrize("has_finished_one", [False, True])
+def test_compare_says_that_a_group_was_cut_off_in_its_first_variant(has_finished_one, tmp_path):
+    splitbrain("run", write(tmp_path, VARIANTS), store=tmp_path)
+    first, second = runs(tmp_path)
+    shutil.rmtree(second.path)
+    if not has_finished_one:
+        (without_checksums(first.path) / "summary.json").unlink()
+    for arguments in ((), ("@last-group",), ("tiny",), ("--group-by", "variant")):
+        said = splitbrain("compare", *arguments, store=tmp_path)
+        assert said.code == 2
+        assert "the group was cut off" in said.err
+        assert "lacks 1 of its 2 runs" in said.err
+    assert "two sides" in splitbrain("compare", "@last", store=tmp_path).err
 
 
 @pytest.mark.parametrize("line", ["a: operations < 0", "a.operations < b.operations - 99"])
