@@ -24,7 +24,7 @@ class Harm(NamedTuple):
     """One way in which some users of a run fared worse than without its faults. `str` gives its `text`."""
 
     text: str  # as the screens word it, such as "92% fail for 2.3 s (127)"
-    kind: str  # "check", "lost", "failed", "stale" or "slow"
+    kind: str  # "check", "lost", "doubled", "failed", "stale" or "slow"
     users: tuple[tuple[str, str, str], ...]  # the region, workload and function of each group that it hit
     share: float | None  # of their requests in `spans_ms`, from 0 to 1; in a closed loop, of their time
     length_ms: float | None  # of all spans together

@@ -1,4 +1,4 @@
-"""Whether a change lost more writes or failed more checks, by plain counts: a few seeds can't rule either out."""
+"""Whether a change lost or doubled more, or failed more checks, by plain counts: a few seeds can't rule that out."""
 
 from collections import Counter
 from collections.abc import Sequence
@@ -21,6 +21,6 @@ def _counts(runs: Sequence[Impact]) -> Counter[str]:
             elif harm.kind == "lost" and harm.is_unknown:
                 counts["runs with unknown losses"] += 1
                 counts[f"{harm.item}s that may be lost"] += harm.count
-            elif harm.kind == "lost":
-                counts[f"{harm.item}s lost in {len(runs)} runs together"] += harm.count
+            elif harm.kind in ("lost", "doubled"):
+                counts[f"{harm.item}s {harm.kind} in {len(runs)} runs together"] += harm.count
     return counts

@@ -124,7 +124,7 @@ def _kind_of(gain: Finding, *, has_failures: bool) -> Aspect | None:
     if gain.measure is FAILOVER:
         return "outage"
     if gain.measure is None:
-        return "lost" if gain.is_of_safety else None
+        return gain.anomaly.stated.kind if gain.anomaly and gain.anomaly.stated else None
     if gain.measure in (DOWNTIME, SERVED):  # these count late answers too
         return "failed" if has_failures else "slow"
     return "failed" if gain.measure in OUTCOMES else "stale" if gain.measure is STALE else "slow"

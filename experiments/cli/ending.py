@@ -36,7 +36,7 @@ class Ending(NamedTuple):
         """Whether the designs are so many that only `show` and `--full` have their cells."""
         if self.comparison is None:
             return False
-        from splitbrain.experiments.compare.tables import MOST_WITH_CELLS
+        from splitbrain.experiments.compare.design_rows import MOST_WITH_CELLS
 
         return len(self.comparison.sides) > MOST_WITH_CELLS
 

@@ -74,7 +74,7 @@ def report(names: Sequence[str], *, out: Path | None, show: bool, steps: bool, s
     splitbrain report @last --open
     splitbrain report -o group.html
     splitbrain report @last-group~1 @last-group
-    splitbrain report --experiment failover --since 7d
+    splitbrain report --since 7d
     """
     filters, baseline, metrics = filter_in(chosen), chosen.get("baseline"), chosen.get("metrics", ())
     is_chosen = filters != NO_FILTER or baseline is not None

@@ -110,6 +110,10 @@ class Cells:
         """The requests that were due, in all these runs together."""
         return sum(self._cell(place, run.origin.run).requests for run in runs if self._has(place, run))
 
+    def stale_reads(self, place: Place, runs: Sequence[StoredRun]) -> list[int | None]:
+        """Each run's number of them, if it has the place."""
+        return [self._cell(place, run.origin.run).stale_reads if self._has(place, run) else None for run in runs]
+
     def seconds(self, period: Period) -> float:
         """The usual length of a period."""
         return median(sum(end - begin for begin, end in spans) for spans in period.spans if spans) / 1e9

@@ -27,6 +27,7 @@ from splitbrain.experiments.store.summary import StepRecord
 from splitbrain.experiments.survival.table import Survival
 
 if TYPE_CHECKING:
+    from splitbrain.experiments.compare.anomalies import Anomaly
     from splitbrain.experiments.compare.outcome import Verdict
     from splitbrain.experiments.compare.sides import Matched
     from splitbrain.experiments.compare.titles import Names
@@ -141,6 +142,13 @@ class MetricRow(msgspec.Struct, frozen=True, kw_only=True):
     window: str = ""  # in `cells`: when; empty for the whole run
 
 
+class AnomalyRow(NamedTuple):
+    """The proven counts of an anomaly on side a and on one other side."""
+
+    anomaly: "Anomaly"
+    row: MetricRow
+
+
 class Outage(msgspec.Struct, frozen=True, kw_only=True):
     """The longest outage of a side's worst region, in ms."""
 
@@ -210,6 +218,14 @@ class Change(NamedTuple):
         return self.word, bool(self.mark)
 
 
+class Undecided(NamedTuple):
+    """The measures of users that the noise leaves open, by their titles."""
+
+    titles: tuple[str, ...] = ()
+    may_be_worse: tuple[str, ...] = ()  # those that leave room for a loss that matters
+    seeds_needed: int = 0  # a side, to decide on those; 0 if that is not known
+
+
 class UserRow(NamedTuple):
     """Users who fare alike."""
 
@@ -261,6 +277,7 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     differs: tuple[Difference, ...]
     judged: tuple[JudgedRow, ...]  # changed rows first
     metrics: tuple[MetricRow, ...]  # shown rows first, and among them changed rows first
+    anomalies: tuple[AnomalyRow, ...] = ()  # they vote in place of their metrics, unless the command names the metrics
     shift: tuple[ShiftRow, ...] = ()
     notes: tuple[str, ...] = ()
     lost: tuple[str, ...] = ()  # runs that are missing from the sides: see `store.lost`
@@ -288,7 +305,7 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     spared: tuple[Spared, ...] = ()  # at most one for each side of each pair
     first_leaders: dict[str, tuple[str, ...]] = {}  # by letter: their regions, if only the seeds chose them
     failovers: tuple[Section, ...] = ()  # the outages of the cluster, if they changed
-    undecided: dict[str, tuple[str, ...]] = {}  # by letter: the measures of users that the noise leaves open
+    undecided: dict[str, Undecided] = {}  # by the letter of each side whose users are judged
     users: tuple[Section, ...] = ()  # none if the runs have no requests, or the command names the metrics
     survival: tuple[Survival, ...] = ()  # if the sides share scenarios: see `scenarios.shown_tables`
 
@@ -341,9 +358,14 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         return tuple(row for row in self.metrics if row.shown)
 
     @property
+    def voting(self) -> tuple[MetricRow, ...]:
+        """The metrics and anomalies that enter the verdict."""
+        return tuple(row for row in (*self.shown, *(row for _, row in self.anomalies)) if row.votes)
+
+    @property
     def decisive(self) -> tuple[MetricRow, ...]:
-        """The metrics that decide the result: those that vote, and the cells of users that changed."""
-        return (*(row for row in self.shown if row.votes), *self.cells)
+        """The rows that decide the result: those that vote, and the cells of users that changed."""
+        return (*self.voting, *self.cells)
 
     @property
     def worse(self) -> bool:
@@ -366,7 +388,16 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         if (released := self.with_released_titles()) is not self:
             return released.to_json()
         bare = msgspec.structs.replace(
-            self, points=(), users=(), failovers=(), harms=(), survival=(), matched={}, names=None, runs={}
+            self,
+            points=(),
+            anomalies=(),
+            users=(),
+            failovers=(),
+            harms=(),
+            survival=(),
+            matched={},
+            names=None,
+            runs={},
         )
         plain: dict[str, Any] = msgspec.to_builtins(bare)
         rows = (row for key in ("metrics", "groups", "labelled", "cells", "shift") for row in plain[key])

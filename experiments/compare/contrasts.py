@@ -7,7 +7,7 @@ from typing import NamedTuple, TypeAlias
 from msgspec.structs import replace
 
 from splitbrain.experiments.compare import measures
-from splitbrain.experiments.compare.faults import LOSSES
+from splitbrain.experiments.compare.anomalies import Stated, stated_by
 from splitbrain.experiments.compare.finding import Finding
 from splitbrain.experiments.harms import words
 from splitbrain.experiments.harms.result import Result, Shown
@@ -19,6 +19,7 @@ from splitbrain.experiments.store.timeline import UserGroup
 
 NONE = "none"
 VERBS: Mapping[Slot, str] = {"failed": "fails", "refused": "refuses"}
+ITEM_VERBS = {"lost": "loses", "doubled": "doubles", "overwritten": "overwrites"}
 
 
 class Contrast(NamedTuple):
@@ -56,8 +57,8 @@ def readers_of(finding: Finding) -> Sequence[Reader]:
             return _outage, slow
         case measures.STALE:
             return (partial(_phrase, "stale"),)
-    if finding.name in LOSSES:
-        return partial(_lost, is_overwritten=False), partial(_lost, is_overwritten=True)
+    if finding.anomaly and finding.anomaly.stated:
+        return (partial(_items, finding.anomaly.stated),)
     return ()
 
 
@@ -89,25 +90,17 @@ def _requests(slot: Slot, a: Result, b: Result) -> Contrast | None:
     return Contrast(clause, f"{slot} requests", text_a, text_b, before, now)
 
 
-def _lost(a: Result, b: Result, *, is_overwritten: bool) -> Contrast | None:
-    """The number of lost items, if both sides know it, and lose one kind of item."""
-    if any(shown.harm.kind == "lost" and shown.harm.is_unknown for shown in (*a.shown, *b.shown)):
+def _items(stated: Stated, a: Result, b: Result) -> Contrast | None:
+    """The number of lost or doubled items of one kind, if both sides know it."""
+    old, new = ([shown for shown in result.shown if stated_by(shown.harm) == stated] for result in (a, b))
+    if any(shown.harm.is_unknown for shown in (*old, *new)):
         return None
-    old = [shown for shown in _phrases(a, "lost") if shown.harm.is_overwritten == is_overwritten]
-    new = [shown for shown in _phrases(b, "lost") if shown.harm.is_overwritten == is_overwritten]
-    items = {shown.harm.item for shown in (*old, *new)}
-    if len(items) != 1:
-        return None
-    item = items.pop()
-    if is_overwritten:
-        verb, noun, title = "overwrites", f"concurrent {item}", f"overwritten {item}s"
-    else:
-        verb, noun, title = "loses", item, f"lost {item}s"
+    noun = f"concurrent {stated.item}" if stated.is_overwritten else stated.item
     before, now = _count(old), _count(new)
     text_a = f"{_bound(old)}{before:,}{_in_runs(a, old)}"
     text_b = f"{_bound(new)}{now:,}{_in_runs(b, new)}"
-    clause = f"{verb} {_bound(new)}{counted(now, noun)}{_in_runs(b, new)}, not {text_a}"
-    return Contrast(clause, title, text_a, text_b, before, now)
+    clause = f"{ITEM_VERBS[stated.fate]} {_bound(new)}{counted(now, noun)}{_in_runs(b, new)}, not {text_a}"
+    return Contrast(clause, f"{stated.fate} {stated.item}s", text_a, text_b, before, now)
 
 
 def _bound(losses: Sequence[Shown]) -> str:

@@ -6,7 +6,8 @@ from statistics import median
 from typing import Literal, NamedTuple
 
 from splitbrain.experiments.compare import design_values as read
-from splitbrain.experiments.compare.design_rows import Case, DesignRow
+from splitbrain.experiments.compare.anomalies import anomalies_in, anomaly_of_metric
+from splitbrain.experiments.compare.design_rows import Case, DesignRow, lacks_cells
 from splitbrain.experiments.compare.design_values import Value
 from splitbrain.experiments.compare.shown_metrics import named_in_files
 from splitbrain.experiments.compare.sides import is_closed_loop
@@ -24,7 +25,7 @@ NO_ANSWERS = "no_answers_ms"
 SHORT_TITLES = {ANSWERED: "available", P50: "p50", P99: "p99"}
 OF_CALM_RUN = (P50, THROUGHPUT)  # under scenarios, they say what a design costs when nothing fails
 FEWER_SHARE = 0.01  # of all requests; a side that answers so many fewer has a p99 without its slowest ones
-OTHER_RATE = 1.1  # the factor from which two throughputs differ
+APART = 1.1  # the factor from which two throughputs or latencies differ
 
 
 class Column(NamedTuple):
@@ -84,11 +85,24 @@ def _usual_columns(rows: Sequence[DesignRow]) -> Iterator[Column]:
     others += (_metric_column(P50, rows), _metric_column(P99, rows))
     if _throughputs_differ(rows):
         others.append(_metric_column(THROUGHPUT, rows))
+    if lacks_cells(rows):
+        others += _slowness_columns(rows)
     if (stale := _metric_column(STALE, rows)).differs:
         others.append(stale)
     yield from (column for column in others if column.name not in named)
-    named_losses = named[LOST].numbers if LOST in named else None
-    yield from (column for column in _loss_columns(rows) if column.numbers != named_losses)
+    named_anomalies = [column.numbers for name, column in named.items() if anomaly_of_metric(name)]
+    yield from (column for column in _anomaly_columns(rows) if column.numbers not in named_anomalies)
+
+
+def _slowness_columns(rows: Sequence[DesignRow]) -> Iterator[Column]:
+    """What the cells would say of slowness under faults. A whole run's percentiles can hide it."""
+    slow = _column("slow_share", "slow", rows, read.slow_value, metric=ANSWERED)
+    if any(slow.numbers):
+        yield slow
+    harms = (harm for run in _summaries(rows) if run.impact for harm in run.impact.harms)
+    if any(harm.throughput_ops_s is not None for harm in harms):
+        value_of = read.lowest_rate_value
+        yield _column("lowest_ops_s", "lowest throughput", rows, value_of, better="higher", metric=THROUGHPUT)
 
 
 def _metric_column(name: str, rows: Sequence[DesignRow]) -> Column:
@@ -145,17 +159,20 @@ def _throughputs_differ(rows: Sequence[DesignRow]) -> bool:
         return False
     numbers = (read.metric_value(THROUGHPUT, _plainest_case(row)).number for row in rows)
     rates = [number for number in numbers if number is not None]
-    return bool(rates) and max(rates) > OTHER_RATE * min(rates)
+    return bool(rates) and max(rates) > APART * min(rates)
 
 
 def _plainest_case(row: DesignRow) -> Case:
     return max(row.cases, key=lambda case: case.is_calm)
 
 
-def _loss_columns(rows: Sequence[DesignRow]) -> Iterator[Column]:
+def _anomaly_columns(rows: Sequence[DesignRow]) -> Iterator[Column]:
     for loss in dict.fromkeys(loss for row in rows for case in row.cases for loss in read.losses_in(case)):
-        title = f"{loss.item}s {'overwritten' if loss.is_overwritten else 'lost'}"
+        title = f"{loss.item}s {loss.fate}"
         yield _column(title, title, rows, partial(read.loss_value, loss), metric=LOST)
+    for anomaly in anomalies_in(run for row in rows for run in row.runs):
+        if not anomaly.stated:
+            yield _metric_column(anomaly.name, rows)
 
 
 def _verdict_columns(rows: Sequence[DesignRow]) -> Iterator[Column]:
@@ -197,6 +214,8 @@ def _with_best(column: Column, rows: Sequence[DesignRow]) -> Column:
                 values[index] = value._replace(is_best=True)
             elif is_latency and (value.text == best.text or (value.number or 0) < (best.number or 0)):
                 has_excluded = True
+                if APART * (value.number or 0) < (best.number or 0) and not value.is_bound:
+                    values[index] = value.noted("answers fewer")
     return column._replace(values=tuple(values), has_excluded=has_excluded)
 
 
@@ -223,7 +242,7 @@ def _answers_fewer(runs: Mapping[int, Summary], others: Mapping[int, Summary], *
     if median(map(_share_answered, here)) <= median(map(_share_answered, there)) - FEWER_SHARE:
         return True
     rate, other_rate = (median(run.metrics.get(THROUGHPUT, 0) for run in side) for side in (here, there))
-    return by_rate and OTHER_RATE * rate < other_rate
+    return by_rate and APART * rate < other_rate
 
 
 def _share_answered(run: Summary) -> float:

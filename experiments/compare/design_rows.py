@@ -7,19 +7,20 @@ from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.outcome import Verdict, verdict_in, verdicts_of
 from splitbrain.experiments.harms.result import Result, at_the_end, before_faults, whole
 from splitbrain.experiments.harms.runs import Run
-from splitbrain.experiments.harms.table import table_by_fault
+from splitbrain.experiments.harms.table import BEYOND_CALM, FAULTS, table_by_fault
 from splitbrain.experiments.plan import Plan, plain_text
 from splitbrain.experiments.plan.scenarios import design_of, design_point, has_fault_variants, row_title, scenario_of
 from splitbrain.experiments.spec.amounts import size_order
 from splitbrain.experiments.store import StoredRun
 
 BASELINE = "baseline"
+MOST_WITH_CELLS = 4  # sides; the cells of more are in `show` and `--full`
 
 
 class Case(NamedTuple):
     """The seeds of a side under one failure at one place. Without scenarios, a side has one case."""
 
-    failure: str  # its title; empty without scenarios
+    failure: str  # its title; without scenarios, those of all steps
     is_calm: bool
     runs: Sequence[Run]
     cells: Sequence[Result]  # in the table of harms, with the checks and losses
@@ -85,6 +86,11 @@ def rows_of(comparison: Comparison) -> list[DesignRow]:
     return rows
 
 
+def lacks_cells(rows: Sequence[DesignRow]) -> bool:
+    """Whether the sides are so many that views show this table alone."""
+    return len({row.letter for row in rows}) > MOST_WITH_CELLS
+
+
 def _blocks(comparison: Comparison) -> Iterator[_Block]:
     """All sides in one block, or a block for each variant or matrix point that they share."""
     stored = {run.origin.run: run for runs in comparison.runs.values() for run in runs}
@@ -133,9 +139,10 @@ def _cases(sides: Mapping[str, Sequence[StoredRun]]) -> dict[str, list[Case]]:
             cases[letter] = [_case_of_failure(runs) for runs in by_failure.values()]
     if plain:
         table = table_by_fault(plain)
+        steps = ", ".join(row.title for row in table.rows if row.title not in (FAULTS, BEYOND_CALM))
         for column, (letter, runs) in enumerate(plain.items()):
             results = (row.cells[column].result for row in table.all_rows if row is not table.checks)
-            cases[letter] = [Case("", not runs[0][0].chaos, runs, [*filter(None, results), at_the_end(runs)])]
+            cases[letter] = [Case(steps, not runs[0][0].chaos, runs, [*filter(None, results), at_the_end(runs)])]
     return cases
 
 

@@ -9,16 +9,18 @@ from typing import Any, NamedTuple
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.design_columns import Column, columns_of, passed_checks
 from splitbrain.experiments.compare.design_reasons import reason_lines
-from splitbrain.experiments.compare.design_rows import DesignRow, rows_of
+from splitbrain.experiments.compare.design_rows import DesignRow, lacks_cells, rows_of
 from splitbrain.experiments.compare.doubts import ONE_SEED, doubt_of
 from splitbrain.experiments.compare.gate import Gate
 from splitbrain.experiments.compare.settings import Setting
 from splitbrain.experiments.compare.words import listed
-from splitbrain.experiments.harms.table import checks_losses
+from splitbrain.experiments.harms.runs import Run
+from splitbrain.experiments.harms.table import checks_losses, has_all_writes, hides_losses
 from splitbrain.experiments.overview.readings import LOST
 
 LEAST_SIDES = 3  # that end in this table; two end in a sentence
 BEST = "*"
+MOST_FAILURES = 4  # that are named below it
 
 
 class DesignTable(NamedTuple):
@@ -77,6 +79,9 @@ def design_table(comparison: Comparison, gate: Gate | None = None) -> DesignTabl
 
 
 def _notes(comparison: Comparison, rows: Sequence[DesignRow], columns: Sequence[Column]) -> Iterator[str]:
+    failures = dict.fromkeys(case.failure for row in rows for case in row.cases if case.failure and not case.is_calm)
+    if failures and lacks_cells(rows):
+        yield f"whole runs, under {listed(list(failures), most=MOST_FAILURES)}"
     keys = []
     if any(value.is_best for column in columns for value in column.values):
         keys.append(f"{BEST} best")
@@ -88,12 +93,21 @@ def _notes(comparison: Comparison, rows: Sequence[DesignRow], columns: Sequence[
         keys.append("medians over the seeds")
     if passed := passed_checks(rows):
         keys.append(f"check {passed[0]} passes in all" if len(passed) == 1 else f"checks {listed(passed)} pass in all")
-    shows_losses = not comparison.requested or LOST in comparison.requested
-    if shows_losses and not all(checks_losses(case.runs) for row in rows for case in row.cases):
-        keys.append("lost writes were not checked: add `final: {}`")
+    if not comparison.requested or LOST in comparison.requested:
+        keys += _on_losses([run for row in rows for case in row.cases for run in case.runs])
     if keys:
         yield "; ".join(keys)
     yield from _doubts(comparison, rows)
+
+
+def _on_losses(runs: Sequence[Run]) -> Iterator[str]:
+    """What the lack of a column of losses means."""
+    if not checks_losses(runs):
+        yield "lost writes were not checked: add `final: {}`"
+    elif has_all_writes(runs):
+        yield "no write lost in any"
+    elif any(map(hides_losses, runs)):
+        yield "a register can hide a lost write, the workload `set` can't"
 
 
 def _doubts(comparison: Comparison, rows: Sequence[DesignRow]) -> Iterator[str]:

@@ -3,6 +3,7 @@
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
+from splitbrain.experiments.compare.anomalies import Stated, stated_by
 from splitbrain.experiments.compare.design_rows import Case
 from splitbrain.experiments.harms import words
 from splitbrain.experiments.harms.result import Result, Shown
@@ -19,7 +20,7 @@ from splitbrain.experiments.overview.check_results import (
     UNKNOWN,
     result_word,
 )
-from splitbrain.experiments.overview.readings import ANSWERED, LOST, STALE
+from splitbrain.experiments.overview.readings import ANSWERED, LOST, STALE, THROUGHPUT
 from splitbrain.experiments.overview.results import results_by_check
 from splitbrain.experiments.overview.user_rows import refused_share
 from splitbrain.experiments.store import Summary
@@ -57,13 +58,6 @@ class Value(NamedTuple):
         return self._replace(note=", ".join(filter(None, (self.note, note))))
 
 
-class Loss(NamedTuple):
-    """A kind of loss that has its own column."""
-
-    item: str
-    is_overwritten: bool
-
-
 def metric_text(name: str, number: float) -> str:
     """Availabilities often differ by less than a point, so they get a decimal."""
     if name == ANSWERED and 0.01 < number < 0.99:
@@ -91,6 +85,28 @@ def metric_value(name: str, case: Case) -> Value:
 def refused_value(case: Case) -> Value:
     """The share of requests that a service refused."""
     return _median(ANSWERED, [Point(run, refused_share(run)) for _, run in case.runs])
+
+
+def slow_value(case: Case) -> Value:
+    """The share of all requests that the case's cells call slow, in open loops."""
+    points = []
+    for index, (_, run) in enumerate(case.runs):
+        harms = (harm for cell in case.cells for harm in cell.seeds[index].of_kinds("slow"))
+        count = sum(harm.count for harm in harms if harm.throughput_ops_s is None)
+        points.append(Point(run, count / max(1, count, run.metrics.get("operations", 0))))
+    return _median(STALE, points)
+
+
+def lowest_rate_value(case: Case) -> Value:
+    """The lowest throughput of a closed loop that the case's cells state, or else its usual one."""
+    points = []
+    for index, (_, run) in enumerate(case.runs):
+        seeds = [cell.seeds[index] for cell in case.cells]
+        harmed = (harm.throughput_ops_s for seed in seeds for harm in seed.harms)
+        rates = [*(rate for rate in harmed if rate is not None), *seeds[0].impact.usual_throughputs_ops_s.values()]
+        if rates:
+            points.append(Point(run, min(rates)))
+    return _median(THROUGHPUT, points)
 
 
 def _median(name: str, points: Sequence[Point]) -> Value:
@@ -125,24 +141,25 @@ def _outage_points(case: Case) -> Iterator[Point]:
         yield Point(run, outage.length_ms, outage.harm.lasts_to_end) if outage else Point(run, 0)
 
 
-def losses_in(case: Case) -> dict[Loss, list[Shown]]:
-    """The phrases on losses at the end of a case, the known ones first."""
-    losses: dict[Loss, list[Shown]] = {}
+def losses_in(case: Case) -> dict[Stated, list[Shown]]:
+    """The phrases on losses and doubles at the end of a case, the known ones first."""
+    losses: dict[Stated, list[Shown]] = {}
     for shown in case.cells[-1].shown:
-        if shown.harm.kind == "lost":
-            losses.setdefault(Loss(shown.harm.item, shown.harm.is_overwritten), []).append(shown)
+        if stated := stated_by(shown.harm):
+            losses.setdefault(stated, []).append(shown)
     return losses
 
 
-def loss_value(loss: Loss, case: Case) -> Value:
-    """The count that the case's cell states, if any run has this loss."""
+def loss_value(loss: Stated, case: Case) -> Value:
+    """The count that the case's cell states, if any run has this loss or doubling."""
     points = []
     for seed in case.cells[-1].seeds:
-        harms = (harm for harm in seed.of_kinds("lost") if Loss(harm.item, harm.is_overwritten) == loss)
+        harms = (harm for harm in seed.of_kinds(loss.kind) if stated_by(harm) == loss)
         points.append(Point(seed.run[1], sum(harm.count for harm in harms)))
     phrases = losses_in(case).get(loss)
     if not phrases:
-        return Value("0", 0, points=tuple(points)) if checks_losses(case.runs) else Value("not checked")
+        is_checked = loss.kind == "doubled" or checks_losses(case.runs)
+        return Value("0", 0, points=tuple(points)) if is_checked else Value("not checked")
     shown = phrases[0]
     count = sum(harm.count for harm in (shown.harm, *shown.rest))
     if shown.harm.is_unknown:

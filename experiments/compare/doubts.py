@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 
-from splitbrain.experiments.compare.comparison import UNDECIDED, Comparison, JudgedRow, MetricRow
+from splitbrain.experiments.compare.comparison import UNDECIDED, Comparison, JudgedRow, MetricRow, Undecided
 from splitbrain.experiments.compare.estimate import FEWEST
 from splitbrain.experiments.compare.findings import findings_of, judged_title
 from splitbrain.experiments.compare.measures import MEDIAN, TAIL, THROUGHPUT
@@ -29,7 +29,7 @@ def doubt_of(comparison: Comparison, *, with_seeds: bool = True) -> str:
         return by_leader
     if not with_seeds:
         return ""
-    if undecided := [row for row in voting if row.word in UNDECIDED]:
+    if undecided := [row for part, of in pairs for row in part.voting if row.of == of and row.word in UNDECIDED]:
         return _why_open(undecided)
     return next(filter(None, (_doubt_on_users(*pair) for pair in pairs)), "")
 
@@ -42,9 +42,14 @@ def has_few_requests(part: Comparison, of: str) -> bool:
 
 def lacks_seeds(part: Comparison, of: str) -> bool:
     """Whether the seeds are too few to decide what a side's users saw."""
+    return lacks_intervals(part, of) or bool(part.undecided.get(of, Undecided()).titles)
+
+
+def lacks_intervals(part: Comparison, of: str) -> bool:
+    """Whether a side's users are judged, with too few seeds to estimate any noise."""
     seeds = min(len(set(side.seeds)) for side in part.sides if side.letter in ("a", of))
-    is_open = (seeds < FEWEST and not part.identical) or bool(part.undecided.get(of))
-    return bool(part.users) and is_open and any(row.word != "identical" for row in part.shown if row.of == of)
+    differs = not part.identical and any(row.word != "identical" for row in part.shown if row.of == of)
+    return bool(part.users) and seeds < FEWEST and differs
 
 
 def _on_verdict(part: Comparison, row: JudgedRow) -> str:
@@ -73,7 +78,7 @@ def _doubt_on_users(part: Comparison, of: str) -> str:
         return ONE_SEED
     if by_leader := [row for row in part.shown if row.of == of and row.depends_on_leader and row.word in UNDECIDED]:
         return _why_open(by_leader)
-    titles = list(dict.fromkeys((*unsure, *part.undecided[of])))
+    titles = list(dict.fromkeys((*unsure, *part.undecided[of].titles)))
     return f"more seeds are needed for {listed(titles, most=2)}" if titles else "more seeds are needed"
 
 

@@ -15,16 +15,16 @@ import msgspec
 from splitbrain.actors.routing import LATE_MARGIN_NS
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.chaos.schedule import Step, every_step
-from splitbrain.experiments.compare.comparison import CHANGES, Comparison, JudgedRow, MetricRow
+from splitbrain.experiments.compare.comparison import CHANGES, AnomalyRow, Comparison, JudgedRow, MetricRow
 from splitbrain.experiments.compare.periods import SAME_TIME_NS
 from splitbrain.experiments.compare.sides import Matched, matrix_point_of
+from splitbrain.experiments.metrics import metric_definition
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.recording.span import Span
 from splitbrain.experiments.store import StoredRun
 from splitbrain.experiments.store.summary import StepRecord
 from splitbrain.experiments.users.table import Table
 
-LOSSES = ("writes_lost", "writes_missing")
 TARGETS = ("nodes", "region", "isolate", "between")  # the settings of faults that a scenario's place fills in
 _TIMES = tuple(name for name in Step.__struct_fields__ if name.endswith("_ns"))
 
@@ -76,19 +76,23 @@ def cut_to_equal_faults(sides: Iterable[Matched], tables: Mapping[str, Table]) -
 def without_whole_runs(part: Comparison, letters: Collection[str]) -> Comparison:
     """Take the vote from these sides' metrics and expectations, which can't be cut to the shorter fault.
 
-    Checks keep theirs, and so do writes that only one side loses.
+    Checks keep theirs, and so do anomalies that only one side has.
     """
 
-    def metric(row: MetricRow) -> MetricRow:
-        is_loss = row.name in LOSSES and row.spread_a and row.spread_b and 0 in (row.spread_a.high, row.spread_b.high)
-        return msgspec.structs.replace(row, votes=False) if row.of in letters and not is_loss else row
+    def metric(row: MetricRow, *, is_anomaly: bool) -> MetricRow:
+        is_on_both_sides = row.spread_a and row.spread_b and row.spread_a.high and row.spread_b.high
+        keeps_vote = row.of not in letters or (is_anomaly and not is_on_both_sides)
+        return row if keeps_vote else msgspec.structs.replace(row, votes=False)
 
     def judged(row: JudgedRow) -> JudgedRow:
         is_open = row.of in letters and row.kind == "expect" and row.word in CHANGES
         return msgspec.structs.replace(row, word="unknown", note="may be due to unequal faults") if is_open else row
 
     return msgspec.structs.replace(
-        part, metrics=tuple(map(metric, part.metrics)), judged=tuple(map(judged, part.judged))
+        part,
+        metrics=tuple(metric(row, is_anomaly=metric_definition(row.name).is_anomaly) for row in part.metrics),
+        anomalies=tuple(AnomalyRow(anomaly, metric(row, is_anomaly=True)) for anomaly, row in part.anomalies),
+        judged=tuple(map(judged, part.judged)),
     )
 
 

@@ -4,8 +4,8 @@ from collections.abc import Mapping
 from math import isfinite
 from typing import Any, Literal, NamedTuple
 
+from splitbrain.experiments.compare.anomalies import Anomaly
 from splitbrain.experiments.compare.comparison import Certainty
-from splitbrain.experiments.compare.faults import LOSSES
 from splitbrain.experiments.compare.measures import DOWNTIME, SERVED, Measure
 
 
@@ -31,6 +31,7 @@ class Finding(NamedTuple):
     values: tuple[float | None, ...]  # the baseline's median and this side's; of a check, the runs that fail it
     point: str = ""  # the scenario, variant or matrix point, if the sides share several
     measure: Measure | None = None  # of users
+    anomaly: Anomaly | None = None  # if it counts one
     users: str = ""  # `reads from eu-west-1`; empty for all
     when: str = ""  # `during crash (5 to 10 s)`; empty for the whole run
     size: float = 0.0  # the levels that the measure moved, times the share of requests concerned
@@ -46,8 +47,8 @@ class Finding(NamedTuple):
 
     @property
     def is_of_safety(self) -> bool:
-        """Whether it is about a check or about lost writes."""
-        return self.kind == "check" or self.name in LOSSES
+        """Whether it is about a check or an anomaly."""
+        return self.kind == "check" or self.anomaly is not None
 
     @property
     def subject(self) -> str:
@@ -61,7 +62,7 @@ class Finding(NamedTuple):
 
     @property
     def rank(self) -> tuple[bool, bool, float, float, str]:
-        """Sorts confirmed findings first; among them checks and lost writes; and then the largest."""
+        """Sorts confirmed findings first; among them checks and anomalies; and then the largest."""
         a, b = (value or 0 for value in self.values)
         difference = 0 if self.measure else abs(b - a)
         return not self.is_confirmed, not self.is_of_safety, -self.size, -difference, self.label

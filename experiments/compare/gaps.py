@@ -28,6 +28,7 @@ def gaps_by_side(
         of_pair = {point: {letter: points[point][letter]} for point in points if letter in points[point]}
         gaps[letter] = (
             *missing_cells((sides[0], other), pair, in_cells),
+            *lost_clients((sides[0], other)),
             *unequal_faults(of_pair),
             *missing_checks(both, [row for part in parts for row in part.judged if row.of == letter]),
             *missing_deliveries(both, pair, tables),
@@ -48,6 +49,13 @@ def missing_cells(
                     f"{other.side.title} has no run to compare with {listed(names, most=2)}; "
                     "run both sides with the same variants, scenarios and matrix"
                 )
+
+
+def lost_clients(sides: Sequence[ComparableSide]) -> Iterator[str]:
+    """A line with the remedy for each side that had no users for some of its time."""
+    for side, runs in sides:
+        if any(run.summary and run.summary.lost_clients for run in runs):
+            yield f"{side.title} lost clients with a host; run it again"
 
 
 def unequal_faults(points: Mapping[str, Mapping[str, Matched]]) -> Iterator[str]:

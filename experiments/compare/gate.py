@@ -1,12 +1,15 @@
 """The decision of `compare --fail-on`, with its reason."""
 
+from collections.abc import Sequence
 from typing import Literal, NamedTuple
 
 from splitbrain.experiments.compare.comparison import CHANGES, Comparison
 from splitbrain.experiments.compare.finding import Finding
-from splitbrain.experiments.compare.outcome import verdicts_of
+from splitbrain.experiments.compare.outcome import Verdict, verdicts_of
 from splitbrain.experiments.compare.sentences import clause, quoted
-from splitbrain.experiments.compare.words import listed
+from splitbrain.experiments.compare.words import MOST_SEEDS, listed
+
+USUAL_SEEDS = 8  # which confirm most changes
 
 
 class Gate(NamedTuple):
@@ -41,5 +44,16 @@ def gate_of(comparison: Comparison, fail_on: str) -> Gate:
     for verdict in verdicts:
         names += verdict.may_be_worse if fail_on == "worse" else verdict.undecided
     if names:
-        return Gate("undecided", f"too few runs to decide whether {listed(list(dict.fromkeys(names)))} {verb}")
+        question = f"whether {listed(list(dict.fromkeys(names)))} {verb}"
+        return Gate("undecided", f"too few runs to decide {question}; {_remedy(verdicts)}")
     return Gate("passed", f"nothing {verb}")
+
+
+def _remedy(verdicts: Sequence[Verdict]) -> str:
+    """How many seeds would decide. Without an estimate of the noise, it can only suggest a number."""
+    needed = max(verdict.seeds_needed for verdict in verdicts)
+    if needed > MOST_SEEDS:
+        return f"that would take more than {MOST_SEEDS} seeds"
+    if needed:
+        return f"about {needed} seeds would decide"
+    return f"try {max(USUAL_SEEDS, 2 * min(verdict.seeds for verdict in verdicts))} seeds"

@@ -25,7 +25,8 @@ def junit(comparison: Comparison) -> bytes:
         titles = (part.title("a"), part.title(of))
         for judged in (row for row in part.judged if row.of == of):
             _judged(suite, judged, titles)
-        for metric in (row for row in part.shown if row.of == of):
+        anomalies = {row.name: row for _, row in part.anomalies if row.of == of}
+        for metric in ({row.name: row for row in part.shown if row.of == of} | anomalies).values():
             _metric(suite, metric, titles)
         if part.undecided:  # it has a key for each side whose users are judged
             _users(suite, comparison, part, of)
@@ -56,6 +57,8 @@ def _users(suite: ElementTree.Element, comparison: Comparison, part: Comparison,
         _ended(case, "worse", "; ".join(dict.fromkeys(losses)))
     elif possible := [finding.label for finding in found]:
         _ended(case, "too few runs to say", "; ".join(possible))
+    elif titles := part.undecided[of].may_be_worse:
+        _ended(case, "too few runs to say", "; ".join(titles))
     elif has_few_requests(part, of):
         _ended(case, "unknown", FEW_REQUESTS)
 

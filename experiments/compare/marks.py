@@ -10,15 +10,23 @@ finds precise ones. With few seeds the first term alone is too large. The change
 have given equal values, or if the sides are further apart than the seeds of each.
 """
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import product
 from math import inf, sqrt
 from statistics import fmean
 from typing import NamedTuple
 
 from splitbrain.experiments.compare.cells import Cells, Crowd, Place
-from splitbrain.experiments.compare.comparison import Certainty, Change
-from splitbrain.experiments.compare.estimate import FEWEST, Values, estimate, two_modes_p
+from splitbrain.experiments.compare.comparison import Certainty, Change, Undecided
+from splitbrain.experiments.compare.estimate import (
+    FEWEST,
+    MOST_RUNS,
+    Estimate,
+    Values,
+    estimate,
+    runs_needed,
+    two_modes_p,
+)
 from splitbrain.experiments.compare.faults import has_unequal_times
 from splitbrain.experiments.compare.measures import (
     ANSWERED,
@@ -38,6 +46,7 @@ from splitbrain.experiments.compare.measures import (
     Measure,
 )
 from splitbrain.experiments.compare.noise import Noise, gap_of
+from splitbrain.experiments.compare.one_sided import is_new_staleness
 from splitbrain.experiments.compare.seeds import BySeed
 from splitbrain.experiments.compare.sides import Matched
 from splitbrain.experiments.plan.programs import is_real_time
@@ -51,6 +60,8 @@ LEAST_FAILOVER_MS = 300  # that matters
 LEAST_REQUESTS = 5  # that a change must concern, in all runs of a side
 ENOUGH_REQUESTS = 30  # for a median that moved by one level; a p99 needs ten times as many
 SPLIT_VOTES = 3  # the factor by which chance may lengthen one election of many
+BOUNDED = (ANSWERED, MEDIAN)  # a p99 or a failover varies so much that hardly any number of seeds would bound it
+BOUNDED_IN_CLOSED_LOOP = (SERVED, THROUGHPUT)
 MOST_WINDOWS = 0.8  # the share of its windows that must follow a joined change, for it to hold throughout
 
 
@@ -90,13 +101,31 @@ class Marks:
                         found[part.place] = Change(part.change, certainty, chance, is_even)
         return {place: change for place, change in found.items() if not _is_outvoted(place, found)}
 
-    def undecided(self, changes: Mapping[Place, Change]) -> tuple[str, ...]:
-        """The titles of the measures without such a change whose mean over the whole run moved for some users."""
+    def undecided(self, changes: Mapping[Place, Change]) -> Undecided:
+        """The measures that moved without such a change, and those whose interval leaves room for one."""
         decided = {TAIL, ANSWERED, FAILED, *(place.measure for place in changes)}
         decided |= {MEDIAN} if THROUGHPUT in decided else set()
         samples = (one for place, one in self._samples.items() if not (place.period.title or place.measure in decided))
-        moved = (one for one in samples if abs(one.change) >= LARGE / 2 and self._matters(one))
-        return tuple(dict.fromkeys(one.place.measure.title for one in moved))
+        moved = [one for one in samples if abs(one.change) >= LARGE / 2 and self._matters(one)]
+        totals = [one for one in self._totals() if min(one.levels.counts) >= FEWEST]
+        losses = [one for one in totals if _interval(one).high > one.place.measure.least]
+        gains = [one for one in totals if _interval(one).low < -one.place.measure.least]
+        unbounded = (one for one in (*losses, *gains) if not _is_confirmed(one.place.measure, changes))
+        return Undecided(
+            titles=_titles((*moved, *unbounded)),
+            may_be_worse=_titles((*moved, *losses)),
+            seeds_needed=max(map(_seeds_needed, losses), default=0),
+        )
+
+    def _totals(self) -> Iterator[_Sample]:
+        """The whole run of all users, in each measure that a pass must bound."""
+        of_whole_run = [one for place, one in self._samples.items() if not place.period.title]
+        for sample in of_whole_run:
+            measure, users, _ = sample.place
+            if measure in (BOUNDED_IN_CLOSED_LOOP if self._cells.is_closed(users[0]) else BOUNDED):
+                alike = (other.place.users for other in of_whole_run if other.place.measure is measure)
+                if not any(set(users) < set(others) for others in alike):
+                    yield sample
 
     def _sample(self, place: Place) -> _Sample | None:
         """A wait for ever has no level. The share served accounts for it."""
@@ -178,10 +207,11 @@ class Marks:
     def _is_counterexample(self, sample: _Sample) -> bool:
         """Stale reads on one side alone count like a failed check."""
         measure, users, period = sample.place
-        if measure is not STALE or period.title or not self._by_seed.is_controlled:
+        if measure is not STALE or period.title or any(sample.values.a) == any(sample.values.b):
             return False
         is_everywhere = len(users) == sum(other[1:] == users[0][1:] for other in self._cells.finest(STALE))
-        return is_everywhere and any(sample.values.a) != any(sample.values.b)
+        a, b = (self._cells.stale_reads(sample.place, runs) for runs in (self._matched.a, self._matched.b))
+        return is_everywhere and is_new_staleness(self._matched, a, b)
 
     def _matters(self, sample: _Sample) -> bool:
         """Whether the change is large enough, and a few requests could not have made it."""
@@ -229,6 +259,26 @@ class Marks:
                 if moved or len(windows) < 2 or measure is not MEDIAN:
                     yield own, is_even
                     yield from ((window, True) for window in moved if is_even or has_later_start)
+
+
+def _interval(sample: _Sample) -> Estimate:
+    """The change in levels, with its interval."""
+    return estimate(sample.levels, method="differences")
+
+
+def _is_confirmed(measure: Measure, changes: Mapping[Place, Change]) -> bool:
+    return any(place.measure is measure and change.mark for place, change in changes.items())
+
+
+def _titles(samples: Iterable[_Sample]) -> tuple[str, ...]:
+    return tuple(dict.fromkeys(sample.place.measure.title for sample in samples))
+
+
+def _seeds_needed(sample: _Sample) -> int:
+    """To confirm the loss that was seen if it matters, and else to rule out one that does."""
+    found, least = _interval(sample), sample.place.measure.least
+    needed = runs_needed(found, found.change, alpha=ALPHA) if found.change > least else runs_needed(found, least)
+    return max(needed or MOST_RUNS, min(sample.levels.counts) + 1)
 
 
 def _is_outvoted(part: Place, found: Mapping[Place, Change]) -> bool:

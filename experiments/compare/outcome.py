@@ -4,12 +4,13 @@ from collections.abc import Iterator, Sequence
 from typing import Any, Literal, NamedTuple
 
 from splitbrain.experiments.compare.comparison import CHANGES, UNDECIDED, Certainty, Comparison, MetricRow
-from splitbrain.experiments.compare.doubts import FEW_REQUESTS, has_few_requests, lacks_seeds
+from splitbrain.experiments.compare.doubts import FEW_REQUESTS, has_few_requests, lacks_intervals, lacks_seeds
 from splitbrain.experiments.compare.finding import Finding
 from splitbrain.experiments.compare.quotes import quoted_findings
 from splitbrain.experiments.compare.words import listed
 from splitbrain.experiments.metric_titles import title_of
 
+OF_USERS = "what users saw"
 Outcome = Literal["better", "worse", "trade", "different", "same", "identical", "undecided"]
 
 
@@ -27,6 +28,7 @@ class Verdict(NamedTuple):
     is_identical: bool
     not_tested: tuple[str, ...] = ()  # those of `not_compared` that name a step which one side was spared
     unearned: tuple[Finding, ...] = ()  # confirmed, but in favour of such a side; only a gate counts them
+    seeds_needed: int = 0  # a side, to decide `may_be_worse`; 0 if that is not known
 
     def confirmed(self, word: str) -> tuple[Finding, ...]:
         """The findings with one of CHANGES that are at least probable."""
@@ -102,8 +104,14 @@ def verdict_in(comparison: Comparison, among: Sequence[Comparison], of: str) -> 
     parts = [part for part in among if any(side.letter == of for side in part.sides)]
     findings = [finding for part in parts for finding in quoted_findings(comparison, part, of)]
     metrics = [row for part in parts for row in part.shown if row.of == of]
-    users = ["what users saw"] * any(lacks_seeds(part, of) for part in parts)
-    undecided = [row for row in metrics if row.votes and row.word in UNDECIDED and not row.looks]
+    users = [OF_USERS] * any(lacks_seeds(part, of) for part in parts)
+    of_users = [part.undecided[of] for part in parts if of in part.undecided]
+    measures = [title for undecided in of_users for title in undecided.may_be_worse]
+    if any(lacks_intervals(part, of) for part in parts):
+        measures = [OF_USERS]
+    undecided = [(row, title) for row, title in _voting(parts, of) if row.word in UNDECIDED and not row.looks]
+    unbounded = [(row, title) for row, title in undecided if _may_be_worse(row)]
+    needed = (*(undecided.seeds_needed for undecided in of_users), *(row.needed or 0 for row, _ in unbounded))
     findings.sort(key=lambda finding: finding.rank)
     not_tested = tuple(_not_tested(parts, of))
     return Verdict(
@@ -112,13 +120,21 @@ def verdict_in(comparison: Comparison, among: Sequence[Comparison], of: str) -> 
         comparison.title("a"),
         _earned(findings),
         not_compared=(*not_tested, *comparison.gaps.get(of, ()), *_not_compared(parts, of)),
-        undecided=tuple(dict.fromkeys((*users, *(title_of(row.name) for row in undecided)))),
-        may_be_worse=tuple(dict.fromkeys((*users, *(title_of(row.name) for row in undecided if _may_be_worse(row))))),
+        undecided=tuple(dict.fromkeys((*users, *(title for _, title in undecided)))),
+        may_be_worse=tuple(dict.fromkeys((*measures, *(title for _, title in unbounded)))),
+        seeds_needed=max(needed, default=0),
         seeds=min(len(set(side.seeds)) for side in comparison.sides if side.letter in ("a", of)),
         is_identical={row.word for row in metrics} - {"not comparable"} == {"identical"},
         not_tested=not_tested,
         unearned=tuple(finding for finding in findings if finding.is_unearned and finding.is_confirmed),
     )
+
+
+def _voting(parts: Sequence[Comparison], of: str) -> Iterator[tuple[MetricRow, str]]:
+    """Each metric and anomaly that enters a side's verdict, with its title."""
+    for part in parts:
+        titles = {anomaly.name: anomaly.title for anomaly, _ in part.anomalies}
+        yield from ((row, titles.get(row.name) or title_of(row.name)) for row in part.voting if row.of == of)
 
 
 def _earned(findings: list[Finding]) -> tuple[Finding, ...]:
@@ -145,7 +161,7 @@ def _not_compared(parts: list[Comparison], of: str) -> Iterator[str]:
     if any(has_few_requests(part, of) for part in parts):
         yield FEW_REQUESTS
     unknown = [row.name for row in judged if row.word == "unknown"]
-    if names := unknown + [title_of(row.name) for row in metrics if row.votes and row.word == "unknown"]:
+    if names := unknown + [title for row, title in _voting(parts, of) if row.word == "unknown"]:
         yield f"these runs don't show whether {listed(list(dict.fromkeys(names)))} changed"
     if all(row.word == "not comparable" for row in metrics):
         yield "no metric has a value on both sides"
@@ -153,7 +169,7 @@ def _not_compared(parts: list[Comparison], of: str) -> Iterator[str]:
 
 def _may_be_worse(row: MetricRow) -> bool:
     """Not if its interval leaves no room for a loss that matters."""
-    if not row.better:
+    if not row.better or (row.better == "lower" and row.spread_b and not row.spread_b.high):
         return False
     if row.least_is == "absolute":
         low, high, bounds = row.difference_low, row.difference_high, (-row.least, row.least)

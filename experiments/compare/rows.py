@@ -23,6 +23,7 @@ from splitbrain.experiments.compare.estimate import (
     two_modes_p,
 )
 from splitbrain.experiments.compare.medians import bounds_of, leader_note, with_medians
+from splitbrain.experiments.compare.one_sided import Counts, is_new_anomaly, is_new_staleness
 from splitbrain.experiments.compare.seeds import BySeed, values_of
 from splitbrain.experiments.compare.sides import Matched
 from splitbrain.experiments.compare.unconfirmed import EACH_SHARE, MEAN_FACTOR, is_large
@@ -32,7 +33,7 @@ from splitbrain.experiments.over_seeds import OverSeeds, over_seeds
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.store import StoredRun
 
-ANOMALIES = ("stale_reads_share", "stale_age_max_ms", "writes_lost", "writes_missing")  # 0 if linearizable
+OF_STALE_READS = ("stale_reads_share", "stale_age_max_ms")
 OF_GROUPS = ("availability", "uptime", "throughput_ops_s", "longest_outage_ms", "latency_p50_ms", "latency_p99_ms")
 HIDDEN_STRICTER = 10  # metrics that are not shown are tested at ALPHA divided by this
 MOVES_MEDIAN = 0.05  # the least difference in the share answered that can explain a change of p50
@@ -76,12 +77,12 @@ def metric_rows(
         names = metric_names((*matched.a, *matched.b))
         needed = (name for name in names if name in wanted or not _has_labels(name) or is_needed(name))
         every += _all_measured(needed, letter, matched, shown=wanted)
-    rows = _classified_rows([metric for metric in every if metric.row.shown], other_tests=other_tests)
+    rows = classified_rows([metric for metric in every if metric.row.shown], other_tests=other_tests)
     rows = [_with_leaders(row, sides[row.of], titles) for row in rows]
     for has_labels in (False, True):
         family = [metric for metric in every if has_labels or metric.row.shown or not _has_labels(metric.row.name)]
         if any(not metric.row.shown and _has_labels(metric.row.name) == has_labels for metric in family):
-            hidden = _classified_rows(family, other_tests=other_tests, stricter=HIDDEN_STRICTER)
+            hidden = classified_rows(family, other_tests=other_tests, stricter=HIDDEN_STRICTER)
             rows += [row for row in hidden if not row.shown and _has_labels(row.name) == has_labels]
     rows = [with_unanswered(row, sides[row.of], titles) for row in rows]
     display_order = {name: index for index, name in enumerate(dict.fromkeys((*shown, *(row.name for row in rows))))}
@@ -95,7 +96,7 @@ def labelled_rows(sides: Mapping[str, Matched]) -> Iterator[MetricRow]:
             continue
         names = (name for name in map(MetricName.parse, metric_names(matched.a)) if name.metric in OF_GROUPS)
         family = list(_all_measured((str(name) for name in names if name.labels), letter, matched))
-        for row in _classified_rows(family, other_tests=0, stricter=HIDDEN_STRICTER * len(sides)):
+        for row in classified_rows(family, other_tests=0, stricter=HIDDEN_STRICTER * len(sides)):
             if row.looks or row.word in CHANGES:
                 yield with_unanswered(msgspec.structs.replace(row, votes=False), matched, {})
 
@@ -140,18 +141,24 @@ def metric_names(runs: Iterable[StoredRun]) -> list[str]:
     return list(merged)
 
 
-def _bare(name: str, letter: str, *, shown: bool) -> MetricRow:
-    metric = metric_definition(name)
+def _bare(metric: Metric, letter: str) -> MetricRow:
     return MetricRow(
-        name=name, of=letter, unit=metric.unit, better=metric.better, shown=shown, a=None, b=None, ratio=None,
+        name=metric.name, of=letter, unit=metric.unit, better=metric.better, shown=True, a=None, b=None, ratio=None,
         low=None, high=None, word="not comparable", pairs=0, least=metric.least, least_is=metric.least_is,
     )  # fmt: skip
 
 
 def measured(name: str, letter: str, matched: Matched, by_seed: BySeed, *, shown: bool = False) -> Measured:
     """A metric's values on both sides and the estimate of their difference, not yet classified."""
-    metric, row = metric_definition(name), _bare(name, letter, shown=shown)
     a, b = (values_of(name, runs) for runs in (matched.a, matched.b))
+    found = measured_values(metric_definition(name)._replace(name=name), letter, matched, by_seed, a, b)
+    return found._replace(row=msgspec.structs.replace(found.row, shown=shown))
+
+
+def measured_values(metric: Metric, letter: str, matched: Matched, by_seed: BySeed, a: Counts, b: Counts) -> Measured:
+    """`measured` for these values of the runs of each side. The metric's name may have labels."""
+    name, row = metric.name, _bare(metric, letter)
+    is_about_staleness = MetricName.parse(name).metric in OF_STALE_READS
     method = _method(metric, (*a, *b))
     spread_a = by_seed.spread(0, a, method=method, bounds=bounds_of(name, matched.a))
     spread_b = by_seed.spread(1, b, method=method, bounds=bounds_of(name, matched.b))
@@ -169,7 +176,7 @@ def measured(name: str, letter: str, matched: Matched, by_seed: BySeed, *, shown
         return Measured(row, None, 0.0)
     if _is_open_ended(spread_a, spread_b, estimated, least=least):
         return Measured(msgspec.structs.replace(row, p=None, note="a lower bound leaves the change open"), None, 0.0)
-    if metric.name in ANOMALIES and estimated.p is not None and not any((*values.a, *values.b)):
+    if (metric.is_anomaly or is_about_staleness) and estimated.p is not None and not any((*values.a, *values.b)):
         return Measured(msgspec.structs.replace(row, word="no detectable change", p=None), None, 0.0)  # costs no power
     return Measured(
         msgspec.structs.replace(
@@ -178,8 +185,19 @@ def measured(name: str, letter: str, matched: Matched, by_seed: BySeed, *, shown
         estimated,
         least,
         is_large(values, estimated, least=least, is_share=row.unit == "share", is_controlled=is_controlled),
-        is_controlled and metric.name in ANOMALIES and any(values.a) != any(values.b),
+        _is_new_staleness(matched, a, b) if is_about_staleness else metric.is_anomaly and is_new_anomaly(matched, a, b),
     )
+
+
+def _is_new_staleness(matched: Matched, a: Counts, b: Counts) -> bool:
+    """Metrics have only the share of stale reads, so their number is taken as that share of all answers."""
+
+    def counts(runs: Sequence[StoredRun], values: Counts) -> Counts:
+        shares, answers = values_of("stale_reads_share", runs), values_of("ok", runs)
+        estimates = (max(1, (share or 0) * (count or 0)) for share, count in zip(shares, answers, strict=True))
+        return [value and estimate for value, estimate in zip(values, estimates, strict=True)]
+
+    return any(a) != any(b) and is_new_staleness(matched, counts(matched.a, a), counts(matched.b, b))
 
 
 def _is_open_ended(a: OverSeeds, b: OverSeeds, estimated: Estimate, *, least: float) -> bool:
@@ -238,7 +256,7 @@ def _with_estimate(row: MetricRow, estimated: Estimate, values: Values) -> Metri
     return msgspec.structs.replace(row, low=low, high=high)
 
 
-def _classified_rows(family: Sequence[Measured], *, other_tests: int, stricter: int = 1) -> list[MetricRow]:
+def classified_rows(family: Sequence[Measured], *, other_tests: int, stricter: int = 1) -> list[MetricRow]:
     """Classify the rows at the level ALPHA / `stricter`, corrected for the size of the family.
 
     A run is in the same mode for all its metrics, so the bound of `two_modes_p` counts once for each side.

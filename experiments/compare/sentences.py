@@ -126,7 +126,7 @@ def _subject(finding: Finding) -> object:
     if finding.measure is FAILOVER and finding.quote:
         return FAILOVER
     measures = next((measures for measures in (AVAILABILITY, SPEED) if finding.measure in measures), None)
-    return measures or (finding.kind, finding.is_of_safety or finding.name)
+    return measures or finding.anomaly or (finding.kind, finding.is_of_safety or finding.name)
 
 
 def _plainest(findings: Sequence[Finding]) -> Finding:

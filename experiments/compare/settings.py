@@ -42,12 +42,15 @@ class Setting(NamedTuple):
 def differing_settings(sides: Sequence[Designs]) -> list[Setting]:
     """The settings that differ. One that follows from another, as from the system or from `like`, is left out."""
     sides = _shared_designs(sides)
+    are_matched = all(side.keys() == sides[0].keys() for side in sides)
     setups = [setup for side in sides for setup in side.values()]
     paths = dict.fromkeys(path for setup in setups for path in setup.settings)
     inherited = {path for setup in setups for path in setup.inherited}
     values = {}
     for path in paths:
         by_side = _values(path, sides)
+        if not are_matched and set.intersection(*map(set, by_side)):
+            continue  # it differs among the designs of a side
         if _differs(path, sides, by_side, is_inherited=path in inherited):
             values[path] = _own_values(by_side)
     axes = list(_axes(sides))

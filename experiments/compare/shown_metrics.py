@@ -4,8 +4,7 @@ from collections.abc import Sequence
 
 from splitbrain.experiments import expect
 from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.compare.faults import LOSSES
-from splitbrain.experiments.compare.rows import ANOMALIES, metric_names
+from splitbrain.experiments.compare.rows import OF_STALE_READS, metric_names
 from splitbrain.experiments.compare.sides import is_closed_loop
 from splitbrain.experiments.metric_name import MetricName
 from splitbrain.experiments.metrics import METRICS, own_among
@@ -16,7 +15,7 @@ from splitbrain.experiments.store import StoredRun
 
 COMPARED = (
     *("latency_p99_ms", "latency_p50_ms", "throughput_ops_s", "availability"),
-    *ANOMALIES,
+    *(*OF_STALE_READS, "writes_lost", "writes_missing"),
     *("recovery_max_ms", "leaderless_ms", "elections"),
 )
 """The metrics shown by default. They are few, since each further one makes a change in the others harder to detect."""
@@ -25,11 +24,6 @@ COMPARED = (
 def named_in_files(runs: Sequence[StoredRun]) -> list[str]:
     """The metrics that the files define, expect or claim."""
     return [*own_among(metric_names(runs)), *named_metrics(run.plan for run in runs)]
-
-
-def voting_metrics(runs: Sequence[StoredRun]) -> list[str]:
-    """The metrics that vote beside the table of users."""
-    return [*LOSSES, *named_in_files(runs)]
 
 
 def shown_metrics(runs: Sequence[StoredRun], metrics: Sequence[str], *, every: bool, labelled: bool) -> list[str]:

@@ -4,6 +4,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import TypeAlias
 
 from splitbrain.experiments.compare.comparison import CHANGES, Comparison, MetricRow, SidesTable
+from splitbrain.experiments.compare.design_rows import MOST_WITH_CELLS
 from splitbrain.experiments.compare.finding import Finding
 from splitbrain.experiments.compare.findings import findings_of, judged_texts, judged_title, metric_texts, metric_title
 from splitbrain.experiments.compare.gate import Gate
@@ -18,8 +19,6 @@ from splitbrain.experiments.overview.readings import ELECTIONS, STALE, USUAL
 from splitbrain.experiments.plan import Plan
 
 _Rows: TypeAlias = dict[str, Mapping[str, str]]  # by title, the text of each side by its letter
-
-MOST_WITH_CELLS = 4  # sides; the cells of more are in `show` and `--full`
 
 
 def shown_tables(

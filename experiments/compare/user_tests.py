@@ -6,7 +6,7 @@ from typing import TypeVar
 from msgspec.structs import replace
 
 from splitbrain.experiments.compare.cells import Cells
-from splitbrain.experiments.compare.comparison import Comparison, MetricRow, Section
+from splitbrain.experiments.compare.comparison import Comparison, MetricRow, Section, Undecided
 from splitbrain.experiments.compare.faults import cut_to_equal_faults, has_unequal_times
 from splitbrain.experiments.compare.lateness import with_shared_limits
 from splitbrain.experiments.compare.marks import Marks
@@ -35,7 +35,7 @@ def with_users_tested(
     tables = with_shared_limits(sides.values(), tables)
     sections: list[Section] = []
     rows: list[MetricRow] = []
-    undecided: dict[str, tuple[str, ...]] = {}
+    undecided: dict[str, Undecided] = {}
     for batch in _batches(matched):
         unequal = [pair for pair in batch.values() if has_unequal_times(pair)]
         cells = Cells(by_letter(batch), cut_to_equal_faults(unequal, tables) if unequal else tables)

@@ -16,7 +16,7 @@ import msgspec
 
 from splitbrain.experiments.compare.comparison import JudgedRow, JudgedWord, Valid
 from splitbrain.experiments.compare.estimate import ALPHA
-from splitbrain.experiments.compare.parameters import NO_SETTINGS, differences
+from splitbrain.experiments.compare.one_sided import differ_in_design
 from splitbrain.experiments.compare.sides import Matched, match
 from splitbrain.experiments.store import StoredRun
 
@@ -68,10 +68,7 @@ def _is_counterexample(kind: str, matched: Matched) -> bool:
     In repeatable runs equal sides give equal verdicts for the same seed. And after a change of a setting or the code,
     one violation of a checker is too serious to be put down to chance.
     """
-    if matched.is_controlled:
-        return True
-    changes = differences({"a": matched.a, "b": matched.b}) if kind == "check" else ()
-    return any(change.kind != "environment" and change.path not in (*NO_SETTINGS, "fabric") for change in changes)
+    return matched.is_controlled or (kind == "check" and differ_in_design(matched))
 
 
 def _tested(a: _Verdicts, b: _Verdicts, *, paired: bool) -> tuple[JudgedWord, float]:

@@ -5,10 +5,11 @@ from itertools import groupby
 from math import isclose
 
 from splitbrain.experiments.harms.result import Shown
+from splitbrain.experiments.harms.severity import GRAVE
 from splitbrain.experiments.harms.table import NO_HARM, HarmTable, Row
 
 ALIKE = 0.2  # the relative difference up to which two values are close
-NOT_DRAWN = ("check", "lost", "exit", "unknown", "untested")  # the aspects that no strip shows
+NOT_DRAWN = (*GRAVE, "exit", "unknown", "untested")  # the aspects that no strip shows
 
 
 def joined_places(rows: Sequence[Row]) -> Iterator[Row]:

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from splitbrain.experiments.harms.baseline import Baseline, baseline_of, first_answer_ns
 from splitbrain.experiments.harms.classes import classify
 from splitbrain.experiments.harms.evidence import Evidence, Mask
-from splitbrain.experiments.harms.severity import worst_first
+from splitbrain.experiments.harms.severity import is_about_as_many, worst_first
 from splitbrain.experiments.harms.throughput import Throughput
 from splitbrain.experiments.store.harms import VERSION, AsUsual, Exit, Harm, Impact
 from splitbrain.experiments.store.timeline import UserGroup
@@ -106,13 +106,9 @@ def _throughputs_ops_s(usual: Evidence) -> dict[str, float]:
 
 
 def _is_usual_loss(loss: Harm, usual_harms: Sequence[Harm]) -> bool:
-    """Whether the calm run lost about as many, allowing for three standard deviations of a count."""
+    """Whether the calm run lost about as many."""
     alike = (one for one in usual_harms if (one.kind, one.item, one.is_unknown) == ("lost", loss.item, loss.is_unknown))
-    return any(
-        loss.count - one.count <= 3 * (loss.count + one.count) ** 0.5
-        for one in alike
-        if one.is_overwritten == loss.is_overwritten
-    )
+    return any(is_about_as_many(loss.count, one.count) for one in alike if one.is_overwritten == loss.is_overwritten)
 
 
 def _exit_kind(ended: Exit) -> tuple[str, int, bool]:

@@ -14,6 +14,7 @@ from splitbrain.experiments.harms.table import Cell, HarmTable, Row
 STYLES = {
     "check": "red",
     "lost": "red",
+    "doubled": "red",
     "failed": "red",
     "refused": "red",
     "stale": "yellow",

@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, TypeAlias
 from msgspec.structs import replace
 
 from splitbrain.experiments.harms.checks import with_checks
+from splitbrain.experiments.harms.doubles import with_doubles
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.scenarios import design_of, scenario_of
 from splitbrain.experiments.scenario import is_under_chaos
@@ -29,7 +30,7 @@ Run: TypeAlias = tuple[Plan, Summary]
 def impact_of_new_run(
     folder: Path, plan: Plan, recording: Recording, metrics: Mapping[str, float], verdicts: Iterable[Verdict]
 ) -> Impact:
-    """The harms of a run that has just ended, except its checks. Raises OSError."""
+    """The harms of a run that has just ended, except its checks and doubles. Raises OSError."""
     from splitbrain.experiments.harms.evidence import evidence_of
     from splitbrain.experiments.harms.evidence_file import write_evidence
     from splitbrain.experiments.harms.impact import impact_of
@@ -39,15 +40,22 @@ def impact_of_new_run(
     return impact_of(evidence)
 
 
+def with_checks_and_doubles(summary: Summary, calm: Summary | None = None) -> Summary:
+    """A summary with the harms that follow from its verdicts and its metrics."""
+    return with_doubles(with_checks(summary, calm), calm)
+
+
 def with_harms(run: StoredRun) -> StoredRun:
     """A run of an earlier release with its harms by today's rules. It is unchanged if it can't be read."""
-    if run.summary is None or (run.summary.impact and run.summary.impact.version >= VERSION):
+    if run.summary is None:
         return run
+    if run.summary.impact and run.summary.impact.version >= VERSION:
+        return replace(run, summary=with_doubles(run.summary))  # they need no history, so they have no version
     if (evidence := stored_evidence(run.path)) is None:
         return run
     from splitbrain.experiments.harms.impact import impact_of
 
-    return replace(run, summary=with_checks(replace(run.summary, impact=impact_of(evidence))))
+    return replace(run, summary=with_checks_and_doubles(replace(run.summary, impact=impact_of(evidence))))
 
 
 def untested_by_name(run: Run) -> Iterator[tuple[str, StepRecord]]:
@@ -82,7 +90,7 @@ def against_calm(runs: Iterable[Run]) -> list[Run]:
             return summary
         if (evidence := stored_evidence(Path(summary.dir))) is None:
             return summary
-        return with_checks(replace(summary, impact=impact_of(evidence, usual(design))), calm[design])
+        return with_checks_and_doubles(replace(summary, impact=impact_of(evidence, usual(design))), calm[design])
 
     return [(plan, measured(plan, summary)) for plan, summary in runs]
 

@@ -1,10 +1,11 @@
 """How bad a harm is. These values order harms, places and designs. No view prints them: they are no length of time."""
 
 from collections.abc import Iterable, Sequence
+from math import sqrt
 
 from splitbrain.experiments.store.harms import Harm
 
-GRAVE = ("check", "lost")  # worse than any harm to requests
+GRAVE = ("check", "lost", "doubled")  # worse than any harm to requests
 STALE_WEIGHT = 0.3  # of a stale read, beside a failed request
 SLOW_WEIGHT, AS_FAILED_MS = 0.8, 2_000  # of a request that waits so much longer
 
@@ -40,6 +41,11 @@ def _covered(harm: Harm, others: Sequence[Harm]) -> float:
     spans_ms = [span for other in others if set(harm.users) <= set(other.users) for span in other.spans_ms]
     shared_ms = sum(max(0, min(a[1], b[1]) - max(a[0], b[0])) for a in harm.spans_ms for b in spans_ms)
     return min(1, shared_ms / (harm.length_ms or 1))
+
+
+def is_about_as_many(count: int, usual_count: int) -> bool:
+    """Whether a count exceeds the usual one by at most three standard deviations."""
+    return count - usual_count <= 3 * sqrt(count + usual_count)
 
 
 def worst_first(harms: Iterable[Harm]) -> tuple[Harm, ...]:

@@ -3,6 +3,7 @@
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import NamedTuple
 
+from splitbrain.experiments.harms.severity import GRAVE
 from splitbrain.experiments.harms.user_names import requests_text, short_region, singular
 from splitbrain.experiments.metric_titles import digits, short_value
 from splitbrain.experiments.node_ranges import short_lists
@@ -87,7 +88,7 @@ def harm_text(harm: Harm, everyone: Collection[UserGroup], *, rest: Sequence[Har
             since a bare count would suggest that they were partly served.
         is_usual: it is wrong without faults, so `throughout` already means to the end.
     """
-    if harm.kind in ("check", "lost"):
+    if harm.kind in GRAVE:
         return _grave_text(harm)
     if outage := second_outage(harm, rest):
         first = harm_text(harm, everyone, rest=[each for each in rest if each is not outage], is_usual=is_usual)
@@ -153,6 +154,8 @@ def _grave_text(harm: Harm) -> str:
         result = "is unknown" if harm.is_unknown else "fails, as expected" if harm.is_expected else "fails"
         return f"check {harm.check} {result}"
     items = counted(harm.count, harm.item)
+    if harm.kind == "doubled":
+        return f"{items} doubled"
     if harm.is_unknown:
         return f"{items} may be lost" if harm.count else f"unknown if {harm.item}s are lost"
     if harm.lacking:

@@ -128,6 +128,8 @@ CLOCKS = (
         _lost_at_stores,
         "lower",
         events=(Stamped,),
+        is_anomaly=True,
+        harm=("lost", "write"),
     ),
     Metric(
         "stamp_error_max_ms",

@@ -179,7 +179,13 @@ DISTRIBUTED = (
         "longest time that a participant of a two-phase commit waited for the decision after it had promised",
         _blocked_max,
     ),
-    _of_transfers("partial_reads", "count", "reads that show a part of a transfer", _partial_reads),
+    _of_transfers(
+        "partial_reads",
+        "count",
+        "reads that show a part of a transfer",
+        _partial_reads,
+        is_anomaly=True,
+    ),
     _of_transfers(
         "compensations", "count", "steps of sagas that were carried out and then undone", _compensations, better=""
     ),
@@ -202,6 +208,8 @@ DISTRIBUTED = (
         summed("orders", _events_lost),
         of_final_state=True,
         models=("orders",),
+        is_anomaly=True,
+        harm=("lost", "event"),
     ),
     _of_orders(
         "events_phantom",
@@ -210,6 +218,7 @@ DISTRIBUTED = (
         summed("orders", _events_phantom),
         of_final_state=True,
         models=("orders",),
+        is_anomaly=True,
     ),
     _of_orders(
         "events_doubled",
@@ -218,5 +227,7 @@ DISTRIBUTED = (
         summed("orders", _events_doubled),
         of_final_state=True,
         models=("orders",),
+        is_anomaly=True,
+        harm=("doubled", "event"),
     ),
 )

@@ -138,5 +138,6 @@ EVENT_STORES = (
         events=(Replayed,),
         of_run=True,
         models=("ledger",),
+        is_anomaly=True,
     ),
 )

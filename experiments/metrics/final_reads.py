@@ -106,5 +106,7 @@ FINAL_READS = (
         "write of its final value had ended, so a lost write that was overwritten later does not count.",
         of_final_state=True,
         models=MODELS,
+        is_anomaly=True,
+        harm=("lost", "write"),
     ),
 )

@@ -120,6 +120,8 @@ MESSAGES = (
         more=_WHOLE_RUN,
         of_final_state=True,
         models=("messages",),
+        is_anomaly=True,
+        harm=("lost", "message"),
     ),
     Metric(
         "undelivered_messages",
@@ -140,6 +142,8 @@ MESSAGES = (
         more=_WHOLE_RUN,
         of_final_state=True,
         models=("messages",),
+        is_anomaly=True,
+        harm=("doubled", "message"),
     ),
     Metric(
         "rebalances",
@@ -184,5 +188,6 @@ MESSAGES = (
         _missed,
         "lower",
         events=(Missed,),
+        is_anomaly=True,
     ),
 )

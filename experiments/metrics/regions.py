@@ -155,6 +155,8 @@ REGIONS = (
         "items whose add to a cart was acknowledged, and that are missing in the end, warm-up included",
         _certain(lambda fates: fates.lost),
         of_final_state=True,
+        is_anomaly=True,
+        harm=("lost", "item"),
     ),
     _of_items(
         "items_returned",
@@ -162,6 +164,7 @@ REGIONS = (
         "items whose removal from a cart was acknowledged, and that are back in the end, warm-up included",
         _certain(lambda fates: fates.returned),
         of_final_state=True,
+        is_anomaly=True,
     ),
     _of_items(
         "cart_versions_max",

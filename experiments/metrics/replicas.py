@@ -231,6 +231,8 @@ REPLICAS = (
         "write once it is overwritten; a set with final reads shows all of them.",
         of_final_state=True,
         models=(*MODELS, *SIBLINGS),
+        is_anomaly=True,
+        harm=("lost", "write"),
     ),
     Metric(
         "writes_lost_is_bound",
@@ -250,6 +252,7 @@ REPLICAS = (
         "lower",
         of_final_state=True,
         models=SIBLINGS,
+        is_anomaly=True,
     ),
     Metric(
         "resurrected",
@@ -259,6 +262,7 @@ REPLICAS = (
         "lower",
         of_final_state=True,
         models=SIBLINGS,
+        is_anomaly=True,
     ),
     Metric(
         "false_conflicts",
@@ -267,6 +271,7 @@ REPLICAS = (
         _false_conflicts,
         "lower",
         models=SIBLINGS,
+        is_anomaly=True,
     ),
     Metric(
         "siblings_max",

@@ -203,6 +203,8 @@ class Metric(NamedTuple):
     of_final_state: bool = False  # whether it includes the final phase; other metrics end before that phase's wait
     models: tuple[str, ...] = ()  # it has a value only with a workload of one of these models; (): of any
     functions: tuple[str, ...] = ()  # the same for the functions that a workload calls
+    is_anomaly: bool = False  # it counts what should never happen, so a comparison treats it like a failed check
+    harm: tuple[Literal["lost", "doubled"], str] | None = None  # of an anomaly that cells state: its kind and item
 
     def of(self, sample: Sample) -> float | None:
         """The metric's value; None without data, or if its assumptions don't hold."""

@@ -189,7 +189,14 @@ STANDBYS = (
     Metric("standby_lag_p50_ms", "ms", f"median {LAG}", partial(_lag, 500), "lower", 0.1, events=PROMOTIONS),
     Metric("standby_lag_max_ms", "ms", f"longest {LAG}", partial(_lag, 1000), "lower", 0.1, events=PROMOTIONS),
     Metric(
-        "confirmed_lost", "count", "confirmed writes that a promoted standby lacked", _lost, "lower", events=PROMOTIONS
+        "confirmed_lost",
+        "count",
+        "confirmed writes that a promoted standby lacked",
+        _lost,
+        "lower",
+        events=PROMOTIONS,
+        is_anomaly=True,
+        harm=("lost", "write"),
     ),
     Metric(
         "recovery_point_ms",

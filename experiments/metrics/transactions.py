@@ -140,6 +140,7 @@ TRANSACTIONS = (
         _counted(Anomalies.dirty_reads),
         more=OF_VALUES,
         functions=("txn",),
+        is_anomaly=True,
     ),
     _row(
         "nonrepeatable_reads",
@@ -147,6 +148,7 @@ TRANSACTIONS = (
         "committed transactions that read a key twice and got different values, or found it deleted (P2)",
         _counted(Anomalies.nonrepeatable_reads),
         functions=("txn",),
+        is_anomaly=True,
     ),
     _row(
         "phantom_reads",
@@ -154,6 +156,7 @@ TRANSACTIONS = (
         "committed transactions that read a range twice and got different keys (P3)",
         _counted(Anomalies.phantom_reads),
         functions=("txn",),
+        is_anomaly=True,
     ),
     _row(
         "lost_updates",
@@ -162,6 +165,7 @@ TRANSACTIONS = (
         _counted(Anomalies.lost_updates),
         more=OF_VALUES,
         functions=("txn",),
+        is_anomaly=True,
     ),
     _row(
         "write_skews",
@@ -170,8 +174,16 @@ TRANSACTIONS = (
         _counted(Anomalies.write_skews),
         more=OF_VALUES,
         functions=("txn",),
+        is_anomaly=True,
     ),
-    _row("oversold", "count", "acknowledged orders of an item that was already sold", _oversold, labels=BY),
+    _row(
+        "oversold",
+        "count",
+        "acknowledged orders of an item that was already sold",
+        _oversold,
+        labels=BY,
+        is_anomaly=True,
+    ),
     _row(
         "sale_latency_p50_ms",
         "ms",
@@ -187,5 +199,6 @@ TRANSACTIONS = (
         "reports in which the number of orders differs from the number of items sold",
         _counted(_wrong_totals),
         functions=("txn",),
+        is_anomaly=True,
     ),
 )

@@ -20,6 +20,7 @@ def metrics_md() -> str:
         text += f" **Labels:** {', '.join(metric.labels)}." if metric.labels else ""
         text += f" {metric.better.capitalize()} is better." if metric.better else ""
         text += f" The smallest change that matters is {least}." if metric.least else ""
+        text += " It counts an [anomaly](results.md#anomalies)." if metric.is_anomaly else ""
         rows.append((f"`{name}` ({metric.unit})", text))
     parts = [table(("metric and unit", "meaning"), rows)]
     for more in dict.fromkeys(metric.more for metric in METRICS.values() if metric.more):

@@ -102,7 +102,7 @@ TERMS: dict[str, str] = {
     "trade-off": "A side is better in some checks or metrics, and worse in others.",
     "probably-worse": "The change is large, but there are too few seeds to confirm it. It fails `--fail-on worse`.",
     "users": "A group in a comparison: the clients of a region that call a function, in steady state or in a fault.",
-    "gate": "The decision of `compare --fail-on`: passed, failed, or undecided if there are too few runs.",
+    "gate": "The decision of `compare --fail-on`: passed, failed, or undecided if a loss is not ruled out.",
     "changed": "The metric changed by more than chance explains, but the change is neither clearly good nor bad.",
     "no-detectable-change": "The 95% interval rules out a change that is large enough to matter.",
     "too-few-runs-to-say": "The runs neither show nor rule out a change that matters. Run more seeds with `--repeat`.",

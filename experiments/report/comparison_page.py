@@ -7,10 +7,11 @@ from typing import Any, NamedTuple
 from splitbrain.experiments.compare import answer
 from splitbrain.experiments.compare.builder import compare_sides
 from splitbrain.experiments.compare.comparison import Comparison
+from splitbrain.experiments.compare.design_rows import MOST_WITH_CELLS
 from splitbrain.experiments.compare.design_table import design_table, has_design_table
 from splitbrain.experiments.compare.designs import designs_of
 from splitbrain.experiments.compare.sides import MOST_SIDES, NewestRuns, Runs, by_point, without_seed_axis
-from splitbrain.experiments.compare.tables import MOST_WITH_CELLS, shown_tables
+from splitbrain.experiments.compare.tables import shown_tables
 from splitbrain.experiments.compare.titles import name_sides
 from splitbrain.experiments.harms.table import HarmTable, untested_count
 from splitbrain.experiments.metrics.client_waits import clients_ran_out_in

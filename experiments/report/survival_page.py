@@ -6,10 +6,11 @@ from typing import Any
 
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.experiments.compare.comparison import Comparison
+from splitbrain.experiments.compare.design_rows import MOST_WITH_CELLS
 from splitbrain.experiments.compare.design_table import has_design_table
 from splitbrain.experiments.compare.scenarios import tables_by_design
 from splitbrain.experiments.compare.sides import Runs
-from splitbrain.experiments.compare.tables import MOST_WITH_CELLS, shown_tables
+from splitbrain.experiments.compare.tables import shown_tables
 from splitbrain.experiments.harms.runs import Run
 from splitbrain.experiments.harms.table import HarmTable
 from splitbrain.experiments.plan.scenarios import design_of, has_fault_variants, scenario_of

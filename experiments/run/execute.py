@@ -20,7 +20,7 @@ from splitbrain.cluster.user_class import load_module
 from splitbrain.cluster.user_state import has_users_servers
 from splitbrain.experiments.anomalies.anomaly import anomalies_of
 from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.harms.checks import with_checks
+from splitbrain.experiments.harms.runs import with_checks_and_doubles
 from splitbrain.experiments.harms.runs import impact_of_new_run
 from splitbrain.experiments.judge import Judged, judge_run
 from splitbrain.experiments.judge.judge import with_verdicts
@@ -342,7 +342,7 @@ def _close(
         if recording is None
         else impact_of_new_run(folder.path, plan, recording, judged.metrics, judged.verdicts.values()),
     )
-    summary = with_checks(summary)
+    summary = with_checks_and_doubles(summary)
     if has_real_servers(plan):
         from splitbrain.experiments.run.kept_files import keep_or_remove_files  # lazy: few plans have real servers
 

@@ -6,8 +6,8 @@ import msgspec
 
 from splitbrain.experiments.store.timeline import UserGroup
 
-Kind: TypeAlias = Literal["check", "lost", "failed", "stale", "slow"]  # the gravest first
-Slot: TypeAlias = Literal["check", "lost", "failed", "refused", "stale", "slow"]  # in the order of a cell
+Kind: TypeAlias = Literal["check", "lost", "doubled", "failed", "stale", "slow"]  # the gravest first
+Slot: TypeAlias = Literal["check", "lost", "doubled", "failed", "refused", "stale", "slow"]  # in the order of a cell
 OutageKind: TypeAlias = Literal["no_leader", "too_few_replicas", "no_server"]
 CauseKind: TypeAlias = Literal[OutageKind, "saturated", "silent_server", "error"]
 SpanMs: TypeAlias = tuple[float, float]  # a beginning and an end, since the start of the run
@@ -56,7 +56,7 @@ class Harm(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     spans_ms: tuple[SpanMs, ...]  # when it was
     cause: Cause | None
     fault: str = ""  # the step of the schedule that last began or ended before it: its name, or else its kind
-    count: int = 0  # the harmed requests, or the lost writes
+    count: int = 0  # the harmed requests, or the lost or doubled items
     usual_share: float = 0.0
     traffic_share: float = 1.0  # of the run's requests, those that its users send
     is_throughout: bool = False  # it lasted about as long as the faults
@@ -73,7 +73,7 @@ class Harm(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     check: str = ""  # of `check`: its name
     anomaly: str = ""  # and why it failed
     is_expected: bool = False  # and whether the file expects or allows that
-    item: str = "write"  # of `lost`: what is counted
+    item: str = "write"  # of `lost` and `doubled`: what is counted
     lacking: tuple[str, ...] = ()  # only in earlier releases: the servers without them, if others had them
     is_unknown: bool = False  # the run can't tell, as when no final read succeeded or requests were too few
     reply: Reply | None = None  # of `failed`: the commonest; of `lost` and `stale`: a 404, if every read got that

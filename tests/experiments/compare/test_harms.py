@@ -154,7 +154,7 @@ def test_the_table_of_twelve_sides_fits_one_screen(runs):
     out = screen(compare_sides(sides, with_shift=False, brief=True))
     lines, table = out.splitlines(), out.split("\n\n")[1]
     assert len(table.splitlines()) <= 40, out
-    assert [line.split()[0] for line in table.splitlines()[2:14]] == [f"{2**power}ms" for power in range(12)], out
+    assert [line.split()[0] for line in table.splitlines()[1:13]] == [f"{2**power}ms" for power in range(12)], out
     assert max(map(len, lines)) <= 80
 
 

@@ -35,7 +35,7 @@ CORE = (
     "zoo/test_mutants.py",
     "zoo/test_raft_mutants.py",
 )
-ALWAYS = (*CORE, "released/*")
+ALWAYS = (*CORE, "released/*", "laws/test_no_pass_beside_harm.py")
 ELSEWHERE = {
     "Makefile": ["installed/test_make.py"],
     "README.md": ["documents/*"],

@@ -1,0 +1,66 @@
+"""Decides whether something that should never happen, and happens on one side alone, counts without a test."""
+
+from collections.abc import Sequence
+from statistics import median
+
+from splitbrain.experiments.compare.estimate import FEWEST
+from splitbrain.experiments.compare.parameters import NO_SETTINGS, differences
+from splitbrain.experiments.compare.sides import Matched
+from splitbrain.experiments.store import StoredRun
+
+Counts = Sequence[float | None]  # for each run of a side; None if the run has no value
+
+LEAST_STALE_READS = 5  # in all runs of a side together
+LATE_HOSTS = 2  # a write is late by the lag of the host that sends it, and of the one that receives it
+
+
+def differ_in_design(matched: Matched) -> bool:
+    """Whether the sides differ in a setting or in their code."""
+    changes = differences({"a": matched.a, "b": matched.b})
+    return any(change.kind != "environment" and change.path not in (*NO_SETTINGS, "fabric") for change in changes)
+
+
+def is_in_most(counts: Counts) -> bool:
+    """Whether more than half of the runs have some."""
+    return 2 * sum(map(bool, counts)) > len(counts)
+
+
+def is_new_anomaly(matched: Matched, a: Counts, b: Counts) -> bool:
+    """Whether one side alone has an anomaly that counts as a failed check does.
+
+    Other seeds meet other faults, so with those a rare anomaly may be one that the other side has too.
+    """
+    if any(a) == any(b):
+        return False
+    if matched.is_controlled:
+        return True
+    return (matched.paired or is_in_most(a) or is_in_most(b)) and differ_in_design(matched)
+
+
+def is_new_staleness(matched: Matched, a: Counts, b: Counts) -> bool:
+    """Whether one side alone has stale reads that count as a failed check does.
+
+    Many designs allow a rare stale read, so it takes several of them, unless several repeatable runs are compared.
+    """
+    if any(a) == any(b):
+        return False
+    counts, runs, others = (a, matched.a, matched.b) if any(a) else (b, matched.b, matched.a)
+    if matched.is_controlled:
+        return len({run.plan.seed for run in runs}) >= FEWEST or _total(counts) >= LEAST_STALE_READS
+    usual_lag_ms = median(map(_lag_ms, others))
+    counts = [None if _is_due_to_lag(run, usual_lag_ms) else count for run, count in zip(runs, counts, strict=True)]
+    return _total(counts) >= LEAST_STALE_READS and is_in_most(counts) and differ_in_design(matched)
+
+
+def _total(counts: Counts) -> int:
+    return round(sum(filter(None, counts)))
+
+
+def _lag_ms(run: StoredRun) -> float:
+    return run.summary.metrics.get("host_lag_p99_ms", 0) if run.summary else 0
+
+
+def _is_due_to_lag(run: StoredRun, usual_lag_ms: float) -> bool:
+    """Whether a run's hosts were later than those of the other side by enough to explain its oldest stale read."""
+    age_ms = run.summary.metrics.get("stale_age_max_ms") if run.summary else None
+    return age_ms is not None and age_ms < LATE_HOSTS * (_lag_ms(run) - usual_lag_ms)

@@ -1,0 +1,201 @@
+"""A loss, a doubling or a stale read on one side alone, and the bound that a pass needs."""
+
+import re
+from xml.etree import ElementTree
+
+import pytest
+from msgspec.structs import replace
+from support.command import splitbrain, write
+from support.stores.compared_runs import PLAN, stored
+
+from splitbrain.experiments.compare import Runs, compare_sides
+from splitbrain.experiments.compare.gate import gate_of
+from splitbrain.experiments.compare.junit import junit
+from splitbrain.experiments.harms.items import ITEMS
+from splitbrain.experiments.metrics import METRICS
+from splitbrain.experiments.store.harms import VERSION, Harm, Impact
+from splitbrain.experiments.store.summary import LostClient
+
+CHANGED = replace(PLAN, system=replace(PLAN.system, settings={**PLAN.system.settings, "pre_vote": True}))
+NONE = [0] * 5
+FRONT_END = """
+from splitbrain.nodes import Failed, Service
+
+class Web(Service):
+    every = 0
+
+    def start(self):
+        self.calls = 0
+
+    async def on_read(self, key):
+        self.calls += 1
+        if self.every and self.calls % self.every == 0:
+            raise Failed("internal error")
+        return await self.call("db", "read", key)
+
+    async def on_write(self, key, value):
+        await self.call("db", "write", key, value)
+
+class Rare(Web):
+    every = 40
+
+class Rarer(Web):
+    every = 200
+"""
+APP = """
+name: app
+services: {web: {use: app.py:Web}, db: {nodes: 3, raft: {}}}
+workload: {register: {rate: 100/s, timeout: 500ms}}
+duration: 6s
+warm_up: 1s
+repeat: 5
+"""
+QUEUE = """
+name: queue
+services:
+  shop: {sender: {}}
+  log: {broker: {partitions: 1, replicas: 1, min_in_sync: 1}, nodes: 1}
+  keeper: {keeper: {}, nodes: 1}
+  consumer: {worker: {commit_every: 1s, group: {faster: 100}}, nodes: 1}
+  inbox: {inbox: {knows_copies: true}}
+workload: {messages: {rate: 20/s, settle: 3s}}
+duration: 7s
+warm_up: 1s
+chaos: [{at: 2500ms, for: 300ms, crash: {nodes: random of consumer}}]
+variants:
+  once: {}
+  twice: {services.inbox.inbox.knows_copies: false}
+"""
+
+
+def losing(count, item="write", **more):
+    harm = Harm(kind="lost", users=(), share=None, length_ms=None, spans_ms=(), cause=None, count=count, item=item)
+    return Impact(harms=(replace(harm, **more),) * bool(count), version=VERSION)
+
+
+def runs(name, fields, *, first_seed=1, **more):
+    made = []
+    for seed, own in enumerate(fields, first_seed):
+        metrics = {"availability": 1} | own.get("metrics", {})
+        made.append(stored(seed, **own | {"metrics": metrics}, **more))
+    return Runs(name, made)
+
+
+def gate(a, b, *, fabric="sim", first_seed=1, plan=CHANGED, metrics=()):
+    sides = [runs("a", a, fabric=fabric), runs("b", b, fabric=fabric, first_seed=first_seed, plan=plan)]
+    return gate_of(compare_sides(sides, with_shift=False, metrics=metrics), "worse")
+
+
+def losses(counts, item="write", **more):
+    return [{"impact": losing(count, item, **more)} for count in counts]
+
+
+@pytest.mark.parametrize("item", [*(item.name for item in ITEMS), "record"])
+@pytest.mark.parametrize("fabric", ["sim", "ray"])
+def test_one_proven_loss_of_any_item_fails(item, fabric):
+    found = gate(losses(NONE), losses([0, 0, 1, 0, 0], item), fabric=fabric)
+    assert found.outcome == "failed"
+    assert found.reason == f"b loses 1 {item} in 1 of 5 runs, not 0"
+
+
+@pytest.mark.parametrize("metric", [name for name, metric in METRICS.items() if metric.is_anomaly])
+def test_a_declared_metric_counts_by_the_same_rule(metric):
+    a, b = ([{"metrics": {metric: count}} for count in counts] for counts in (NONE, [0, 0, 1, 0, 0]))
+    assert gate(a, b).outcome == gate(a, b, metrics=[metric]).outcome == "failed"
+    assert gate(b, a).outcome == "passed"
+
+
+@pytest.mark.parametrize(
+    ("counts", "plan", "outcome"),
+    [
+        ([7, 3, 0, 0, 9], CHANGED, "failed"),
+        ([7, 3, 0, 0, 0], CHANGED, "undecided"),
+        ([7, 3, 0, 0, 9], PLAN, "undecided"),
+        ([7, 3, 4, 4, 9], PLAN, "failed"),
+    ],
+)
+def test_with_other_seeds_most_runs_of_another_design_must_have_it(counts, plan, outcome):
+    assert gate(losses(NONE), losses(counts), first_seed=101, plan=plan).outcome == outcome
+
+
+def test_counts_on_both_sides_are_tested():
+    usual = [5, 6, 4, 5, 7]
+    assert gate(losses(usual, "order"), losses([10 * count for count in usual], "order")).outcome == "failed"
+    assert gate(losses(usual, "order"), losses(usual[::-1], "order")).outcome == "undecided"
+    assert gate(losses(usual, "order"), losses(usual, "order")).outcome == "passed"
+
+
+def test_a_copy_that_only_lags_decides_nothing():
+    a, b = ([{"impact": losing(0), "metrics": {"writes_missing": count}}] * 5 for count in (0, 9))
+    assert gate(a, b).outcome == "passed"
+
+
+def test_a_loss_that_is_not_proven_leaves_the_gate_undecided():
+    found = gate(losses(NONE), losses([3] * 5, is_unknown=True))
+    assert str(found) == "gate undecided: these runs don't show whether lost writes changed"
+
+
+def test_junit_has_one_failure_for_a_loss():
+    sides = [runs("a", losses(NONE)), runs("b", losses([2] * 5, "order"), plan=CHANGED)]
+    cases = ElementTree.fromstring(junit(compare_sides(sides, with_shift=False))).iter("testcase")
+    assert [case.get("name") for case in cases if case.find("failure") is not None] == ["orders_lost"]
+
+
+def test_no_gate_passes_on_a_run_that_lost_its_clients():
+    a = [{}] * 5
+    b = [*a[1:], a[0] | {"lost_clients": (LostClient(node="c1", region="lan", time_ns=1),)}]
+    assert gate(a, a).outcome == "passed"
+    assert str(gate(a, b)) == "gate undecided: b lost clients with a host; run it again"
+
+
+@pytest.mark.parametrize(
+    ("reads", "age_ms", "lag_ms", "plan", "outcome"),
+    [
+        ([300], 80, 5, CHANGED, "failed"),
+        ([300], 8, 5, CHANGED, "failed"),
+        ([300], 80, 60, CHANGED, "undecided"),
+        ([300], 80, 5, PLAN, "undecided"),
+        ([2, 2, 2, 0, 0], 80, 5, CHANGED, "failed"),
+        ([1, 1, 1, 0, 0], 80, 5, CHANGED, "undecided"),
+    ],
+)
+def test_new_stale_reads_on_ray(reads, age_ms, lag_ms, plan, outcome):
+    def fields(count, lag_ms):
+        stale = {"stale_reads_share": count / 1000, "stale_age_max_ms": age_ms * bool(count)}
+        return {"metrics": {"ok": 1000, "host_lag_p99_ms": lag_ms} | stale}
+
+    a, b = [fields(0, 5) for _ in reads], [fields(count, lag_ms) for count in reads]
+    assert gate(a, b, fabric="ray", plan=plan, metrics=["stale_reads_share"]).outcome == outcome
+
+
+def test_doubles_have_a_phrase_and_fail_the_gate_but_not_the_run(tmp_path):
+    ran = splitbrain("run", write(tmp_path, QUEUE), "--jobs", 1, "--json", store=tmp_path)
+    once, twice = (run["metrics"]["doubled_messages"] for run in ran.document["runs"])
+    assert (ran.code, once, twice > 1) == (0, 0, True)
+    compared = splitbrain("compare", "--fail-on", "worse", store=tmp_path)
+    assert compared.code == 1
+    assert f"{twice:.0f} messages doubled" in compared.out
+    assert f"gate failed: twice doubles {twice:.0f} messages, not 0" in compared.out
+
+
+@pytest.mark.parametrize(("web", "outcome"), [("Rare", "failed"), ("Rarer", "undecided")])
+def test_a_new_error_in_few_requests_does_not_pass(web, outcome, tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "app.py").write_text(FRONT_END)
+    for options in (("--seed", 101), ("--set", f"services.web.use=app.py:{web}")):
+        splitbrain("run", write(tmp_path, APP), "--jobs", 1, *options, store=tmp_path / "runs")
+    compared = splitbrain("compare", "app~1", "app", "--fail-on", "worse", "--json", store=tmp_path / "runs")
+    assert compared.document["gate"]["outcome"] == outcome
+
+
+def test_room_for_a_loss_of_availability_leaves_the_gate_undecided(tmp_path):
+    """A crash hits the leader with some seeds only, so the availability varies by points."""
+    (tmp_path / "app.py").write_text(FRONT_END)
+    file = write(tmp_path, APP + "chaos: [{at: 2s, for: 2s, crash: {nodes: random of db}}]")
+    for seed in (1, 101):
+        splitbrain("run", file, "--jobs", 1, "--seed", seed, store=tmp_path / "runs")
+    compared = splitbrain("compare", "app~1", "app", "--fail-on", "worse", "--json", store=tmp_path / "runs")
+    (row,) = (row for row in compared.document["metrics"] if row["name"] == "availability")
+    assert row["difference_low"] < -row["least"]
+    assert (compared.code, compared.document["outcomes"][0]["outcome"]) == (0, "undecided")
+    assert re.search(r"share answered got worse; about \d+ seeds would decide", compared.document["gate"]["reason"])
