@@ -56,12 +56,14 @@ def _of_metrics(part: Comparison, of: str) -> Iterator[Finding]:
 
 
 def _of_anomalies(part: Comparison, of: str) -> Iterator[Finding]:
+    """Runs without harms have only the metrics, and those may count a copy that lags."""
     for anomaly, row in part.anomalies:
         if finding := _of_row(part, row, of):
+            has_harms = all(run.summary and run.summary.impact for run in part.matched[of].b)
+            title = anomaly.title if has_harms else metric_title(part, row)
             rows = [other.row for other in part.anomalies if other.anomaly == anomaly]
-            yield finding._replace(
-                title=anomaly.title, texts=_texts(rows, partial(format_value, unit="count")), anomaly=anomaly
-            )
+            texts = _texts(rows, partial(format_value, unit="count"))
+            yield finding._replace(title=title, texts=texts, anomaly=anomaly)
 
 
 def _of_row(part: Comparison, row: MetricRow, of: str) -> Finding | None:
