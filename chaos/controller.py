@@ -28,12 +28,14 @@ from splitbrain.chaos.final_phase import FinalPhase
 from splitbrain.chaos.heals import until_up
 from splitbrain.chaos.key_rotation import KeyRotation
 from splitbrain.chaos.planned_stop import restart_draining
+from splitbrain.chaos.rollout import Rollout
 from splitbrain.chaos.schedule import NEVER_NS, Steady, Step, fault_of, keyed, length_ns, occurrences, steps_in_turn
 from splitbrain.chaos.targets import HOTTEST, TargetResolver
 from splitbrain.cluster import drains
 from splitbrain.cluster.control import Control, DuringCall, Heal
 from splitbrain.cluster.director import Crashes, Director
 from splitbrain.cluster.journal import (
+    DISK_CALL_FAULTS,
     CommandGiven,
     FaultHealed,
     FaultInjected,
@@ -112,6 +114,8 @@ class Controller(Director):
         self._waiting: dict[Heal, FaultSkipped] = {}  # of the steps that wait for a sync or a call, if none comes
         self._have_waited: set[str] = set()  # the keys of such steps
         self._staying: set[int] = set()  # injections whose effects outlast the run
+        self._keeping_calm: set[int] = set()  # injections that leave `calm_since_ns` as it is
+        self._calm_since_ns = 0
         self._commands: dict[int, CommandGiven] = {}  # injection -> the operator's command that it sent
 
     @property
@@ -130,6 +134,10 @@ class Controller(Director):
     @property
     def extra_drain_ns(self) -> int:
         return self._final.extra_ns if self._final else 0
+
+    @property
+    def calm_since_ns(self) -> int:
+        return self._calm_since_ns
 
     @property
     def stops_nodes(self) -> bool:
@@ -207,7 +215,7 @@ class Controller(Director):
             self._record(skipped)
         for injection in sorted(self._in_force, reverse=True):
             if injection in self._staying:
-                self._record(FaultHealed(injection, self._control.fresh_links(injection)))
+                self._record_heal(injection)
             else:
                 self._heal(injection)
         self._in_force.clear()
@@ -356,6 +364,8 @@ class Controller(Director):
         # On real machines an injection takes a while: a fault's duration counts from when it is in effect.
         late_ns = max(0, self._control.now_ns - now_ns)
         now_ns += late_ns
+        if fault.is_momentary or isinstance(fault, Rollout):
+            self._keeping_calm.add(injection)
         if fault.is_momentary:
             self._heal(injection, now_ns)
         course = self._agenda.begin(self._course(injection, fault, now_ns), now_ns)
@@ -473,7 +483,15 @@ class Controller(Director):
         links = self._control.fresh_links(injection)
         self._record(
             FaultInjected(
-                injection, step.name, planned_ns, injected.nodes, injected.detail, step.label, links, step.key
+                injection,
+                step.name,
+                planned_ns,
+                injected.nodes,
+                injected.detail,
+                step.label,
+                links,
+                step.key,
+                is_on_disk_calls=step.fault in DISK_CALL_FAULTS,
             )
         )
         for command in self._control.fresh_commands():
@@ -513,13 +531,18 @@ class Controller(Director):
             injected.heal()
         if self._voters:
             self._voters.release(injection)
-        self._record(FaultHealed(injection, self._control.fresh_links(injection)))
+        self._record_heal(injection)
         first = self._commands.pop(injection, None)
         if first is not None:
             for command in self._control.fresh_commands():
                 self._record(msgspec.structs.replace(first, command=command, takes_back=first.command))
         if injected.mending is not None:
             self._agenda.begin(self._move(injection, injected.mending, now_ns, lambda: True), now_ns)
+
+    def _record_heal(self, injection: int) -> None:
+        if injection not in self._keeping_calm:
+            self._calm_since_ns = self._control.now_ns
+        self._record(FaultHealed(injection, self._control.fresh_links(injection)))
 
 
 def _waits_for(step: Step) -> set[str]:

@@ -40,15 +40,7 @@ def why_harmless(name: str, settings: Mapping[str, Any], design: Design) -> Harm
         return Harmless("no workload has a rate to multiply", "give it one, as rate: 100/s")
     if name == "surge" and settings["factor"] > 1 and not _has_capacity(design):
         return Harmless("no capacity is set for the servers", "set one, as cluster.cpu: {message: 100us}")
-    if name == "disk_full" and not any(_may_have_log(*system) for system in design.systems):
-        return Harmless("it blocks only logs, and these servers keep none", "write read_only, which blocks all writes")
     return None
-
-
-def _may_have_log(kind: type[Actor], settings: Mapping[str, Any]) -> bool:
-    """A system whose only log is optional names the setting that turns it on."""
-    setting = getattr(kind, "_log_setting", None)
-    return setting is None or bool(settings.get(setting))
 
 
 def _has_capacity(design: Design) -> bool:

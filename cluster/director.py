@@ -45,6 +45,11 @@ class Director:
         return 0
 
     @property
+    def calm_since_ns(self) -> int:
+        """When the last fault ended that may keep a server from becoming ready. A rollout is no such fault."""
+        return 0
+
+    @property
     def stops_nodes(self) -> bool:
         """Whether it may stop and restart nodes."""
         return False

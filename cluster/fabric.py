@@ -87,6 +87,7 @@ class Setup(msgspec.Struct, frozen=True, kw_only=True):
     log_patterns: tuple[str, ...] = ()  # regular expressions; a real server emits `Logged` for each line that matches
     early_sends: bool = True  # a send of a user's server does not wait for its handler's later writes
     strict_invariants: bool = True  # a list that an invariant builds holds problems, and it may not send or set timers
+    awaits_restarts: bool = True  # after its end, the run waits for the real servers that are still restarting
 
     @property
     def has_containers(self) -> bool:

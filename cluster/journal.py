@@ -6,12 +6,13 @@ another header with the list's size and checksum, which earlier releases ignore.
 
 import errno
 import zlib
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 from struct import Struct
 from types import TracebackType
-from typing import BinaryIO, Literal, NamedTuple, TypeAlias
+from typing import BinaryIO, Literal, NamedTuple, TypeAlias, get_args
 
 import msgspec
 
@@ -88,10 +89,30 @@ class NodeReady(Event, frozen=True):
     """After a planned restart the node has caught up, so that the next one may stop."""
 
 
+class RestartAwaited(Event, frozen=True):
+    """The real server was still restarting at the run's end, so the run has waited until it was ready or late."""
+
+    is_ready: bool  # if not, `ServerNotReady` follows
+
+
 class DiskFailed(Event, frozen=True):
     """The node's disk failed, so the node stops: a node that can't know what is durable must not send."""
 
     reason: str
+
+
+DiskCallFault: TypeAlias = Literal["disk_full", "failed_fsync", "lost_writes", "read_only", "slow_fsync", "torn_write"]
+"""A fault that acts on a node's writes or syncs, and so tests nothing on a node that makes none."""
+DISK_CALL_FAULTS: tuple[DiskCallFault, ...] = get_args(DiskCallFault)
+
+
+class DiskCallAffected(Event, frozen=True):
+    """A fault has failed, delayed or dropped a write or a sync of the node.
+
+    Only the first such call is recorded, and again the first after any fault of the node has begun or ended.
+    """
+
+    fault: DiskCallFault
 
 
 class NodePaused(Event, frozen=True):
@@ -117,6 +138,7 @@ class FaultInjected(Event, frozen=True):
     step: str = ""  # the step's name in the schedule, if it has one
     links: tuple[Links, ...] | None = None  # those that it laid rules on; None: an earlier release recorded it
     key: str = ""  # the step's key in the plan; "": an earlier release recorded it
+    is_on_disk_calls: bool = False  # whether `DiskCallAffected` shows its effect; never in earlier releases
 
 
 class FaultHealed(Event, frozen=True):
@@ -304,7 +326,7 @@ class FinalState(Event, frozen=True):
     left_out: tuple[tuple[str, str], ...] = ()  # name, and why
 
 
-OUTSIDE_DIGEST: tuple[type[Event], ...] = (Unanswered, Saturated, ExitedAfterError, RedirectedBy)
+OUTSIDE_DIGEST: tuple[type[Event], ...] = (Unanswered, Saturated, ExitedAfterError, RedirectedBy, DiskCallAffected)
 """Events that only explain a run. Earlier releases lack them, so digests and flight records leave them out."""
 _TAGS_OUTSIDE_DIGEST = [kind.__name__.encode() for kind in OUTSIDE_DIGEST]
 
@@ -343,6 +365,7 @@ FABRIC_EVENTS: tuple[type[Event], ...] = (
     RequestsOpen,
     NodeDrained,
     NodeReady,
+    RestartAwaited,
     RoleInGroup,  # only a run shows whether a real server's client names groups
     *OUTSIDE_DIGEST,
 )
@@ -473,6 +496,7 @@ class Journal:
         self.follow: Follow | None = None  # gets the kept entries, to avoid reading the file back
         self.pending: list[tuple[int, NodeId, Event]] = []  # always the same list: fast loops append to it directly
         self._may_have_links = False  # whether an event of the controller may be pending
+        self._is_muted = False
         self._path = path
         self._file: BinaryIO | None = None
         self._encoder = msgspec.msgpack.Encoder(order="deterministic")
@@ -505,6 +529,8 @@ class Journal:
 
         Returns: all entries, encoded, whatever the level of recording keeps; b"" if there were none.
         """
+        if self._is_muted:
+            self.pending.clear()
         if not self.pending:
             return b""
         kept = flushed = self.pending.copy()
@@ -525,6 +551,17 @@ class Journal:
         if self.follow is not None:
             self.follow(kept)
         return data
+
+    @contextmanager
+    def muted(self) -> Iterator[None]:
+        """A context in which new entries are discarded."""
+        self.flush()
+        self._is_muted = True
+        try:
+            yield
+        finally:
+            self.pending.clear()
+            self._is_muted = False
 
     def _for_digest(self, flushed: list[Written]) -> bytes:
         """Encode entries without the events and fields that were added after a release, which would change digests."""

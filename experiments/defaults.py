@@ -462,6 +462,13 @@ CHANGES: tuple[Change, ...] = (
         False,
         "a learner or a removed server does not count against the default limit on servers that are down",
     ),
+    Change(
+        7,
+        "cluster.fabric:Setup.awaits_restarts",
+        False,
+        "a run waits out `restart_within` for a real server that is still restarting at its end, and that time also "
+        "runs during a rollout",
+    ),
 )
 CURRENT = max((change.number for change in CHANGES), default=FIRST)
 

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, cast
 
 from msgspec.structs import replace
 
-from splitbrain.actors.message import Message, NodeId
+from splitbrain.actors.message import Event, Message, NodeId
 from splitbrain.actors.node import Node, Stored
 from splitbrain.actors.programs.process import ProcessActor
 from splitbrain.actors.real.container import ContainerActor
@@ -32,6 +32,8 @@ from splitbrain.cluster.engine.refusals import Refuser
 from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.journal import (
     NOBODY,
+    DiskCallAffected,
+    DiskCallFault,
     DiskFailed,
     FaultTouched,
     FinalState,
@@ -88,6 +90,7 @@ class Loop(Mailboxes):
             self.machine = Machine(setup.machine, pack_hosts(setup.topology, setup.density).values(), self)
         self._incarnations: dict[NodeId, int] = {}
         self._disks: dict[NodeId, Stored] = {}
+        self._felt_faults = defaultdict[NodeId, set[DiskCallFault]](set)  # since the node's impairments last changed
         self._plan_detours()
 
     # what differs between the fabrics
@@ -99,6 +102,10 @@ class Loop(Mailboxes):
     @abstractmethod
     def start_sync(self, node: DrivenNode) -> None:
         """Begin a sync of the node's disk; it ends with a SYNCED entry that has its mark."""
+
+    def publish_aside(self, node: NodeId, event: Event) -> None:
+        """Record an event that only explains the run, and must not change it."""
+        self.publish(node, event)
 
     def sends_refusals(self) -> bool:
         """Whether killed and draining nodes answer for themselves. A real server's kernel does that."""
@@ -229,6 +236,7 @@ class Loop(Mailboxes):
         """Set the impairments of these nodes; they persist across restarts."""
         self.impairments.update(impairments)
         for node_id, impaired in impairments.items():
+            self._felt_faults.pop(node_id, None)
             node = self.nodes.get(node_id)
             if node is not None:
                 if impaired.refuses_requests and not node.impairments.refuses_requests:
@@ -247,6 +255,12 @@ class Loop(Mailboxes):
         """Record how many messages each fault, by number, has affected since its last `FaultTouched`."""
         for injection, messages in counts:
             self.publish(NOBODY, FaultTouched(injection, messages))
+
+    def record_disk_call(self, node_id: NodeId, fault: DiskCallFault) -> None:
+        """Record that a fault has affected a write or a sync of a node, unless that is known."""
+        if fault not in self._felt_faults[node_id]:
+            self._felt_faults[node_id].add(fault)
+            self.publish_aside(node_id, DiskCallAffected(fault))
 
     def final_states(self) -> Iterator[tuple[NodeId, FinalState]]:
         """The state of each running server, if the setup asks for it. That of a process is out of reach."""
@@ -431,6 +445,8 @@ class Loop(Mailboxes):
         """Begin a sync on a faulty disk: it may fail, falsely succeed, tear a write, or stall until the heal."""
         impairments, disk = node.impairments, node.disk
         end_ns = self.now_ns + self.sync_ns(node)
+        for fault in _faults_of_sync(impairments, disk):
+            self.record_disk_call(node.id, fault)
         if impairments.no_writes or (impairments.no_appends and disk.grows()):
             return
         if impairments.tears_write or impairments.fsync_fails:
@@ -473,6 +489,25 @@ class Loop(Mailboxes):
             self._dispatch(node, *node.mailbox.popleft())
         self.touched = None
         node.carry_out()
+
+
+def _faults_of_sync(impairments: NodeImpairments, disk: Disk) -> Iterator[DiskCallFault]:
+    """The faults that affect a sync which is due now. One that stalls it keeps it from all others."""
+    lacks_room = impairments.no_appends and disk.grows()
+    if lacks_room:
+        yield "disk_full"
+    if impairments.no_writes:
+        yield "read_only"
+    if lacks_room or impairments.no_writes:
+        return
+    if impairments.fsync_extra_ns:
+        yield "slow_fsync"
+    if impairments.tears_write:
+        yield "torn_write"
+    if impairments.fsync_fails:
+        yield "failed_fsync"
+    if impairments.fsync_lies and not (impairments.tears_write or impairments.fsync_fails):
+        yield "lost_writes"
 
 
 def with_early_sends(api: Node, node: DrivenNode, setup: Setup) -> Node:

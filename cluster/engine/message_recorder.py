@@ -7,6 +7,7 @@ journal of its own, so that it changes neither the run nor its digest.
 
 from collections import defaultdict, deque
 from collections.abc import Callable, Sequence
+from contextlib import AbstractContextManager
 from typing import Any
 
 import msgspec
@@ -98,6 +99,10 @@ class MessageRecorder:
     def flush(self) -> None:
         """Write the pending entries, which a killed process would lose."""
         self._journal.flush()
+
+    def muted(self) -> AbstractContextManager[None]:
+        """A context in which nothing is recorded."""
+        return self._journal.muted()
 
     def measure_by(self, clock: Callable[[], int]) -> None:
         """Measure the duration of handlers with this clock."""

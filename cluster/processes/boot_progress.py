@@ -70,17 +70,25 @@ class BootProgress:
         return [node for node, bootstrap in self.bootstraps.items() if bootstrap.has_failed]
 
     def not_ready(
-        self, node: NodeId, is_late: Callable[[int], bool], *, is_restart: bool, log: str, probe_error: str
+        self,
+        node: NodeId,
+        is_late: Callable[[int], bool],
+        *,
+        is_restart: bool,
+        is_stuck: bool,
+        log: str,
+        probe_error: str,
     ) -> ServerNotReady | None:
         """The event for a server that is up at the run's end, if it has not become ready in time.
 
         Args:
             is_late: whether it is still starting after a time limit in ns.
+            is_stuck: whether a `RestartWait` has given up on it.
             probe_error: "" if it is ready.
         """
         settings, is_restart = system_of(self._setup, node)[1], is_restart and node not in self.late
         limit_ns = settings.restart_within_ns if is_restart else settings.ready_within_ns
-        if node not in self.late and not is_late(limit_ns):
+        if not (is_stuck or node in self.late or is_late(limit_ns)):
             return None
         bootstrap_error = self.bootstraps[node].error if node in self.bootstraps else ""
         return ServerNotReady(limit_ns, is_restart, log, probe_error, bootstrap_error)

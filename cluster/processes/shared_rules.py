@@ -1,33 +1,19 @@
 """The rules for real servers that are the same in real and in virtual time."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable
 from typing import Protocol
 
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.real.container import Packet
-from splitbrain.actors.real.events import FsyncFaultMissed
 from splitbrain.cluster.control import LinkRule
 from splitbrain.cluster.engine.due import TIMER
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 
 
 class SyncCounts(Protocol):
-    """How many of a server's syncs the active faults have reached."""
+    """How many of a server's syncs `failed_fsync` has failed since it began."""
 
-    delayed: int
     failed: int
-
-
-def end_sync_faults(syncs: SyncCounts, before: NodeImpairments, after: NodeImpairments) -> Iterator[FsyncFaultMissed]:
-    """Clear the count of each fault that ends. Yields an event for each that has reached no sync."""
-    if before.fsync_extra_ns and not after.fsync_extra_ns:
-        if not syncs.delayed:
-            yield FsyncFaultMissed("slow_fsync")
-        syncs.delayed = 0
-    if before.fsync_fails and not after.fsync_fails:
-        if not syncs.failed:
-            yield FsyncFaultMissed("failed_fsync")
-        syncs.failed = 0
 
 
 def disk_failure(syncs: SyncCounts, impairments: NodeImpairments, *, recent_failure: str | None) -> str | None:

@@ -2,7 +2,8 @@
 
 import heapq
 import time
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Iterator
+from contextlib import contextmanager, nullcontext
 from typing import TYPE_CHECKING
 
 from splitbrain.actors.message import Event, Message, NodeId
@@ -124,6 +125,10 @@ class SimLoop(Loop):
         if self._noted is None or type(event) in self._noted:
             self._note(node, event)
 
+    def publish_aside(self, node: NodeId, event: Event) -> None:
+        """The director must not see it, since any event may add a call of the director to the run's steps."""
+        self._journal.write(self.now_ns, node, event)
+
     def _note(self, node: NodeId, event: Event) -> None:
         """Pass an event to the containers, the counter and the director, if they need it."""
         if self.virtual_cluster is not None:
@@ -158,6 +163,16 @@ class SimLoop(Loop):
             journal.write(self.now_ns, node, state)
             journal.flush()
             journal.copy_to = copy_to
+
+    @contextmanager
+    def unrecorded(self) -> Iterator[None]:
+        """A context for steps after the run's end. No journal gets them, and the clock and the counts are put back."""
+        at_end = self.now_ns, self.sent, self.dropped, self.delivered
+        try:
+            with self._journal.muted(), nullcontext() if self.recorder is None else self.recorder.muted():
+                yield
+        finally:
+            self.now_ns, self.sent, self.dropped, self.delivered = at_end
 
     def schedule_director(self) -> None:
         """Call the director when it is next due, ahead of the nodes' entries of that moment.

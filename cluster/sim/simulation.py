@@ -44,6 +44,7 @@ class Simulator:
         self._phase_end_ns = setup.warm_up_ns if has_warm_up else setup.duration_ns
         self._is_stopped = False  # the director has ended the workload early
         self._is_released = False
+        self._awaits_restarts = setup.awaits_restarts  # False once it has, or if the run has failed or is interrupted
         self.is_before_steps = False  # nothing has happened yet at `loop.now_ns`
         self.steps = 0  # calls of `step`
         self.order = loop.order  # also after its end
@@ -68,7 +69,7 @@ class Simulator:
         for node in nodes:
             loop.start(node)
         if cluster is not None and cluster.has_failed:
-            loop.notes = cluster.notes
+            loop.notes, self._awaits_restarts = cluster.notes, False
             self.end_workload()
             self._stop()
         if loop.order is not None:
@@ -103,9 +104,10 @@ class Simulator:
         with self.loop.interrupts:
             try:
                 self.run_until(None, last=Phase.DRAIN)
+                self._await_restarts()  # here, where an interrupt can end the wait
                 self.loop.interrupts.look()
             except KeyboardInterrupt:
-                interrupted = True
+                interrupted, self._awaits_restarts = True, False
             finally:
                 self.end_workload()
         self._end_phase()
@@ -209,6 +211,18 @@ class Simulator:
             if hasattr(node, "actor"):  # else its constructor has failed
                 node.end()
 
+    def _await_restarts(self) -> None:
+        """After the drain, let real servers go on until those that are still restarting are ready or late."""
+        loop, director = self.loop, self._director
+        if loop.virtual_cluster is None or not self._awaits_restarts:
+            return
+        self._awaits_restarts = False
+        director.end_schedule()
+        members = (server for server in loop.setup.topology.servers if not self._control.is_left_out(server))
+        with loop.unrecorded():
+            for until_ns in loop.virtual_cluster.await_restarts(members, calm_since_ns=director.calm_since_ns):
+                loop.run_until(until_ns, self._watch)
+
     def _stop(self) -> None:
         self._is_stopped, self._phase_end_ns = True, self.loop.now_ns
 
@@ -229,6 +243,7 @@ class Simulator:
             elif self._handover is not None:
                 loop.notes = ("the run ended before step `order_after`, so the order did not begin",)
             if loop.virtual_cluster is not None:
+                self._await_restarts()
                 loop.virtual_cluster.record_unready()
             loop.record(loop.traffic())
             loop.record_states()

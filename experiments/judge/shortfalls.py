@@ -5,18 +5,27 @@ from collections.abc import Iterator, Mapping, Sequence
 from itertools import chain
 from typing import Any, NamedTuple, TypeAlias
 
-from splitbrain.actors.real.events import FsyncFaultMissed, ShellStarted
+from splitbrain.actors.real.events import ShellStarted
 from splitbrain.actors.settings import SECOND
 from splitbrain.cluster.journal import CommandGiven, FaultSkipped, NodeStopped
 from splitbrain.experiments.checkers.internal.commands import undone_commands
+from splitbrain.experiments.judge.failed_starts import why_stuck
 from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.real_servers import has_real_servers
 from splitbrain.experiments.recording import FaultRecord, Recording, of_kinds
 from splitbrain.experiments.recording.fault_hits import Hit
 from splitbrain.experiments.store.summary import StepOutcome
 
 ALLOW = "if that may be, write allow_empty: true"
 END_EARLIER = "end the earlier fault sooner, with for"
+DISK_CALLS = {
+    "disk_full": "write that needs more space",
+    "failed_fsync": "sync call",
+    "lost_writes": "sync call",
+    "read_only": "write",
+    "slow_fsync": "sync call",
+    "torn_write": "write",
+}
+"""Each of `DISK_CALL_FAULTS` -> the call that it affects."""
 
 
 class Shortfall(NamedTuple):
@@ -52,21 +61,30 @@ def longer_run(plan: Plan, needed_ns: int | None = None) -> str:
 
 
 def of_injections(
-    plan: Plan, recording: Recording, hits: Sequence[Hit], settings: SettingsByKey
+    plan: Plan, recording: Recording, hits: Sequence[Hit], settings: SettingsByKey, *, stuck: set[int]
 ) -> dict[int, Shortfall]:
-    """By the number of the injection. Of several findings, the later one in this function counts."""
-    idle = _of_hits(hits, is_real=has_real_servers(plan))
-    unfinished = chain(_of_rollouts(plan, recording, settings), _of_commands(plan, recording))
-    return dict(chain(idle, _of_stops(recording, settings), _of_syncs(recording), unfinished, _of_shells(recording)))
+    """By the number of the injection. Of several findings, the later one in this function counts.
+
+    Args:
+        stuck: the run's `stuck_servers`.
+    """
+    idle = chain(_of_hits(hits, recording), _of_stops(recording, settings))
+    unfinished = chain(_of_rollouts(plan, recording, settings, stuck), _of_commands(plan, recording))
+    return dict(chain(idle, unfinished, _of_shells(recording)))
 
 
-def _of_hits(hits: Sequence[Hit], *, is_real: bool) -> ByInjection:
+def _of_hits(hits: Sequence[Hit], recording: Recording) -> ByInjection:
+    """Faults that met nothing. A disk fault then tests nothing, whereas a design has survived an unused link's cut."""
     for hit in hits:
         fault = hit.fault
-        if fault.fault != "failed_fsync" and hit.nothing:
+        if hit.unaffected:
+            why = f"no effect on {recording.topology.names(hit.unaffected)}, which made no {DISK_CALLS[fault.fault]}"
+            if hit.nothing:
+                yield fault.number, Shortfall("hit nobody", fault.injected_ns, why, ALLOW)
+            else:
+                yield fault.number, Shortfall("injected", fault.injected_ns, why)
+        elif hit.nothing:
             yield fault.number, Shortfall("injected", fault.injected_ns, "it met no message, operation or node")
-        elif fault.fault == "failed_fsync" and not (is_real or hit.nodes):  # a real server may continue after one
-            yield fault.number, Shortfall("hit nobody", fault.injected_ns, "its servers made no sync call", ALLOW)
 
 
 def _of_stops(recording: Recording, settings: SettingsByKey) -> ByInjection:
@@ -82,25 +100,7 @@ def _of_stops(recording: Recording, settings: SettingsByKey) -> ByInjection:
                 down_until_ns[node] = max(down_until_ns[node], recording.fault_end_ns(fault))
 
 
-def _of_syncs(recording: Recording) -> ByInjection:
-    """Fsync faults on real servers that made no sync call meanwhile. Each of these reports that at the heal."""
-    missed: dict[int, set[int]] = defaultdict(set)
-    for seen in of_kinds(recording.events, FsyncFaultMissed):
-        assert isinstance(seen.event, FsyncFaultMissed)
-        alike = (fault for fault in recording.faults if fault.fault == seen.event.fault and seen.node in fault.nodes)
-        begun = [fault for fault in alike if fault.earliest_ns < seen.time_ns]
-        if begun:
-            fault = min(begun, key=lambda fault: abs(recording.fault_end_ns(fault) - seen.time_ns))
-            nodes = missed[fault.number]
-            nodes.add(seen.node)
-            why = f"no effect on {recording.topology.names(sorted(nodes))}, which made no sync call"
-            if nodes.issuperset(fault.nodes):
-                yield fault.number, Shortfall("hit nobody", fault.injected_ns, why, ALLOW)
-            else:
-                yield fault.number, Shortfall("injected", fault.injected_ns, why)
-
-
-def _of_rollouts(plan: Plan, recording: Recording, settings: SettingsByKey) -> ByInjection:
+def _of_rollouts(plan: Plan, recording: Recording, settings: SettingsByKey, stuck: set[int]) -> ByInjection:
     """Rollouts that ended before the turn of their last server."""
     for fault in recording.faults:
         if (reached := recording.restarted_by(fault)) is not None and reached != fault.nodes:
@@ -108,7 +108,9 @@ def _of_rollouts(plan: Plan, recording: Recording, settings: SettingsByKey) -> B
             why = f"it restarted {len(reached):,} of {len(fault.nodes):,} servers"
             down = _down_at_end(fault, recording)
             names = recording.topology.names(sorted(down))
-            if down and _is_stalled(fault, recording, settings.get(fault.key, {})):
+            if awaited := stuck.intersection(reached):
+                yield fault.number, Shortfall("skipped", fault.injected_ns, f"{why}; {why_stuck(recording, awaited)}")
+            elif down and _is_stalled(fault, recording, settings.get(fault.key, {})):
                 why += f", and waited for {names} to come back"
                 yield fault.number, Shortfall("skipped", fault.injected_ns, why, END_EARLIER)
             elif down.issuperset(set(fault.nodes) - set(reached)):

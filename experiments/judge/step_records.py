@@ -10,7 +10,7 @@ least once, so the run's end may cut off its last round. A step that chance deci
 """
 
 from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from msgspec.structs import asdict, replace
@@ -19,12 +19,14 @@ from splitbrain.chaos.harmless import Design, why_harmless
 from splitbrain.chaos.schedule import Step, built_in_fault, every_step
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.cluster.journal import FaultSkipped, RunStopped
+from splitbrain.experiments.judge.failed_starts import failed_start, stuck_servers, why_stuck
 from splitbrain.experiments.judge.shortfalls import Shortfall, longer_run, of_injections, of_skip
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import system_in_plan, workloads_of
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.recording import FaultRecord, Recording, of_kinds
 from splitbrain.experiments.recording.fault_hits import Hit
+from splitbrain.experiments.recording.final_phase import before_final_wait
 from splitbrain.experiments.store.summary import StepRecord
 
 
@@ -55,6 +57,8 @@ class Written(NamedTuple):
 
 def step_records(plan: Plan, recording: Recording, hits: Sequence[Hit]) -> tuple[StepRecord, ...]:
     """A record for each step with a fault, in the order of the schedule."""
+    stuck = stuck_servers(recording)  # only the very end shows them
+    recording = before_final_wait(recording)
     if not all(fault.key for fault in recording.faults) or not all(skip.cause for skip in recording.skipped):
         return released_records(plan, recording)
     faults: dict[str, list[FaultRecord]] = defaultdict(list)
@@ -65,14 +69,14 @@ def step_records(plan: Plan, recording: Recording, hits: Sequence[Hit]) -> tuple
         skips[skip.key].append(skip)
     steps = {written.keys[-1]: written for written in _written(plan) if written.step.fault}
     settings = {key: _settings(written.step) for key, written in steps.items() if faults[key]}
-    shortfalls, design, records = of_injections(plan, recording, hits, settings), _design(plan), []
+    shortfalls, design, records = of_injections(plan, recording, hits, settings, stuck=stuck), _design(plan), []
     missed = {number for number, found in shortfalls.items() if found.outcome != "injected"}
     injected_tops = {steps[key].keys[0] for key in steps for fault in faults[key] if fault.number not in missed}
     remedies = role_remedies(plan, recording)
     for key, written in steps.items():
         injections = [shortfalls.get(fault.number) for fault in faults[key]]
         may_skip = written.is_at_random_times and written.keys[0] in injected_tops
-        unreached = _unreached(written, skips, plan, recording)
+        unreached = _unreached(written, skips, plan, recording, stuck=stuck)
         record = _record(written, injections, skips[key], unreached, may_skip=may_skip)
         if remedy := remedies.get(written.keys[0]) or remedies.get(key):
             record = replace(record, remedy=remedy)
@@ -83,7 +87,7 @@ def step_records(plan: Plan, recording: Recording, hits: Sequence[Hit]) -> tuple
 def role_remedies(plan: Plan, recording: Recording) -> dict[str, str]:
     """By the key of each step that was skipped for want of a leader that no real server reports."""
     skipped = {skip.key for skip in recording.skipped if skip.cause in ("target", "unseen")}
-    if not skipped or all(part.system.name != "server" for part in plan.parts):
+    if not skipped or all(part.system.name != "server" for part in plan.parts) or failed_start(recording):
         return {}
     from splitbrain.experiments.judge.client_advice import role_remedy  # lazy: few runs have real servers
 
@@ -134,18 +138,27 @@ def _record(
 
 
 def _unreached(
-    written: Written, skips: Mapping[str, Sequence[FaultSkipped]], plan: Plan, recording: Recording
+    written: Written,
+    skips: Mapping[str, Sequence[FaultSkipped]],
+    plan: Plan,
+    recording: Recording,
+    *,
+    stuck: Collection[int] = (),
 ) -> Shortfall:
-    """Why a step's turn did not come, if it did not."""
+    """Why a step's turn did not come, if it did not. `stuck` has the run's `stuck_servers`."""
+    at_ns = written.step.at_ns if written.repeats == 1 else None
+    if why := failed_start(recording):
+        return Shortfall("never reached", at_ns, why)
     for key in ("", *written.keys):
         for skip in skips.get(key, ()):
             if skip.cause in ("chance", "unseen"):
                 return of_skip(skip)
-    at_ns = written.step.at_ns if written.repeats == 1 else None
     if any(of_kinds(recording.events, RunStopped)):
         return Shortfall("never reached", at_ns, "the run was stopped before its turn")
     if written.is_by_chance:
         return Shortfall("never reached", at_ns, "it was not drawn before the run ended")
+    if stuck and (written.top.at_ns or 0) < plan.duration_ns:
+        return Shortfall("never reached", at_ns, why_stuck(recording, stuck))
     if written.top.when and (rounds := written.top.count or 1) > 1:
         why = f"the run ended before {counted(rounds, 'round')} of when: {written.top.when}"
         return Shortfall("never reached", None, why, "write a lower count, or allow_empty: true beside the fault")

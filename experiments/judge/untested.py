@@ -18,7 +18,7 @@ from splitbrain.actors.message import NodeId
 from splitbrain.actors.node import Actor
 from splitbrain.actors.real.events import Answering, RedirectedBy, ServerNotReady
 from splitbrain.actors.settings import SECOND
-from splitbrain.cluster.journal import NodeStarted
+from splitbrain.cluster.journal import NodeStarted, RestartAwaited
 from splitbrain.experiments.checkers.coverage import NO_SUCCESS, UNSEEN, Coverage, Gap, coverages
 from splitbrain.experiments.judge.untested_leaders import leader_gaps
 from splitbrain.experiments.node_ranges import with_ranges
@@ -201,8 +201,9 @@ def _restarts_ns(run: Recording) -> dict[NodeId, int]:
 def _still_restarting(run: Recording) -> dict[str, bool]:
     """For each real server that restarted, whether it has answered no probe since, or is known not to be ready."""
     probed, restarting = set[NodeId](), dict[NodeId, bool]()
-    for observed in of_kinds(run.events, NodeStarted, Answering, ServerNotReady):
-        node, is_answer = observed.node, isinstance(observed.event, Answering)
+    for observed in of_kinds(run.events, NodeStarted, Answering, RestartAwaited, ServerNotReady):
+        node, event = observed.node, observed.event
+        is_answer = isinstance(event, Answering) or (isinstance(event, RestartAwaited) and event.is_ready)
         if node in probed:
             restarting[node] = not is_answer
         elif is_answer:

@@ -4,6 +4,7 @@ from splitbrain.actors.real.events import FailedBlocksLost, FsyncFaultMissed, Po
 from splitbrain.cluster.journal import DiskFailed
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.recording import Recording, of_kinds
+from splitbrain.experiments.recording.disk_calls import unaffected_nodes
 
 NAMES_KEPT = "no power_loss exposed the missing sync of a folder (set `dirsync: false`)"
 BLOCKS_KEPT = "no power_loss followed the failed syncs of {}"
@@ -13,11 +14,14 @@ BLOCKS_UNSEEN = "no check noticed the blocks that {} lost by continuing after a 
 def disk_gaps(run: Recording) -> dict[str, dict[str, bool]]:
     """The gaps of a run of real servers, as in `untested.py`."""
     gaps = {NAMES_KEPT: {"": True}} if _forgiven_names(run) else {}
-    settled = of_kinds(run.events, PowerLost, DiskFailed, FsyncFaultMissed)  # or it exited, or no sync failed
+    # A server that exited has hidden nothing. Earlier releases say only by the last event that no sync failed.
+    settled = of_kinds(run.events, PowerLost, DiskFailed, FsyncFaultMissed)
     settled_ns = {observed.node: observed.time_ns for observed in settled}
+    unaffected = unaffected_nodes(run)
     for fault in run.faults:
         for node in fault.nodes if fault.fault == "failed_fsync" else ():
-            gaps.setdefault(BLOCKS_KEPT, {})[run.topology.name(node)] = settled_ns.get(node, -1) < fault.planned_ns
+            is_kept = node not in unaffected.get(fault.number, ()) and settled_ns.get(node, -1) < fault.planned_ns
+            gaps.setdefault(BLOCKS_KEPT, {})[run.topology.name(node)] = is_kept
     exited = {observed.node for observed in of_kinds(run.events, DiskFailed)}
     for node in sorted({observed.node for observed in of_kinds(run.events, FailedBlocksLost)} - exited):
         gaps.setdefault(BLOCKS_UNSEEN, {})[run.topology.name(node)] = True

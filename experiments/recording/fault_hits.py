@@ -6,9 +6,11 @@ from itertools import accumulate, chain
 from operator import attrgetter
 from typing import NamedTuple
 
+from splitbrain.actors.message import NodeId
 from splitbrain.cluster.journal import DiskFailed, NodePaused, NodeStopped
 from splitbrain.experiments.recording import FaultRecord, Recording, of_kinds
 from splitbrain.experiments.recording.answers import answered_in, with_answers
+from splitbrain.experiments.recording.disk_calls import unaffected_nodes
 from splitbrain.experiments.recording.intervals import Intervals
 from splitbrain.experiments.recording.long_history import LongHistory
 
@@ -22,10 +24,13 @@ class Hit(NamedTuple):
     messages: int  # dropped, delayed, duplicated or corrupted by its rules on links
     operations: int  # open while it lasted and never answered, or never sent, since no client was free
     nodes: int  # its targets that stopped, paused or lost their disk meanwhile
+    unaffected: tuple[NodeId, ...] = ()  # of a fault that acts on disk calls: its targets that made no such call
 
     @property
     def nothing(self) -> bool:
         """Whether it had no effect; False for kinds of faults whose effect does not show in these counts."""
+        if self.fault.is_on_disk_calls:
+            return self.unaffected == self.fault.nodes
         return self.fault.traits.cuts and not (self.messages or self.operations or self.nodes)
 
 
@@ -36,10 +41,11 @@ def hits(recording: Recording) -> Iterator[Hit]:
     failures = Intervals(of_kinds(recording.events, *NODE_FAILURES), attrgetter("time_ns", "time_ns"))
     unsent_ns = sorted(operation.intended_ns for operation in recording.abandoned) if spans else []
     counts = _open_during(spans, _unanswered(recording)) if spans else []
+    unaffected = unaffected_nodes(recording)
     for fault, (begin_ns, end_ns), unanswered in zip(recording.faults, spans, counts, strict=True):
         unsent = max(0, bisect_right(unsent_ns, end_ns) - bisect_left(unsent_ns, begin_ns))
         down = {observed.node for observed in failures.overlapping(begin_ns, end_ns)}.intersection(fault.nodes)
-        yield Hit(fault, fault.messages, unanswered + unsent, len(down))
+        yield Hit(fault, fault.messages, unanswered + unsent, len(down), unaffected.get(fault.number, ()))
 
 
 def _unanswered(recording: Recording) -> Iterator[tuple[int, int]]:

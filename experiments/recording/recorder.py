@@ -208,6 +208,7 @@ def fault_record(
         detail=item.detail,
         step=item.step,
         key=item.key,
+        is_on_disk_calls=item.is_on_disk_calls,
         messages=messages,
         links=item.links,
         split=sides_of_links(item.links or (), item.nodes, topology) if item.fault == "partition" else None,

@@ -56,6 +56,7 @@ class FaultRecord(msgspec.Struct, frozen=True, kw_only=True):
     links: tuple[Links, ...] | None = None  # all that it laid rules on; None in the runs of earlier releases
     split: Sides | None = None  # what `links` separate; read `sides`, which covers those runs too
     key: str = ""  # the step's key in the plan; "" in the runs of earlier releases
+    is_on_disk_calls: bool = False  # whether it acts on writes or syncs, and the run has recorded if it affected any
 
     @property
     def traits(self) -> FaultTraits:

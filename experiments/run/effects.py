@@ -8,7 +8,6 @@ from splitbrain.actors.errors import PASSED_ON, SERVICE_ERROR_KINDS, meaning_of
 from splitbrain.actors.flow import failure
 from splitbrain.actors.real.events import (
     FailedBlocksLost,
-    FsyncFaultMissed,
     PowerLost,
     ServerNotReady,
     ShellStarted,
@@ -45,11 +44,11 @@ ERRORS_KEPT = 3
 def effects_of(plan: Plan, recording: Recording) -> Effects:
     """The effect of each fault, and what became of each step."""
     of_shells = tuple(_of_shells(recording))
-    recording = before_final_wait(recording)
+    whole, recording = recording, before_final_wait(recording)
     reasons = _reasons(recording)
     hit, recovered = list(hits(recording)), recoveries(recording, SharedCounts(recording))
     patience = caveats.of_recoveries(workloads_of(plan), recovered, hit)
-    steps = _steps(plan, recording, hit)
+    steps = _steps(plan, whole, hit)
     of_faults = (*filter(None, [patience]), *notes_on(steps)[:KEPT])
     of_faults += tuple(islice(drain_remarks(recording), KEPT))
     rows = zip(recording.faults[:KEPT], recovered, hit, strict=False)
@@ -84,7 +83,7 @@ def effects_of(plan: Plan, recording: Recording) -> Effects:
         users=users_of(table_of(recording)),
         reasons=_most_common(reasons, KEPT),
         refused=sum(count for error, count in reasons.items() if _is_refusal(error)),
-        missed=sum(_has_missed(plan, recording, each) for each in hit),
+        missed=sum(each.nothing for each in hit),
         recovery_note=patience,
         steps=steps,
     )
@@ -141,14 +140,6 @@ def _raised(call: FailedCall) -> str:
 
 def _times(count: int) -> str:
     return "once" if count == 1 else f"{count:,} times"
-
-
-def _has_missed(plan: Plan, recording: Recording, hit: Hit) -> bool:
-    """Whether a fault hit nothing. For an fsync fault on real servers: whether none of them made a sync call."""
-    fault = hit.fault
-    if not (has_real_servers(plan) and fault.fault in ("slow_fsync", "failed_fsync")):
-        return hit.nothing
-    return {observed.node for observed in of_kinds(recording.events, FsyncFaultMissed)}.issuperset(fault.nodes)
 
 
 def _of_disks(plan: Plan, recording: Recording) -> Iterator[str]:

@@ -35,6 +35,7 @@ from splitbrain.experiments.plan.stored import to_run
 from splitbrain.experiments.run.watched_director import WatchedDirector
 
 STRICT_INVARIANTS = "cluster.fabric:Setup.strict_invariants"  # its row in `defaults.CHANGES`
+AWAITS_RESTARTS = "cluster.fabric:Setup.awaits_restarts"  # likewise
 RECORDS_UNSEEN = "chaos.controller:Controller.records_unseen"  # its row in `defaults.CHANGES`
 
 
@@ -131,6 +132,7 @@ def setup_of(plan: Plan, *, name: str) -> Setup:
         strict_sends=plan.cluster.strict_sends,
         early_sends=plan.cluster.early_sends,
         strict_invariants=values_at(plan.defaults).get(STRICT_INVARIANTS, True),
+        awaits_restarts=values_at(plan.defaults).get(AWAITS_RESTARTS, True),
         checks_linearizable="linearizable" in plan.check,
     )
     if setup.system_kind.has_containers and setup.system_kind.can("simulate"):  # their actors only relay packets

@@ -97,6 +97,10 @@ class WatchedDirector(Director):
         return self._director.extra_drain_ns
 
     @property
+    def calm_since_ns(self) -> int:
+        return self._director.calm_since_ns
+
+    @property
     def watches(self) -> tuple[type[Event], ...] | None:
         if self._wanted is None:
             return None

@@ -100,6 +100,10 @@
   step: ^defaults$
   fact: Settings\.java_batch$
   why: In virtual time a busy Java thread stayed interpreted, and a correct server ended the run as one that never waits.
+- until: ef2f991
+  step: ^defaults$
+  fact: Setup\.awaits_restarts$
+  why: A real server that never came back from a restart passed `servers-up`, in a rollout or near the end of a run.
 
 # A later release already differed in these, before there was a test. Add none.
 - until: d2d33dd

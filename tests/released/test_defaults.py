@@ -17,7 +17,7 @@ from support.releases import DIGESTS, FINDINGS, RELEASED, RELEASES, digest_of, r
 from splitbrain.experiments.debugger.session import Played
 from splitbrain.experiments.defaults import CHANGES, COUNTS_VOTERS, CURRENT, FIRST, values_at
 from splitbrain.experiments.plan.actors import CATCHES_UP, DECLARES_READS, DECLARES_WAITS
-from splitbrain.experiments.run.runner import RECORDS_UNSEEN, STRICT_INVARIANTS
+from splitbrain.experiments.run.runner import AWAITS_RESTARTS, RECORDS_UNSEEN, STRICT_INVARIANTS
 from splitbrain.experiments.run.sweep import SHARES_TIMES
 from splitbrain.experiments.spec.blank_keys import REFUSES_IN_STEPS
 from splitbrain.experiments.spec.finding_header import Header
@@ -76,7 +76,7 @@ def test_each_changed_default_is_recorded():
         COUNTS_VOTERS,
         *(CATCHES_UP, DECLARES_READS, DECLARES_WAITS),
         ROLES_OF,
-        STRICT_INVARIANTS,
+        *(AWAITS_RESTARTS, STRICT_INVARIANTS),
         SHARES_TIMES,
         *(CLEARS_LIMITS, SKIPS_UNUSED, HITS_BUSIEST, RESENDS),
     }

@@ -14,6 +14,7 @@ pytestmark = [pytest.mark.ray, pytest.mark.long, pytest.mark.timeout(900), needs
 
 ONCE = "if [ -e started ]; then rm up; echo waiting for a lock; exec sleep 1000; fi; touch started; " + SERVE
 CRASH = [{"at": "200ms", "crash": {"nodes": "n1"}, "for": "200ms"}]
+UNDER_DELAY = [*CRASH, {"at": "0s", "delay": {"nodes": "n2", "time": "1ms"}}]  # only the wait at the end is calm
 VARIANTS = {
     "fine": {"system.server.run": f"echo '<script>alert(1)</script>'; seq 2000000; {SERVE}", "chaos": CRASH},
     "exits": {
@@ -25,6 +26,7 @@ VARIANTS = {
     "setup": {"system.server.setup": "echo no such role; false"},
     "silent": {"system.server.run": "echo listening elsewhere; sleep 1000", "system.server.ready_within": "10s"},
     "stuck": {"system.server.run": ONCE, "system.server.restart_within": "3s", "duration": "6s", "chaos": CRASH},
+    "stuck at the end": {"system.server.run": ONCE, "system.server.restart_within": "3s", "chaos": UNDER_DELAY},
     "expected": {"system.server.run": "exit 1"},
 }
 
@@ -47,6 +49,7 @@ def runs(tmp_path_factory):
         ("setup", ["exited with status 1", "no such role"]),
         ("silent", ["not ready within 10 s", "FileNotFoundError", "listening elsewhere"]),
         ("stuck", ["n1 was not ready after its restart", "waiting for a lock"]),
+        ("stuck at the end", ["n1 was not ready after its restart", "waiting for a lock"]),
     ],
 )
 def test_the_verdict_has_the_reason_and_the_end_of_the_log(runs, variant, parts):

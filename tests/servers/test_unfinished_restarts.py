@@ -1,4 +1,4 @@
-"""A run that is too short to judge a server's restart passes, and says so."""
+"""Up to defaults 6, a run that is too short to judge a server's restart passes, and says so."""
 
 import pytest
 from support.command import splitbrain
@@ -17,7 +17,7 @@ def file(tmp_path):
     """Both servers restart, and n2 hangs. Its probe fails, since the file `up` is gone."""
     command = "[ ! -e ran ] || [ $NAME = n1 ] || exec sleep 1000; touch ran up; sleep 0.3; rm up; sleep 1000"
     chaos = [{"at": "1s", "kill": {"nodes": "all"}, "for": "100ms", "max_affected": "all"}]
-    return write_experiment(tmp_path, command, {"clock": "virtual"}, chaos=chaos)
+    return write_experiment(tmp_path, command, {"clock": "virtual"}, chaos=chaos, defaults=6)
 
 
 def test_a_pass_names_the_server_that_hangs(file):

@@ -56,7 +56,6 @@ class Replica(RingView):
     """The layer that stores one node's keys, and ranks the other replicas."""
 
     volatile: ClassVar = {**RingView.volatile, "store": dict[str, Record], "ranking": Ranking, "_wall_offset_ns": int}
-    _log_setting: ClassVar = "sync_every_ns"  # without it, keys are saved in place, which a full disk allows
     # Together the layers have too many attributes for CPython's key-sharing dicts, which would make each method call
     # about 50% slower. So some layers use slots.
     __slots__ = (

@@ -95,6 +95,25 @@ class LiveControl(Control):
             return host is not None and bool(ray.get(host.is_syncing.remote(node), timeout=ANSWER_TIMEOUT_S))
         return False
 
+    def await_restarts(self, calm_since_ns: int) -> None:
+        """Have the hosts end their recording, and wait for the real servers that are still restarting."""
+        members = tuple(server for server in self.topology.servers if not self.is_left_out(server))
+        self._fleet.send_to_all("await_restarts", members, calm_since_ns)
+
+    def is_awaiting_restarts(self) -> bool:
+        """Whether any host in reach still waits. One that is slow to answer may."""
+        for slot in self._fleet.slots.values():
+            if slot.actor is None or self._fleet.is_out_of_reach(slot):
+                continue
+            try:
+                if ray.get(slot.actor.is_awaiting_restarts.remote(), timeout=ANSWER_TIMEOUT_S):
+                    return True
+            except ray.exceptions.GetTimeoutError:
+                return True
+            except ray.exceptions.RayError:
+                continue  # the host has died
+        return False
+
     def is_starting(self, node: NodeId) -> bool:
         due_ns = self._answer_due_ns.get(node)
         is_awaited = node in self._starting or (due_ns is not None and self.now_ns < due_ns)

@@ -109,6 +109,7 @@ class RunCoordinator:
         self._warnings: tuple[str, ...] = ()
         self._delivered = 0  # messages, as far as hosts have reported
         self._copies: Counter[tuple[str, int, int]] = Counter()  # bytes received, by host, incarnation and kind of file
+        self._ended_ns: int | None = None  # the run's end, once it only waits for restarts
         self._clock_ns = 0  # when to measure the clocks of other machines next
         union: Any = event_union([event for spec in setup.actors for event in spec.kind.events])
         self._decode = msgspec.msgpack.Decoder(list[tuple[int, int, union]]).decode
@@ -245,9 +246,19 @@ class RunCoordinator:
                 self._run_until(self._now_ns() + POLL_EVERY_NS)
             end_ns = self._now_ns() + self.setup.drain_ns + self._director.extra_drain_ns
             self._run_until(end_ns)
+            if self.setup.has_containers and self.setup.awaits_restarts and self._is_running():
+                self._await_restarts()
         except Exception as error:
             self._fleet.fail(_in_one_line(error))
         self._over.set()
+
+    def _await_restarts(self) -> None:
+        """After the drain, let real servers go on until those that are still restarting are ready or late."""
+        self._director.end_schedule()
+        self._ended_ns = self._now_ns()
+        self._control.await_restarts(self._director.calm_since_ns)
+        while self._is_running() and self._control.is_awaiting_restarts():
+            self._run_until(self._now_ns() + POLL_EVERY_NS)
 
     def _is_healing(self) -> bool:
         return self._control.shell.is_busy() or any(map(self._control.is_starting, self.setup.topology.servers))
@@ -322,6 +333,8 @@ class RunCoordinator:
     def _publish(self, node: NodeId, event: Event, at_ns: int | None = None) -> None:
         """Record an event at `at_ns` since the start of the run, or now."""
         time_ns = self._now_ns() if at_ns is None else at_ns
+        if self._ended_ns is not None:
+            time_ns = min(time_ns, self._ended_ns)
         with self._lock:
             self._journal.write(time_ns + self.origin_ns, node, event)
             self._journal.flush()

@@ -6,27 +6,31 @@ import socket
 import time
 from collections import Counter
 from collections.abc import Callable, Iterator
+from contextlib import ExitStack
 from functools import partial
+from math import inf
 from typing import Any, TypeAlias
 
 from splitbrain.actors.message import Message, NodeId
 from splitbrain.actors.node import Stored
 from splitbrain.actors.real.container import ContainerActor, Exited, Packet, RunShell
 from splitbrain.actors.real.events import ExitedAfterError
+from splitbrain.actors.settings import SECOND
 from splitbrain.cluster.control import LinkRule
 from splitbrain.cluster.engine.due import DELIVER, FAIL, TIMER
 from splitbrain.cluster.failures import FabricError
 from splitbrain.cluster.live.hosts.boot import Boot
 from splitbrain.cluster.live.hosts.host_loop import BootState, HostLoop
 from splitbrain.cluster.live.hosts.hosted_node import HostedNode, State
-from splitbrain.cluster.models.node_impairments import HEALTHY, NodeImpairments
+from splitbrain.cluster.models.node_impairments import NodeImpairments
 from splitbrain.cluster.models.power_cut import PowerCut
 from splitbrain.cluster.processes import data_folder, logs
 from splitbrain.cluster.processes.disk.model import Disk
 from splitbrain.cluster.processes.disk.power import sync_at_start
 from splitbrain.cluster.processes.preflight import problems
 from splitbrain.cluster.processes.resets import Resetter
-from splitbrain.cluster.processes.shared_rules import end_sync_faults, is_kernel_work, reset_peers
+from splitbrain.cluster.processes.restart_wait import UPDATE_EVERY_NS, RestartWait
+from splitbrain.cluster.processes.shared_rules import is_kernel_work, reset_peers
 
 Descriptors: TypeAlias = dict[int, tuple[NodeId, str]]
 """Each descriptor with its node, and the node's timer that reads it."""
@@ -43,6 +47,9 @@ class ContainerLoop(HostLoop):
         self._readable: list[int] | None = None  # the result of this turn's wait, if it had one
         self._resets: list[LinkRule] = []
         self._reset_counts: Counter[int] = Counter()  # answered segments that are not recorded yet, by fault
+        self._restart_wait = RestartWait(self.setup, {}, calm_since_ns=0)
+        self._ended_ns: int | None = None  # when that wait began
+        self._muted_journals = ExitStack()
         self._data = self.folder.absolute() / data_folder.FOLDER
         if self._far:
             self._data.mkdir(exist_ok=True)
@@ -100,7 +107,30 @@ class ContainerLoop(HostLoop):
         for node_id in self._boot.nodes.keys() - self.starts.keys():
             self._hosted[node_id].close()
 
+    def await_restarts(self, servers: tuple[NodeId, ...], calm_since_ns: int) -> None:
+        restarted = (node for node in self._up_nodes() if node.id in servers and node.is_restart)
+        restarts_ns = {node.id: node.container.started_ns - self.origin_ns for node in restarted if node.is_starting()}
+        self._restart_wait = RestartWait(self.setup, restarts_ns, calm_since_ns=calm_since_ns)
+        self._ended_ns = self.now_ns
+        self._record_traffic()
+        self._muted_journals.enter_context(self._journal.muted())
+        if self.recorder is not None:
+            self._muted_journals.enter_context(self.recorder.muted())
+
+    def is_awaiting_restarts(self) -> bool:
+        return bool(self._restart_wait.deadlines_ns)
+
+    def _end_restart_wait(self, ended_ns: int) -> None:
+        """Go back to the run's end, and record what the wait has found."""
+        self._record_traffic()  # into the muted journal, so that the last record lacks the traffic of the wait
+        self._muted_journals.close()
+        self.now_ns = ended_ns
+        for node_id, outcome in self._restart_wait.outcomes.items():
+            self.publish(node_id, outcome)
+
     def _end(self) -> None:
+        if self._ended_ns is not None:
+            self._end_restart_wait(self._ended_ns)
         for node in self._hosted.values():
             if node.is_server and node.is_up():
                 self._record_unready(node)
@@ -119,6 +149,7 @@ class ContainerLoop(HostLoop):
             node.id,
             node.is_late,
             is_restart=node.is_restart,
+            is_stuck=self._restart_wait.is_stuck(node.id),
             log=node.container.output.last_lines(),
             probe_error="" if node.container.is_ready else node.container.probe_error,
         )
@@ -189,12 +220,14 @@ class ContainerLoop(HostLoop):
 
     def change_impairments(self, impairments: dict[NodeId, NodeImpairments]) -> None:
         for node_id in impairments.keys() & self._hosted.keys():
-            hooks, after = self._hosted[node_id].hooks, impairments[node_id]
-            if hooks.syncs is not None and self.up.is_set():  # a restarted host has no journal yet
-                for event in end_sync_faults(hooks.syncs, self.impairments.get(node_id, HEALTHY), after):
-                    self.publish(node_id, event)
-            hooks.impair(after)
+            self._record_disk_calls(self._hosted[node_id])
+            self._hosted[node_id].hooks.impair(impairments[node_id])
         super().change_impairments(impairments)
+
+    def _record_disk_calls(self, node: HostedNode) -> None:
+        if self.up.is_set():  # a restarted host has no journal yet
+            for fault in node.hooks.take_affected():
+                self.record_disk_call(node.id, fault)
 
     def is_syncing(self, node_id: NodeId) -> bool:
         return node_id in self.nodes and self._hosted[node_id].hooks.is_syncing()
@@ -259,11 +292,14 @@ class ContainerLoop(HostLoop):
         readable = select.select(descriptors, (), (), 0)[0] if self._readable is None else self._readable
         self._readable = None
         self.now_ns = time.monotonic_ns() - self.origin_ns
+        if self.is_awaiting_restarts():
+            self._restart_wait.update(self.now_ns, lambda node_id: self._hosted[node_id].container.is_ready)
         for descriptor in readable:
             if descriptor in descriptors:
                 node_id, timer = descriptors[descriptor]
                 self.nodes[node_id].set_timer(timer, 0)
         for node in self._hosted.values():
+            self._record_disk_calls(node)
             node.run_while_down()
             if (before := node.delayed_start) is not None and node.state is not State.IDLE:
                 node.delayed_start = None
@@ -272,6 +308,8 @@ class ContainerLoop(HostLoop):
                     node.after_undo(partial(self.pause, node.id))
 
     def _wait(self, timeout_s: float | None) -> bool:
+        if self.is_awaiting_restarts():  # a server that hangs wakes nobody
+            timeout_s = min(inf if timeout_s is None else timeout_s, UPDATE_EVERY_NS / SECOND)
         while_down = (number for node in self._hosted.values() for number in node.descriptors_while_down())
         self._readable = self._waker.select(self.inbox, timeout_s, (*self._descriptors(), *while_down))
         return self._readable is None or self._waker.descriptor in self._readable

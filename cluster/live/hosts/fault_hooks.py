@@ -6,6 +6,7 @@ from splitbrain.actors.message import NodeId
 from splitbrain.actors.real.faults import CLOCK_FAULTS, EXIT_AFTER_FAILED_SYNC_NS, FSYNC_FAULTS, POWER_LOSS
 from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.failures import FabricError
+from splitbrain.cluster.journal import DiskCallFault
 from splitbrain.cluster.models.distributions import median_ns
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 from splitbrain.cluster.processes import wall_clock
@@ -24,6 +25,7 @@ class FaultHooks:
     def __init__(self, setup: Setup, node: NodeId) -> None:
         self.syncs: SyncState | None = None
         self.clock: WallClock | None = None
+        self._taken: dict[DiskCallFault, int] = {}  # the counts of syncs at the last `take_affected`
         self._kind, self._settings = system_of(setup, node)
         self._faults = {fault for fault in setup.faults if self._kind.why_unsupported(fault, self._settings) is None}
 
@@ -59,12 +61,16 @@ class FaultHooks:
             self.clock.set(impairments.clock_offset_ns, is_frozen=impairments.clock_stands)
         if (syncs := self.syncs) is None:
             return
-        # The container may have counted a call after the end of the previous fault.
-        if not syncs.extra_ns:
-            syncs.delayed = 0
-        if not syncs.fails:
-            syncs.failed = 0
+        if not syncs.fails:  # only now, since the container may count a call after the end of a fault
+            syncs.failed = self._taken["failed_fsync"] = 0
         syncs.extra_ns, syncs.fails = median_ns(impairments.fsync_extra_ns), impairments.fsync_fails
+
+    def take_affected(self) -> list[DiskCallFault]:
+        """The faults that have delayed or failed a sync since the last call."""
+        if self.syncs is None:
+            return []
+        before, self._taken = self._taken, {"slow_fsync": self.syncs.delayed, "failed_fsync": self.syncs.failed}
+        return [fault for fault, count in self._taken.items() if count > before.get(fault, 0)]
 
     def is_syncing(self) -> bool:
         return self.syncs is not None and time.monotonic_ns() < self.syncs.delayed_until_ns

@@ -236,6 +236,12 @@ class Host:
     def is_syncing(self, node: NodeId) -> bool:
         return self._begun and self._loop.is_syncing(node)
 
+    def await_restarts(self, servers: tuple[NodeId, ...], calm_since_ns: int) -> None:
+        self._loop.command(partial(self._loop.await_restarts, servers, calm_since_ns))
+
+    def is_awaiting_restarts(self) -> bool:
+        return self._begun and self._loop.is_awaiting_restarts()
+
     def watch(self) -> None:
         """Return when the loop has ended. Raises its error if it failed."""
         self._loop.over.wait()

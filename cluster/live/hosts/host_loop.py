@@ -160,6 +160,13 @@ class HostLoop(DurableLoop):
     def abandon_boot(self) -> None:
         """A server has failed to start, so the run begins only to record that."""
 
+    def await_restarts(self, servers: tuple[NodeId, ...], calm_since_ns: int) -> None:
+        """End the recording, and wait for those of these real servers that are still restarting."""
+
+    def is_awaiting_restarts(self) -> bool:
+        """Whether that wait goes on. Any thread may ask."""
+        return False
+
     def stop(self) -> None:
         self._running = False
 

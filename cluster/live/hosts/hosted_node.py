@@ -74,10 +74,13 @@ class HostedNode:
         """Whether it has its processes, paused or not."""
         return self.state in (State.UP, State.PAUSED)
 
+    def is_starting(self) -> bool:
+        """Whether its server runs, and has not become ready yet."""
+        return not (self.container.is_ready or self.container.has_exited)
+
     def is_late(self, limit_ns: int) -> bool:
         """Whether it is still starting after this time."""
-        is_starting = not (self.container.is_ready or self.container.has_exited)
-        return is_starting and time.monotonic_ns() > self.container.started_ns + limit_ns
+        return self.is_starting() and time.monotonic_ns() > self.container.started_ns + limit_ns
 
     # changes of state
 

@@ -5,7 +5,7 @@ no actor, but may run a fault's commands, and after a kill its kernel still answ
 """
 
 import errno
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import ExitStack
 from functools import partial
 from pathlib import Path
@@ -25,6 +25,7 @@ from splitbrain.cluster.processes import node_files
 from splitbrain.cluster.processes.disk.power import evict_failed_blocks, sync_at_start
 from splitbrain.cluster.processes.preflight import problems
 from splitbrain.cluster.processes.private_folders import NODE_FOLDER
+from splitbrain.cluster.processes.restart_wait import UPDATE_EVERY_NS, RestartWait
 from splitbrain.cluster.processes.shared_rules import disk_failure, is_kernel_work
 from splitbrain.cluster.processes.start_order import FAILED_START, system_of
 from splitbrain.cluster.processes.virtual.boot import Boot
@@ -53,6 +54,7 @@ class VirtualCluster:
         self._boot = Boot(loop.setup, self._start_first, self._restart_exited)
         self._steppers = ExitStack()
         self._restarted: set[NodeId] = set()
+        self._restart_wait = RestartWait(loop.setup, {}, calm_since_ns=0)
         self._killed: set[NodeId] = set()  # down, but not silent
         self._with_network: set[int] = set()  # the numbers of commands that may use the network of a node that is down
         self._wakes_ns: dict[NodeId, int] = {}  # the next CONTAINER entry of each node
@@ -107,15 +109,33 @@ class VirtualCluster:
             on_halt=lambda failpoint: loop.publish(node, FailpointReached(failpoint)),
         )
         container.stepper.on_call = self.failpoints[node].on_call
+        container.disk.on_affected = partial(loop.record_disk_call, node)
+
+    def await_restarts(self, servers: Iterable[NodeId], *, calm_since_ns: int) -> Iterator[int]:
+        """Wait for those of these servers that are still restarting. Yields the times up to which the loop must run."""
+        loop, containers = self._loop, self.containers
+        restarted = (node for node in servers if node in self._restarted and node in loop.nodes)
+        restarts_ns = {
+            node: loop.now_ns - containers[node].age_ns() for node in restarted if containers[node].is_starting()
+        }
+        wait = self._restart_wait = RestartWait(self._setup, restarts_ns, calm_since_ns=calm_since_ns)
+        while True:
+            wait.update(loop.now_ns, lambda node: containers[node].agent.is_ready)
+            if not wait.deadlines_ns:
+                return
+            yield min(loop.now_ns + UPDATE_EVERY_NS, *wait.deadlines_ns.values())
 
     def record_unready(self) -> None:
         """Record the servers that are up, but have not become ready in time."""
+        for node, outcome in sorted(self._restart_wait.outcomes.items()):
+            self._loop.publish(node, outcome)
         for node in sorted(self._loop.nodes.keys() & self._setup.topology.servers):
             container = self.containers[node]
             event = self._boot.progress.not_ready(
                 node,
                 container.is_late,
                 is_restart=node in self._restarted,
+                is_stuck=self._restart_wait.is_stuck(node),
                 log=self.transcript.last_lines(node, container.settings),
                 probe_error="" if container.agent.is_ready else container.agent.probe_error,
             )

@@ -124,9 +124,13 @@ class VirtualContainer:
         if self.settings.strict_files:
             self._emulate(lambda _: clear_run(self.stepper.root, (*OWN_IN_RUN, *self.stepper.mounts)))
 
+    def is_starting(self) -> bool:
+        """Whether its server runs, and has not become ready yet."""
+        return not (self.agent.is_ready or self.has_exited)
+
     def is_late(self, limit_ns: int) -> bool:
         """Whether it is still starting after this time."""
-        return not (self.agent.is_ready or self.has_exited) and self.age_ns() > limit_ns
+        return self.is_starting() and self.age_ns() > limit_ns
 
     def age_ns(self) -> int:
         """The time since its last start."""

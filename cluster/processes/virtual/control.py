@@ -11,7 +11,7 @@ from splitbrain.cluster.models.disk import Damage
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 from splitbrain.cluster.models.power_cut import PowerCut
 from splitbrain.cluster.processes.disk.power import cut_power
-from splitbrain.cluster.processes.shared_rules import end_sync_faults, reset_peers
+from splitbrain.cluster.processes.shared_rules import reset_peers
 from splitbrain.cluster.processes.virtual.cluster import VirtualCluster
 from splitbrain.cluster.shell import Shell
 from splitbrain.cluster.sim.control import SimControl
@@ -111,8 +111,8 @@ class VirtualControl(SimControl):
         for node, impaired in impairments.items():
             real_primitives.check_impairments(self._loop.setup, node, impaired)
             container = self._containers[node]
-            for event in end_sync_faults(container.disk, container.impairments, impaired):
-                self._loop.publish(node, event)
+            for event in container.disk.end_sync_faults(impaired):
+                self._loop.publish(node, event)  # `DiskCallAffected` says more, but digests cover this one
             container.impair(impaired)
 
     # connections

@@ -5,14 +5,16 @@ The stepper (`stepper/files/syncs.c`) stops a thread that syncs, and sends `SYNC
 
 import errno
 import struct
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from enum import IntEnum
 from pathlib import Path
 from random import Random
 from typing import NamedTuple
 
+from splitbrain.actors.real.events import FsyncFaultMissed
 from splitbrain.actors.real.faults import EXIT_AFTER_FAILED_SYNC_NS
 from splitbrain.actors.real.server import RealSettings
+from splitbrain.cluster.journal import DiskCallFault
 from splitbrain.cluster.models.distributions import RandomDurationNs, draw_ns
 from splitbrain.cluster.models.node_impairments import HEALTHY, NodeImpairments
 from splitbrain.cluster.processes.disk.model import Disk
@@ -64,6 +66,7 @@ class NodeDisk:
         self.is_strict = settings.strict_fsync
         self._fsync_ns, self._rng = fsync_ns, Random(seed)
         self.delayed = self.failed = 0  # the syncs that faults have reached
+        self.on_affected: Callable[[DiskCallFault], None] = lambda _: None  # called if a fault delays or fails a call
         self._descriptors, self._send = root / "proc/1/fd", send
         self._impairments = HEALTHY
         self._syncs: dict[int, Sync] = {}  # by thread
@@ -79,9 +82,21 @@ class NodeDisk:
             self._send(DISK_FULL, impairments.no_appends, b"")
         self._impairments = impairments
 
+    def end_sync_faults(self, impairments: NodeImpairments) -> Iterator[FsyncFaultMissed]:
+        """Clear the count of each fault that these impairments end. Yields an event for each that reached no sync."""
+        if self._impairments.fsync_extra_ns and not impairments.fsync_extra_ns:
+            if not self.delayed:
+                yield FsyncFaultMissed("slow_fsync")
+            self.delayed = 0
+        if self._impairments.fsync_fails and not impairments.fsync_fails:
+            if not self.failed:
+                yield FsyncFaultMissed("failed_fsync")
+            self.failed = 0
+
     def on_frame(self, kind: int, key: int, data: bytes, now_ns: int) -> None:
         """Begin a sync, or take note of a write or of its error."""
         if kind == NO_SPACE:
+            self.on_affected("disk_full")
             if self.is_strict:
                 self.excuse_exit(now_ns)
             return
@@ -96,8 +111,12 @@ class NodeDisk:
         usual_ns = draw_ns(self._fsync_ns, self._rng.getrandbits(64))
         extra_ns = draw_ns(self._impairments.fsync_extra_ns, self._rng.getrandbits(64))
         fails = self._impairments.fsync_fails and scope != Scope.DISK_WITHOUT_ERROR
-        self.delayed += extra_ns > 0
-        self.failed += fails
+        if extra_ns > 0:
+            self.delayed += 1
+            self.on_affected("slow_fsync")
+        if fails:
+            self.failed += 1
+            self.on_affected("failed_fsync")
         self._syncs[key] = Sync(now_ns + usual_ns + extra_ns, fails, Scope(scope), descriptor, inode)
         if fails and self.is_strict:
             self._fail(self._syncs[key])

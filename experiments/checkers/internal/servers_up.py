@@ -7,7 +7,7 @@ from itertools import chain
 
 from splitbrain.actors.programs.lines import ProgramFailed, ProgramReady
 from splitbrain.actors.real.events import ProcessExited, ServerNotReady, StopAllowed
-from splitbrain.cluster.journal import NodeStarted
+from splitbrain.cluster.journal import NodeStarted, RestartAwaited
 from splitbrain.cluster.processes.logs import crash_cause
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.internal.echoes import missing_echoes
@@ -29,8 +29,9 @@ def servers_up(run: Recording) -> Verdict:
     """Every real server becomes ready, and none of its commands exits unless a fault kills it.
 
     This check is always on for real servers. A server must be ready within `ready_within` before the run. After a
-    restart it must be ready at the run's end, if no fault was active for the last `restart_within`. Exempt are
-    servers with files that `bit_rot` has damaged, and those that a `command` may have stopped.
+    restart it must be ready at the run's end, or else within `restart_within` of the restart or of the end of the last
+    fault, whichever is later. The run waits that long. A rollout does not count as a fault here. Exempt are removed
+    servers, those with files that `bit_rot` has damaged, and those that a `command` may have stopped.
 
     A server with `restart` may exit. It fails the check if it was restarted after the last fault had ended and exited
     again with a status other than 0. It still passes if a later start ends with status 0, or becomes ready and lasts
@@ -64,6 +65,7 @@ def _violations(run: Recording) -> Iterator[Violation]:
     calm_ns = max(map(run.fault_end_ns, (fault for fault in run.faults if not fault.traits.is_momentary)), default=0)
     has_begun = any(start.node in whole.topology.clients for start in of_kinds(whole.events, NodeStarted))
     excused, allowances = excused_failures(run), list(of_kinds(run.events, StopAllowed))
+    awaited = {observed.node for observed in of_kinds(run.events, RestartAwaited)}  # none before defaults 7
     for server in restarted_exits(run).values():
         # Before the run, repeated exits fail a server with any status.
         has_failed_start = not has_begun and not server.is_ready and server.restart_ns is not None
@@ -76,7 +78,7 @@ def _violations(run: Recording) -> Iterator[Violation]:
         if isinstance(event, ProcessExited):
             broken, text = KEEP_RUNNING, _exit_text(event, observed.time_ns if has_begun else None)
         elif isinstance(event, ServerNotReady) and (
-            not event.is_restart or observed.time_ns - calm_ns >= event.limit_ns
+            not event.is_restart or observed.node in awaited or observed.time_ns - calm_ns >= event.limit_ns
         ):
             broken, text = "servers become ready", _not_ready_text(event)
         else:
