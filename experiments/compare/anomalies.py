@@ -1,6 +1,7 @@
-"""What should never happen, such as a lost write or a doubled message, and how often each run proves that it did.
+"""What should never happen, such as a lost write or a doubled message, and how often it did in each run.
 
-A metric of losses may also count a copy that only lags, so losses are taken from the run's harms, which need a proof.
+A metric of losses may also count a copy that only lags. So wherever a run looked for losses, they are taken from its
+harms, which need a proof.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
@@ -9,8 +10,9 @@ from typing import Literal, NamedTuple
 from splitbrain.experiments.compare.sides import Matched
 from splitbrain.experiments.metric_titles import title_of
 from splitbrain.experiments.metrics import METRICS
+from splitbrain.experiments.metrics.reading import counts_all_losses
 from splitbrain.experiments.store import StoredRun, Summary
-from splitbrain.experiments.store.harms import Harm, Impact
+from splitbrain.experiments.store.harms import Harm
 
 _DECLARED = [metric for metric in METRICS.values() if metric.is_anomaly]
 
@@ -30,7 +32,7 @@ class Stated(NamedTuple):
 class Anomaly(NamedTuple):
     """One kind of them."""
 
-    name: str  # that of its metric, if it has one
+    name: str  # that of its metric, if it has one; overwritten writes have that of lost ones
     title: str  # `lost writes`
     stated: Stated | None = None  # if cells have a phrase for it
 
@@ -58,8 +60,7 @@ def anomalies_in(runs: Iterable[StoredRun]) -> list[Anomaly]:
 
 def counts_of(anomaly: Anomaly, matched: Matched) -> tuple[list[float | None], list[float | None]]:
     """The count of each run of both sides; None for a run that can't show it."""
-    ways_to_look = {(run.plan.final is None, frozenset(run.plan.check)) for run in (*matched.a, *matched.b)}
-    all_look_alike = len(ways_to_look) == 1
+    all_look_alike = len(set(map(_way_to_look, (*matched.a, *matched.b)))) == 1
 
     def counts(runs: Sequence[StoredRun]) -> list[float | None]:
         return [_count(anomaly, run.summary, all_look_alike=all_look_alike) if run.summary else None for run in runs]
@@ -67,33 +68,54 @@ def counts_of(anomaly: Anomaly, matched: Matched) -> tuple[list[float | None], l
     return counts(matched.a), counts(matched.b)
 
 
+def unproven_count(anomaly: Anomaly, run: StoredRun) -> int:
+    """The items that a run may have lost; at least 1 if it can't tell."""
+    harms = _harms(anomaly, run.summary) if run.summary else ()
+    return sum(max(1, harm.count) for harm in harms if harm.is_unknown)
+
+
+def is_proven(anomaly: Anomaly, run: Summary) -> bool:
+    """Whether a run's count is that of its harms, and not that of a metric."""
+    if run.impact is None or anomaly.stated is None:
+        return False
+    return run.impact.checks_losses or anomaly.stated.kind != "lost"
+
+
 def _of_cells(stated: Stated) -> Anomaly:
-    name = f"{stated.item}s_{stated.fate}"
-    if name not in METRICS and not stated.is_overwritten:
-        name = next((metric.name for metric in _DECLARED if metric.harm == (stated.kind, stated.item)), name)
+    names = [metric.name for metric in _DECLARED if metric.harm == (stated.kind, stated.item)]
+    name = names[0] if len(names) == 1 else f"{stated.item}s_{stated.kind}"
     return Anomaly(name, f"{stated.fate} {stated.item}s", stated)
 
 
 def _anomalies_of(run: Summary) -> Iterator[Anomaly]:
-    for metric in _DECLARED:
-        is_in_harms = metric.harm and run.impact
-        if run.metrics.get(metric.name) and not is_in_harms and (anomaly := anomaly_of_metric(metric.name)):
+    for name in (metric.name for metric in _DECLARED if run.metrics.get(metric.name)):
+        if (anomaly := anomaly_of_metric(name)) and not is_proven(anomaly, run):
             yield anomaly
-    for harm in _harms(run.impact or Impact()):
+    for harm in (*run.impact.harms, *run.impact.usual_harms) if run.impact else ():
         if stated := stated_by(harm):
             yield _of_cells(stated)
 
 
-def _harms(impact: Impact) -> tuple[Harm, ...]:
-    return *impact.harms, *impact.usual_harms
+def _way_to_look(run: StoredRun) -> tuple[object, ...]:
+    """Runs that agree in this would show a loss equally well."""
+    is_bound = run.summary is not None and bool(run.summary.metrics.get("writes_lost_is_bound"))
+    return run.plan.final is None, frozenset(run.plan.check), is_bound
+
+
+def _harms(anomaly: Anomaly, run: Summary) -> list[Harm]:
+    harms = (*run.impact.harms, *run.impact.usual_harms) if run.impact and anomaly.stated else ()
+    return [harm for harm in harms if stated_by(harm) == anomaly.stated]
 
 
 def _count(anomaly: Anomaly, run: Summary, *, all_look_alike: bool) -> float | None:
-    """`all_look_alike`: all runs have the same final reads and checks, so a loss would show in each as well."""
+    """That none was found means none only if the run would have shown all, or if no other run looked harder."""
+    harms = _harms(anomaly, run)
+    if harms:
+        return sum(harm.count for harm in harms if not harm.is_unknown) or None
+    names = (metric.name for metric in _DECLARED if anomaly_of_metric(metric.name) == anomaly)
+    measured = max((run.metrics[name] for name in names if name in run.metrics), default=None)
     if run.impact is None or anomaly.stated is None or anomaly.stated.kind != "lost":
-        names = (metric.name for metric in _DECLARED if anomaly_of_metric(metric.name) == anomaly)
-        return max((run.metrics[name] for name in names if name in run.metrics), default=None)
-    harms = [harm for harm in _harms(run.impact) if stated_by(harm) == anomaly.stated]
-    if proven := sum(harm.count for harm in harms if not harm.is_unknown):
-        return proven
-    return None if harms or not (all_look_alike or run.impact.checks_losses) else 0
+        return measured
+    if measured and not is_proven(anomaly, run):
+        return measured
+    return 0 if all_look_alike or run.impact.has_all_writes or counts_all_losses(run.metrics) else None

@@ -1,41 +1,79 @@
-"""Compares the proven counts of anomalies. On one side alone they count as a failed check does."""
+"""Compares the counts of anomalies. On one side alone they count as a failed check does."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from statistics import fmean
 
 from msgspec.structs import replace
 
-from splitbrain.experiments.compare.anomalies import Anomaly, anomalies_in, counts_of
-from splitbrain.experiments.compare.comparison import AnomalyRow
-from splitbrain.experiments.compare.one_sided import Counts, is_in_most
+from splitbrain.experiments.compare.anomalies import (
+    Anomaly,
+    anomalies_in,
+    anomaly_of_metric,
+    counts_of,
+    unproven_count,
+)
+from splitbrain.experiments.compare.comparison import AnomalyRow, Comparison, MetricRow
+from splitbrain.experiments.compare.one_sided import is_in_most
+from splitbrain.experiments.compare.points import split_by_point
 from splitbrain.experiments.compare.rows import Measured, classified_rows, is_identical, measured_values
 from splitbrain.experiments.compare.seeds import BySeed
 from splitbrain.experiments.compare.sides import Matched
 from splitbrain.experiments.metrics import Metric
+from splitbrain.experiments.store import StoredRun
 
 
-def anomaly_rows(sides: Mapping[str, Matched], *, other_tests: int) -> list[AnomalyRow]:
+def anomaly_rows(sides: Mapping[str, Matched], *, other_tests: int) -> Iterator[AnomalyRow]:
     """A row for each anomaly that a side or the baseline has.
 
     Args:
         sides: letter -> its runs matched with those of side a.
         other_tests: the number of metrics and verdicts that are tested in the same family.
     """
-    found = [pair for letter, matched in sides.items() for pair in _all_measured(letter, matched)]
-    rows = classified_rows([measured for _, measured in found], other_tests=other_tests)
-    return [AnomalyRow(anomaly, row) for (anomaly, _), row in zip(found, rows, strict=True)]
+    differing = {letter: matched for letter, matched in sides.items() if not is_identical(matched)}
+    found = [(anomaly, of) for of, matched in differing.items() for anomaly in anomalies_in((*matched.a, *matched.b))]
+    rows = classified_rows([_gravest(anomaly, of, sides[of]) for anomaly, of in found], other_tests=other_tests)
+    for (anomaly, of), row in zip(found, rows, strict=True):
+        if (row.looks or row.word) != "worse" and _is_in_doubt(anomaly, sides[of]):
+            yield AnomalyRow(anomaly, replace(row, word="unknown", looks=None, note="some runs can't show it"))
+        else:
+            yield AnomalyRow(anomaly, row)
 
 
-def _all_measured(letter: str, matched: Matched) -> Iterator[tuple[Anomaly, Measured]]:
-    for anomaly in () if is_identical(matched) else anomalies_in((*matched.a, *matched.b)):
-        metric = Metric(anomaly.name, "count", anomaly.title, lambda _: None, "lower", is_anomaly=True)
-        a, b = counts_of(anomaly, matched)
-        measured = measured_values(metric, letter, matched, BySeed(matched), a, b)
-        if (_is_mostly_unknown(a) or _is_mostly_unknown(b)) and not measured.is_counterexample:
-            measured = Measured(
-                replace(measured.row, word="unknown", note="most runs of a side can't show it"), None, 0
-            )
-        yield anomaly, measured
+def with_anomalies(part: Comparison, anomalies: Iterable[AnomalyRow]) -> Comparison:
+    """Let the anomalies vote in place of their metrics. A metric with the same values gets its anomaly's row."""
+    anomalies = tuple(anomalies)
+    rows = {(row.name, row.of, row.spread_a, row.spread_b): row for _, row in anomalies}
+
+    def in_place_of(row: MetricRow) -> MetricRow:
+        if not anomaly_of_metric(row.name):
+            return row
+        if same := rows.get((row.name, row.of, row.spread_a, row.spread_b)):
+            return same
+        is_zero = not any(spread.high for spread in (row.spread_a, row.spread_b) if spread)
+        return replace(row, votes=is_zero, note=row.note * is_zero)
+
+    return replace(part, anomalies=anomalies, metrics=tuple(map(in_place_of, part.metrics)))
 
 
-def _is_mostly_unknown(counts: Counts) -> bool:
-    return is_in_most([count is None for count in counts])
+def _gravest(anomaly: Anomaly, letter: str, matched: Matched) -> Measured:
+    """If several variants are pooled, one in which the anomaly is new stands for all, since a mean could hide it."""
+    for of_point in split_by_point(matched.a, matched).values():
+        measured = _measured(anomaly, letter, of_point)
+        if measured.is_counterexample and measured.found and measured.found.change > 0:
+            return measured
+    return _measured(anomaly, letter, matched)
+
+
+def _measured(anomaly: Anomaly, letter: str, matched: Matched) -> Measured:
+    metric = Metric(anomaly.name, "count", anomaly.title, lambda _: None, "lower", is_anomaly=True)
+    return measured_values(metric, letter, matched, BySeed(matched), *counts_of(anomaly, matched))
+
+
+def _is_in_doubt(anomaly: Anomaly, matched: Matched) -> bool:
+    """Whether most runs of a side can't show it, or the side may have lost more than the baseline may."""
+
+    def unproven(runs: Sequence[StoredRun]) -> float:
+        return fmean(unproven_count(anomaly, run) for run in runs)
+
+    is_unknown = (is_in_most([count is None for count in counts]) for counts in counts_of(anomaly, matched))
+    return any(is_unknown) or unproven(matched.b) > unproven(matched.a)

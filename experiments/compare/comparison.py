@@ -358,9 +358,15 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         return tuple(row for row in self.metrics if row.shown)
 
     @property
+    def unshown_anomalies(self) -> tuple[MetricRow, ...]:
+        """The rows of anomalies that are not among `shown` too."""
+        shown = self.shown
+        return tuple(row for _, row in self.anomalies if row not in shown)
+
+    @property
     def voting(self) -> tuple[MetricRow, ...]:
         """The metrics and anomalies that enter the verdict."""
-        return tuple(row for row in (*self.shown, *(row for _, row in self.anomalies)) if row.votes)
+        return tuple(row for row in (*self.shown, *self.unshown_anomalies) if row.votes)
 
     @property
     def decisive(self) -> tuple[MetricRow, ...]:

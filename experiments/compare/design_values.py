@@ -1,6 +1,7 @@
 """Reads one value of the table of designs from the runs of a case."""
 
 from collections.abc import Callable, Iterator, Sequence
+from math import inf
 from typing import NamedTuple
 
 from splitbrain.experiments.compare.anomalies import Stated, stated_by
@@ -98,14 +99,14 @@ def slow_value(case: Case) -> Value:
 
 
 def lowest_rate_value(case: Case) -> Value:
-    """The lowest throughput of a closed loop that the case's cells state, or else its usual one."""
+    """The lowest throughput of a closed loop that the case's cells state, or else that of the whole run."""
     points = []
     for index, (_, run) in enumerate(case.runs):
         seeds = [cell.seeds[index] for cell in case.cells]
         harmed = (harm.throughput_ops_s for seed in seeds for harm in seed.harms)
         rates = [*(rate for rate in harmed if rate is not None), *seeds[0].impact.usual_throughputs_ops_s.values()]
         if rates:
-            points.append(Point(run, min(rates)))
+            points.append(Point(run, min(*rates, run.metrics.get(THROUGHPUT, inf))))
     return _median(THROUGHPUT, points)
 
 

@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 
-from splitbrain.experiments.compare.anomalies import anomaly_of_metric
+from splitbrain.experiments.compare.anomalies import Anomaly, anomaly_of_metric, is_proven
 from splitbrain.experiments.compare.comparison import CHANGES, Certainty, Comparison, JudgedRow, MetricRow
 from splitbrain.experiments.compare.finding import Finding
 from splitbrain.experiments.compare.new_harms import with_new_harms
@@ -49,37 +49,37 @@ def _of_verdicts(part: Comparison, of: str) -> Iterator[Finding]:
 
 
 def _of_metrics(part: Comparison, of: str) -> Iterator[Finding]:
+    of_anomalies = [row for _, row in part.anomalies]
     for row in part.shown:
-        if finding := _of_row(part, row, of):
-            anomaly = anomaly_of_metric(row.name)
-            yield finding._replace(title=metric_title(part, row), texts=metric_texts(part, row), anomaly=anomaly)
+        if row.of == of and _has_changed(row) and row not in of_anomalies:
+            yield _finding(part, row, metric_title(part, row), metric_texts(part, row), anomaly_of_metric(row.name))
 
 
 def _of_anomalies(part: Comparison, of: str) -> Iterator[Finding]:
-    """Runs without harms have only the metrics, and those may count a copy that lags."""
     for anomaly, row in part.anomalies:
-        if finding := _of_row(part, row, of):
-            has_harms = all(run.summary and run.summary.impact for run in part.matched[of].b)
-            title = anomaly.title if has_harms else metric_title(part, row)
+        if row.of == of and _has_changed(row):
+            runs = part.matched[of].b if (row.looks or row.word) == "worse" else part.matched[of].a
+            has_proof = all(run.summary and is_proven(anomaly, run.summary) for run in runs)
             rows = [other.row for other in part.anomalies if other.anomaly == anomaly]
             texts = _texts(rows, partial(format_value, unit="count"))
-            yield finding._replace(title=title, texts=texts, anomaly=anomaly)
+            yield _finding(part, row, anomaly.title if has_proof else metric_title(part, row), texts, anomaly)
 
 
-def _of_row(part: Comparison, row: MetricRow, of: str) -> Finding | None:
-    """The finding of a row that changed, without its title and texts."""
-    word = row.looks or row.word
-    if row.of != of or not row.votes or word not in CHANGES:
-        return None
+def _has_changed(row: MetricRow) -> bool:
+    return row.votes and (row.looks or row.word) in CHANGES
+
+
+def _finding(part: Comparison, row: MetricRow, title: str, texts: dict[str, str], anomaly: Anomaly | None) -> Finding:
     return Finding(
-        word=word,
+        word=row.looks or row.word,
         certainty=Certainty.PROBABLE if row.looks else Certainty.SURE,
         kind="metric",
         name=row.name,
-        title="",
-        texts={},
+        title=title,
+        texts=texts,
         values=(row.a, row.b),
         point=part.point_title,
+        anomaly=anomaly,
     )
 
 

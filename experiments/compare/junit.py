@@ -25,8 +25,7 @@ def junit(comparison: Comparison) -> bytes:
         titles = (part.title("a"), part.title(of))
         for judged in (row for row in part.judged if row.of == of):
             _judged(suite, judged, titles)
-        anomalies = {row.name: row for _, row in part.anomalies if row.of == of}
-        for metric in ({row.name: row for row in part.shown if row.of == of} | anomalies).values():
+        for metric in (row for row in (*part.shown, *part.unshown_anomalies) if row.of == of):
             _metric(suite, metric, titles)
         if part.undecided:  # it has a key for each side whose users are judged
             _users(suite, comparison, part, of)

@@ -5,17 +5,16 @@ them, since its limit follows each side's usual latency.
 """
 
 from collections.abc import Mapping, Sequence
+from math import comb
 from statistics import median
 
 from splitbrain.experiments.compare.comparison import Certainty, Comparison
-from splitbrain.experiments.compare.estimate import two_modes_p
 from splitbrain.experiments.compare.finding import Finding
 from splitbrain.experiments.compare.marks import PROBABLE_P
 from splitbrain.experiments.compare.measures import ANSWERED, DOWNTIME, FAILED, REFUSED, SERVED, STALE, Measure
 from splitbrain.experiments.compare.one_sided import differ_in_design, is_in_most
 from splitbrain.experiments.compare.sides import Matched
 from splitbrain.experiments.compare.words import side_texts
-from splitbrain.experiments.metrics import METRICS
 from splitbrain.experiments.over_seeds import over_seeds
 from splitbrain.experiments.store import StoredRun
 from splitbrain.experiments.store.harms import Slot
@@ -46,7 +45,7 @@ def _finding(slot: Slot, matched: Matched, of: str, point: str) -> Finding | Non
     if not spared or any(spared) or not is_in_most(harmed):
         return None
     measure = MEASURES[slot][0]
-    is_probable = measure is not STALE and _is_probable(harmed, matched)
+    is_probable = measure is not STALE and _is_probable(harmed, matched, is_baseline=any(a))
     return Finding(
         word="worse" if any(b) else "better",
         certainty=Certainty.PROBABLE if is_probable else Certainty.POSSIBLE,
@@ -72,9 +71,13 @@ def _shares(slot: Slot, runs: Sequence[StoredRun]) -> list[float]:
     return shares
 
 
-def _is_probable(shares: Sequence[float], matched: Matched) -> bool:
-    """Whether another design fails a share that matters, in all of so many seeds that chance would hardly do that."""
+def _is_probable(shares: Sequence[float], matched: Matched, *, is_baseline: bool) -> bool:
+    """Whether another design has a harm in so many seeds that chance would hardly put them all on one side.
+
+    Source: Fisher's exact test.
+    """
     seeds_a, seeds_b = (len({run.plan.seed for run in runs}) for runs in (matched.a, matched.b))
-    if not all(shares) or median(shares) < METRICS["availability"].least or two_modes_p(seeds_a, seeds_b) > PROBABLE_P:
-        return False
-    return matched.is_controlled or differ_in_design(matched)
+    seeds = seeds_a if is_baseline else seeds_b
+    harmed = seeds * sum(map(bool, shares)) // len(shares)
+    chance = comb(seeds, harmed) / comb(seeds_a + seeds_b, harmed)
+    return chance <= PROBABLE_P and (matched.is_controlled or differ_in_design(matched))

@@ -133,8 +133,8 @@ def verdict_in(comparison: Comparison, among: Sequence[Comparison], of: str) -> 
 def _voting(parts: Sequence[Comparison], of: str) -> Iterator[tuple[MetricRow, str]]:
     """Each metric and anomaly that enters a side's verdict, with its title."""
     for part in parts:
-        titles = {anomaly.name: anomaly.title for anomaly, _ in part.anomalies}
-        yield from ((row, titles.get(row.name) or title_of(row.name)) for row in part.voting if row.of == of)
+        titles = {row: anomaly.title for anomaly, row in part.anomalies}
+        yield from ((row, titles.get(row) or title_of(row.name)) for row in part.voting if row.of == of)
 
 
 def _earned(findings: list[Finding]) -> tuple[Finding, ...]:

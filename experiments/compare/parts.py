@@ -5,8 +5,7 @@ from typing import NamedTuple, TypeVar
 
 from msgspec.structs import replace
 
-from splitbrain.experiments.compare.anomalies import anomaly_of_metric
-from splitbrain.experiments.compare.anomaly_rows import anomaly_rows
+from splitbrain.experiments.compare.anomaly_rows import anomaly_rows, with_anomalies
 from splitbrain.experiments.compare.by_phase.groups import group_rows
 from splitbrain.experiments.compare.comparison import (
     AnomalyRow,
@@ -69,7 +68,7 @@ def parts_of(sides: Sequence[Side], points: Mapping[str, Mapping[str, Matched]],
     rows = metric_rows(pairs, shown=scope.shown, other_tests=verdict_tests, titles=titles, is_needed=scope.is_needed)
     metric_tests = sum(row.shown and row.p is not None for row in rows)
     judged = tuple(matched_rows(pairs, other_tests=metric_tests))
-    anomalies = anomaly_rows(pairs, other_tests=verdict_tests + metric_tests) if scope.with_groups else []
+    anomalies = list(anomaly_rows(pairs, other_tests=verdict_tests + metric_tests)) if scope.with_groups else []
     shift = shift_rows(pairs, scope.percentiles) if scope.with_shift else ()
     groups = group_rows(pairs, titles) if scope.with_groups and not scope.brief else ()
     point_of = {_key(letter, point): point for point, matched in points.items() for letter in matched}
@@ -89,7 +88,8 @@ def parts_of(sides: Sequence[Side], points: Mapping[str, Mapping[str, Matched]],
             groups=_of_sides(groups, letters),
         )
         if scope.with_groups:
-            part = _with_anomalies(_with_users(part, matched, scope, pairs=len(pairs)), anomalies, letters)
+            own = (AnomalyRow(one, replace(row, of=letters[row.of])) for one, row in anomalies if row.of in letters)
+            part = with_anomalies(_with_users(part, matched, scope, pairs=len(pairs)), own)
         unequal = [letter for letter in matched if has_unequal_times(matched[letter])]
         yield without_whole_runs(part, unequal) if unequal else part
 
@@ -137,13 +137,6 @@ def _with_users(part: Comparison, matched: Mapping[str, Matched], scope: Scope, 
         metrics=tuple(replace(row, votes=row.name in scope.voting) for row in part.metrics),
         named=tuple(named_in_files([run for runs in sides.values() for run in runs])),
     )
-
-
-def _with_anomalies(part: Comparison, rows: Iterable[AnomalyRow], letters: Mapping[str, str]) -> Comparison:
-    """Let the proven counts of anomalies vote in place of their metrics."""
-    own = (AnomalyRow(anomaly, replace(row, of=letters[row.of])) for anomaly, row in rows if row.of in letters)
-    metrics = (replace(row, votes=False) if anomaly_of_metric(row.name) else row for row in part.metrics)
-    return replace(part, anomalies=tuple(own), metrics=tuple(metrics))
 
 
 def _spared(matched: Mapping[str, Matched]) -> Iterator[Spared]:

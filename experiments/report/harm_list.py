@@ -18,7 +18,7 @@ def harm_list(run: Run, *, with_usual: bool = True) -> Markup | None:
     return h("div", table(["when", "harm", "fault"], rows), cls="harm-list") if rows else None
 
 
-def _entries(run: Run, *, with_usual: bool) -> Iterator[tuple[Sequence[SpanMs], list[Statement], str]]:
+def _entries(run: Run, *, with_usual: bool) -> Iterator[tuple[tuple[SpanMs, ...], list[Statement], str]]:
     """The times of each, its phrases, and the step that it followed."""
     impact = run[1].impact or Impact()
     for is_usual, harms in ((True, (*impact.start_harms, *impact.usual_harms) * with_usual), (False, impact.harms)):
@@ -29,7 +29,8 @@ def _entries(run: Run, *, with_usual: bool) -> Iterator[tuple[Sequence[SpanMs], 
         yield outage.spans_ms, [Statement(outage_text(outage), "outage")], outage.fault
     for one in impact.exits:
         if one.fault or with_usual:
-            yield [(one.at_ms, one.at_ms)], Result((Seed(run, (), exits=(one,)),)).statements(), one.fault or "no fault"
+            said = Result((Seed(run, (), exits=(one,)),)).statements()
+            yield ((one.at_ms, one.at_ms),), said, one.fault or "no fault"
 
 
 def _said(statement: Statement) -> Child:

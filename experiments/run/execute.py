@@ -20,8 +20,7 @@ from splitbrain.cluster.user_class import load_module
 from splitbrain.cluster.user_state import has_users_servers
 from splitbrain.experiments.anomalies.anomaly import anomalies_of
 from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.harms.runs import with_checks_and_doubles
-from splitbrain.experiments.harms.runs import impact_of_new_run
+from splitbrain.experiments.harms.runs import impact_of_new_run, with_checks_and_doubles
 from splitbrain.experiments.judge import Judged, judge_run
 from splitbrain.experiments.judge.judge import with_verdicts
 from splitbrain.experiments.plan import Plan

@@ -26,7 +26,7 @@ VARIANTS = {
     "setup": {"system.server.setup": "echo no such role; false"},
     "silent": {"system.server.run": "echo listening elsewhere; sleep 1000", "system.server.ready_within": "10s"},
     "stuck": {"system.server.run": ONCE, "system.server.restart_within": "3s", "duration": "6s", "chaos": CRASH},
-    "stuck at the end": {"system.server.run": ONCE, "system.server.restart_within": "3s", "chaos": UNDER_DELAY},
+    "stuck-at-the-end": {"system.server.run": ONCE, "system.server.restart_within": "3s", "chaos": UNDER_DELAY},
     "expected": {"system.server.run": "exit 1"},
 }
 
@@ -49,7 +49,7 @@ def runs(tmp_path_factory):
         ("setup", ["exited with status 1", "no such role"]),
         ("silent", ["not ready within 10 s", "FileNotFoundError", "listening elsewhere"]),
         ("stuck", ["n1 was not ready after its restart", "waiting for a lock"]),
-        ("stuck at the end", ["n1 was not ready after its restart", "waiting for a lock"]),
+        ("stuck-at-the-end", ["n1 was not ready after its restart", "waiting for a lock"]),
     ],
 )
 def test_the_verdict_has_the_reason_and_the_end_of_the_log(runs, variant, parts):

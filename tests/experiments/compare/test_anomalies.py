@@ -11,6 +11,7 @@ from support.stores.compared_runs import PLAN, stored
 from splitbrain.experiments.compare import Runs, compare_sides
 from splitbrain.experiments.compare.gate import gate_of
 from splitbrain.experiments.compare.junit import junit
+from splitbrain.experiments.compare.outcome import verdicts_of
 from splitbrain.experiments.harms.items import ITEMS
 from splitbrain.experiments.metrics import METRICS
 from splitbrain.experiments.store.harms import VERSION, Harm, Impact
@@ -135,6 +136,43 @@ def test_a_loss_that_is_not_proven_leaves_the_gate_undecided():
     assert str(found) == "gate undecided: these runs don't show whether lost writes changed"
 
 
+@pytest.mark.parametrize("usual", [0, 2])
+@pytest.mark.parametrize("runs", [1, 4])
+def test_more_unproven_losses_than_the_baseline_has_leave_the_gate_undecided(usual, runs):
+    b = [*losses([500] * runs, is_unknown=True), *losses([usual] * (5 - runs))]
+    assert gate(losses([usual] * 5), b).outcome == "undecided"
+
+
+def test_a_run_that_did_not_look_for_losses_counts_by_its_metric():
+    unchecked = replace(losing(0), checks_losses=False)
+    a, b = (
+        [{"impact": unchecked, "metrics": {"writes_lost": count, "writes_lost_is_bound": 1}}] * 5 for count in (0, 2)
+    )
+    assert str(gate(a, b)) == "gate failed: b has 2 lost or lagging writes, not 0"
+
+
+def test_a_register_that_shows_no_loss_is_not_better_than_a_set_that_does():
+    exact = [{"impact": losing(2), "metrics": {"writes_lost": 2, "writes_lost_is_bound": 0}}] * 5
+    bound = [{"impact": losing(0), "metrics": {"writes_lost": 0, "writes_lost_is_bound": 1}}] * 5
+    assert gate(exact, bound).outcome == "undecided"
+
+
+def test_pooling_hides_no_new_loss():
+    def side(name, lossy):
+        variants = (runs(name, losses([5 * (variant == lossy)] * 5), variant=variant).runs for variant in "xy")
+        return Runs(name, [run for of_variant in variants for run in of_variant])
+
+    pooled = compare_sides([side("a", "x"), side("b", "y")], with_shift=False, pooled=True)
+    assert gate_of(pooled, "worse").outcome == "failed"
+
+
+def test_the_row_of_a_metric_that_counts_the_proven_losses_votes():
+    a, b = ([{"impact": losing(count), "metrics": {"writes_lost": count}}] * 5 for count in (0, 2))
+    comparison = compare_sides([runs("a", a), runs("b", b, plan=CHANGED)], with_shift=False)
+    assert [row["name"] for row in comparison.to_json()["metrics"] if row["votes"] and row["b"] == 2] == ["writes_lost"]
+    assert [loss.name for loss in verdicts_of(comparison)[0].losses] == ["writes_lost"]
+
+
 def test_junit_has_one_failure_for_a_loss():
     sides = [runs("a", losses(NONE)), runs("b", losses([2] * 5, "order"), plan=CHANGED)]
     cases = ElementTree.fromstring(junit(compare_sides(sides, with_shift=False))).iter("testcase")
@@ -178,7 +216,7 @@ def test_doubles_have_a_phrase_and_fail_the_gate_but_not_the_run(tmp_path):
     assert f"gate failed: twice doubles {twice:.0f} messages, not 0" in compared.out
 
 
-@pytest.mark.parametrize(("web", "outcome"), [("Rare", "failed"), ("Rarer", "undecided")])
+@pytest.mark.parametrize(("web", "outcome"), [("Rare", "failed"), ("Rarer", "failed"), ("Web", "passed")])
 def test_a_new_error_in_few_requests_does_not_pass(web, outcome, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "app.py").write_text(FRONT_END)
