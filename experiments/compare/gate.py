@@ -45,8 +45,14 @@ def gate_of(comparison: Comparison, fail_on: str) -> Gate:
         names += verdict.may_be_worse if fail_on == "worse" else verdict.undecided
     if names:
         question = f"whether {listed(list(dict.fromkeys(names)))} {verb}"
-        return Gate("undecided", f"too few runs to decide {question}; {_remedy(verdicts)}")
+        return Gate("undecided", f"too few runs to decide {question}; {_remedy(verdicts)}{_on_pairs(comparison)}")
     return Gate("passed", f"nothing {verb}")
+
+
+def _on_pairs(comparison: Comparison) -> str:
+    """The same seeds take most of the noise out of a comparison."""
+    are_paired = all(matched.paired for part in comparison.parts for matched in part.matched.values())
+    return "" if are_paired else "; with the same seeds on both sides, fewer do"
 
 
 def _remedy(verdicts: Sequence[Verdict]) -> str:

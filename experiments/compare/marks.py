@@ -60,7 +60,7 @@ LEAST_FAILOVER_MS = 300  # that matters
 LEAST_REQUESTS = 5  # that a change must concern, in all runs of a side
 ENOUGH_REQUESTS = 30  # for a median that moved by one level; a p99 needs ten times as many
 SPLIT_VOTES = 3  # the factor by which chance may lengthen one election of many
-BOUNDED = (ANSWERED, MEDIAN)  # a p99 or a failover varies so much that hardly any number of seeds would bound it
+BOUNDED = (ANSWERED, MEDIAN)  # a p99 or a failover varies too much for that, and is undecided only if it moved
 BOUNDED_IN_CLOSED_LOOP = (SERVED, THROUGHPUT)
 MOST_WINDOWS = 0.8  # the share of its windows that must follow a joined change, for it to hold throughout
 
@@ -103,7 +103,7 @@ class Marks:
 
     def undecided(self, changes: Mapping[Place, Change]) -> Undecided:
         """The measures that moved without such a change, and those whose interval leaves room for one."""
-        decided = {TAIL, ANSWERED, FAILED, *(place.measure for place in changes)}
+        decided = {ANSWERED, FAILED, *(place.measure for place in changes)}
         decided |= {MEDIAN} if THROUGHPUT in decided else set()
         samples = (one for place, one in self._samples.items() if not (place.period.title or place.measure in decided))
         moved = [one for one in samples if abs(one.change) >= LARGE / 2 and self._matters(one)]
@@ -113,7 +113,7 @@ class Marks:
         unbounded = (one for one in (*losses, *gains) if not _is_confirmed(one.place.measure, changes))
         return Undecided(
             titles=_titles((*moved, *unbounded)),
-            may_be_worse=_titles((*moved, *losses)),
+            may_be_worse=_titles((*(one for one in moved if one.change > 0), *losses)),
             seeds_needed=max(map(_seeds_needed, losses), default=0),
         )
 

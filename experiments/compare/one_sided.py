@@ -5,6 +5,7 @@ from statistics import median
 
 from splitbrain.experiments.compare.estimate import FEWEST
 from splitbrain.experiments.compare.parameters import NO_SETTINGS, differences
+from splitbrain.experiments.compare.setups import code_of
 from splitbrain.experiments.compare.sides import Matched
 from splitbrain.experiments.store import StoredRun
 
@@ -17,7 +18,10 @@ LATE_HOSTS = 2  # a write is late by the lag of the host that sends it, and of t
 def differ_in_design(matched: Matched) -> bool:
     """Whether the sides differ in a setting or in their code."""
     changes = differences({"a": matched.a, "b": matched.b})
-    return any(change.kind != "environment" and change.path not in (*NO_SETTINGS, "fabric") for change in changes)
+    if any(change.kind != "environment" and change.path not in (*NO_SETTINGS, "fabric") for change in changes):
+        return True
+    code_a, code_b = ({file for run in runs for file in code_of(run.path).items()} for runs in (matched.a, matched.b))
+    return code_a != code_b
 
 
 def is_in_most(counts: Counts) -> bool:

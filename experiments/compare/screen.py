@@ -6,6 +6,7 @@ from typing import NamedTuple
 from splitbrain.experiments.compare import words
 from splitbrain.experiments.compare.comparison import Comparison, Section
 from splitbrain.experiments.compare.parameters import NO_SETTINGS
+from splitbrain.experiments.compare.setups import CODE
 from splitbrain.experiments.overview.cell import Cell
 
 MOST_SETTINGS = 2  # that differ; of more, only the first word of their paths is named
@@ -29,9 +30,13 @@ def facts(comparison: Comparison, *, full: bool = False) -> list[str]:
 
 
 def _differences(comparison: Comparison) -> str:
+    settings = [each for each in comparison.differs if each.path not in NO_SETTINGS]
+    differing = comparison.names.settings if comparison.names else ()
+    if not settings and (files := [each.title for each in differing if each.path.startswith(CODE)]):
+        return f"the sides differ in {words.listed(files)}"
     if not comparison.differs:
         return "nothing differs"
-    settings = [each for each in comparison.differs if each.path not in NO_SETTINGS] or list(comparison.differs)
+    settings = settings or list(comparison.differs)
     if len(settings) > 1:
         paths = (each.path if len(settings) <= MOST_SETTINGS else each.path.partition(".")[0] for each in settings)
         return f"the sides differ in {words.listed(list(dict.fromkeys(paths)))}"

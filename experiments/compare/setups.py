@@ -46,7 +46,7 @@ def setup_of_design(runs: Sequence[StoredRun]) -> Setup:
     plan, origin = first.plan, first.origin
     has_one_point = all(run.plan.matrix == plan.matrix for run in runs)
     point = plan.matrix if has_one_point else design_point(plan)
-    settings = settings_of(plan) | _code_of(first.path)
+    settings = settings_of(plan) | code_of(first.path)
     details = {"splitbrain": origin.versions.get("splitbrain", ""), "commit": (origin.commit or "")[:HASH_DIGITS]}
     if scenario_of(plan):
         settings = {path: text for path, text in settings.items() if not _is_of_scenario(path)}
@@ -85,7 +85,8 @@ def owner_of(path: str) -> str | None:
     return path if path.startswith(CODE) else None
 
 
-def _code_of(folder: Path) -> dict[str, str]:
+def code_of(folder: Path) -> dict[str, str]:
+    """A short hash of each of the user's files and programs in a run's folder, by a path such as `code.app.py`."""
     programs = {Path(path).name: digest for path, digest in kept_hashes(folder).items()}
     return {CODE + name: digest[:HASH_DIGITS] for name, digest in (programs | code_hashes(folder)).items()}
 

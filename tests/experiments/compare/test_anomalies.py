@@ -226,6 +226,24 @@ def test_a_new_error_in_few_requests_does_not_pass(web, outcome, tmp_path, monke
     assert compared.document["gate"]["outcome"] == outcome
 
 
+@pytest.mark.parametrize(
+    ("edit", "outcomes"),
+    [
+        ('raise Failed("internal error")', ["failed"]),
+        ("await self.sleep(200_000_000)", ["failed", "undecided"]),
+    ],
+    ids=["error", "stall"],
+)
+def test_an_edit_of_the_code_is_another_design(edit, outcomes, tmp_path):
+    edited = FRONT_END.replace("every = 0", "every = 25").replace('raise Failed("internal error")', edit)
+    for seed, code in ((101, FRONT_END), (1, edited)):
+        (tmp_path / "app.py").write_text(code)
+        splitbrain("run", write(tmp_path, APP), "--jobs", 1, "--seed", seed, store=tmp_path / "runs")
+    screen = splitbrain("compare", "app~1", "app", "--fail-on", "worse", store=tmp_path / "runs").out
+    assert "the sides differ in app.py" in screen
+    assert any(f"gate {outcome}" in screen for outcome in outcomes)
+
+
 def test_room_for_a_loss_of_availability_leaves_the_gate_undecided(tmp_path):
     """A crash hits the leader with some seeds only, so the availability varies by points."""
     (tmp_path / "app.py").write_text(FRONT_END)
