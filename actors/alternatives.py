@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from typing import Literal, NamedTuple, TypeAlias
 
 Concern: TypeAlias = Literal[
-    "check", "lost", "failed", "stale", "slow",  # the kinds of harm
+    "check", "lost", "doubled", "failed", "stale", "slow",  # the kinds of harm
     "no_leader", "too_few_replicas", "no_server", "saturated", "silent_server", "error",  # and of their causes
 ]  # fmt: skip
 

@@ -21,7 +21,7 @@ from splitbrain.experiments.overview.readings import ANSWERED, LOST, OUTAGE, P50
 from splitbrain.experiments.overview.user_rows import refused_share
 from splitbrain.experiments.store import Summary
 
-NO_ANSWERS = "no_answers_ms"
+NO_ANSWERS, SLOW = "no_answers_ms", "slow_share"
 SHORT_TITLES = {ANSWERED: "available", P50: "p50", P99: "p99"}
 OF_CALM_RUN = (P50, THROUGHPUT)  # under scenarios, they say what a design costs when nothing fails
 FEWER_SHARE = 0.01  # of all requests; a side that answers so many fewer has a p99 without its slowest ones
@@ -96,7 +96,7 @@ def _usual_columns(rows: Sequence[DesignRow]) -> Iterator[Column]:
 
 def _slowness_columns(rows: Sequence[DesignRow]) -> Iterator[Column]:
     """What the cells would say of slowness under faults. A whole run's percentiles can hide it."""
-    slow = _column("slow_share", "slow", rows, read.slow_value, metric=ANSWERED)
+    slow = _column(SLOW, "slow", rows, read.slow_value, metric=ANSWERED)
     if any(slow.numbers):
         yield slow
     harms = (harm for run in _summaries(rows) if run.impact for harm in run.impact.harms)
@@ -192,7 +192,7 @@ def _with_best(column: Column, rows: Sequence[DesignRow]) -> Column:
     if not column.better:
         return column
     values, has_excluded = list(column.values), False
-    is_latency = MetricName.parse(column.name).metric.startswith("latency_")
+    is_latency = column.name == SLOW or MetricName.parse(column.name).metric.startswith("latency_")
     choose = max if column.better == "higher" else min
     for point in dict.fromkeys(row.point for row in rows):
         known = {

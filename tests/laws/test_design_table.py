@@ -86,7 +86,8 @@ def test_a_week_of_runs_has_a_row_for_each_design_with_the_medians_of_its_seeds(
     screen, markdown = (command("compare", "--since", "1d", *more).out for more in ((), ("--markdown",)))
     assert max(map(len, screen.splitlines())) <= 80
     for row in table["rows"]:
-        assert all(text in screen.replace(" *", "") for text in row["texts"].values())
+        parts = (part for text in row["texts"].values() for part in text.split(" ("))  # a note may stand below
+        assert all(part in screen for part in parts), screen
         assert all(text in re.sub(r"\*\*| \\\*|\\", "", markdown) for text in row["texts"].values())
 
 
@@ -103,6 +104,25 @@ def test_run_sweep_show_and_compare_have_one_table_whose_outages_are_those_of_th
         if row["values"]["no_answers_ms"]:
             timeout, length = row["settings"][PATHS[2]], row["texts"]["no_answers_ms"].split(" (")[0]
             assert re.search(rf"{re.escape(timeout)} +no answers for {length}", cells)
+
+
+def test_a_table_without_cells_names_the_faults_and_has_the_share_of_slow_requests(tmp_path, command):
+    chaos = [{"at": "2s", "for": "1s", "slow_fsync": {"nodes": "all", "time": "40ms"}}]
+    file = experiment(chaos=chaos, matrix={"cluster.fsync": ["1ms", "2ms", "3ms", "4ms", "5ms"]})
+    runs = command("run", write(tmp_path, file), "--jobs", 1, "--json").document["runs"]
+    table = command("compare", "--json").document["table"]
+    for run, row in zip(runs, table["rows"], strict=True):
+        slow = sum(harm["count"] for harm in run["harms"] if harm["kind"] == "slow")
+        assert 0 < row["values"]["slow_share"] == slow / run["metrics"]["operations"]
+    assert "whole runs, under slow fsync at all servers" in table["notes"]
+
+
+def test_group_by_shows_no_setting_that_differs_only_within_a_side(tmp_path, command):
+    for nodes, fsyncs in ((3, "1ms,2ms,4ms"), (1, "1ms,4ms")):
+        file = write(tmp_path, experiment(nodes=nodes))
+        command("sweep", file, "--over", f"cluster.fsync={fsyncs}", "--seeds", 1, "--jobs", 1)
+    table = command("compare", "--since", "1d", "--group-by", "cluster.fsync", "--json").document["table"]
+    assert (table["settings"], len(table["rows"])) == (["cluster.fsync"], 5)
 
 
 def runs_of(row, document):

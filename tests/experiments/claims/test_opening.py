@@ -33,7 +33,9 @@ def run():
     def made(variant, value=None, **checks):
         verdicts = {name: SimpleNamespace(valid=valid) for name, valid in checks.items()}
         metrics = {} if value is None else {METRIC: value}
-        return replace(plan, variant=variant), SimpleNamespace(metrics=metrics, too_small=False, verdicts=verdicts)
+        return replace(plan, variant=variant), SimpleNamespace(
+            metrics=metrics, too_small=False, verdicts=verdicts, lost_clients=()
+        )
 
     return made
 
