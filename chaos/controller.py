@@ -114,7 +114,7 @@ class Controller(Director):
         self._waiting: dict[Heal, FaultSkipped] = {}  # of the steps that wait for a sync or a call, if none comes
         self._have_waited: set[str] = set()  # the keys of such steps
         self._staying: set[int] = set()  # injections whose effects outlast the run
-        self._keeping_calm: set[int] = set()  # injections that leave `calm_since_ns` as it is
+        self._keeping_calm: set[int] = set()  # injections whose end leaves `calm_since_ns` as it is
         self._calm_since_ns = 0
         self._commands: dict[int, CommandGiven] = {}  # injection -> the operator's command that it sent
 
@@ -184,6 +184,8 @@ class Controller(Director):
             self._control.drains.observe(node, event)
             if self._voters and isinstance(event, voters.OBSERVED):
                 self._voters.observe(node, event)
+            if isinstance(event, NodeStarted) and event.incarnation and node in self._control.topology.servers:
+                self._calm_since_ns = self._control.now_ns
         if self._final is not None:
             self._final.observe(node, event)
         if self._rotation is not None and (keyspace := self._rotation.observe(node, event)):

@@ -46,7 +46,10 @@ class Director:
 
     @property
     def calm_since_ns(self) -> int:
-        """When the last fault ended that may keep a server from becoming ready. A rollout is no such fault."""
+        """When a fault last ended, or a step last started a server. Until then a server may lack what it needs.
+
+        A rollout counts only by its starts, since it may last only because it waits for a server that is stuck.
+        """
         return 0
 
     @property

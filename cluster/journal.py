@@ -90,9 +90,15 @@ class NodeReady(Event, frozen=True):
 
 
 class RestartAwaited(Event, frozen=True):
-    """The real server was still restarting at the run's end, so the run has waited until it was ready or late."""
+    """After its end the run has waited for restarts. This real server was one of them, or has exited meanwhile."""
 
-    is_ready: bool  # if not, `ServerNotReady` follows
+    is_ready: bool  # whether it became ready in time; if not, `ServerNotReady` or `ProcessExited` follows
+
+
+class CalmReached(Event, frozen=True):
+    """The run has ended, and no step has kept a real server from becoming ready since this time. Since defaults 7."""
+
+    since_ns: int
 
 
 class DiskFailed(Event, frozen=True):
@@ -326,7 +332,14 @@ class FinalState(Event, frozen=True):
     left_out: tuple[tuple[str, str], ...] = ()  # name, and why
 
 
-OUTSIDE_DIGEST: tuple[type[Event], ...] = (Unanswered, Saturated, ExitedAfterError, RedirectedBy, DiskCallAffected)
+OUTSIDE_DIGEST: tuple[type[Event], ...] = (
+    Unanswered,
+    Saturated,
+    ExitedAfterError,
+    RedirectedBy,
+    DiskCallAffected,
+    CalmReached,
+)
 """Events that only explain a run. Earlier releases lack them, so digests and flight records leave them out."""
 _TAGS_OUTSIDE_DIGEST = [kind.__name__.encode() for kind in OUTSIDE_DIGEST]
 

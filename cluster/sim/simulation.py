@@ -44,7 +44,7 @@ class Simulator:
         self._phase_end_ns = setup.warm_up_ns if has_warm_up else setup.duration_ns
         self._is_stopped = False  # the director has ended the workload early
         self._is_released = False
-        self._awaits_restarts = setup.awaits_restarts  # False once it has, or if the run has failed or is interrupted
+        self._is_past_restart_wait = False  # it has waited, or won't since the run has failed or is interrupted
         self.is_before_steps = False  # nothing has happened yet at `loop.now_ns`
         self.steps = 0  # calls of `step`
         self.order = loop.order  # also after its end
@@ -69,7 +69,7 @@ class Simulator:
         for node in nodes:
             loop.start(node)
         if cluster is not None and cluster.has_failed:
-            loop.notes, self._awaits_restarts = cluster.notes, False
+            loop.notes, self._is_past_restart_wait = cluster.notes, True
             self.end_workload()
             self._stop()
         if loop.order is not None:
@@ -107,7 +107,7 @@ class Simulator:
                 self._await_restarts()  # here, where an interrupt can end the wait
                 self.loop.interrupts.look()
             except KeyboardInterrupt:
-                interrupted, self._awaits_restarts = True, False
+                interrupted = self._is_past_restart_wait = True
             finally:
                 self.end_workload()
         self._end_phase()
@@ -214,9 +214,9 @@ class Simulator:
     def _await_restarts(self) -> None:
         """After the drain, let real servers go on until those that are still restarting are ready or late."""
         loop, director = self.loop, self._director
-        if loop.virtual_cluster is None or not self._awaits_restarts:
+        if loop.virtual_cluster is None or not loop.setup.awaits_restarts or self._is_past_restart_wait:
             return
-        self._awaits_restarts = False
+        self._is_past_restart_wait = True
         director.end_schedule()
         members = (server for server in loop.setup.topology.servers if not self._control.is_left_out(server))
         with loop.unrecorded():

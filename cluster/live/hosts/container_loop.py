@@ -47,7 +47,7 @@ class ContainerLoop(HostLoop):
         self._readable: list[int] | None = None  # the result of this turn's wait, if it had one
         self._resets: list[LinkRule] = []
         self._reset_counts: Counter[int] = Counter()  # answered segments that are not recorded yet, by fault
-        self._restart_wait = RestartWait(self.setup, {}, calm_since_ns=0)
+        self._restart_wait = RestartWait(self.setup, lambda node_id: self._hosted[node_id].is_serving())
         self._ended_ns: int | None = None  # when that wait began
         self._muted_journals = ExitStack()
         self._data = self.folder.absolute() / data_folder.FOLDER
@@ -108,9 +108,8 @@ class ContainerLoop(HostLoop):
             self._hosted[node_id].close()
 
     def await_restarts(self, servers: tuple[NodeId, ...], calm_since_ns: int) -> None:
-        restarted = (node for node in self._up_nodes() if node.id in servers and node.is_restart)
-        restarts_ns = {node.id: node.container.started_ns - self.origin_ns for node in restarted if node.is_starting()}
-        self._restart_wait = RestartWait(self.setup, restarts_ns, calm_since_ns=calm_since_ns)
+        up = (node.id for node in self._up_nodes() if node.id in servers)
+        self._restart_wait.begin(up, calm_since_ns=calm_since_ns)
         self._ended_ns = self.now_ns
         self._record_traffic()
         self._muted_journals.enter_context(self._journal.muted())
@@ -125,7 +124,7 @@ class ContainerLoop(HostLoop):
         self._record_traffic()  # into the muted journal, so that the last record lacks the traffic of the wait
         self._muted_journals.close()
         self.now_ns = ended_ns
-        for node_id, outcome in self._restart_wait.outcomes.items():
+        for node_id, outcome in self._restart_wait.outcomes():
             self.publish(node_id, outcome)
 
     def _end(self) -> None:
@@ -161,6 +160,7 @@ class ContainerLoop(HostLoop):
     def start(self, node_id: NodeId, image: Stored | None = None, incarnation: int | None = None) -> None:
         if not (node := self._node(node_id)).is_up():
             node.start(is_restart=True)
+            self._restart_wait.on_restart(node_id, self.now_ns, is_by_step=True)
         super().start(node_id, image, incarnation)
         actor, progress = self._attach(node), self._boot.progress
         for report in (*progress.outside.pop(node_id, ()), *progress.reports.pop(node_id, ())):
@@ -172,13 +172,14 @@ class ContainerLoop(HostLoop):
         actor = self.nodes[node.id].actor
         assert isinstance(actor, ContainerActor)
         actor.container, actor.restart_container = node.container, partial(self._restart_exited, node)
-        node.container.on_exit = partial(self._stop_after_injected_error, node)
+        node.container.on_exit = partial(self._on_exit, node)
         self._apply_resets(node)
         self._polled = None
         return actor
 
     def _restart_exited(self, node: HostedNode) -> bool:
         if has_restarted := node.restart_exited():
+            self._restart_wait.on_restart(node.id, self.now_ns, is_by_step=False)
             self._attach(node)
         return has_restarted
 
@@ -231,6 +232,11 @@ class ContainerLoop(HostLoop):
 
     def is_syncing(self, node_id: NodeId) -> bool:
         return node_id in self.nodes and self._hosted[node_id].hooks.is_syncing()
+
+    def _on_exit(self, node: HostedNode, exited: Exited) -> bool:
+        if not (is_explained := self._stop_after_injected_error(node, exited)):
+            self._restart_wait.on_exit(node.id, exited, self.now_ns)
+        return is_explained
 
     def _stop_after_injected_error(self, node: HostedNode, exited: Exited) -> bool:
         driven = self.nodes[node.id]
@@ -293,7 +299,7 @@ class ContainerLoop(HostLoop):
         self._readable = None
         self.now_ns = time.monotonic_ns() - self.origin_ns
         if self.is_awaiting_restarts():
-            self._restart_wait.update(self.now_ns, lambda node_id: self._hosted[node_id].container.is_ready)
+            self._restart_wait.update(self.now_ns)
         for descriptor in readable:
             if descriptor in descriptors:
                 node_id, timer = descriptors[descriptor]

@@ -74,6 +74,10 @@ class HostedNode:
         """Whether it has its processes, paused or not."""
         return self.state in (State.UP, State.PAUSED)
 
+    def is_serving(self) -> bool:
+        """Whether its server has become ready, and still runs."""
+        return self.container.is_ready and not self.container.has_exited
+
     def is_starting(self) -> bool:
         """Whether its server runs, and has not become ready yet."""
         return not (self.container.is_ready or self.container.has_exited)

@@ -54,7 +54,7 @@ class VirtualCluster:
         self._boot = Boot(loop.setup, self._start_first, self._restart_exited)
         self._steppers = ExitStack()
         self._restarted: set[NodeId] = set()
-        self._restart_wait = RestartWait(loop.setup, {}, calm_since_ns=0)
+        self._restart_wait = RestartWait(loop.setup, lambda node: self.containers[node].is_serving())
         self._killed: set[NodeId] = set()  # down, but not silent
         self._with_network: set[int] = set()  # the numbers of commands that may use the network of a node that is down
         self._wakes_ns: dict[NodeId, int] = {}  # the next CONTAINER entry of each node
@@ -113,22 +113,18 @@ class VirtualCluster:
 
     def await_restarts(self, servers: Iterable[NodeId], *, calm_since_ns: int) -> Iterator[int]:
         """Wait for those of these servers that are still restarting. Yields the times up to which the loop must run."""
-        loop, containers = self._loop, self.containers
-        restarted = (node for node in servers if node in self._restarted and node in loop.nodes)
-        restarts_ns = {
-            node: loop.now_ns - containers[node].age_ns() for node in restarted if containers[node].is_starting()
-        }
-        wait = self._restart_wait = RestartWait(self._setup, restarts_ns, calm_since_ns=calm_since_ns)
+        loop, wait = self._loop, self._restart_wait
+        wait.begin((node for node in servers if node in loop.nodes), calm_since_ns=calm_since_ns)
         while True:
-            wait.update(loop.now_ns, lambda node: containers[node].agent.is_ready)
+            wait.update(loop.now_ns)
             if not wait.deadlines_ns:
                 return
             yield min(loop.now_ns + UPDATE_EVERY_NS, *wait.deadlines_ns.values())
 
     def record_unready(self) -> None:
         """Record the servers that are up, but have not become ready in time."""
-        for node, outcome in sorted(self._restart_wait.outcomes.items()):
-            self._loop.publish(node, outcome)
+        for node, outcome in self._restart_wait.outcomes():
+            self._loop.publish_aside(node, outcome)
         for node in sorted(self._loop.nodes.keys() & self._setup.topology.servers):
             container = self.containers[node]
             event = self._boot.progress.not_ready(
@@ -163,17 +159,18 @@ class VirtualCluster:
         assert isinstance(node.actor, ContainerActor)
         node.actor.container = container = self.containers[node.id]
         container.on_change = partial(self._schedule, node.id)
-        container.on_exit = partial(self._stop_after_injected_error, node)
+        container.on_exit = partial(self._on_exit, node)
         node.actor.restart_container = partial(self._restart_exited, node.id)
         if node.incarnation:
-            self._start_again(node.id)
+            self._start_again(node.id, is_by_step=True)
         node.actor.on_reports()  # a fault at time 0 needs the roles from the boot
         node.carry_out()
         self._schedule(node.id)
 
-    def _start_again(self, node: NodeId) -> None:
+    def _start_again(self, node: NodeId, *, is_by_step: bool) -> None:
         container = self.containers[node]
         self._restarted.add(node)
+        self._restart_wait.on_restart(node, self._loop.now_ns, is_by_step=is_by_step)
         self.transcript.add_restart(node, self._loop.now_ns)
         for event in evict_failed_blocks(container.disk.model, name=container.name):
             self._loop.publish(node, event)
@@ -186,7 +183,7 @@ class VirtualCluster:
         if node in self.failpoints:
             self.failpoints[node].on_kill()
         container.kill(is_silent=False)
-        self._start_again(node)
+        self._start_again(node, is_by_step=False)
         container.on_change()
         return True
 
@@ -212,6 +209,11 @@ class VirtualCluster:
         if request.has_network:
             self._with_network.add(request.number)
         self.containers[node].execute(request.number, request.command, request.timeout_ns / SECOND)
+
+    def _on_exit(self, node: DrivenNode, exited: Exited) -> bool:
+        if not (is_explained := self._stop_after_injected_error(node, exited)):
+            self._restart_wait.on_exit(node.id, exited, self._loop.now_ns)
+        return is_explained
 
     def _stop_after_injected_error(self, node: DrivenNode, exited: Exited) -> bool:
         container = self.containers[node.id]

@@ -124,6 +124,10 @@ class VirtualContainer:
         if self.settings.strict_files:
             self._emulate(lambda _: clear_run(self.stepper.root, (*OWN_IN_RUN, *self.stepper.mounts)))
 
+    def is_serving(self) -> bool:
+        """Whether its server has become ready, and still runs."""
+        return self.agent.is_ready and not self.has_exited
+
     def is_starting(self) -> bool:
         """Whether its server runs, and has not become ready yet."""
         return not (self.agent.is_ready or self.has_exited)

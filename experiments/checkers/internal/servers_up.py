@@ -7,7 +7,7 @@ from itertools import chain
 
 from splitbrain.actors.programs.lines import ProgramFailed, ProgramReady
 from splitbrain.actors.real.events import ProcessExited, ServerNotReady, StopAllowed
-from splitbrain.cluster.journal import NodeStarted, RestartAwaited
+from splitbrain.cluster.journal import CalmReached, NodeStarted, RestartAwaited
 from splitbrain.cluster.processes.logs import crash_cause
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.internal.echoes import missing_echoes
@@ -29,13 +29,15 @@ def servers_up(run: Recording) -> Verdict:
     """Every real server becomes ready, and none of its commands exits unless a fault kills it.
 
     This check is always on for real servers. A server must be ready within `ready_within` before the run. After a
-    restart it must be ready at the run's end, or else within `restart_within` of the restart or of the end of the last
-    fault, whichever is later. The run waits that long. A rollout does not count as a fault here. Exempt are removed
-    servers, those with files that `bit_rot` has damaged, and those that a `command` may have stopped.
+    restart it must be ready at the run's end, or else within `restart_within` of the restart or of the time at which
+    the run became calm, whichever is later. The run waits that long, and a server without `restart` must not exit
+    meanwhile. A run is calm once its last fault has ended and no step starts a server any more; a rollout counts only
+    by its starts. Exempt are removed servers, those with files that `bit_rot` has damaged, and those that a `command`
+    may have stopped.
 
-    A server with `restart` may exit. It fails the check if it was restarted after the last fault had ended and exited
-    again with a status other than 0. It still passes if a later start ends with status 0, or becomes ready and lasts
-    twice as long as any that failed.
+    A server with `restart` may exit, but further restarts give it no more time to become ready. It also fails the check
+    if it was restarted after the run had become calm and exited again with a status other than 0. It still passes if a
+    later start ends with status 0, or becomes ready and lasts twice as long as any that failed.
 
     It is always on for programs too, which must also follow the protocol and cause no message storm. Under the workload
     `echo`, they must answer each request that no fault has affected.
@@ -62,10 +64,10 @@ def _violations(run: Recording) -> Iterator[Violation]:
     yield from _program_failures(run, is_proven=True)
     yield from missing_echoes(run)
     whole = run.whole or run
-    calm_ns = max(map(run.fault_end_ns, (fault for fault in run.faults if not fault.traits.is_momentary)), default=0)
     has_begun = any(start.node in whole.topology.clients for start in of_kinds(whole.events, NodeStarted))
     excused, allowances = excused_failures(run), list(of_kinds(run.events, StopAllowed))
-    awaited = {observed.node for observed in of_kinds(run.events, RestartAwaited)}  # none before defaults 7
+    awaited_ns = {seen.node: seen.time_ns for seen in of_kinds(run.events, RestartAwaited)}  # none before defaults 7
+    calm_ns, healed_ns = _calm_since_ns(run), _last_heal_ns(run)
     for server in restarted_exits(run).values():
         # Before the run, repeated exits fail a server with any status.
         has_failed_start = not has_begun and not server.is_ready and server.restart_ns is not None
@@ -76,9 +78,12 @@ def _violations(run: Recording) -> Iterator[Violation]:
             continue
         name, event = run.topology.name(observed.node), observed.event
         if isinstance(event, ProcessExited):
-            broken, text = KEEP_RUNNING, _exit_text(event, observed.time_ns if has_begun else None)
+            when = f"at {observed.time_ns / 1e9:.1f} s" if has_begun else "before the run"
+            if observed.time_ns == awaited_ns.get(observed.node):
+                when = "during the wait for restarts"
+            broken, text = KEEP_RUNNING, _exit_text(event, when)
         elif isinstance(event, ServerNotReady) and (
-            not event.is_restart or observed.node in awaited or observed.time_ns - calm_ns >= event.limit_ns
+            not event.is_restart or observed.node in awaited_ns or observed.time_ns - healed_ns >= event.limit_ns
         ):
             broken, text = "servers become ready", _not_ready_text(event)
         else:
@@ -89,6 +94,16 @@ def _violations(run: Recording) -> Iterator[Violation]:
         causes = (printable(crash_cause(event.log, event.status)),) if isinstance(event, ProcessExited) else ()
         text = printable(f"{name} {text} {log}")
         yield Violation(property=broken, text=text, values=causes, nodes=(name,), time_ns=observed.time_ns)
+
+
+def _calm_since_ns(run: Recording) -> int:
+    """The run's `Director.calm_since_ns`. Runs before defaults 7 lack it, and count a whole rollout as a fault."""
+    recorded = (seen.event for seen in of_kinds(run.events, CalmReached))
+    return next((event.since_ns for event in recorded if isinstance(event, CalmReached)), _last_heal_ns(run))
+
+
+def _last_heal_ns(run: Recording) -> int:
+    return max((run.fault_end_ns(fault) for fault in run.faults if not fault.traits.is_momentary), default=0)
 
 
 def _program_failures(run: Recording, *, is_proven: bool) -> Iterator[Violation]:
@@ -112,13 +127,12 @@ def _doubts_of_programs(run: Recording) -> Iterator[str]:
             )
 
 
-def _exit_text(event: ProcessExited, time_ns: int | None) -> str:
+def _exit_text(event: ProcessExited, when: str) -> str:
     command = " ".join(event.command.split())
     command = command if len(command) <= COMMAND_CHARACTERS else f"{command[:COMMAND_CHARACTERS]}..."
     how = f"exited with status {event.status}"
     with suppress(ValueError):
         how = f"was killed by {signal.Signals(-event.status).name}"
-    when = "before the run" if time_ns is None else f"at {time_ns / 1e9:.1f} s"
     return f"ended {when}: `{command}` {how}.{'' if event.status else FOREGROUND}"
 
 

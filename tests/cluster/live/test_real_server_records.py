@@ -13,7 +13,7 @@ from support.shell_servers import CLIENT
 from support.waiting import until
 
 from splitbrain.actors.real.container import RunShell
-from splitbrain.actors.real.events import Answering, ServerNotReady, ShellEnded
+from splitbrain.actors.real.events import Answering, ProcessExited, ServerNotReady, ShellEnded
 from splitbrain.actors.settings import MS, SECOND
 from splitbrain.cluster.journal import DiskCallAffected, NodeStarted, RestartAwaited
 from splitbrain.cluster.journal_reader import read_journal
@@ -88,6 +88,20 @@ def test_the_wait_for_a_restart_records_only_its_outcome(tmp_path, comes_back, r
     assert RestartAwaited(comes_back) in run.events
     assert {Answering, ServerNotReady} & set(map(type, run.events)) == (set() if comes_back else {ServerNotReady})
     assert max(entry.time_ns for entry in run.entries) < waiting_ns
+
+
+@pytest.mark.parametrize(("settings", "outcome"), [({}, ProcessExited), ({"restart": "50ms"}, ServerNotReady)])
+def test_an_exit_ends_the_wait_unless_the_server_restarts(tmp_path, settings, outcome):
+    command = "until [ -e go ]; do sleep 0.01; done; exit 1"
+    with hosted(tmp_path, run=command, restart_within="1s" if settings else "10min", **settings) as run:
+        run.host.crash_nodes((0,))
+        run.host.start_nodes({0: 1})
+        until(lambda: run.seen.count(NodeStarted) == 2, "the restart")
+        run.host.await_restarts((0,), 0)
+        run.host.deliver((0,), RunShell(1, "touch go", 60 * SECOND, has_network=False))
+        run.host._catch_up()
+        until(lambda: not run.host.is_awaiting_restarts(), "the end of the wait")
+    assert {ProcessExited, ServerNotReady} & set(map(type, run.events)) == {outcome}
 
 
 @pytest.mark.parametrize("syncs", [True, False])
