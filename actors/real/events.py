@@ -57,7 +57,10 @@ class Logged(Event, frozen=True):
 
 
 class FsyncFaultMissed(Event, frozen=True):
-    """An fsync fault has ended without effect, because the emitting server made no sync call meanwhile."""
+    """An fsync fault has ended without effect, because the emitting server made no sync call meanwhile.
+
+    `DiskCallAffected` has replaced it. It remains for digests, which include it, and to read the runs of releases.
+    """
 
     fault: str
 

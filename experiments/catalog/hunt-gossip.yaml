@@ -18,7 +18,7 @@ chaos: # once each, and early; a hunt draws when and how often
   - {at: 1s, loss: {nodes: random, share: 30%}, for: 1s}
   - {at: 1s, duplicate: {nodes: random, share: 30%}, for: 1s}
   - {at: 1s, reorder: {nodes: random, share: 30%, time: 50ms}, for: 1s}
-  - {at: 1s, slow_fsync: {nodes: random, time: 20ms}, for: 1s}
+  - {at: 1s, slow_fsync: {nodes: random, time: 20ms}, for: 1s, allow_empty: true}
   - {at: 1s, pause: {nodes: random}, for: 200ms}
   - {at: 1s, surge: {factor: 3}, for: 500ms}
   - {at: 1s, bounded_inbox: {nodes: random, messages: 2, time: 20ms}, for: 1s}

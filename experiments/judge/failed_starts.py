@@ -1,11 +1,22 @@
 """Finds the real servers that did not start or did not come back. No longer run helps a step that waits for one."""
 
-from collections.abc import Iterable
+from collections.abc import Mapping
+from typing import TypeAlias
 
 from splitbrain.actors.message import NodeId
-from splitbrain.actors.real.events import ProcessExited, ProcessRestarted, RestartScheduled, ServerNotReady
-from splitbrain.cluster.journal import NodeStarted
+from splitbrain.actors.real.events import (
+    Answering,
+    ProcessExited,
+    ProcessRestarted,
+    RestartScheduled,
+    ServerNotReady,
+    ServerReady,
+)
+from splitbrain.cluster.journal import NodeStarted, RestartAwaited
 from splitbrain.experiments.recording import Recording, of_kinds
+
+NOT_BACK, EXITED = "did not come back from a restart", "had exited"
+Stuck: TypeAlias = Mapping[NodeId, str]  # a server -> NOT_BACK or EXITED
 
 
 def failed_start(run: Recording) -> str:
@@ -16,23 +27,37 @@ def failed_start(run: Recording) -> str:
     return f"{run.topology.names(sorted(failed))} failed to start"
 
 
-def stuck_servers(run: Recording) -> set[NodeId]:
-    """The servers whose last restart has failed: they are late at the run's end, or have exited for good."""
-    restarted: set[NodeId] = set()
-    stuck: set[NodeId] = set()
-    kinds = NodeStarted, ProcessRestarted, RestartScheduled, ProcessExited, ServerNotReady
-    for observed in of_kinds(run.events, *kinds):
+def stuck_servers(run: Recording) -> Stuck:
+    """The servers that did not come back from their last restart, and those that have exited for good."""
+    restarting: set[NodeId] = set()
+    statuses: dict[NodeId, int] = {}  # of each server's last exit
+    stuck: dict[NodeId, str] = {}
+    starts, ends = (NodeStarted, ProcessRestarted, RestartScheduled), (ProcessExited, ServerNotReady)
+    for observed in of_kinds(run.events, *starts, *ends, Answering, ServerReady, RestartAwaited):
+        node = observed.node
         match observed.event:
-            case NodeStarted(incarnation=0):
-                pass
-            case NodeStarted() | ProcessRestarted() | RestartScheduled():
-                restarted.add(observed.node)
-                stuck.discard(observed.node)
-            case _ if observed.node in restarted:
-                stuck.add(observed.node)
+            case NodeStarted(incarnation=incarnation) if incarnation:
+                restarting.add(node)
+                stuck.pop(node, None)
+            case ProcessRestarted():
+                restarting.add(node)
+            case Answering() | ServerReady() | RestartAwaited(is_ready=True):
+                restarting.discard(node)
+                stuck.pop(node, None)
+            case ProcessExited(status=status):
+                statuses[node] = status
+                stuck[node] = NOT_BACK if node in restarting else EXITED
+            case RestartScheduled() if node not in restarting or statuses[node] == 0:
+                stuck.pop(node, None)  # no restart has failed
+            case ServerNotReady(is_restart=True):
+                stuck[node] = NOT_BACK
     return stuck
 
 
-def why_stuck(run: Recording, servers: Iterable[NodeId]) -> str:
-    """The reason for a step that has waited for some of `stuck_servers`."""
-    return f"{run.topology.names(sorted(servers))} did not come back from a restart"
+def why_stuck(run: Recording, stuck: Stuck) -> str:
+    """The reason for a step that has waited for these of `stuck_servers`."""
+    reasons = []
+    for what in (NOT_BACK, EXITED):
+        if servers := sorted(node for node in stuck if stuck[node] == what):
+            reasons.append(f"{run.topology.names(servers)} {what}")
+    return ", and ".join(reasons)

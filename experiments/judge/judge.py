@@ -78,7 +78,7 @@ def judge_run(
     computed = verdicts_of([name for name in names if name not in known], recording, views)
     verdicts = {name: known[name] if name in known else computed[name] for name in names}
     remedies, client_notes = _client_advice(plan, recording)
-    if (unmet := schedule_verdict(recording, remedies)) is not None:
+    if (unmet := schedule_verdict(recording, remedies, plan)) is not None:
         verdicts[SCHEDULE] = unmet
     lost = lost_clients(recording)
     if (unanswered := _clients_verdict(plan, recording, lost)) is not None:

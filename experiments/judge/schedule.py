@@ -7,14 +7,19 @@ from splitbrain.actors.real.events import ShellStarted
 from splitbrain.experiments.checkers.internal.commands import undone_commands
 from splitbrain.experiments.checkers.verdict import Verdict, first_in_reason
 from splitbrain.experiments.checkers.violation import Violation
+from splitbrain.experiments.judge.built_in_steps import has_built_in_steps
+from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.recording import Recording, of_kinds
 
 
-def schedule_verdict(recording: Recording, remedies: Mapping[str, str] = MappingProxyType({})) -> Verdict | None:
+def schedule_verdict(
+    recording: Recording, remedies: Mapping[str, str] = MappingProxyType({}), plan: Plan | None = None
+) -> Verdict | None:
     """The verdict on a schedule that was not carried out as written, so that the run did not test what it should.
 
     Args:
         remedies: by the key of a step, where there is a better one than to allow its failure.
+        plan: if its steps are built in, the user can't allow their failure.
 
     Returns: unknown, with the first such step and the remedy; None if all steps ran or were allowed to fail.
     """
@@ -34,8 +39,10 @@ def schedule_verdict(recording: Recording, remedies: Mapping[str, str] = Mapping
         return None
     more = f", and {len(violations) - 1} more" if len(violations) > 1 else ""
     time = "give it time, or, " if undone else ""
-    remedy = (remedies.get(missed[0].key) if missed else None) or f"{time}if that may be, say allow_empty: true"
-    reason = f"{violations[0].text}{more}; {remedy}"
+    remedy = remedies.get(missed[0].key) if missed else None
+    if not remedy and not (plan and has_built_in_steps(plan)):
+        remedy = f"{time}if that may be, say allow_empty: true"
+    reason = f"{violations[0].text}{more}" + (f"; {remedy}" if remedy else "")
     return Verdict(valid="unknown", checked=len(violations), reason=reason, violations=first_in_reason(violations))
 
 

@@ -9,13 +9,15 @@ from splitbrain.actors.real.events import ShellStarted
 from splitbrain.actors.settings import SECOND
 from splitbrain.cluster.journal import CommandGiven, FaultSkipped, NodeStopped
 from splitbrain.experiments.checkers.internal.commands import undone_commands
-from splitbrain.experiments.judge.failed_starts import why_stuck
+from splitbrain.experiments.judge.failed_starts import Stuck, why_stuck
 from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan.abilities import kind_of
 from splitbrain.experiments.recording import FaultRecord, Recording, of_kinds
 from splitbrain.experiments.recording.fault_hits import Hit
 from splitbrain.experiments.store.summary import StepOutcome
 
 ALLOW = "if that may be, write allow_empty: true"
+BLOCK_ALL_WRITES = "write read_only, which blocks all writes, or else allow_empty: true"
 END_EARLIER = "end the earlier fault sooner, with for"
 DISK_CALLS = {
     "disk_full": "write that needs more space",
@@ -61,26 +63,28 @@ def longer_run(plan: Plan, needed_ns: int | None = None) -> str:
 
 
 def of_injections(
-    plan: Plan, recording: Recording, hits: Sequence[Hit], settings: SettingsByKey, *, stuck: set[int]
+    plan: Plan, recording: Recording, hits: Sequence[Hit], settings: SettingsByKey, *, stuck: Stuck
 ) -> dict[int, Shortfall]:
     """By the number of the injection. Of several findings, the later one in this function counts.
 
     Args:
         stuck: the run's `stuck_servers`.
     """
-    idle = chain(_of_hits(hits, recording), _of_stops(recording, settings))
+    idle = chain(_of_hits(plan, recording, hits), _of_stops(recording, settings))
     unfinished = chain(_of_rollouts(plan, recording, settings, stuck), _of_commands(plan, recording))
     return dict(chain(idle, unfinished, _of_shells(recording)))
 
 
-def _of_hits(hits: Sequence[Hit], recording: Recording) -> ByInjection:
+def _of_hits(plan: Plan, recording: Recording, hits: Sequence[Hit]) -> ByInjection:
     """Faults that met nothing. A disk fault then tests nothing, whereas a design has survived an unused link's cut."""
     for hit in hits:
         fault = hit.fault
         if hit.unaffected:
             why = f"no effect on {recording.topology.names(hit.unaffected)}, which made no {DISK_CALLS[fault.fault]}"
             if hit.nothing:
-                yield fault.number, Shortfall("hit nobody", fault.injected_ns, why, ALLOW)
+                spares_saves = fault.fault == "disk_full" and not kind_of(plan).has_containers
+                remedy = BLOCK_ALL_WRITES if spares_saves else ALLOW
+                yield fault.number, Shortfall("hit nobody", fault.injected_ns, why, remedy)
             else:
                 yield fault.number, Shortfall("injected", fault.injected_ns, why)
         elif hit.nothing:
@@ -100,7 +104,7 @@ def _of_stops(recording: Recording, settings: SettingsByKey) -> ByInjection:
                 down_until_ns[node] = max(down_until_ns[node], recording.fault_end_ns(fault))
 
 
-def _of_rollouts(plan: Plan, recording: Recording, settings: SettingsByKey, stuck: set[int]) -> ByInjection:
+def _of_rollouts(plan: Plan, recording: Recording, settings: SettingsByKey, stuck: Stuck) -> ByInjection:
     """Rollouts that ended before the turn of their last server."""
     for fault in recording.faults:
         if (reached := recording.restarted_by(fault)) is not None and reached != fault.nodes:
@@ -108,7 +112,7 @@ def _of_rollouts(plan: Plan, recording: Recording, settings: SettingsByKey, stuc
             why = f"it restarted {len(reached):,} of {len(fault.nodes):,} servers"
             down = _down_at_end(fault, recording)
             names = recording.topology.names(sorted(down))
-            if awaited := stuck.intersection(reached):
+            if awaited := awaited_by(fault, recording, settings.get(fault.key, {}), stuck):
                 yield fault.number, Shortfall("skipped", fault.injected_ns, f"{why}; {why_stuck(recording, awaited)}")
             elif down and _is_stalled(fault, recording, settings.get(fault.key, {})):
                 why += f", and waited for {names} to come back"
@@ -124,6 +128,14 @@ def _of_rollouts(plan: Plan, recording: Recording, settings: SettingsByKey, stuc
                 yield fault.number, Shortfall("never reached", fault.injected_ns, why, remedy)
             else:
                 yield fault.number, Shortfall("skipped", fault.injected_ns, why, "write a longer for, or fewer nodes")
+
+
+def awaited_by(fault: FaultRecord, recording: Recording, settings: Mapping[str, Any], stuck: Stuck) -> Stuck:
+    """Those of the stuck servers for which a rollout waited at its end; none for any other fault."""
+    if not stuck or not (reached := recording.restarted_by(fault)):
+        return {}
+    awaited = reached if _is_stalled(fault, recording, settings) else reached[-1:]
+    return {node: stuck[node] for node in awaited if node in stuck}
 
 
 def _down_at_end(rollout: FaultRecord, recording: Recording) -> set[int]:

@@ -10,7 +10,7 @@ least once, so the run's end may cut off its last round. A step that chance deci
 """
 
 from collections import defaultdict
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any, NamedTuple
 
 from msgspec.structs import asdict, replace
@@ -19,8 +19,17 @@ from splitbrain.chaos.harmless import Design, why_harmless
 from splitbrain.chaos.schedule import Step, built_in_fault, every_step
 from splitbrain.cluster.fabric_table import FABRIC_TABLE
 from splitbrain.cluster.journal import FaultSkipped, RunStopped
-from splitbrain.experiments.judge.failed_starts import failed_start, stuck_servers, why_stuck
-from splitbrain.experiments.judge.shortfalls import Shortfall, longer_run, of_injections, of_skip
+from splitbrain.experiments.judge.built_in_steps import has_built_in_steps
+from splitbrain.experiments.judge.failed_starts import NOT_BACK, Stuck, failed_start, stuck_servers, why_stuck
+from splitbrain.experiments.judge.shortfalls import (
+    ALLOW,
+    SettingsByKey,
+    Shortfall,
+    awaited_by,
+    longer_run,
+    of_injections,
+    of_skip,
+)
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import system_in_plan, workloads_of
 from splitbrain.experiments.plurals import counted
@@ -73,13 +82,16 @@ def step_records(plan: Plan, recording: Recording, hits: Sequence[Hit]) -> tuple
     missed = {number for number, found in shortfalls.items() if found.outcome != "injected"}
     injected_tops = {steps[key].keys[0] for key in steps for fault in faults[key] if fault.number not in missed}
     remedies = role_remedies(plan, recording)
+    awaited = _awaited_by_steps(plan, recording, settings, stuck) if stuck else {}
     for key, written in steps.items():
         injections = [shortfalls.get(fault.number) for fault in faults[key]]
         may_skip = written.is_at_random_times and written.keys[0] in injected_tops
-        unreached = _unreached(written, skips, plan, recording, stuck=stuck)
+        unreached = _unreached(written, skips, plan, recording, awaited=awaited.get(key))
         record = _record(written, injections, skips[key], unreached, may_skip=may_skip)
         if remedy := remedies.get(written.keys[0]) or remedies.get(key):
             record = replace(record, remedy=remedy)
+        if record.remedy == ALLOW and has_built_in_steps(plan):
+            record = replace(record, remedy="")
         records.append(_unless_harmless(record, written.step, settings.get(key, {}), design))
     return tuple(records)
 
@@ -143,9 +155,9 @@ def _unreached(
     plan: Plan,
     recording: Recording,
     *,
-    stuck: Collection[int] = (),
+    awaited: Stuck | None = None,
 ) -> Shortfall:
-    """Why a step's turn did not come, if it did not. `stuck` has the run's `stuck_servers`."""
+    """Why a step's turn did not come, if it did not. `awaited` has the stuck servers for which it has waited."""
     at_ns = written.step.at_ns if written.repeats == 1 else None
     if why := failed_start(recording):
         return Shortfall("never reached", at_ns, why)
@@ -157,12 +169,45 @@ def _unreached(
         return Shortfall("never reached", at_ns, "the run was stopped before its turn")
     if written.is_by_chance:
         return Shortfall("never reached", at_ns, "it was not drawn before the run ended")
-    if stuck and (written.top.at_ns or 0) < plan.duration_ns:
-        return Shortfall("never reached", at_ns, why_stuck(recording, stuck))
+    if awaited and (written.top.at_ns or 0) < plan.duration_ns:
+        return Shortfall("never reached", at_ns, why_stuck(recording, awaited))
     if written.top.when and (rounds := written.top.count or 1) > 1:
         why = f"the run ended before {counted(rounds, 'round')} of when: {written.top.when}"
         return Shortfall("never reached", None, why, "write a lower count, or allow_empty: true beside the fault")
     return Shortfall("never reached", at_ns, "the run ended before its turn", longer_run(plan))
+
+
+def _awaited_by_steps(plan: Plan, recording: Recording, settings: SettingsByKey, stuck: Stuck) -> dict[str, Stuck]:
+    """By key, the stuck servers for which a step waited at the run's end, itself or behind other steps."""
+    steps = {written.keys[-1]: written for written in _written(plan)}
+    awaited: dict[str, Stuck] = {}
+    for fault in recording.faults:
+        is_unfinished = recording.fault_end_ns(fault) >= recording.asked_until_ns
+        if is_unfinished and (servers := awaited_by(fault, recording, settings.get(fault.key, {}), stuck)):
+            awaited[fault.key] = servers
+    begun = {fault.key for fault in recording.faults} | {skip.key for skip in recording.skipped}
+    for key, written in steps.items():
+        is_due = written.step.at_ns is not None and written.step.at_ns < plan.duration_ns
+        if is_due and written.step.fault and key not in begun:  # a fault may wait until no server is starting
+            awaited[key] = {node: what for node, what in stuck.items() if what == NOT_BACK}
+    unvisited = [key for key in awaited if awaited[key]]
+    while unvisited:
+        held = unvisited.pop()
+        for key, written in steps.items():
+            if key not in awaited and _waits_for(written, steps[held], steps):
+                awaited[key] = awaited[held]
+                unvisited.append(key)
+    return awaited
+
+
+def _waits_for(written: Written, other: Written, steps: Mapping[str, Written]) -> bool:
+    """Whether a step can't end before another: it is `after` that one, a block around it, or in a sequence with it."""
+    if written.top.after and written.top.after == other.step.label:
+        return True
+    shared = [key for key in written.keys if key in other.keys]
+    if not shared or shared[-1] == other.keys[-1]:
+        return False
+    return shared[-1] == written.keys[-1] or not steps[shared[-1]].step.together
 
 
 def _settings(step: Step) -> dict[str, Any]:

@@ -41,6 +41,43 @@ def test_a_server_passes_exactly_if_it_is_ready_in_time(tmp_path, schedule, star
 def test_a_server_that_exits_during_the_wait_fails_with_its_last_words(tmp_path):
     verdict = stored(tmp_path, "sleep 3; echo bad page; exit 1", [KILL]).verdicts["servers-up"]
     assert (verdict.valid, verdict.reason.endswith("bad page")) == (False, True)
+    assert verdict.reason.startswith("n1 ended during the wait for restarts")
+
+
+def test_the_wait_for_one_server_sees_the_exit_of_another_and_changes_no_metric(tmp_path):
+    at_restart = "if [ $NAME = n1 ]; then sleep 3; else (sleep 2.5; kill -9 $$) & true; fi"
+    chaos = [KILL | {"kill": ["n1", "n2"], "max_affected": "all"}]
+    old, new = (stored(tmp_path, at_restart, chaos, defaults=number) for number in (6, 7))
+    assert new.verdicts["servers-up"].reason.startswith("n2 ended during the wait for restarts")
+    assert (old.verdicts["servers-up"].valid, old.metrics) == (True, new.metrics)
+
+
+@pytest.mark.parametrize("schedule", ["rollout", "kill under a delay"])
+@pytest.mark.parametrize(("at_restart", "delay"), [("exit 1", "700ms"), ("exit 1", "3s"), ("sleep 1; exit 1", "100ms")])
+def test_a_crash_loop_fails_wherever_the_end_finds_it(tmp_path, schedule, at_restart, delay):
+    run = stored(tmp_path, at_restart, SCHEDULES[schedule][0], {"restart": delay})
+    assert run.verdicts["servers-up"].valid is False
+    steps = run.stored.summary.untested_steps
+    assert [step.why.endswith("n1 did not come back from a restart") for step in steps] == [True] * len(steps)
+
+
+def test_a_crash_loop_that_becomes_ready_fails_during_a_rollout(tmp_path):
+    rollout = {"at": "300ms", "rolling_restart": {"nodes": "all", "down": "200ms", "pause": "9s"}}
+    at_restart, settings = "(sleep 0.5; kill -9 $$) & true", {"restart": "100ms"}
+    runs = (stored(tmp_path, at_restart, [rollout], settings, defaults=number) for number in (6, 7))
+    assert [run.verdicts["servers-up"].valid for run in runs] == [True, False]
+
+
+@pytest.mark.parametrize("at_restart", ["exit 0", "[ -e failed ] || { touch failed; exit 1; }"])
+def test_a_pending_restart_alone_fails_no_server(tmp_path, at_restart):
+    assert stored(tmp_path, at_restart, [KILL], {"restart": "2s"}).verdicts["servers-up"].valid is True
+
+
+def test_a_server_has_its_time_after_a_rollout_has_started_its_peer(tmp_path):
+    """n1 restarts at 0.7 s, and is ready at 5.2 s. The rollout holds n2 down until 2 s."""
+    rollout = {"at": "300ms", "rolling_restart": {"nodes": "n2", "down": "9s"}}
+    chaos = [rollout, KILL | {"at": "500ms", "max_affected": "all"}]
+    assert stored(tmp_path, "[ $NAME = n2 ] || sleep 4.5", chaos).verdicts["servers-up"].valid is True
 
 
 def test_a_server_with_damaged_files_stays_exempt(tmp_path):
@@ -71,6 +108,26 @@ def test_a_server_that_does_not_come_back_is_why_later_steps_did_not_happen(tmp_
     chaos = [ROLLOUT | {"name": "deploy"}, {"after": "deploy", "pause": "n2", "for": "100ms"}]
     steps = stored(tmp_path, at_restart, chaos, **keys).stored.summary.untested_steps
     assert [step.text.endswith("n1 did not come back from a restart") for step in steps] == [True, True]
+
+
+@pytest.mark.parametrize("at_restart", ["sleep 9999", "(sleep 0.8; kill -9 $$) & true"])
+def test_a_step_that_waited_for_no_server_only_needs_a_longer_run(tmp_path, at_restart):
+    late = {"at": "1s", "sequence": [{"wait": "5s"}, {"pause": "n2", "for": "100ms"}]}
+    (step,) = stored(tmp_path, at_restart, [KILL, late]).stored.summary.untested_steps
+    assert "duration" in step.remedy
+
+
+@pytest.mark.parametrize(("block", "has_waited"), [("sequence", True), ("together", False)])
+def test_only_a_step_behind_a_stuck_rollout_has_waited_for_its_server(tmp_path, block, has_waited):
+    late = {"sequence": [{"wait": "5s"}, {"pause": "n2", "for": "100ms"}]}
+    chaos = [{"at": "300ms", block: [{"rolling_restart": ROLLOUT["rolling_restart"]}, late]}]
+    _, pause = stored(tmp_path, "sleep 9999", chaos).stored.summary.untested_steps
+    assert ("did not come back" in pause.why) == has_waited
+
+
+def test_a_server_that_came_back_before_it_exited_is_named_for_its_exit(tmp_path):
+    (step,) = stored(tmp_path, "(sleep 0.8; kill -9 $$) & true", [ROLLOUT]).stored.summary.untested_steps
+    assert step.why.endswith("n1 had exited")
 
 
 def test_a_slow_server_only_needs_a_longer_run(tmp_path):

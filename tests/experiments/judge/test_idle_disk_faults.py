@@ -7,6 +7,7 @@ from msgspec.structs import replace
 from support.requirements import skip_without
 from support.witnessed_run import SERVE, experiment, server, witness
 
+import splitbrain
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.cluster.journal import DISK_CALL_FAULTS, DiskCallAffected
 from splitbrain.cluster.sim.loop import SimLoop
@@ -140,6 +141,19 @@ def test_faults_that_overlap_are_judged_one_by_one(tmp_path, at_ms, untested):
 def test_a_fault_that_misses_some_of_its_servers_is_tested_and_names_them(tmp_path):
     (step,) = steps_of(system=own_system(tmp_path, "save", 1200), chaos=[step_of("slow_fsync", nodes="all")])
     assert step.note == "slow_fsync at 1 s: no effect on n2,n3, which made no sync call"
+
+
+def test_a_full_disk_that_misses_saves_advises_read_only():
+    (step,) = steps_of(system="dynamo", chaos=[step_of("disk_full")])
+    assert step.remedy.startswith("write read_only")
+
+
+@pytest.mark.parametrize(("changes", "is_advised"), [({}, False), ({"disk-stall": [step_of("slow_fsync")]}, True)])
+def test_allow_empty_is_advised_only_for_a_step_that_the_user_wrote(tmp_path, changes, is_advised):
+    file = FILE | {"system": own_system(tmp_path, "none", 0), "scenarios": {"extends": "common", **changes}}
+    run, *_ = splitbrain.run(file, scenario="disk-stall", store=tmp_path).runs
+    (step,) = run.stored.summary.untested_steps
+    assert ("allow_empty" in step.text) == is_advised
 
 
 def test_a_run_of_an_earlier_release_is_not_judged_by_a_record_that_it_lacks(tmp_path):
