@@ -11,7 +11,7 @@ from splitbrain.experiments.metric_titles import title_of
 from splitbrain.experiments.plurals import counted
 
 TOO_SMALL = "the machine was too small to measure performance"
-FEW_REQUESTS = "too few requests to tell who was harmed; raise the workload's `rate`"
+FEW_REQUESTS = "too few requests to tell who was harmed; raise the workload's `rate`, or give it time without faults"
 ONE_SEED = "one seed can't show the noise; run with --repeat 8"
 
 

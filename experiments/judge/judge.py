@@ -10,7 +10,6 @@ import msgspec
 from splitbrain.experiments import expect
 from splitbrain.experiments.checkers.own.errors import check_errors, metric_errors
 from splitbrain.experiments.checkers.verdict import Verdict
-from splitbrain.experiments.judge.failed_final_reads import failed_final_reads_note
 from splitbrain.experiments.judge.lost_clients import loss_text, lost_clients, lost_clients_verdict, why_no_pass
 from splitbrain.experiments.judge.schedule import schedule_verdict
 from splitbrain.experiments.judge.untested import clauses_of, gaps_of, gaps_without_checks, steps_left_out
@@ -91,7 +90,11 @@ def judge_run(
     unnamed = [verdict for name, verdict in verdicts.items() if name not in named]
     is_met = all(line.holds is True for line in expected) and all(verdict.valid is True for verdict in unnamed)
     notes = [*one_client.notes_on(ordinary_operations(recording))]
-    notes += filter(None, (failed_final_reads_note(recording), clients_ran_out(measured)))
+    if recording.final:
+        from splitbrain.experiments.judge.failed_final_reads import failed_final_reads_note  # lazy: few runs have one
+
+        notes += filter(None, [failed_final_reads_note(recording)])
+    notes += filter(None, [clients_ran_out(measured)])
     if failed := [line.text for line in expected if line.holds is False]:
         from splitbrain.experiments.judge.first_election import warm_up_notes  # lazy: most expectations hold
 

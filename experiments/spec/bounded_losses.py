@@ -17,9 +17,7 @@ OTHER_VALUES = (0.0, 1.0, 1e9)  # tried for the other metrics of a line, so that
 
 
 def unprovable_limits(file: ExperimentFile, variant: str | None) -> Iterator[Finding]:
-    """Find limits on the lost writes of a register with final reads. Without those, the run's screen asks for them."""
-    if file.final is None:
-        return
+    """Find limits on the lost writes of a register, in a file that has final reads."""
     for number, line in enumerate(map(expect.parse, file.expect)):
         if line.variants and variant not in line.variants:
             continue

@@ -18,7 +18,6 @@ from splitbrain.experiments.metric_name import MetricName
 from splitbrain.experiments.metrics import SERVICE, metric_definition
 from splitbrain.experiments.near_words import did_you_mean
 from splitbrain.experiments.plurals import counted
-from splitbrain.experiments.spec.bounded_losses import unprovable_limits
 from splitbrain.experiments.spec.client_pools import apportion, given_regions
 from splitbrain.experiments.spec.final_checks import odd_final
 from splitbrain.experiments.spec.fitted import ON, every_step, schedule_of, why_left_out
@@ -78,7 +77,10 @@ def named_warnings(file: ExperimentFile, variant: str | None) -> Iterator[Named]
     yield from Warn.NO_VALUE.of(
         _unknown_labels(file), unknown_phases(file, variant), _metrics_of_other_workloads(file, variant)
     )
-    yield from Warn.LOWER_BOUND.of(unprovable_limits(file, variant))
+    if file.final is not None:
+        from splitbrain.experiments.spec.bounded_losses import unprovable_limits  # lazy: most files have no `final`
+
+        yield from Warn.LOWER_BOUND.of(unprovable_limits(file, variant))
     yield from Warn.UNITS.of(unfitting_units(file))
     for system, servers in zip(systems_of(file).values(), placed(file).values(), strict=True):
         for field, message in system.settings.misfits(len(servers)):

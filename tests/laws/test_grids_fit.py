@@ -1,6 +1,6 @@
-"""Two variants fit 24 lines of 80 columns if any form does, or else 40, apart from what failed, and without a literal.
+"""Two variants fit 29 lines of 80 columns if any form does, or else 45, apart from what failed, and without a literal.
 
-No row is cut from a table. That of twelve variants fits 40 lines, and only it and the curve make their screen longer.
+No row is cut from a table. More variants end in the table of designs, and only the tables make their screen longer.
 """
 
 import io
@@ -21,6 +21,9 @@ from splitbrain.experiments.cli.output import console
 from splitbrain.experiments.cli.screen import print_screen
 from splitbrain.experiments.cli.screen_notes import problem_lines
 from splitbrain.experiments.compare import compare_sides
+from splitbrain.experiments.compare.design_lines import design_lines
+from splitbrain.experiments.compare.design_rows import MOST_WITH_CELLS
+from splitbrain.experiments.compare.design_table import design_table
 from splitbrain.experiments.compare.sides import by_point
 from splitbrain.experiments.compare.view import print_comparison
 from splitbrain.experiments.overview.broken import all_broken
@@ -30,6 +33,7 @@ from splitbrain.experiments.run.execute import Finished
 from splitbrain.experiments.store import find_runs
 
 FRAME_LINES = 20  # for the headings, the commands and the verdict
+OUTCOME = r"  (?:baseline|better|worse|trade|same|identical|undecided)$"
 # Shrinking a grid takes minutes.
 FEW = settings(
     max_examples=max(3, settings().max_examples // 10), deadline=None, phases=[Phase.explicit, Phase.generate]
@@ -105,15 +109,16 @@ def test_a_grid_fits_one_screen(designs, chosen, kind, seeds):
     if len(chosen) <= 2:
         with patch.multiple("splitbrain.experiments.cli.screen", FEW_LINES=0, LINES=0):
             shortest = screen_of(runs).splitlines()
-        assert len(lines) - problems <= (24 if height(shortest, 80) <= 24 else 40), screen
+        assert len(lines) - problems <= (29 if height(shortest, 80) <= 29 else 45), screen
     else:
         variants = {name: [(run.plan, run.summary) for run in side] for name, side in side_by_side(done).items()}
-        table = HarmsView.of(variants, 80).table_lines()
-        assert "".join("".join(map(str, table)).split()) in "".join(screen.split()), screen
-        assert height(table, 80) <= 40, screen
-        curve = len(chosen) if kind == "numbers" else 0
-        assert len(lines) - problems <= max(40, height(table, 80) + curve + FRAME_LINES), screen
-    assert all(title in screen for title in ("without a fault", "cut off")), screen
+        cells = HarmsView.of(variants, 80).table_lines() if len(chosen) <= MOST_WITH_CELLS else []
+        assert "".join("".join(map(str, cells)).split()) in "".join(screen.split()), screen
+        designs = design_lines(design_table(compare_sides(by_point(runs), brief=True, with_shift=False)), 80)
+        assert len(re.findall(OUTCOME, screen, re.MULTILINE)) == len(chosen), screen
+        assert len(lines) - problems <= max(40, height(cells, 80) + len(designs) + FRAME_LINES), screen
+    assert "cut off" in " ".join(screen.split()), screen
+    assert ("without a fault" in screen) == (len(chosen) <= MOST_WITH_CELLS), screen
     assert all(len(line) <= 80 or ": splitbrain" in " ".join(line.split()) for line in lines), screen
     assert not re.search(r"[{}]|\['", screen)
     for broken in (one for run in runs for one in all_broken(run.summary)):
@@ -121,9 +126,9 @@ def test_a_grid_fits_one_screen(designs, chosen, kind, seeds):
     assert all(run.plan.variant in screen for run in runs if run.plan.variant) or len(chosen) == 1
 
 
-def test_a_numeric_setting_opens_with_its_curve_in_the_order_of_its_amounts(designs):
+def test_a_numeric_setting_has_its_rows_in_the_order_of_its_amounts(designs):
     screen = screen_of(grid_of(designs, [0, 1, 2], "numbers", 1))
-    assert re.search(r"against fsync\nfsync=400us .*\nfsync=30ms .*\nfsync=2s .*\n\n(.*\n)*.*cut off", screen), screen
+    assert re.search(r"available .*\n.*400us .*\n.*30ms .*\n.*2s ", screen), screen
 
 
 @pytest.mark.parametrize("count", [1, 50])
