@@ -78,12 +78,10 @@ def test_a_sentence_and_a_gate_quote_only_figures_that_stand_above_them_and_diff
 
     file = write(tmp_path, json.dumps(drawn(seed)))
     for screen in (command("run", file, "--jobs", 1), command("compare", "--fail-on", "change")):
-        above, *ending = re.split(
-            r"\n(?=In this run|new |No diff|These runs|old and new)(?!new +(?:all|leader))", screen
-        )
+        above, *ending = re.split(r"\n(?=In this run|new (?:is|may|differs) |No diff|These runs|old and new)", screen)
         said = " ".join(re.sub(r"(?s)(One seed|why:|cell:|more:).*?(?=gate|$)", "", " ".join(ending)).split())
         assert ending
-        assert numbers(re.sub(r"\(\S+ to \S+ s\)", "", said)) <= numbers(above) | {"0"}, screen
+        assert numbers(re.sub(r"\(\S+ to \S+ s\)|\d+ seeds", "", said)) <= numbers(above) | {"0"}, screen
         assert not re.search(r"(?<![\d.])([\d.]+ m?s), not \1|late or never|but perhaps", said)
 
 
