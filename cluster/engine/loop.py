@@ -90,7 +90,9 @@ class Loop(Mailboxes):
             self.machine = Machine(setup.machine, pack_hosts(setup.topology, setup.density).values(), self)
         self._incarnations: dict[NodeId, int] = {}
         self._disks: dict[NodeId, Stored] = {}
-        self._felt_faults = defaultdict[NodeId, set[DiskCallFault]](set)  # since the node's impairments last changed
+        self._recorded_faults = defaultdict[NodeId, set[DiskCallFault]](
+            set
+        )  # since the node's impairments last changed
         self._plan_detours()
 
     # what differs between the fabrics
@@ -236,7 +238,7 @@ class Loop(Mailboxes):
         """Set the impairments of these nodes; they persist across restarts."""
         self.impairments.update(impairments)
         for node_id, impaired in impairments.items():
-            self._felt_faults.pop(node_id, None)
+            self._recorded_faults.pop(node_id, None)
             node = self.nodes.get(node_id)
             if node is not None:
                 if impaired.refuses_requests and not node.impairments.refuses_requests:
@@ -258,8 +260,8 @@ class Loop(Mailboxes):
 
     def record_disk_call(self, node_id: NodeId, fault: DiskCallFault) -> None:
         """Record that a fault has affected a write or a sync of a node, unless that is known."""
-        if fault not in self._felt_faults[node_id]:
-            self._felt_faults[node_id].add(fault)
+        if fault not in self._recorded_faults[node_id]:
+            self._recorded_faults[node_id].add(fault)
             self.publish_aside(node_id, DiskCallAffected(fault))
 
     def final_states(self) -> Iterator[tuple[NodeId, FinalState]]:

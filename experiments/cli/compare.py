@@ -9,7 +9,7 @@ from rich.console import Console
 
 from splitbrain.cluster.whole_files import write_output
 from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.cli.filter_options import filter_in, filter_options
+from splitbrain.experiments.cli.filter_options import baseline_option, filter_in, filter_options, metric_option
 from splitbrain.experiments.cli.last_group import last_group, nothing_to_compare
 from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, is_json_output, store_option
 from splitbrain.experiments.compare import compare_sides
@@ -30,13 +30,9 @@ FAIL_ON = ("worse", "change")
 @click.option(
     "--group-by", metavar="PATH", help="Split the runs by a setting, such as system.raft.pre_vote, or variant."
 )
-@click.option(
-    "--baseline", metavar="NAME", help="Compare all with this: a tag, a run, a group, or a side such as fsync=1ms."
-)
+@baseline_option
 @click.option("--full", is_flag=True, help="Add all users and faults, intervals, percentiles, and all that differs.")
-@click.option(
-    "--metric", "metrics", metavar="NAME", multiple=True, help="Compare by this metric alone; may be repeated."
-)
+@metric_option
 @click.option("--all", "every", is_flag=True, help="Show every metric.")
 @click.option("--labels", is_flag=True, help="Show all metrics by region and function too.")
 @click.option("--pool", is_flag=True, help="Compare the means over variants and matrix points, instead of each.")

@@ -1,4 +1,4 @@
-"""The options by which `list`, `compare` and `report` select runs."""
+"""The options by which `list`, `compare` and `report` select runs, and the last two what they compare."""
 
 from collections.abc import Callable, Mapping
 from typing import Any, TypeVar
@@ -25,6 +25,14 @@ _OPTIONS = (
         help="Only runs that fit this condition on settings, such as 'cluster.fsync>=5ms', or on the columns that "
         "`splitbrain sql` lists.",
     ),
+)
+
+
+baseline_option = click.option(
+    "--baseline", metavar="NAME", help="Compare all with this: a tag, a run, a group, or a side such as fsync=1ms."
+)
+metric_option = click.option(
+    "--metric", "metrics", metavar="NAME", multiple=True, help="Compare by this metric alone; may be repeated."
 )
 
 

@@ -11,7 +11,7 @@ from rich.console import Console
 
 from splitbrain.cluster.whole_files import write_atomically, write_output
 from splitbrain.experiments.bad_request import BadRequest
-from splitbrain.experiments.cli.filter_options import filter_in, filter_options
+from splitbrain.experiments.cli.filter_options import baseline_option, filter_in, filter_options, metric_option
 from splitbrain.experiments.cli.last_group import last_group
 from splitbrain.experiments.cli.output import Answer, answering, store_option
 from splitbrain.experiments.cli.report_commands import compare_command, group_command, pinned
@@ -50,12 +50,8 @@ class _Subject(NamedTuple):
 @click.option("-o", "--out", type=click.Path(path_type=Path, dir_okay=False), help="Write the page there.")
 @click.option("--open", "show", is_flag=True, help="Open it in the browser.")
 @click.option("--steps", is_flag=True, help="Add the steps of one simulated run. This executes the run's own code.")
-@click.option(
-    "--baseline", metavar="NAME", help="Compare all with this: a tag, a run, a group, or a side such as fsync=1ms."
-)
-@click.option(
-    "--metric", "metrics", metavar="NAME", multiple=True, help="Compare by this metric alone; may be repeated."
-)
+@baseline_option
+@metric_option
 @filter_options
 @store_option
 @answering

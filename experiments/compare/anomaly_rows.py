@@ -57,10 +57,12 @@ def with_anomalies(part: Comparison, anomalies: Iterable[AnomalyRow]) -> Compari
 
 def _gravest(anomaly: Anomaly, letter: str, matched: Matched) -> Measured:
     """If several variants are pooled, one in which the anomaly is new stands for all, since a mean could hide it."""
-    for of_point in split_by_point(matched.a, matched).values():
-        measured = _measured(anomaly, letter, of_point)
-        if measured.is_counterexample and measured.found and measured.found.change > 0:
-            return measured
+    points = split_by_point(matched.a, matched)
+    if len(points) > 1:
+        for of_point in points.values():
+            measured = _measured(anomaly, letter, of_point)
+            if measured.is_counterexample and measured.found and measured.found.change > 0:
+                return measured
     return _measured(anomaly, letter, matched)
 
 

@@ -103,29 +103,44 @@ class Marks:
 
     def undecided(self, changes: Mapping[Place, Change]) -> Undecided:
         """The measures that moved without such a change, and those whose interval leaves room for one."""
+        moved = list(self._moved_without(changes))
+        open_losses, open_gains, seeds_needed = [], [], 0
+        for sample in self._totals():
+            if min(sample.levels.counts) < FEWEST:
+                continue
+            interval, least = estimate(sample.levels, method="differences"), sample.place.measure.least
+            if interval.high > least:
+                open_losses.append(sample)
+                seeds_needed = max(seeds_needed, _seeds_needed(sample, interval))
+            if interval.low < -least:
+                open_gains.append(sample)
+
+        confirmed = {place.measure for place, change in changes.items() if change.mark}
+        unbounded = [sample for sample in (*open_losses, *open_gains) if sample.place.measure not in confirmed]
+        worsened = [sample for sample in moved if sample.change > 0]
+        return Undecided(_titles(moved + unbounded), _titles(worsened + open_losses), seeds_needed)
+
+    def _moved_without(self, changes: Mapping[Place, Change]) -> Iterator[_Sample]:
+        """The whole runs whose mean moved for some users, in a measure that has none of these changes."""
         decided = {ANSWERED, FAILED, *(place.measure for place in changes)}
-        decided |= {MEDIAN} if THROUGHPUT in decided else set()
-        samples = (one for place, one in self._samples.items() if not (place.period.title or place.measure in decided))
-        moved = [one for one in samples if abs(one.change) >= LARGE / 2 and self._matters(one)]
-        totals = [one for one in self._totals() if min(one.levels.counts) >= FEWEST]
-        losses = [one for one in totals if _interval(one).high > one.place.measure.least]
-        gains = [one for one in totals if _interval(one).low < -one.place.measure.least]
-        unbounded = (one for one in (*losses, *gains) if not _is_confirmed(one.place.measure, changes))
-        return Undecided(
-            titles=_titles((*moved, *unbounded)),
-            may_be_worse=_titles((*(one for one in moved if one.change > 0), *losses)),
-            seeds_needed=max(map(_seeds_needed, losses), default=0),
-        )
+        if THROUGHPUT in decided:
+            decided.add(MEDIAN)
+        for place, sample in self._samples.items():
+            if place.period.title or place.measure in decided:
+                continue
+            if abs(sample.change) >= LARGE / 2 and self._matters(sample):
+                yield sample
 
     def _totals(self) -> Iterator[_Sample]:
         """The whole run of all users, in each measure that a pass must bound."""
-        of_whole_run = [one for place, one in self._samples.items() if not place.period.title]
-        for sample in of_whole_run:
-            measure, users, _ = sample.place
-            if measure in (BOUNDED_IN_CLOSED_LOOP if self._cells.is_closed(users[0]) else BOUNDED):
-                alike = (other.place.users for other in of_whole_run if other.place.measure is measure)
-                if not any(set(users) < set(others) for others in alike):
-                    yield sample
+        places = [place for place in self._samples if not place.period.title]
+        for place in places:
+            bounded = BOUNDED_IN_CLOSED_LOOP if self._cells.is_closed(place.users[0]) else BOUNDED
+            if place.measure not in bounded:
+                continue
+            crowds = (other.users for other in places if other.measure is place.measure)
+            if not any(set(place.users) < set(crowd) for crowd in crowds):
+                yield self._samples[place]
 
     def _sample(self, place: Place) -> _Sample | None:
         """A wait for ever has no level. The share served accounts for it."""
@@ -261,23 +276,17 @@ class Marks:
                     yield from ((window, True) for window in moved if is_even or has_later_start)
 
 
-def _interval(sample: _Sample) -> Estimate:
-    """The change in levels, with its interval."""
-    return estimate(sample.levels, method="differences")
-
-
-def _is_confirmed(measure: Measure, changes: Mapping[Place, Change]) -> bool:
-    return any(place.measure is measure and change.mark for place, change in changes.items())
-
-
 def _titles(samples: Iterable[_Sample]) -> tuple[str, ...]:
     return tuple(dict.fromkeys(sample.place.measure.title for sample in samples))
 
 
-def _seeds_needed(sample: _Sample) -> int:
+def _seeds_needed(sample: _Sample, interval: Estimate) -> int:
     """To confirm the loss that was seen if it matters, and else to rule out one that does."""
-    found, least = _interval(sample), sample.place.measure.least
-    needed = runs_needed(found, found.change, alpha=ALPHA) if found.change > least else runs_needed(found, least)
+    least = sample.place.measure.least
+    if interval.change > least:
+        needed = runs_needed(interval, interval.change, alpha=ALPHA)
+    else:
+        needed = runs_needed(interval, least)
     return max(needed or MOST_RUNS, min(sample.levels.counts) + 1)
 
 

@@ -104,7 +104,9 @@ def verdict_in(comparison: Comparison, among: Sequence[Comparison], of: str) -> 
     parts = [part for part in among if any(side.letter == of for side in part.sides)]
     findings = [finding for part in parts for finding in quoted_findings(comparison, part, of)]
     metrics = [row for part in parts for row in part.shown if row.of == of]
-    users = [OF_USERS] * any(lacks_seeds(part, of) for part in parts)
+    users = []
+    if any(lacks_seeds(part, of) for part in parts):
+        users.append(OF_USERS)
     of_users = [part.undecided[of] for part in parts if of in part.undecided]
     measures = [title for undecided in of_users for title in undecided.may_be_worse]
     if any(lacks_intervals(part, of) for part in parts):

@@ -141,9 +141,9 @@ def metric_names(runs: Iterable[StoredRun]) -> list[str]:
     return list(merged)
 
 
-def _bare(metric: Metric, letter: str) -> MetricRow:
+def _bare(metric: Metric, letter: str, *, shown: bool) -> MetricRow:
     return MetricRow(
-        name=metric.name, of=letter, unit=metric.unit, better=metric.better, shown=True, a=None, b=None, ratio=None,
+        name=metric.name, of=letter, unit=metric.unit, better=metric.better, shown=shown, a=None, b=None, ratio=None,
         low=None, high=None, word="not comparable", pairs=0, least=metric.least, least_is=metric.least_is,
     )  # fmt: skip
 
@@ -151,13 +151,15 @@ def _bare(metric: Metric, letter: str) -> MetricRow:
 def measured(name: str, letter: str, matched: Matched, by_seed: BySeed, *, shown: bool = False) -> Measured:
     """A metric's values on both sides and the estimate of their difference, not yet classified."""
     a, b = (values_of(name, runs) for runs in (matched.a, matched.b))
-    found = measured_values(metric_definition(name)._replace(name=name), letter, matched, by_seed, a, b)
-    return found._replace(row=msgspec.structs.replace(found.row, shown=shown))
+    metric = metric_definition(name)._replace(name=name)
+    return measured_values(metric, letter, matched, by_seed, a, b, shown=shown)
 
 
-def measured_values(metric: Metric, letter: str, matched: Matched, by_seed: BySeed, a: Counts, b: Counts) -> Measured:
+def measured_values(
+    metric: Metric, letter: str, matched: Matched, by_seed: BySeed, a: Counts, b: Counts, *, shown: bool = True
+) -> Measured:
     """`measured` for these values of the runs of each side. The metric's name may have labels."""
-    name, row = metric.name, _bare(metric, letter)
+    name, row = metric.name, _bare(metric, letter, shown=shown)
     is_about_staleness = MetricName.parse(name).metric in OF_STALE_READS
     method = _method(metric, (*a, *b))
     spread_a = by_seed.spread(0, a, method=method, bounds=bounds_of(name, matched.a))

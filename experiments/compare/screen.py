@@ -30,13 +30,13 @@ def facts(comparison: Comparison, *, full: bool = False) -> list[str]:
 
 
 def _differences(comparison: Comparison) -> str:
-    settings = [each for each in comparison.differs if each.path not in NO_SETTINGS]
-    differing = comparison.names.settings if comparison.names else ()
-    if not settings and (files := [each.title for each in differing if each.path.startswith(CODE)]):
-        return f"the sides differ in {words.listed(files)}"
-    if not comparison.differs:
+    settings = [difference for difference in comparison.differs if difference.path not in NO_SETTINGS]
+    if not settings:
+        if files := _edited_files(comparison):
+            return f"the sides differ in {words.listed(files)}"
+        settings = list(comparison.differs)
+    if not settings:
         return "nothing differs"
-    settings = settings or list(comparison.differs)
     if len(settings) > 1:
         paths = (each.path if len(settings) <= MOST_SETTINGS else each.path.partition(".")[0] for each in settings)
         return f"the sides differ in {words.listed(list(dict.fromkeys(paths)))}"
@@ -48,6 +48,13 @@ def _differences(comparison: Comparison) -> str:
     )
     is_news = is_plain and len(texts) <= LONGEST_VALUES and not is_in_titles
     return f"the sides differ in {path}{f' ({texts})' * is_news}"
+
+
+def _edited_files(comparison: Comparison) -> list[str]:
+    """The user's files whose code differs between the sides."""
+    if comparison.names is None:
+        return []
+    return [setting.title for setting in comparison.names.settings if setting.path.startswith(CODE)]
 
 
 def lines_of(section: Section) -> Iterator[Line]:

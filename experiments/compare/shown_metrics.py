@@ -69,9 +69,13 @@ def _stored_name(text: str, available: Sequence[str]) -> str:
         raise BadRequest(f"--metric {text}: {error}") from error
     if (name := reference.name + reference.labels) in available:
         return name
-    alike = [
-        str(one)
-        for one in map(MetricName.parse, available)
-        if reference.labels and one.labels and one.metric == reference.name
-    ]
-    raise BadRequest(f"--metric {text}: no run has a value{f'; {did_you_mean(name, alike)}' if alike else ''}")
+    problem = f"--metric {text}: no run has a value"
+    if reference.labels and (labelled := _with_labels(reference.name, available)):
+        problem += f"; {did_you_mean(name, labelled)}"
+    raise BadRequest(problem)
+
+
+def _with_labels(metric: str, available: Sequence[str]) -> list[str]:
+    """The available names of a metric that have labels."""
+    names = map(MetricName.parse, available)
+    return [str(name) for name in names if name.metric == metric and name.labels]

@@ -107,8 +107,14 @@ def _throughputs_ops_s(usual: Evidence) -> dict[str, float]:
 
 def _is_usual_loss(loss: Harm, usual_harms: Sequence[Harm]) -> bool:
     """Whether the calm run lost about as many."""
-    alike = (one for one in usual_harms if (one.kind, one.item, one.is_unknown) == ("lost", loss.item, loss.is_unknown))
-    return any(is_about_as_many(loss.count, one.count) for one in alike if one.is_overwritten == loss.is_overwritten)
+    for usual in usual_harms:
+        if _loss_kind(usual) == _loss_kind(loss) and is_about_as_many(loss.count, usual.count):
+            return True
+    return False
+
+
+def _loss_kind(harm: Harm) -> tuple[str, str, bool, bool]:
+    return harm.kind, harm.item, harm.is_unknown, harm.is_overwritten
 
 
 def _exit_kind(ended: Exit) -> tuple[str, int, bool]:

@@ -23,7 +23,10 @@ def grid(corner: str, variants: Sequence[str], rows: Sequence[Row], width: int) 
     """The lines of a table."""
     if len(variants) <= MOST_COLUMNS:
         return by_column(corner, variants, rows, width)
-    return [Text(corner, "bold")] * bool(corner) + by_row({"": variants}, rows, width)
+    lines = by_row({"": variants}, rows, width)
+    if corner:
+        lines.insert(0, Text(corner, "bold"))
+    return lines
 
 
 def _shared_lines(rows: Sequence[Row], width: int) -> list[Text]:
