@@ -56,13 +56,17 @@ def test_a_machine_that_is_cut_off_for_a_while(machines: Machines) -> None:
 
 
 def test_a_machine_that_dies_with_its_clients(machines: Machines) -> None:
-    """It is the only one of its region. The run goes on without it where the file says so."""
+    """It is the only one of its region. The run goes on without it where the file says so, but can't pass."""
     steps = f"{{steps: [], stop_when: [FaultInjected.number >= {FIRST_NUMBER}]}}"
     running = machines.start(f"{FILE}duration: 100s\nchaos: {steps}")
     running.until(lambda entry: isinstance(entry.item, HostClock))
     third = machines.hosts[2]
     third.power_off()
     ended = running.end()
-    assert ended.code == 0, ended.said
+    assert ended.code == 1, ended.said
+    assert "NOT OK (clients lost at " in ended.out
+    assert [client.region for client in ended.run.stored.summary.lost_clients] == ["ap-southeast-1"]
+    assert ended.run.verdicts["clients"].valid == "unknown"
+    assert ended.run.verdicts["raft-safety"].valid is True
     assert f"clients-ap-southeast-1 on {third.ip} could not be reached from" in ended.notes
     assert "its clients are gone" in ended.notes
