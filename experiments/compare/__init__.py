@@ -10,6 +10,7 @@ The tests
     rows.py           classifies each metric (shown_metrics.py: which; verdicts.py: each checker and expectation)
     estimate.py       a change with its interval, from one value for each seed (seeds.py, student.py, unconfirmed.py)
     user_tests.py     tests the tables of users: cells.py in periods.py, by marks.py and noise.py, into sections.py
+    user_changes.py   the results of those tests, as data
     faults.py         cuts unequal faults to one length (gaps.py: what keeps a gate from passing; notes.py: limits)
     shift.py          the change at each percentile of the latency
     by_phase/         groups of users by their metrics, for programs

@@ -11,16 +11,14 @@ and judged; the rows of the whole comparison are then of each seed's mean over t
 """
 
 from collections.abc import Iterable, Mapping, Sequence
-from enum import IntEnum
 from functools import cached_property
 from typing import TYPE_CHECKING, Any, Literal, NamedTuple, TypeAlias
 
 import msgspec
 
-from splitbrain.experiments.compare.measures import Measure
+from splitbrain.experiments.compare.user_changes import Certainty, Section, Undecided
 from splitbrain.experiments.harms.table import HarmTable
 from splitbrain.experiments.over_seeds import OverSeeds
-from splitbrain.experiments.overview.cell import Mark
 from splitbrain.experiments.store import StoredRun
 from splitbrain.experiments.store.harms import Harm
 from splitbrain.experiments.store.summary import StepRecord
@@ -186,72 +184,6 @@ class ShiftRow(msgspec.Struct, frozen=True, kw_only=True):
     spread_b: OverSeeds | None = None
 
 
-class Certainty(IntEnum):
-    """How well the seeds support a change. One that is merely possible fails no gate."""
-
-    POSSIBLE = 1
-    PROBABLE = 2
-    SURE = 3
-
-
-class Change(NamedTuple):
-    """How a cell of the table of users differs from the baseline's."""
-
-    levels: float  # see `measures.py`; a loss is positive
-    certainty: Certainty
-    chance: float  # that noise made it
-    is_even: bool  # whether it holds in most windows of its period
-
-    @property
-    def word(self) -> Literal["worse", "better"]:
-        return "worse" if self.levels > 0 else "better"
-
-    @property
-    def mark(self) -> Mark:
-        if self.certainty is Certainty.PROBABLE:
-            return "probably worse" if self.levels > 0 else "probably better"
-        return self.word if self.certainty is Certainty.SURE else ""
-
-    @property
-    def kind(self) -> tuple[str, bool]:
-        """Changes of one kind are shown together."""
-        return self.word, bool(self.mark)
-
-
-class Undecided(NamedTuple):
-    """The measures of users that the noise leaves open, by their titles."""
-
-    titles: tuple[str, ...] = ()
-    may_be_worse: tuple[str, ...] = ()  # those that leave room for a loss that matters
-    seeds_needed: int = 0  # a side, to decide on those; 0 if that is not known
-
-
-class UserRow(NamedTuple):
-    """Users who fare alike."""
-
-    title: str  # `reads from eu-west-1`
-    share: float  # of their workload's requests
-    spreads: tuple[OverSeeds | None, ...]  # for each side
-    changes: tuple[Change | None, ...]
-    quoted: tuple[OverSeeds | None, ...] = ()  # what a sentence has in place of `spreads`: see `sections._quoted`
-
-
-class Section(NamedTuple):
-    """One measure in one period, for all users."""
-
-    measure: Measure
-    when: str  # empty for the whole run
-    phase: str  # the most similar label of metrics: `during=crash`
-    seconds: float
-    is_joined: bool  # whether it has several windows
-    is_main: bool  # whether it is of interest without a change
-    rows: tuple[UserRow, ...]
-
-    @property
-    def title(self) -> str:
-        return f"{self.measure.title} {self.when or 'in the whole run'}"
-
-
 class Spared(NamedTuple):
     """A step that one of two sides left untested more often than the other."""
 
@@ -385,8 +317,9 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
 
     def _words(self) -> set[str]:
         verdicts = {row.word for part in self.parts for row in part.judged}
-        changes = (one for part in self.parts for section in part.failovers for one in section.rows[0].changes)
-        verdicts |= {one.word for one in changes if one and one.certainty is Certainty.SURE}
+        sections = (section for part in self.parts for section in part.failovers)
+        changes = (change for section in sections for change in section.rows[0].changes if change)
+        verdicts |= {change.word for change in changes if change.certainty is Certainty.SURE}
         return verdicts | {row.word for part in self.parts for row in part.decisive}
 
     def to_json(self) -> dict[str, Any]:

@@ -21,6 +21,7 @@ from splitbrain.experiments.overview.readings import LOST
 LEAST_SIDES = 3  # that end in this table; two end in a sentence
 BEST = "*"
 MOST_FAILURES = 4  # that are named below it
+OTHER_SEEDS = "the rows have different seeds, so a small difference may be chance"
 
 
 class DesignTable(NamedTuple):
@@ -113,7 +114,8 @@ def _on_losses(runs: Sequence[Run]) -> Iterator[str]:
 def _doubts(comparison: Comparison, rows: Sequence[DesignRow]) -> Iterator[str]:
     """What limits the values and the outcomes, with the sides that it concerns."""
     if len({frozenset(run.plan.seed for run in row.runs) for row in rows}) > 1:
-        yield "the rows have different seeds, so a small difference may be chance; outcomes rest on the shared ones"
+        has_pairs = any(metric.pairs for part in comparison.parts for metric in part.metrics)
+        yield f"{OTHER_SEEDS}; outcomes rest on the shared ones" if has_pairs else OTHER_SEEDS
     unequal = {letter for part in comparison.parts for letter in part.unequal}
     if titles := list(dict.fromkeys(row.title for row in rows if row.letter in unequal)):
         yield f"with other faults than the baseline: {listed(titles, most=2)}"

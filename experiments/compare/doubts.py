@@ -2,10 +2,11 @@
 
 from collections.abc import Sequence
 
-from splitbrain.experiments.compare.comparison import UNDECIDED, Comparison, JudgedRow, MetricRow, Undecided
+from splitbrain.experiments.compare.comparison import UNDECIDED, Comparison, JudgedRow, MetricRow
 from splitbrain.experiments.compare.estimate import FEWEST
 from splitbrain.experiments.compare.findings import findings_of, judged_title
 from splitbrain.experiments.compare.measures import MEDIAN, TAIL, THROUGHPUT
+from splitbrain.experiments.compare.user_changes import Undecided
 from splitbrain.experiments.compare.words import MOST_SEEDS, judgement, listed
 from splitbrain.experiments.metric_titles import title_of
 from splitbrain.experiments.plurals import counted

@@ -5,8 +5,8 @@ from math import isfinite
 from typing import Any, Literal, NamedTuple
 
 from splitbrain.experiments.compare.anomalies import Anomaly
-from splitbrain.experiments.compare.comparison import Certainty
 from splitbrain.experiments.compare.measures import DOWNTIME, SERVED, Measure
+from splitbrain.experiments.compare.user_changes import Certainty
 
 
 class Quote(NamedTuple):

@@ -4,9 +4,10 @@ from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 
 from splitbrain.experiments.compare.anomalies import Anomaly, anomaly_of_metric, is_proven
-from splitbrain.experiments.compare.comparison import CHANGES, Certainty, Comparison, JudgedRow, MetricRow
+from splitbrain.experiments.compare.comparison import CHANGES, Comparison, JudgedRow, MetricRow
 from splitbrain.experiments.compare.finding import Finding
 from splitbrain.experiments.compare.new_harms import with_new_harms
+from splitbrain.experiments.compare.user_changes import Certainty
 from splitbrain.experiments.compare.user_findings import findings_on_users
 from splitbrain.experiments.compare.words import format_value, judgement, side_texts
 from splitbrain.experiments.metric_titles import short_value, title_of

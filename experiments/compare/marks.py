@@ -17,7 +17,6 @@ from statistics import fmean
 from typing import NamedTuple
 
 from splitbrain.experiments.compare.cells import Cells, Crowd, Place
-from splitbrain.experiments.compare.comparison import Certainty, Change, Undecided
 from splitbrain.experiments.compare.estimate import (
     FEWEST,
     MOST_RUNS,
@@ -49,6 +48,7 @@ from splitbrain.experiments.compare.noise import Noise, gap_of
 from splitbrain.experiments.compare.one_sided import is_new_staleness
 from splitbrain.experiments.compare.seeds import BySeed
 from splitbrain.experiments.compare.sides import Matched
+from splitbrain.experiments.compare.user_changes import Certainty, Change, Undecided
 from splitbrain.experiments.plan.programs import is_real_time
 
 ALPHA = 0.003  # of each of the families: a measure, in single or in joined windows. Five seeds reach 0.002

@@ -8,12 +8,13 @@ from collections.abc import Mapping, Sequence
 from math import comb
 from statistics import median
 
-from splitbrain.experiments.compare.comparison import Certainty, Comparison
+from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.finding import Finding
 from splitbrain.experiments.compare.marks import PROBABLE_P
 from splitbrain.experiments.compare.measures import ANSWERED, DOWNTIME, FAILED, REFUSED, SERVED, STALE, Measure
 from splitbrain.experiments.compare.one_sided import differ_in_design, is_in_most
 from splitbrain.experiments.compare.sides import Matched
+from splitbrain.experiments.compare.user_changes import Certainty
 from splitbrain.experiments.compare.words import side_texts
 from splitbrain.experiments.over_seeds import over_seeds
 from splitbrain.experiments.store import StoredRun

@@ -3,10 +3,11 @@
 from collections.abc import Iterator, Sequence
 from typing import Any, Literal, NamedTuple
 
-from splitbrain.experiments.compare.comparison import CHANGES, UNDECIDED, Certainty, Comparison, MetricRow
+from splitbrain.experiments.compare.comparison import CHANGES, UNDECIDED, Comparison, MetricRow
 from splitbrain.experiments.compare.doubts import FEW_REQUESTS, has_few_requests, lacks_intervals, lacks_seeds
 from splitbrain.experiments.compare.finding import Finding
 from splitbrain.experiments.compare.quotes import quoted_findings
+from splitbrain.experiments.compare.user_changes import Certainty
 from splitbrain.experiments.compare.words import listed
 from splitbrain.experiments.metric_titles import title_of
 

@@ -15,7 +15,6 @@ from splitbrain.experiments.compare.comparison import (
     ShiftRow,
     Side,
     Spared,
-    Undecided,
 )
 from splitbrain.experiments.compare.faults import has_equal_faults, has_unequal_times, spared_steps, without_whole_runs
 from splitbrain.experiments.compare.leaders import first_leaders
@@ -25,6 +24,7 @@ from splitbrain.experiments.compare.rows import is_identical, labelled_rows, met
 from splitbrain.experiments.compare.shift import shift_rows
 from splitbrain.experiments.compare.shown_metrics import named_in_files
 from splitbrain.experiments.compare.sides import Matched, by_letter, label
+from splitbrain.experiments.compare.user_changes import Undecided
 from splitbrain.experiments.compare.user_tests import with_users_tested
 from splitbrain.experiments.compare.verdicts import matched_rows
 from splitbrain.experiments.harms.result import whole

@@ -4,9 +4,10 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from splitbrain.experiments.compare import words
-from splitbrain.experiments.compare.comparison import Comparison, Section
+from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.parameters import NO_SETTINGS
 from splitbrain.experiments.compare.setups import CODE
+from splitbrain.experiments.compare.user_changes import Section
 from splitbrain.experiments.overview.cell import Cell
 
 MOST_SETTINGS = 2  # that differ; of more, only the first word of their paths is named

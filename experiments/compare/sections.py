@@ -7,7 +7,7 @@ from math import inf
 from typing import Literal
 
 from splitbrain.experiments.compare.cells import Cells, Crowd, Place, Users
-from splitbrain.experiments.compare.comparison import UNDECIDED, Certainty, Change, MetricRow, Section, UserRow
+from splitbrain.experiments.compare.comparison import UNDECIDED, MetricRow
 from splitbrain.experiments.compare.measures import (
     BY_FUNCTION,
     DOWNTIME,
@@ -21,6 +21,7 @@ from splitbrain.experiments.compare.measures import (
 )
 from splitbrain.experiments.compare.medians import with_medians
 from splitbrain.experiments.compare.periods import Period
+from splitbrain.experiments.compare.user_changes import Certainty, Change, Section, UserRow
 from splitbrain.experiments.compare.words import listed
 from splitbrain.experiments.harms.user_names import requests_text
 from splitbrain.experiments.metric_name import MetricName

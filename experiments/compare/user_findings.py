@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from splitbrain.experiments.compare.comparison import Change, Comparison, Section, UserRow
+from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.finding import Finding
 from splitbrain.experiments.compare.leaders import ends_with_other_leader
 from splitbrain.experiments.compare.measures import (
@@ -18,6 +18,7 @@ from splitbrain.experiments.compare.measures import (
 )
 from splitbrain.experiments.compare.periods import STEADY
 from splitbrain.experiments.compare.sides import is_closed_loop
+from splitbrain.experiments.compare.user_changes import Change, Section, UserRow
 from splitbrain.experiments.compare.words import side_texts
 from splitbrain.experiments.harms.result import whole
 from splitbrain.experiments.harms.unanswered import longest_outage

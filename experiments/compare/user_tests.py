@@ -6,13 +6,14 @@ from typing import TypeVar
 from msgspec.structs import replace
 
 from splitbrain.experiments.compare.cells import Cells
-from splitbrain.experiments.compare.comparison import Comparison, MetricRow, Section, Undecided
+from splitbrain.experiments.compare.comparison import Comparison, MetricRow
 from splitbrain.experiments.compare.faults import cut_to_equal_faults, has_unequal_times
 from splitbrain.experiments.compare.lateness import with_shared_limits
 from splitbrain.experiments.compare.marks import Marks
 from splitbrain.experiments.compare.measures import FAILOVER
 from splitbrain.experiments.compare.sections import cell_rows, sections_of
 from splitbrain.experiments.compare.sides import Matched, by_letter
+from splitbrain.experiments.compare.user_changes import Section, Undecided
 from splitbrain.experiments.users.table import Table
 
 _Value = TypeVar("_Value")

@@ -96,10 +96,12 @@ def table_of(folder, *, is_whole=False):
     return table_by_fault(designs, is_whole=is_whole)
 
 
-@pytest.mark.parametrize("seeds", [1, pytest.param(8, marks=pytest.mark.long)])
-def test_the_demos_comparison_fits_one_screen_and_ends_with_its_answer(seeds, tmp_path):
+@pytest.mark.parametrize(("seeds", "most_lines"), [(1, 45), pytest.param(8, 52, marks=pytest.mark.long)])
+def test_the_demos_comparison_fits_one_screen_and_ends_with_its_answer(seeds, most_lines, tmp_path):
+    """Five of the lines are the usual numbers. Several seeds take more, since a cell has the harms of any seed."""
     out = splitbrain("run", "raft-vs-dynamo", "--repeat", seeds).out
     lines, table = out.splitlines(), table_of(tmp_path)
+    assert len(lines) <= most_lines
     assert max(map(len, lines)) <= 80
     assert lines[0].endswith(f"{2 * seeds} of {2 * seeds} runs ok")
     assert lines[1].endswith("timeout 2s")
@@ -107,9 +109,6 @@ def test_the_demos_comparison_fits_one_screen_and_ends_with_its_answer(seeds, tm
     assert "raft (leader in " in out
     verdict = result(compare_designs(find_runs(tmp_path / "runs", "@last-group"))).split()
     assert out.split()[-len(verdict) :] == verdict
-    if seeds > 1 and len(lines) > 45:
-        pytest.xfail("a cell has a phrase for each kind that any seed has, and no shorter form leaves one out")
-    assert len(lines) <= 45  # five of them are the usual numbers
     raft, dynamo = re.findall(r" (?:eu|ap, eu|all users) +([·▁-█▒~sS]{50})", out)
     assert re.fullmatch("[▂-█]{7}[sS]{7}", raft[11:18] + dynamo[11:18])
     assert "eu-west-1 cut off [========]" in out

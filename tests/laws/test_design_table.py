@@ -214,6 +214,15 @@ def test_a_filter_that_drops_seeds_of_a_design_says_so(tmp_path, command):
     assert "left out" not in command("compare", "--where", "cluster.fsync<5ms").out
 
 
+@pytest.mark.parametrize(("repeats", "shares_seeds"), [((1, 1, 1), False), ((3, 2, 1), True)])
+def test_outcomes_rest_on_shared_seeds_only_if_there_are_some(repeats, shares_seeds, tmp_path, command):
+    for seed, (fsync, repeat) in enumerate(zip(FSYNCS, repeats, strict=False), start=1):
+        command("run", write(tmp_path, experiment(fsync=fsync, seed=seed, repeat=repeat)), "--jobs", 1)
+    notes = command("compare", "--since", "1h", "--json").document["table"]["notes"]
+    (note,) = (note for note in notes if "different seeds" in note)
+    assert note.endswith("outcomes rest on the shared ones") == shares_seeds
+
+
 def test_a_short_side_hides_no_fault_of_the_others(tmp_path, command):
     file = write(tmp_path, experiment(timeout="90ms..180ms"))
     for setting in ("seed=1", "system.raft.election_timeout=1s..2s", "duration=2s"):

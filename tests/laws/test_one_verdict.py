@@ -81,7 +81,9 @@ def test_a_sentence_and_a_gate_quote_only_figures_that_stand_above_them_and_diff
         above, *ending = re.split(r"\n(?=In this run|new (?:is|may|differs) |No diff|These runs|old and new)", screen)
         said = " ".join(re.sub(r"(?s)(One seed|why:|cell:|more:).*?(?=gate|$)", "", " ".join(ending)).split())
         assert ending
-        assert numbers(re.sub(r"\(\S+ to \S+ s\)|\d+ seeds", "", said)) <= numbers(above) | {"0"}, screen
+        assert numbers(re.sub(r"\(\S+ to \S+ s\)|(about|try|more than) \d+ seeds", "", said)) <= numbers(above) | {
+            "0"
+        }, screen
         assert not re.search(r"(?<![\d.])([\d.]+ m?s), not \1|late or never|but perhaps", said)
 
 

@@ -4,11 +4,11 @@ import pytest
 from support.stores.made_up_users import Harm, compared, table
 
 from splitbrain.experiments.compare.answer import result
-from splitbrain.experiments.compare.comparison import Certainty
 from splitbrain.experiments.compare.finding import Finding
 from splitbrain.experiments.compare.measures import DOWNTIME, SERVED
 from splitbrain.experiments.compare.outcome import Verdict
 from splitbrain.experiments.compare.sentences import sentence
+from splitbrain.experiments.compare.user_changes import Certainty
 
 
 def verdict(old, new, **more):

@@ -1,0 +1,74 @@
+"""The results of the tests on tables of users, as data: how each cell changed, and how well the seeds support that."""
+
+from enum import IntEnum
+from typing import Literal, NamedTuple
+
+from splitbrain.experiments.compare.measures import Measure
+from splitbrain.experiments.over_seeds import OverSeeds
+from splitbrain.experiments.overview.cell import Mark
+
+
+class Certainty(IntEnum):
+    """How well the seeds support a change. One that is merely possible fails no gate."""
+
+    POSSIBLE = 1
+    PROBABLE = 2
+    SURE = 3
+
+
+class Change(NamedTuple):
+    """How a cell of the table of users differs from the baseline's."""
+
+    levels: float  # see `measures.py`; a loss is positive
+    certainty: Certainty
+    chance: float  # that noise made it
+    is_even: bool  # whether it holds in most windows of its period
+
+    @property
+    def word(self) -> Literal["worse", "better"]:
+        return "worse" if self.levels > 0 else "better"
+
+    @property
+    def mark(self) -> Mark:
+        if self.certainty is Certainty.PROBABLE:
+            return "probably worse" if self.levels > 0 else "probably better"
+        return self.word if self.certainty is Certainty.SURE else ""
+
+    @property
+    def kind(self) -> tuple[str, bool]:
+        """Changes of one kind are shown together."""
+        return self.word, bool(self.mark)
+
+
+class Undecided(NamedTuple):
+    """The measures of users that the noise leaves open, by their titles."""
+
+    titles: tuple[str, ...] = ()
+    may_be_worse: tuple[str, ...] = ()  # those that leave room for a loss that matters
+    seeds_needed: int = 0  # a side, to decide on those; 0 if that is not known
+
+
+class UserRow(NamedTuple):
+    """Users who fare alike."""
+
+    title: str  # `reads from eu-west-1`
+    share: float  # of their workload's requests
+    spreads: tuple[OverSeeds | None, ...]  # for each side
+    changes: tuple[Change | None, ...]
+    quoted: tuple[OverSeeds | None, ...] = ()  # what a sentence has in place of `spreads`: see `sections._quoted`
+
+
+class Section(NamedTuple):
+    """One measure in one period, for all users."""
+
+    measure: Measure
+    when: str  # empty for the whole run
+    phase: str  # the most similar label of metrics: `during=crash`
+    seconds: float
+    is_joined: bool  # whether it has several windows
+    is_main: bool  # whether it is of interest without a change
+    rows: tuple[UserRow, ...]
+
+    @property
+    def title(self) -> str:
+        return f"{self.measure.title} {self.when or 'in the whole run'}"
