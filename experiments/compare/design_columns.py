@@ -19,6 +19,7 @@ from splitbrain.experiments.overview.expectations import expectation_words
 from splitbrain.experiments.overview.margins import with_margin
 from splitbrain.experiments.overview.readings import ANSWERED, LOST, OUTAGE, P50, P99, STALE, THROUGHPUT
 from splitbrain.experiments.overview.user_rows import refused_share
+from splitbrain.experiments.plan.actors import workloads_of
 from splitbrain.experiments.store import Summary
 
 NO_ANSWERS, SLOW = "no_answers_ms", "slow_share"
@@ -37,6 +38,7 @@ class Column(NamedTuple):
     better: Literal["higher", "lower", ""] = ""
     metric: str = ""  # whose unit its numbers have; empty if they can't be drawn
     has_excluded: bool = False  # a side has a lower latency than the best, but answers fewer requests
+    is_calm: bool = False  # under scenarios: whether it has the values of the runs without a fault
 
     @property
     def numbers(self) -> list[float | None]:
@@ -115,7 +117,7 @@ def _metric_column(name: str, rows: Sequence[DesignRow]) -> Column:
         if all(calm) and any(row.has_failures for row in rows):
             values = tuple(value_of(cases[0]) for cases in calm)
             if any(value.text for value in values):
-                return Column(name, f"{title} without a fault", values, better, name)
+                return Column(name, f"{title} without a fault", values, better, name, is_calm=True)
     return _column(name, title, rows, value_of, better=better, metric=name)
 
 
@@ -132,7 +134,10 @@ def _column(
 
 
 def _worst(row: DesignRow, value_of: Callable[[Case], Value], better: str) -> Value:
-    """The value of a row's worst case, with the name of its failure unless all cases are alike."""
+    """The value of a row's worst case, with the name of its failure unless all cases are alike.
+
+    A loss or a failed check also says under which other failures it occurs.
+    """
     values = [(value, case) for case in row.cases if (value := value_of(case)).text]
     if not values:
         return Value()
@@ -146,7 +151,11 @@ def _worst(row: DesignRow, value_of: Callable[[Case], Value], better: str) -> Va
     worst, case = max(values, key=gravity)
     if len({value.whole_text for value, _ in values}) == 1 and len(values) == len(row.cases):
         return worst
-    return worst.noted(case.failure)
+    others = [other.failure for value, other in values if value.is_bad and other is not case]
+    if not others:
+        return worst.noted(case.failure)
+    also = others[0] if len(others) == 1 else f"{len(others)} others"
+    return worst.noted(f"{case.failure}; also {also}")
 
 
 def _throughputs_differ(rows: Sequence[DesignRow]) -> bool:
@@ -200,39 +209,48 @@ def _with_best(column: Column, rows: Sequence[DesignRow]) -> Column:
             for index, value in enumerate(values)
             if rows[index].point == point and value.number is not None
         }
-        eligible = {
-            index: value for index, value in known.items() if not value.is_bound and not _is_untested(rows[index])
+        rivals = {
+            index: value for index, value in known.items() if not value.is_bound and _is_tested(rows[index], column)
         }
-        if is_latency:
-            eligible = {index: eligible[index] for index in _answering_most(eligible, rows)}
+        eligible = {index: rivals[index] for index in _answering_most(rivals, rows)} if is_latency else rivals
         if not eligible or len({value.whole_text for value in known.values()}) == 1:
             continue
         # A median of 0 with a note has runs above 0, so it loses to a plain 0.
         best = choose(eligible.values(), key=lambda value: (value.number, bool(value.note) and not value.number))
-        for index, value in known.items():
+        for index, value in rivals.items():
             if index in eligible and value.text == best.text and (value.number or value.note == best.note):
                 values[index] = value._replace(is_best=True)
             elif is_latency and (value.text == best.text or (value.number or 0) < (best.number or 0)):
                 has_excluded = True
-                if APART * (value.number or 0) < (best.number or 0) and not value.is_bound:
+                if APART * (value.number or 0) < (best.number or 0):
                     values[index] = value.noted("answers fewer")
     return column._replace(values=tuple(values), has_excluded=has_excluded)
 
 
-def _is_untested(row: DesignRow) -> bool:
+def _is_tested(row: DesignRow, column: Column) -> bool:
     """A side wins nothing by a fault that did not happen to it."""
-    return row.verdict is not None and any(finding.word == "better" for finding in row.verdict.unearned)
+    if row.not_run and not column.is_calm:
+        return False
+    return row.verdict is None or not any(finding.word == "better" for finding in row.verdict.unearned)
 
 
 def _answering_most(values: dict[int, Value], rows: Sequence[DesignRow]) -> list[int]:
     """The rows that don't answer clearly fewer requests than another, in the runs that their latency is of."""
     runs = {index: {point.run.seed: point.run for point in value.points} for index, value in values.items()}
-    closed = {index for index in values if is_closed_loop(rows[index].runs[0])}
-    answering_most = []
-    for index in values:
-        if not any(_answers_fewer(runs[index], runs[other], by_rate={index, other} <= closed) for other in values):
-            answering_most.append(index)
-    return answering_most
+    clients = {index: _clients_of_closed_loops(rows[index]) for index in values}
+
+    def answers_fewer(index: int, other: int) -> bool:
+        """Fewer clients send fewer requests, so rates count only between closed loops of one size."""
+        by_rate = clients[index] is not None and clients[index] == clients[other]
+        return _answers_fewer(runs[index], runs[other], by_rate=by_rate)
+
+    return [index for index in values if not any(answers_fewer(index, other) for other in values)]
+
+
+def _clients_of_closed_loops(row: DesignRow) -> int | None:
+    """None if all its loops are open."""
+    counts = [workload.clients for workload in workloads_of(row.runs[0].plan) if not workload.is_open]
+    return sum(counts) if counts else None
 
 
 def _answers_fewer(runs: Mapping[int, Summary], others: Mapping[int, Summary], *, by_rate: bool) -> bool:

@@ -12,6 +12,7 @@ from splitbrain.experiments.harms.layout import wrapped
 from splitbrain.experiments.harms.markdown import escaped, paragraphs
 from splitbrain.experiments.overview.cell import Cell, Mark, Row
 from splitbrain.experiments.overview.grid import by_row
+from splitbrain.experiments.text_table import GAP
 
 OUTCOME = "outcome"
 NARROWEST_NAME = 14  # characters, to which the name of a row is wrapped
@@ -27,9 +28,10 @@ def design_lines(table: DesignTable, width: int) -> list[Text]:
     usual = _notes([f"unless a row says otherwise: {' '.join(table.usual)}"] if table.usual else [], width)
     cell_widths = (width, NARROW_CELL)
     layouts = [by_row(name_columns(table), results, width, cell_width=size) for size in cell_widths]
-    for name_width, size in product(range(width // 2, NARROWEST_NAME, -4), cell_widths):
-        folded = by_row({"": _folded_names(table)}, results, width, label_width=name_width, cell_width=size)
-        layouts.append([*folded, *usual])
+    if _may_fold(table, width):
+        for name_width, size in product(range(width // 2, NARROWEST_NAME, -4), cell_widths):
+            folded = by_row({"": _folded_names(table)}, results, width, label_width=name_width, cell_width=size)
+            layouts.append([*folded, *usual])
     fitting = [lines for lines in layouts if all(line.cell_len <= width for line in lines)]
     return [*min(fitting or layouts[-1:], key=len), *_notes(table.notes, width)]
 
@@ -53,6 +55,14 @@ def name_columns(table: DesignTable) -> dict[str, Sequence[str]]:
     if any(labels) or not table.settings:
         columns[""] = labels if table.settings else [_label(row.point, row.title) for row in table.rows]
     return columns | {setting.title: setting.texts for setting in table.settings}
+
+
+def _may_fold(table: DesignTable, width: int) -> bool:
+    """A variant's name says nothing of its settings, so they keep their columns as long as those fit half the width."""
+    if not table.settings or any(row.words for row in table.rows):
+        return True
+    widths = [max(map(len, (title, *texts))) + GAP for title, texts in name_columns(table).items()]
+    return sum(widths) > width // 2
 
 
 def _label(point: str, name: str) -> str:

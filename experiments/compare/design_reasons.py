@@ -30,8 +30,10 @@ def reason_lines(rows: Sequence[DesignRow], columns: Sequence[Column], gate: Gat
 
 def _is_shown(of: str, finding: Finding, rows: Sequence[DesignRow], columns: Sequence[Column]) -> bool:
     """Whether one column has the figures of a finding, for its side and for the baseline."""
-    if finding.kind in ("check", "expect") or not finding.has_figures(of):
+    if not finding.has_figures(of):
         return True
+    if finding.kind in ("check", "expect"):
+        return not finding.point or not _fails_on_baseline(f"{finding.kind} {finding.name}", rows, columns)
     texts = finding.quote.texts if finding.quote else finding.texts
     for column in columns:
         shown: dict[str, str] = {"a": "", of: ""}
@@ -41,6 +43,12 @@ def _is_shown(of: str, finding: Finding, rows: Sequence[DesignRow], columns: Seq
         if all(has_numbers_of(shown[letter], texts.get(letter, "")) for letter in shown):
             return True
     return False
+
+
+def _fails_on_baseline(name: str, rows: Sequence[DesignRow], columns: Sequence[Column]) -> bool:
+    """Whether the baseline fails a column's check somewhere. That hides where only another side fails it."""
+    baselines = [index for index, row in enumerate(rows) if row.verdict is None]
+    return any(column.values[index].is_bad for column in columns if column.name == name for index in baselines)
 
 
 def _unexplained(rows: Sequence[DesignRow], columns: Sequence[Column]) -> Iterator[tuple[str, Finding]]:

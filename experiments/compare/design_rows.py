@@ -37,11 +37,17 @@ class DesignRow(NamedTuple):
     runs: Sequence[StoredRun]
     cases: Sequence[Case]
     verdict: Verdict | None  # None for the baseline
+    not_run: Sequence[str]  # the titles of the failures that only other rows ran under
+    is_spared: bool  # whether the baseline ran under one of those
 
     @property
     def outcome(self) -> str:
-        """Against the baseline, in a word."""
-        return self.verdict.outcome if self.verdict else BASELINE
+        """Against the baseline, in a word. A side may be better only because it was spared a failure."""
+        if self.verdict is None:
+            return BASELINE
+        if self.verdict.outcome == "better" and self.is_spared:
+            return "undecided"
+        return self.verdict.outcome
 
     @property
     def seeds(self) -> int:
@@ -70,6 +76,8 @@ def rows_of(comparison: Comparison) -> list[DesignRow]:
     rows = []
     for block in _blocks(comparison):
         cases, verdicts = _cases(block.runs), _verdicts(comparison, block)
+        failures = {letter: _failures(runs) for letter, runs in block.runs.items()}
+        every_failure = {name: title for of_side in failures.values() for name, title in of_side.items()}
         for letter in sorted(block.runs, key=ordered.index):
             index = letters.index(letter)
             row = DesignRow(
@@ -81,6 +89,8 @@ def rows_of(comparison: Comparison) -> list[DesignRow]:
                 runs=block.runs[letter],
                 cases=cases[letter],
                 verdict=verdicts.get(letter),
+                not_run=[title for name, title in every_failure.items() if name not in failures[letter]],
+                is_spared=any(name not in failures[letter] for name in failures["a"]),
             )
             rows.append(row)
     return rows
@@ -121,6 +131,15 @@ def _verdicts(comparison: Comparison, block: _Block) -> dict[str, Verdict]:
     if not block.point:
         return {verdict.of: verdict for verdict in verdicts_of(comparison)}
     return {letter: verdict_in(comparison, block.parts, letter) for letter in block.runs if letter != "a"}
+
+
+def _failures(runs: Sequence[StoredRun]) -> dict[str, str]:
+    """The title of each scenario with faults, by its name."""
+    plans: dict[str, list[Plan]] = {}
+    for run in runs:
+        if run.plan.chaos and (scenario := scenario_of(run.plan)):
+            plans.setdefault(scenario.name, []).append(run.plan)
+    return {name: row_title(of_scenario) for name, of_scenario in plans.items()}
 
 
 def _cases(sides: Mapping[str, Sequence[StoredRun]]) -> dict[str, list[Case]]:

@@ -111,11 +111,22 @@ def _on_losses(runs: Sequence[Run]) -> Iterator[str]:
         yield "a register can hide a lost write, the workload `set` can't"
 
 
+def _not_run(rows: Sequence[DesignRow]) -> Iterator[str]:
+    """A line for the rows that lack the same failures."""
+    titles: dict[tuple[str, ...], dict[str, None]] = {}
+    for row in rows:
+        if row.not_run:
+            titles.setdefault(tuple(row.not_run), {})[row.title] = None
+    for failures, of_rows in titles.items():
+        yield f"{listed(list(of_rows), most=2)}: not run under {listed(failures, most=MOST_FAILURES)}"
+
+
 def _doubts(comparison: Comparison, rows: Sequence[DesignRow]) -> Iterator[str]:
     """What limits the values and the outcomes, with the sides that it concerns."""
     if len({frozenset(run.plan.seed for run in row.runs) for row in rows}) > 1:
         has_pairs = any(metric.pairs for part in comparison.parts for metric in part.metrics)
         yield f"{OTHER_SEEDS}; outcomes rest on the shared ones" if has_pairs else OTHER_SEEDS
+    yield from _not_run(rows)
     unequal = {letter for part in comparison.parts for letter in part.unequal}
     if titles := list(dict.fromkeys(row.title for row in rows if row.letter in unequal)):
         yield f"with other faults than the baseline: {listed(titles, most=2)}"

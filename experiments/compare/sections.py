@@ -27,6 +27,7 @@ from splitbrain.experiments.harms.user_names import requests_text
 from splitbrain.experiments.metric_name import MetricName
 from splitbrain.experiments.metrics import metric_definition
 from splitbrain.experiments.over_seeds import OverSeeds, over_seeds
+from splitbrain.experiments.overview.margins import with_margin
 
 Changes = Mapping[str, Mapping[Place, Change]]  # by the letter of the side
 
@@ -42,7 +43,9 @@ def sections_of(cells: Cells, changes: Changes) -> Iterator[Section]:
         is_main = (measure, period) == (MEDIAN, calm) or (measure is SERVED and "during" in period.stages)
         if (is_main or (measure, period) in marked) and (rows := _rows(cells, measure, period, changes)):
             seconds = cells.seconds(period)
-            yield Section(measure, period.title, period.phase, seconds, period.is_joined, is_main, rows)
+            plans = (run.plan for runs in cells.sides.values() for run in runs)
+            title = with_margin(measure.title, measure.metric, plans)
+            yield Section(measure, period.title, period.phase, seconds, period.is_joined, is_main, rows, title)
 
 
 def _rows(cells: Cells, measure: Measure, period: Period, changes: Changes) -> tuple[UserRow, ...]:

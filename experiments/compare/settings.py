@@ -45,6 +45,8 @@ def differing_settings(sides: Sequence[Designs]) -> list[Setting]:
     are_matched = all(side.keys() == sides[0].keys() for side in sides)
     setups = [setup for side in sides for setup in side.values()]
     paths = dict.fromkeys(path for setup in setups for path in setup.settings)
+    if all(map(_has_services, setups)):
+        paths.pop("cluster.nodes", None)  # it is the sum of theirs
     inherited = {path for setup in setups for path in setup.inherited}
     values = {}
     for path in paths:
@@ -69,6 +71,10 @@ def differing_details(sides: Sequence[Designs]) -> Iterator[Setting]:
         if len(set(values) - {LACKING}) > 1:
             parts = path.split(".")
             yield Setting(path, f"{parts[1]}.{parts[-1]}" if len(parts) > 1 else path, values)
+
+
+def _has_services(setup: Setup) -> bool:
+    return any(path.startswith("services.") for path in setup.settings)
 
 
 def _shared_designs(sides: Sequence[Designs]) -> Sequence[Designs]:

@@ -68,7 +68,8 @@ class Section(NamedTuple):
     is_joined: bool  # whether it has several windows
     is_main: bool  # whether it is of interest without a change
     rows: tuple[UserRow, ...]
+    measure_title: str  # that of a downtime has its margin
 
     @property
     def title(self) -> str:
-        return f"{self.measure.title} {self.when or 'in the whole run'}"
+        return f"{self.measure_title} {self.when or 'in the whole run'}"

@@ -1,14 +1,16 @@
 """A small chart for each column of the table of designs, against the setting that varies."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 
 from splitbrain.experiments.compare.design_columns import Column
 from splitbrain.experiments.compare.design_table import DesignTable
 from splitbrain.experiments.compare.design_values import Point, metric_text
 from splitbrain.experiments.compare.settings import Setting
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.report.markup import Child, Markup, h
 from splitbrain.experiments.report.setting_lines import ONLY_LINE, Lines, lines_to_draw
 from splitbrain.experiments.report.sweep_chart import MOST_LINES, Dot, Line, legend, plot
+from splitbrain.experiments.store.naming import some
 
 HEIGHT_PX = 120
 MOST_SETTINGS = 8  # that get charts; all but the first are collapsed
@@ -23,9 +25,9 @@ def design_charts(table: DesignTable, pages: Mapping[str, str]) -> Markup | None
         pages: id of a run -> the address of its page, for those that have one.
     """
     columns = [column for column in table.columns if column.metric and any(value.points for value in column.values)]
-    if not columns or not (axes := _axes(table)):
+    if not columns:
         return None
-    first, *others = axes[:MOST_SETTINGS]
+    first, *others = _axes(table)
     return h(
         "div",
         h("h2", f"By {first.setting.title}"),
@@ -41,36 +43,63 @@ def design_charts(table: DesignTable, pages: Mapping[str, str]) -> Markup | None
 def _axes(table: DesignTable) -> list[Lines]:
     """Designs that no setting puts on lines, such as most variants, stand side by side under their names."""
     labels = [f"{row.point} {row.label}".strip() for row in table.rows]
-    axes = lines_to_draw(table.settings, labels)
+    every_design = range(len(labels))
+    axes = lines_to_draw(table.settings, labels)[:MOST_SETTINGS]
     is_one_setting = len(axes) == 1 and len(axes[0].designs) == len(labels) and not axes[0].confounders
     has_own_names = all(labels) and len(set(labels)) == len(labels)
-    if len(labels) > MOST_NAMED or is_one_setting or (axes and not has_own_names):
-        return axes
+    are_few = len(labels) <= MOST_NAMED
+    if are_few and has_own_names and not is_one_setting:
+        return [_side_by_side(table, every_design)]
+    undrawn = [index for index in every_design if not any(index in lines.designs for lines in axes)]
+    if undrawn:
+        axes.append(_side_by_side(table, every_design if are_few else undrawn))
+    return axes
+
+
+def _side_by_side(table: DesignTable, designs: Sequence[int]) -> Lines:
     by_point: dict[str, list[int]] = {}
-    for index, row in enumerate(table.rows):
-        by_point.setdefault(row.point or ONLY_LINE, []).append(index)
-    return [Lines(Setting("", DESIGN, tuple(row.title for row in table.rows)), by_point)]
+    for index in designs:
+        by_point.setdefault(table.rows[index].point or ONLY_LINE, []).append(index)
+    return Lines(Setting("", DESIGN, tuple(row.title for row in table.rows)), by_point)
 
 
 def _charts(table: DesignTable, columns: list[Column], lines: Lines, pages: Mapping[str, str]) -> Child:
-    names = list(lines.by_name)[:MOST_LINES]
+    """A chart holds MOST_LINES lines. The baseline's line comes first, and further ones get collapsed charts."""
+
+    def lacks_baseline(name: str) -> bool:
+        return all(table.rows[index].verdict for index in lines.by_name[name])
+
+    names = list(lines.by_name)
+    if len(names) > MOST_LINES:
+        names.sort(key=lacks_baseline)
+    further = []
+    for start in range(MOST_LINES, len(names), MOST_LINES):
+        batch = names[start : start + MOST_LINES]
+        summary = h("summary", f"{counted(len(batch), 'more line')}: {some(batch)}")
+        further.append(h("details", summary, _figures(table, columns, lines, batch, pages)))
+    note = "A dot is a seed, and a cross one that did not pass. Lines go through the table's values."
+    if len(lines.designs) < len(table.rows) and lines.setting.path:
+        note += f" These are the {len(lines.designs)} of {len(table.rows)} designs that show this setting's effect."
+    return (
+        _figures(table, columns, lines, names[:MOST_LINES], pages),
+        h("p", note, cls="note"),
+        [h("p", caveat, cls="note caveat") for caveat in lines.caveats],
+        further,
+    )
+
+
+def _figures(
+    table: DesignTable, columns: list[Column], lines: Lines, names: list[str], pages: Mapping[str, str]
+) -> Child:
+    """A chart for each column, with the lines of these names."""
     figures = []
     for column in columns:
         drawn = [_line(table, column, lines.setting, lines.by_name[name], pages) for name in names]
         label = f"{column.title} against {lines.setting.title}"
         chart = plot(column.metric, lines.values, drawn, label=label, height_px=HEIGHT_PX)
         figures.append(h("figure", h("figcaption", column.title), chart))
-    note = "A dot is a seed, and a cross one that did not pass. Lines go through the table's values."
-    if len(names) < len(lines.by_name):
-        note += f" Only {len(names)} of {len(lines.by_name)} lines are drawn."
-    if len(lines.designs) < len(table.rows):
-        note += f" These are the {len(lines.designs)} of {len(table.rows)} designs that show this setting's effect."
-    return (
-        h("div", legend(names), cls="keys") if len(names) > 1 else None,
-        h("div", figures, cls="small-charts"),
-        h("p", note, cls="note"),
-        [h("p", caveat, cls="note caveat") for caveat in lines.caveats],
-    )
+    keys = h("div", legend(names), cls="keys") if len(lines.by_name) > 1 else None
+    return keys, h("div", figures, cls="small-charts")
 
 
 def _line(table: DesignTable, column: Column, setting: Setting, designs: list[int], pages: Mapping[str, str]) -> Line:

@@ -19,6 +19,7 @@ from splitbrain.experiments.report.page import collapsed
 from splitbrain.experiments.report.tally import Tally, check_tallies, expectation_tallies
 from splitbrain.experiments.report.words import SIGNS, table
 from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.store.naming import some
 
 MOST_BESIDE = 3  # sides whose two tables fit beside each other
 MOST_COLUMNS = 6  # with more sides, each gets a row if that makes fewer columns
@@ -115,7 +116,7 @@ def _unmet(columns: Sequence[Runs]) -> Iterator[Markup]:
         if tally.valid is True:
             continue
         own = {name: tallies[text] for name, tallies in by_column.items() if text in tallies}
-        names = ", ".join(name for name, each in own.items() if each.valid == tally.valid)
+        names = some(name for name, of_column in own.items() if of_column.valid == tally.valid)
         share = f" in {len(tally.failed or tally.unknown)} of {counted(tally.total, 'run')}"
         result = ("failed" if tally.failed else "is unknown") + share + (f" ({names})" if len(columns) > 1 else "")
         yield h("p", "The expectation ", h("code", text), f" {result}.", cls="unmet")

@@ -28,7 +28,7 @@ SIDES = {"chosen": "as chosen", "variant": "by variant", "setting": "by settings
 def compare() -> Response:
     """Compare the rows that the address picks, or else all that pass its filters, by default with the oldest."""
     picked = request.args.getlist("pick")
-    chosen = rows_named(picked) if picked else matching_rows()
+    chosen = rows_named(picked) if picked else _matching_designs()
     if not any(row.tag for row in chosen):  # a tag has runs of any age
         chosen.sort(key=lambda row: row.first.created_ns)
     entries = list({entry.folder: entry for row in chosen for entry in row.current}.values())
@@ -56,6 +56,16 @@ def compare() -> Response:
         h("a", "List", href=_list_address(picked), cls="button"),
     )
     return sides_response(list(sides.values()), readable, lost, actions)
+
+
+def _matching_designs() -> list[Row]:
+    """The rows that pass the filters. Of a group that passes them only in part, its variants that do."""
+    folders = {entry.folder for row in matching_rows("variant") for entry in row.entries}
+    rows = []
+    for row in matching_rows():
+        kept = [entry for entry in row.entries if entry.folder in folders]
+        rows += [row] if len(kept) == len(row.entries) else rows_of(kept, "variant")
+    return rows
 
 
 def _list_address(picked: Sequence[str]) -> str:

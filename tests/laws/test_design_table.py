@@ -27,6 +27,10 @@ def experiment(nodes=3, fsync="2ms", timeout="400ms..800ms", **more):
     )
 
 
+def pause(length):
+    return [{"at": "2s", "for": length, "pause": {"nodes": "all"}, "max_affected": "all"}]
+
+
 @pytest.fixture
 def command(tmp_path):
     return lambda *args: splitbrain(*args, store=tmp_path / "runs")
@@ -155,16 +159,63 @@ def test_thirty_sides_fit_the_width_and_keep_every_loss_and_failed_check(tmp_pat
 
 
 def test_under_scenarios_a_harm_is_that_of_the_worst_failure(tmp_path, command):
-    scenarios = {
-        "calm": [],
-        "short": [{"at": "2s", "for": "500ms", "pause": {"nodes": "all"}, "max_affected": "all"}],
-        "long": [{"at": "2s", "for": "1500ms", "pause": {"nodes": "all"}, "max_affected": "all"}],
-    }
+    scenarios = {"calm": [], "short": pause("500ms"), "long": pause("1500ms")}
     file = write(tmp_path, experiment(nodes=1, chaos=[], scenarios=scenarios, matrix={"cluster.fsync": list(FSYNCS)}))
     document = command("run", file, "--jobs", 1, "--json").document
     for row in document["verdict"]["table"]["rows"]:
         assert row["values"]["availability"] == min(run["metrics"]["availability"] for run in runs_of(row, document))
         assert all(row["texts"][name].endswith("(long)") for name in ("availability", "no_answers_ms"))
+
+
+def test_a_side_wins_nothing_by_a_failure_that_it_was_not_run_under(tmp_path, command):
+    both = {"calm": [], "short": pause("500ms"), "long": pause("1500ms")}
+    for fsync, scenarios in (("10ms", both), ("2ms", both), ("500us", {"calm": [], "short": pause("500ms")})):
+        command("run", write(tmp_path, experiment(nodes=1, fsync=fsync, chaos=[], scenarios=scenarios)), "--jobs", 1)
+    table = command("compare", "--since", "1h", "--json").document["table"]
+    spared, tested, _ = table["rows"]
+    assert spared["values"]["availability"] > tested["values"]["availability"]
+    assert (spared["best"], spared["outcome"], tested["outcome"]) == (["latency_p50_ms"], "undecided", "better")
+    assert "fsync=500us: not run under long" in table["notes"]
+
+
+def test_an_expectation_that_fails_under_a_further_scenario_says_so_and_the_gate_has_its_row(tmp_path, command):
+    file = experiment(
+        nodes=1,
+        chaos=[],
+        expect=["availability > 99%"],
+        scenarios={"short": pause("250ms"), "long": pause("1500ms"), "calm": []},
+        matrix={"workload.register.timeout": ["500ms", "400ms", "20ms"]},
+    )
+    command("run", write(tmp_path, file), "--jobs", 1)
+    gated = command("compare", "--fail-on", "worse", "--metric", "latency_p50_ms", "--json")
+    table = gated.document["table"]
+    texts = [row["texts"]["expect availability > 99%"] for row in table["rows"]]
+    assert (gated.code, texts) == (1, ["fails (short; also long)", "fails (long)", "fails (long)"])
+    assert "timeout=20ms: availability is above 99%, short: failed, baseline passed" in table["notes"]
+
+
+def test_variants_keep_the_columns_of_their_settings_while_those_fit(tmp_path, command):
+    variants = {"base": {}, "disk": {"cluster.fsync": "10ms"}, "late": {PATHS[2]: "1s..2s"}}
+    screen = command("run", write(tmp_path, experiment(variants=variants)), "--jobs", 1).out
+    assert re.search(r"^disk +10ms +400ms..800ms ", screen, re.MULTILINE), screen
+
+
+def test_in_a_closed_loop_the_side_with_fewer_clients_can_have_the_best_latency(tmp_path, command):
+    file = experiment(
+        fsync="5ms", chaos=[], workload={"register": {"clients": 1}}, matrix={"workload.register.clients": [1, 4, 8]}
+    )
+    rows = command("run", write(tmp_path, file), "--jobs", 1, "--json").document["verdict"]["table"]["rows"]
+    fastest = min(rows, key=lambda row: row["values"]["latency_p50_ms"])
+    assert fastest["values"]["throughput_ops_s"] < rows[-1]["values"]["throughput_ops_s"] / 2
+    assert "latency_p50_ms" in fastest["best"]
+
+
+def test_the_sum_of_the_servers_of_services_is_no_setting(tmp_path, command):
+    services = {"db": {"nodes": 1, "raft": {}}}
+    file = write(tmp_path, json.dumps({"name": "x", "services": services, "workload": "register", "duration": "1s"}))
+    for nodes in (1, 2, 3):
+        command("run", file, "--set", f"services.db.nodes={nodes}")
+    assert command("compare", "--since", "1h", "--json").document["table"]["settings"] == ["services.db.nodes"]
 
 
 def test_metric_chooses_the_columns_and_what_the_gate_judges(tmp_path, command):

@@ -54,8 +54,11 @@ class Listing(NamedTuple):
         return self.rows[self.offset : self.offset + PAGE_ROWS]
 
 
-def matching_rows() -> list[Row]:
+def matching_rows(kind: str = "") -> list[Row]:
     """The rows with a run that passes the filters. They keep their other runs, or a filter could hide failed seeds.
+
+    Args:
+        kind: a key of KINDS; by default the one in the address.
 
     Raises: BadRequest, NotFound.
     """
@@ -66,7 +69,8 @@ def matching_rows() -> list[Row]:
     folders = {entry.folder for entry in entries}
     if names := request.args.getlist("of"):
         folders &= {entry.folder for row in rows_named(names) for entry in row.entries}
-    return [row for row in rows_of(served_entries(), _kind()) if any(one.folder in folders for one in row.entries)]
+    rows = rows_of(served_entries(), kind or _kind())
+    return [row for row in rows if any(entry.folder in folders for entry in row.entries)]
 
 
 def listing_of(rows: Sequence[Row]) -> Listing:

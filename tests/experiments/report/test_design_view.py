@@ -53,6 +53,13 @@ def rows_printed(*arguments, store):
     return [[cell.strip() for cell in row.split("|")[1:-1]] for row in (head, *rows)]
 
 
+def ui_page(address, store):
+    guard = Guard(80, "token")
+    client = create_app(store, guard).test_client()
+    client.set_cookie(guard.cookie, "token")
+    return client.get(address).text
+
+
 def page_of(*arguments, store, folder):
     said = splitbrain("report", *arguments, "-o", folder / "page.html", store=store)
     assert said.code == 0, said
@@ -92,10 +99,7 @@ def test_its_command_gives_the_same_table_after_further_runs(store, tmp_path, ar
 
 
 def test_compare_all_has_the_same_table_and_a_dot_for_each_seed_once(store):
-    guard = Guard(80, "token")
-    client = create_app(store, guard).test_client()
-    client.set_cookie(guard.cookie, "token")
-    page = client.get("/compare?by=group&experiment=week").text
+    page = ui_page("/compare?by=group&experiment=week", store)
     assert rows_on(page) == rows_printed("compare", "--experiment", "week", store=store)
     for label in ("p99 against fsync", "latency p99 against cluster.fsync"):
         chart = re.search(f'<svg[^>]*aria-label="{label}".*?</svg>', page)[0]
@@ -122,6 +126,36 @@ def test_each_figure_of_the_sentence_on_two_sides_stands_below_it(store, tmp_pat
 def test_a_metric_needs_something_to_compare(store):
     said = splitbrain("report", "week", "--metric", "availability", store=store)
     assert (said.code, "one design" in said.err) == (2, True)
+
+
+def test_compare_all_takes_only_the_designs_of_a_group_that_match(tmp_path):
+    matrix = "matrix: {cluster.fsync: [1ms, 2ms], cluster.nodes: [1, 2, 3]}"
+    splitbrain("run", write(tmp_path, FILE + matrix), "--jobs", 1, store=tmp_path / "runs")
+    page = ui_page("/compare?by=group&q=fsync%3D2ms", tmp_path / "runs")
+    assert rows_on(page) == rows_printed("compare", "--where", "cluster.fsync=2ms", store=tmp_path / "runs")
+
+
+def test_every_run_is_a_dot_in_some_chart(tmp_path):
+    """Seven lines are more than a chart holds, and Dynamo lies on none."""
+    store, timeouts = tmp_path / "runs", [f"{300 + step}ms" for step in range(7)]
+    file = FILE.replace("duration: 3s", "duration: 1500ms").replace("nodes: 3", "nodes: 1")
+    fsyncs = [f"{step}ms" for step in range(1, 8)]
+    matrix = f"matrix: {{cluster.fsync: {fsyncs}, workload.register.timeout: {timeouts}}}"
+    splitbrain("run", write(tmp_path, file + matrix), "--jobs", 1, store=store)
+    dynamo = re.sub("system: .*", "system: dynamo", FILE)
+    splitbrain("run", write(tmp_path, dynamo), store=store)
+    page = page_of("--experiment", "week", store=store, folder=tmp_path)
+    charts = re.findall('<svg[^>]*aria-label="p50 against .*?</svg>', page)
+    assert len(set(re.findall("<title>(.*?), seed", "".join(charts)))) == 7 * 7 + 1
+
+
+def test_a_downtime_in_the_details_has_its_margin(tmp_path):
+    more = f"chaos: {CRASH}\nmatrix: {{cluster.nodes: [1, 3, 5]}}"
+    splitbrain("run", write(tmp_path, FILE + more), "--jobs", 1, store=tmp_path / "runs")
+    page = page_of("week", store=tmp_path / "runs", folder=tmp_path)
+    titles = re.findall('scope="rowgroup"[^>]*>(downtime[^<]*)', page)
+    assert titles
+    assert [title for title in titles if not title.startswith("downtime (late_margin 1s) ")] == []
 
 
 def lines_of(labels=None, **values):
