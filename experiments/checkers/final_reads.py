@@ -44,6 +44,11 @@ def with_other_last_reads(run: Recording) -> Iterator[Sequence[Operation]]:
     return (_without(run.history, later) for later in _later_reads(final_reads(run)))
 
 
+def final_reads_differ(run: Recording) -> bool:
+    """Whether servers gave different answers to some final call, so that the replicas had not converged."""
+    return any(_later_reads(final_reads(run)))
+
+
 def why_not_begun(run: Recording) -> str:
     """Why a run's final reads never began, if that is known; else empty."""
     if run.final is not None and run.final.reads_from_ns is not None:

@@ -15,7 +15,7 @@ from splitbrain.experiments.compare.points import split_by_point
 from splitbrain.experiments.compare.released_titles import released_titles
 from splitbrain.experiments.compare.rows import is_identical, metric_names
 from splitbrain.experiments.compare.scenarios import runs_in_shared_cells, shown_tables, tables_of_sides, worst_places
-from splitbrain.experiments.compare.shown_metrics import named_in_files, shown_metrics
+from splitbrain.experiments.compare.shown_metrics import judged_metrics, shown_metrics
 from splitbrain.experiments.compare.sides import (
     ComparableSide,
     Matched,
@@ -90,7 +90,7 @@ def compare_sides(
     to_read = () if metrics else _runs_of(judged[point] for point in judged if point not in skipped)
     tables, unread = tables_of(to_read, classified_table)
     shown = shown_metrics(runs, metrics, every=every, labelled=labelled)
-    voting = shown if every or labelled else named_in_files(runs)
+    voting = shown if every or labelled else judged_metrics(runs)
     scope = Scope(shown, not metrics, with_shift, brief, voting, tables, {})
     (whole,) = parts_of(titled, {"": matched}, scope._replace(with_groups=scope.with_groups and not points))
     parts = list(parts_of(titled, points, scope._replace(is_table=bool(survival), skipped=skipped)))
@@ -116,7 +116,15 @@ def compare_sides(
             *limits_of(checked, matched, in_cells),
             *notes_on_means(points.values() or [matched]),
         ),
-        gaps=gaps_by_side(checked, matched, judged, parts=parts or [whole], tables=tables, in_cells=in_cells),
+        gaps=gaps_by_side(
+            checked,
+            matched,
+            judged,
+            parts=parts or [whole],
+            tables=tables,
+            in_cells=in_cells,
+            metrics=shown if metrics else (),
+        ),
         warnings=tuple(client_warnings(checked, differs)),
         faults=faults,
         survival=shown_tables(checked, survival),

@@ -9,7 +9,7 @@ from splitbrain.experiments.compare import design_values as read
 from splitbrain.experiments.compare.anomalies import anomalies_in, anomaly_of_metric
 from splitbrain.experiments.compare.design_rows import Case, DesignRow, lacks_cells
 from splitbrain.experiments.compare.design_values import Value
-from splitbrain.experiments.compare.shown_metrics import named_in_files
+from splitbrain.experiments.compare.shown_metrics import judged_metrics
 from splitbrain.experiments.compare.sides import is_closed_loop
 from splitbrain.experiments.metric_name import MetricName
 from splitbrain.experiments.metric_titles import title_of
@@ -77,7 +77,7 @@ def _summaries(rows: Sequence[DesignRow]) -> list[Summary]:
 
 
 def _usual_columns(rows: Sequence[DesignRow]) -> Iterator[Column]:
-    named = {name: _metric_column(name, rows) for name in named_in_files([run for row in rows for run in row.runs])}
+    named = {name: _metric_column(name, rows) for name in judged_metrics([run for row in rows for run in row.runs])}
     yield from named.values()
     others = [_metric_column(ANSWERED, rows)]
     refused = _column("refused_share", "refused", rows, read.refused_value, metric=ANSWERED)

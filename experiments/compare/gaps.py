@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
+from splitbrain.experiments.compare.anomalies import anomalies_in, anomaly_of_metric, counts_of
 from splitbrain.experiments.compare.comparison import Comparison, JudgedRow, Side
 from splitbrain.experiments.compare.faults import has_equal_faults, has_unequal_times
 from splitbrain.experiments.compare.periods import SAME_TIME_NS
@@ -19,8 +20,13 @@ def gaps_by_side(
     parts: Sequence[Comparison],
     tables: Mapping[str, Table],
     in_cells: Collection[str],
+    metrics: Sequence[str],
 ) -> dict[str, tuple[str, ...]]:
-    """By letter, what was not compared between a side and the baseline. Each line has its remedy."""
+    """By letter, what was not compared between a side and the baseline. Each line has its remedy.
+
+    Args:
+        metrics: those to which the user limited the comparison, if any.
+    """
     gaps = {}
     for other in sides[1:]:
         letter, both = other.side.letter, (sides[0].side, other.side)
@@ -33,6 +39,7 @@ def gaps_by_side(
             *missing_checks(both, [row for part in parts for row in part.judged if row.of == letter]),
             *missing_deliveries(both, pair, tables),
             *unmeasured_faults(both, of_pair, tables),
+            *unjudged_anomalies(other.side, [runs[letter] for runs in of_pair.values()], metrics),
         )
     return {letter: lines for letter, lines in gaps.items() if lines}
 
@@ -56,6 +63,21 @@ def lost_clients(sides: Sequence[ComparableSide]) -> Iterator[str]:
     for side, runs in sides:
         if any(run.summary and run.summary.lost_clients for run in runs):
             yield f"{side.title} lost clients with a host; run it again"
+
+
+def unjudged_anomalies(side: Side, points: Sequence[Matched], metrics: Sequence[str]) -> Iterator[str]:
+    """A line with the remedy, if `metrics` leave out an anomaly that a side has where the baseline has none."""
+    if not metrics:
+        return
+    judged = set(map(anomaly_of_metric, metrics))
+    titles = []
+    for matched in points:
+        for anomaly in anomalies_in(matched.b):
+            of_baseline, of_side = counts_of(anomaly, matched)
+            if anomaly not in judged and any(of_side) and not any(of_baseline):
+                titles.append(anomaly.title)
+    if titles:
+        yield f"{side.title} has {listed(list(dict.fromkeys(titles)))}; compare without --metric to judge them"
 
 
 def unequal_faults(points: Mapping[str, Mapping[str, Matched]]) -> Iterator[str]:

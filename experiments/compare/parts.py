@@ -22,7 +22,7 @@ from splitbrain.experiments.compare.medians import outage_of
 from splitbrain.experiments.compare.points import scenario_titles
 from splitbrain.experiments.compare.rows import is_identical, labelled_rows, metric_rows
 from splitbrain.experiments.compare.shift import shift_rows
-from splitbrain.experiments.compare.shown_metrics import named_in_files
+from splitbrain.experiments.compare.shown_metrics import judged_metrics
 from splitbrain.experiments.compare.sides import Matched, by_letter, label
 from splitbrain.experiments.compare.user_changes import Undecided
 from splitbrain.experiments.compare.user_tests import with_users_tested
@@ -135,7 +135,7 @@ def _with_users(part: Comparison, matched: Mapping[str, Matched], scope: Scope, 
     return replace(
         tested,
         metrics=tuple(replace(row, votes=row.name in scope.voting) for row in part.metrics),
-        named=tuple(named_in_files([run for runs in sides.values() for run in runs])),
+        named=tuple(judged_metrics([run for runs in sides.values() for run in runs])),
     )
 
 

@@ -160,7 +160,7 @@ def measured_values(
 ) -> Measured:
     """`measured` for these values of the runs of each side. The metric's name may have labels."""
     name, row = metric.name, _bare(metric, letter, shown=shown)
-    is_about_staleness = MetricName.parse(name).metric in OF_STALE_READS
+    is_about_staleness = metric.is_stale_share or MetricName.parse(name).metric in OF_STALE_READS
     method = _method(metric, (*a, *b))
     spread_a = by_seed.spread(0, a, method=method, bounds=bounds_of(name, matched.a))
     spread_b = by_seed.spread(1, b, method=method, bounds=bounds_of(name, matched.b))
@@ -180,6 +180,10 @@ def measured_values(
         return Measured(msgspec.structs.replace(row, p=None, note="a lower bound leaves the change open"), None, 0.0)
     if (metric.is_anomaly or is_about_staleness) and estimated.p is not None and not any((*values.a, *values.b)):
         return Measured(msgspec.structs.replace(row, word="no detectable change", p=None), None, 0.0)  # costs no power
+    if is_about_staleness:
+        is_new = _is_new_staleness(name if metric.is_stale_share else "stale_reads_share", matched, a, b)
+    else:
+        is_new = metric.is_anomaly and is_new_anomaly(matched, a, b)
     return Measured(
         msgspec.structs.replace(
             row, medians_disagree=disagree(spread_b.median - spread_a.median, estimated, least=least)
@@ -187,15 +191,15 @@ def measured_values(
         estimated,
         least,
         is_large(values, estimated, least=least, is_share=row.unit == "share", is_controlled=is_controlled),
-        _is_new_staleness(matched, a, b) if is_about_staleness else metric.is_anomaly and is_new_anomaly(matched, a, b),
+        is_new,
     )
 
 
-def _is_new_staleness(matched: Matched, a: Counts, b: Counts) -> bool:
+def _is_new_staleness(share_metric: str, matched: Matched, a: Counts, b: Counts) -> bool:
     """Metrics have only the share of stale reads, so their number is taken as that share of all answers."""
 
     def counts(runs: Sequence[StoredRun], values: Counts) -> Counts:
-        shares, answers = values_of("stale_reads_share", runs), values_of("ok", runs)
+        shares, answers = values_of(share_metric, runs), values_of("ok", runs)
         estimates = (max(1, (share or 0) * (count or 0)) for share, count in zip(shares, answers, strict=True))
         return [value and estimate for value, estimate in zip(values, estimates, strict=True)]
 

@@ -19,11 +19,19 @@ COMPARED = (
     *("recovery_max_ms", "leaderless_ms", "elections"),
 )
 """The metrics shown by default. They are few, since each further one makes a change in the others harder to detect."""
+_STALE_SHARES = [metric.name for metric in METRICS.values() if metric.is_stale_share]
 
 
-def named_in_files(runs: Sequence[StoredRun]) -> list[str]:
-    """The metrics that the files define, expect or claim."""
-    return [*own_among(metric_names(runs)), *named_metrics(run.plan for run in runs)]
+def judged_metrics(runs: Sequence[StoredRun]) -> list[str]:
+    """The metrics that vote beside the users: those that the files define, expect or claim, and `_stale_shares`."""
+    names = (*own_among(metric_names(runs)), *named_metrics(run.plan for run in runs), *_stale_shares(runs))
+    return list(dict.fromkeys(names))
+
+
+def _stale_shares(runs: Sequence[StoredRun]) -> list[str]:
+    """The metrics by which some run has stale reads that no cell states."""
+    measured = [run.summary.metrics for run in runs if run.summary]
+    return [name for name in _STALE_SHARES if any(metrics.get(name) for metrics in measured)]
 
 
 def shown_metrics(runs: Sequence[StoredRun], metrics: Sequence[str], *, every: bool, labelled: bool) -> list[str]:
@@ -40,7 +48,8 @@ def shown_metrics(runs: Sequence[StoredRun], metrics: Sequence[str], *, every: b
     if metrics:
         return list(dict.fromkeys(metrics))
     in_expectations = named_metrics(run.plan for run in runs)
-    shown = [name for name in dict.fromkeys((*own_among(available), *COMPARED, *in_expectations)) if name in available]
+    wanted = (*own_among(available), *COMPARED, *in_expectations, *_stale_shares(runs))
+    shown = [name for name in dict.fromkeys(wanted) if name in available]
     if "writes_missing" not in in_expectations and not any(map(_has_only_bound_of_losses, runs)):
         shown = [name for name in shown if name != "writes_missing"]
     measured = (run.summary.metrics for run in runs if run.summary)

@@ -11,6 +11,7 @@ from msgspec import Struct
 from msgspec.structs import replace
 from numpy.typing import NDArray
 
+from splitbrain.experiments.checkers.final_reads import final_reads_differ
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.harms.calls import overwriting_workloads
 from splitbrain.experiments.harms.causes import causes_of
@@ -83,6 +84,7 @@ class Facts(Struct, frozen=True, kw_only=True, dict=True):
     has_whole_table: bool = False  # no request or fault of the table of users is left out, so it can be made again
     replies: tuple[FirstReply, ...] = ()
     exits: tuple[Exit, ...] = ()
+    final_reads_differ: bool = False
 
     @property
     def disturbed_ns(self) -> int | None:
@@ -165,6 +167,7 @@ def evidence_of(
         outages=outages_of(plan, run),
         losses=losses_of(plan, recording, metrics, verdicts),
         checks_losses=checks_losses(plan, recording),
+        final_reads_differ=final_reads_differ(recording),
         has_whole_table=_is_kept_whole(table) and not overwriting,
     )
     if has_real_servers(plan):

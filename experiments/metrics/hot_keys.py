@@ -95,6 +95,7 @@ HOT_KEYS = (
         "absolute",
         events=(FoundHot,),
         of_run=True,
+        is_stale_share=True,
     ),
     Metric(
         "missing_likes_max",

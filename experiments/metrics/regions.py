@@ -180,6 +180,7 @@ REGIONS = (
         _stale_share,
         least=0.001,
         least_is="absolute",
+        is_stale_share=True,
     ),
     _of_changes(
         "region_lag_p50_ms",

@@ -205,6 +205,7 @@ class Metric(NamedTuple):
     functions: tuple[str, ...] = ()  # the same for the functions that a workload calls
     is_anomaly: bool = False  # it counts what should never happen, so a comparison treats it like a failed check
     harm: tuple[Literal["lost", "doubled"], str] | None = None  # of an anomaly that cells state: its kind and item
+    is_stale_share: bool = False  # a share of stale reads that cells don't state, so a comparison judges the metric
 
     def of(self, sample: Sample) -> float | None:
         """The metric's value; None without data, or if its assumptions don't hold."""

@@ -90,10 +90,19 @@ def _violations(run: Recording) -> Iterator[Violation]:
             continue
         if any(one.node == observed.node and one.time_ns < observed.time_ns for one in allowances):
             text += LATE_STOP
-        log = f"logs/{name}.log ends with:\n{event.log}" if event.log else "It has written no output."
+        log = _output_text(name, event)
         causes = (printable(crash_cause(event.log, event.status)),) if isinstance(event, ProcessExited) else ()
         text = printable(f"{name} {text} {log}")
         yield Violation(property=broken, text=text, values=causes, nodes=(name,), time_ns=observed.time_ns)
+
+
+def _output_text(name: str, event: ProcessExited | ServerNotReady) -> str:
+    """An event has only the output since the server's last start. In a crash loop, the cause is further up."""
+    if event.log:
+        return f"logs/{name}.log ends with:\n{event.log}"
+    if isinstance(event, ServerNotReady) and event.is_restart:
+        return f"It has written no output since its last start; logs/{name}.log has any from before."
+    return "It has written no output."
 
 
 def _calm_since_ns(run: Recording) -> int:

@@ -14,6 +14,7 @@ from splitbrain.experiments.compare.junit import junit
 from splitbrain.experiments.compare.outcome import verdicts_of
 from splitbrain.experiments.harms.items import ITEMS
 from splitbrain.experiments.metrics import METRICS
+from splitbrain.experiments.store import find_runs
 from splitbrain.experiments.store.harms import VERSION, Harm, Impact
 from splitbrain.experiments.store.summary import LostClient
 
@@ -66,6 +67,37 @@ chaos: [{at: 2500ms, for: 300ms, crash: {nodes: random of consumer}}]
 variants:
   once: {}
   twice: {services.inbox.inbox.knows_copies: false}
+"""
+IN_MEMORY = """
+name: storage
+cluster: {nodes: 3}
+system: dynamo
+workload: {set: {rate: 30/s, keys: 4}}
+duration: 3s
+repeat: 3
+final: {wait: 2s}
+max_affected: all
+chaos: [{at: 2900ms, crash: {nodes: all}, for: 50ms}]
+variants: {disk: {}, memory: {system.dynamo.storage: memory}}
+"""
+CARTS = """
+name: carts
+services: {store: {nodes: 3, carts: {}}}
+workload: {carts: {rate: 40/s, keys: 4, removes: 0%, settle: 3s, routing: {choose: spread}}}
+duration: 6s
+repeat: 3
+variants: {waits: {services.store.carts.waits_for: 2}, lagging: {services.store.carts.push_every: 1s}}
+"""
+LAGGING_DELETES = """
+name: deletes
+cluster: {nodes: 3}
+system: {dynamo: {r: 1, w: 2, quorum: strict, tombstones: keep, read_repair: none, hinted_handoff: false}}
+workload: {siblings: {rate: 60/s, keys: 30, mix: {get: 40%, put: 35%, delete: 25%}, timeout: 300ms}}
+chaos: [{at: 2s, crash: {nodes: n3}}]
+duration: 4s
+final: {}
+repeat: 3
+variants: {prompt: {system.dynamo.anti_entropy_every: 1s}, lagging: {system.dynamo.anti_entropy_every: 2min}}
 """
 
 
@@ -255,3 +287,53 @@ def test_room_for_a_loss_of_availability_leaves_the_gate_undecided(tmp_path):
     assert row["difference_low"] < -row["least"]
     assert (compared.code, compared.document["outcomes"][0]["outcome"]) == (0, "undecided")
     assert re.search(r"share answered got worse; about \d+ seeds would decide", compared.document["gate"]["reason"])
+
+
+def gate_on(text, tmp_path, *options):
+    """The gate on the two variants of a file, and its exit code."""
+    splitbrain("run", write(tmp_path, text), "--jobs", 1, store=tmp_path / "runs")
+    said = splitbrain("compare", "--fail-on", "worse", "--json", *options, store=tmp_path / "runs")
+    return said.document["gate"], said.code
+
+
+@pytest.mark.parametrize(
+    ("metric", "outcome", "code"), [("availability", "undecided", 0), ("writes_lost", "failed", 1)]
+)
+def test_a_gate_that_is_limited_to_other_metrics_does_not_pass_beside_a_loss(metric, outcome, code, tmp_path):
+    gate, exit_code = gate_on(IN_MEMORY, tmp_path, "--metric", metric)
+    assert (gate["outcome"], exit_code) == (outcome, code)
+    assert "lost writes" in gate["reason"]
+
+
+def test_new_stale_reads_of_carts_fail_the_gate(tmp_path):
+    gate, _ = gate_on(CARTS, tmp_path)
+    assert (gate["outcome"], "stale carts" in gate["reason"]) == ("failed", True)
+
+
+@pytest.mark.parametrize("name", [name for name, metric in METRICS.items() if metric.is_stale_share])
+@pytest.mark.parametrize(("share", "outcome"), [(0, "passed"), (0.0004, "failed")])
+def test_a_declared_share_of_stale_reads_counts_however_small_it_is(name, share, outcome):
+    a, b = (
+        [stored(seed, {"latency_p50_ms": 1, "ok": 10_000, name: value}) for seed in range(5)] for value in (0, share)
+    )
+    assert gate_of(compare_sides([Runs("a", a), Runs("b", b)], with_shift=False), "worse").outcome == outcome
+
+
+def test_a_delete_that_only_lags_is_no_resurrection(tmp_path):
+    """The same seeds show no deleted value once the replicas have had time to converge."""
+    early, _ = gate_on(LAGGING_DELETES, tmp_path)
+    runs = find_runs(tmp_path / "runs", "@last-group")
+    assert any(run.summary.metrics["resurrected"] for run in runs)
+    assert (early["outcome"], "resurrected values" in early["reason"]) == ("undecided", True)
+    late, _ = gate_on(LAGGING_DELETES.replace("final: {}", "final: {wait: 300s}"), tmp_path)
+    assert not any(run.summary.metrics["resurrected"] for run in find_runs(tmp_path / "runs", "@last-group"))
+    assert late["outcome"] == "passed"
+
+
+def test_a_loss_under_a_scenario_is_not_named_after_the_baselines_variant(tmp_path):
+    text = IN_MEMORY.replace("chaos: [", "matrix: {cluster.fsync: [1ms, 2ms]}\nscenarios:\n  calm: []\n  down: [")
+    file, store = write(tmp_path, text.replace("repeat: 3", "")), tmp_path / "runs"
+    for variant in ("disk", "memory"):
+        splitbrain("run", file, "--variant", variant, "--jobs", 1, store=store)
+    said = splitbrain("compare", "@last-group~1", "@last-group", "--fail-on", "worse", store=store)
+    assert re.search(r"gate failed: memory loses \d+ writes, not 0 \(fsync=\dms: down\)", said.out), said.out
