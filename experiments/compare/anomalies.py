@@ -107,13 +107,6 @@ def _harms(anomaly: Anomaly, run: Summary) -> list[Harm]:
     return [harm for harm in harms if stated_by(harm) == anomaly.stated]
 
 
-def _may_be_lag(anomaly: Anomaly, run: Summary) -> bool:
-    """A metric of the final state counts what any server returns, such as a value whose delete is still on its way."""
-    if anomaly.stated or run.impact is None:
-        return False
-    return run.impact.final_reads_differ and METRICS[anomaly.name].of_final_state
-
-
 def _count(anomaly: Anomaly, run: Summary, *, all_look_alike: bool) -> float | None:
     """That none was found means none only if the run would have shown all, or if no other run looked harder."""
     harms = _harms(anomaly, run)
@@ -121,8 +114,8 @@ def _count(anomaly: Anomaly, run: Summary, *, all_look_alike: bool) -> float | N
         return sum(harm.count for harm in harms if not harm.is_unknown) or None
     names = (metric.name for metric in _DECLARED if anomaly_of_metric(metric.name) == anomaly)
     measured = max((run.metrics[name] for name in names if name in run.metrics), default=None)
-    if measured and _may_be_lag(anomaly, run):
-        return None
+    if run.impact and anomaly.name in run.impact.proven_remnants:
+        return run.impact.proven_remnants[anomaly.name] or None
     if run.impact is None or anomaly.stated is None or anomaly.stated.kind != "lost":
         return measured
     if measured and not is_proven(anomaly, run):

@@ -136,7 +136,7 @@ def _column(
 def _worst(row: DesignRow, value_of: Callable[[Case], Value], better: str) -> Value:
     """The value of a row's worst case, with the name of its failure unless all cases are alike.
 
-    A loss or a failed check also says under which other failures it occurs.
+    A loss or a failed check also names the one other failure under which it occurs, or counts several.
     """
     values = [(value, case) for case in row.cases if (value := value_of(case)).text]
     if not values:
@@ -209,9 +209,7 @@ def _with_best(column: Column, rows: Sequence[DesignRow]) -> Column:
             for index, value in enumerate(values)
             if rows[index].point == point and value.number is not None
         }
-        rivals = {
-            index: value for index, value in known.items() if not value.is_bound and _is_tested(rows[index], column)
-        }
+        rivals = {index: value for index, value in known.items() if not value.is_bound}
         eligible = {index: rivals[index] for index in _answering_most(rivals, rows)} if is_latency else rivals
         if not eligible or len({value.whole_text for value in known.values()}) == 1:
             continue
@@ -219,7 +217,7 @@ def _with_best(column: Column, rows: Sequence[DesignRow]) -> Column:
         best = choose(eligible.values(), key=lambda value: (value.number, bool(value.note) and not value.number))
         for index, value in rivals.items():
             if index in eligible and value.text == best.text and (value.number or value.note == best.note):
-                values[index] = value._replace(is_best=True)
+                values[index] = value._replace(is_best=_is_tested(rows[index], column))
             elif is_latency and (value.text == best.text or (value.number or 0) < (best.number or 0)):
                 has_excluded = True
                 if APART * (value.number or 0) < (best.number or 0):
@@ -228,7 +226,7 @@ def _with_best(column: Column, rows: Sequence[DesignRow]) -> Column:
 
 
 def _is_tested(row: DesignRow, column: Column) -> bool:
-    """A side wins nothing by a fault that did not happen to it."""
+    """A side wins nothing by a fault that did not happen to it. Nor does a worse value win in its place."""
     if row.not_run and not column.is_calm:
         return False
     return row.verdict is None or not any(finding.word == "better" for finding in row.verdict.unearned)

@@ -2,7 +2,7 @@
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
-from splitbrain.experiments.compare.anomalies import anomalies_in, anomaly_of_metric, counts_of
+from splitbrain.experiments.compare.anomalies import anomalies_in, anomaly_of_metric
 from splitbrain.experiments.compare.comparison import Comparison, JudgedRow, Side
 from splitbrain.experiments.compare.faults import has_equal_faults, has_unequal_times
 from splitbrain.experiments.compare.periods import SAME_TIME_NS
@@ -69,15 +69,12 @@ def unjudged_anomalies(side: Side, points: Sequence[Matched], metrics: Sequence[
     """A line with the remedy, if `metrics` leave out an anomaly that a side has where the baseline has none."""
     if not metrics:
         return
-    judged = set(map(anomaly_of_metric, metrics))
-    titles = []
+    titles: list[str] = []
     for matched in points:
-        for anomaly in anomalies_in(matched.b):
-            of_baseline, of_side = counts_of(anomaly, matched)
-            if anomaly not in judged and any(of_side) and not any(of_baseline):
-                titles.append(anomaly.title)
+        excused = {*anomalies_in(matched.a), *map(anomaly_of_metric, metrics)}
+        titles += (anomaly.title for anomaly in anomalies_in(matched.b) if anomaly not in excused)
     if titles:
-        yield f"{side.title} has {listed(list(dict.fromkeys(titles)))}; compare without --metric to judge them"
+        yield f"--metric leaves out the {listed(list(dict.fromkeys(titles)))} of {side.title}; compare without it"
 
 
 def unequal_faults(points: Mapping[str, Mapping[str, Matched]]) -> Iterator[str]:

@@ -6,9 +6,9 @@ from typing import Any
 
 from splitbrain.experiments.compare.parameters import NO_SETTINGS, code, parameters
 from splitbrain.experiments.compare.sides import Matched, as_in_file, coordinates_of, match
-from splitbrain.experiments.plan import Plan, plain_text
-from splitbrain.experiments.plan.plan import last_word, matrix_label
-from splitbrain.experiments.plan.scenarios import design_of, design_point, row_title, scenario_of
+from splitbrain.experiments.plan import plain_text
+from splitbrain.experiments.plan.plan import last_word
+from splitbrain.experiments.plan.scenarios import design_of, row_title, scenario_of
 from splitbrain.experiments.scenario import PLACE, SCENARIO, title_at
 from splitbrain.experiments.store import StoredRun
 
@@ -45,23 +45,11 @@ def scenario_titles(points: Mapping[str, Mapping[str, Matched]]) -> dict[str, st
         plans = [run.plan for pair in sides.values() for run in (*pair.a, *pair.b)]
         scenarios = [plan.scenario for plan in plans if plan.scenario]
         if point and len({scenario.name for scenario in scenarios}) == 1:
-            design = _shared_design(plans) if len(designs) > 1 else ""
+            design = design_of(plans[0]) if len(designs) > 1 else ""
             place = scenarios[0].place if len({scenario.place for scenario in scenarios}) == 1 else ""
             titles[point] = f"{design}: " * bool(design) + title_at(row_title(plans), place)
     counts = Counter(titles.values())
     return {point: title for point, title in titles.items() if counts[title] == 1}
-
-
-def _shared_design(plans: Sequence[Plan]) -> str:
-    """The variant and the matrix values that all these plans have. The others tell the sides apart."""
-    first, *others = plans
-    variant = first.variant if all(plan.variant == first.variant for plan in others) else ""
-    point = {
-        path: value
-        for path, value in design_point(first).items()
-        if all(plan.matrix.get(path) == value for plan in others)
-    }
-    return " ".join(filter(None, (variant, matrix_label(point))))
 
 
 def _settings(run: StoredRun) -> dict[str, str]:

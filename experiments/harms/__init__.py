@@ -10,6 +10,7 @@ Finding harms:
   states.py         what a service lacked at each time (conditions.py: who was down; leaders.py and replicas.py)
   causes.py         the recorded fact that held for each request (silences.py and saturation.py find two of them)
   losses.py         lost writes (items.py: what can be lost; missing_writes.py: what the last reads prove)
+  remnants.py       removed values that all final reads still show
   deliveries.py     messages on their way to a consumer
   replies.py        what HTTP servers answered
   exits.py          servers that ended by themselves, and were restarted

@@ -84,7 +84,7 @@ class Facts(Struct, frozen=True, kw_only=True, dict=True):
     has_whole_table: bool = False  # no request or fault of the table of users is left out, so it can be made again
     replies: tuple[FirstReply, ...] = ()
     exits: tuple[Exit, ...] = ()
-    final_reads_differ: bool = False
+    proven_remnants: dict[str, int] = {}  # see `Impact`
 
     @property
     def disturbed_ns(self) -> int | None:
@@ -167,9 +167,12 @@ def evidence_of(
         outages=outages_of(plan, run),
         losses=losses_of(plan, recording, metrics, verdicts),
         checks_losses=checks_losses(plan, recording),
-        final_reads_differ=final_reads_differ(recording),
         has_whole_table=_is_kept_whole(table) and not overwriting,
     )
+    if final_reads_differ(recording):
+        from splitbrain.experiments.harms.remnants import proven_remnants  # lazy: most replicas have converged
+
+        facts = replace(facts, proven_remnants=proven_remnants(recording, metrics))
     if has_real_servers(plan):
         facts = _with_replies_and_exits(facts, plan, recording)
     return Evidence(_with_faults_named(facts), rows)

@@ -60,7 +60,7 @@ def impact_of(run: Evidence, calm: Calm | None = None) -> Impact:
         disturbed_from_ms=None if facts.disturbed_ns is None else facts.disturbed_ns / 1e6,
         has_all_writes=facts.losses == (),
         checks_losses=facts.checks_losses or facts.losses is not None,
-        final_reads_differ=facts.final_reads_differ,
+        proven_remnants=facts.proven_remnants,
         is_against_calm=calm is not None,
         exits=tuple(one for one in facts.exits if _exit_kind(one) not in usual_exits),
         start_harms=worst_first(replace(harm, is_throughout=False) for harm in start_harms),

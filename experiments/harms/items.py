@@ -84,18 +84,19 @@ def _of_siblings(judged: JudgedRun) -> Iterator["Missing"]:
         return (write for write in writes if write.invoke_ns > written_ns)
 
     overwriting = overwriting_workloads(plan, run)
-    newer = _of_keys(run, "siblings", newer_than_result) if overwriting else ()
+    newer = missing_of_keys(run, "siblings", newer_than_result) if overwriting else ()
     not_replaced = {(write.process, write.invoke_ns) for write, _ in newer}
     # The workload ends with reads of its own, which are final where they meet every write.
     is_proven = has_failed_check or (metrics.get("writes_lost") and not servers_without_overlap(run))
-    for write, fate in _of_keys(run, "siblings", _lacked_puts):
+    for write, fate in missing_of_keys(run, "siblings", _lacked_puts):
         if write.workload in overwriting and (write.process, write.invoke_ns) not in not_replaced:
             yield write, "overwritten"
         else:
             yield write, "lost" if fate == "unproven" and is_proven else fate
 
 
-def _of_keys(run: Recording, model: str, lacked: "Lacked") -> Iterator["Missing"]:
+def missing_of_keys(run: Recording, model: str, lacked: "Lacked") -> Iterator["Missing"]:
+    """For workloads whose reads each return one key whole."""
     reads = _last_reads(run)
     for system in Sample(run, run.history).systems:
         for _, placed in by_key(_of_model(system.recording, model)):
@@ -158,7 +159,7 @@ def _lacked_items(writes: Sequence[Operation], read: Operation) -> Iterator[Oper
 
 ITEMS = (
     Item("write", (*MODELS, "siblings"), _missing_writes, "writes_lost_to_older"),
-    Item("item", ("carts",), lambda judged: _of_keys(judged.recording, "carts", _lacked_items), "items_lost"),
+    Item("item", ("carts",), lambda judged: missing_of_keys(judged.recording, "carts", _lacked_items), "items_lost"),
     Item("message", ("messages",), _missing_messages, "lost_messages"),
     Item("order", ("orders",), _missing_orders),
     Item("event", ("orders",), _missing_events, "events_lost"),

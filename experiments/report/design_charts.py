@@ -51,16 +51,19 @@ def _axes(table: DesignTable) -> list[Lines]:
     if are_few and has_own_names and not is_one_setting:
         return [_side_by_side(table, every_design)]
     undrawn = [index for index in every_design if not any(index in lines.designs for lines in axes)]
-    if undrawn:
-        axes.append(_side_by_side(table, every_design if are_few else undrawn))
+    if undrawn and are_few:
+        return [*axes, _side_by_side(table, every_design)]
+    for start in range(0, len(undrawn), MOST_NAMED):
+        batch = undrawn[start : start + MOST_NAMED]
+        axes.append(_side_by_side(table, batch, f"{DESIGN}, from {table.rows[batch[0]].title}"))
     return axes
 
 
-def _side_by_side(table: DesignTable, designs: Sequence[int]) -> Lines:
+def _side_by_side(table: DesignTable, designs: Sequence[int], title: str = DESIGN) -> Lines:
     by_point: dict[str, list[int]] = {}
     for index in designs:
         by_point.setdefault(table.rows[index].point or ONLY_LINE, []).append(index)
-    return Lines(Setting("", DESIGN, tuple(row.title for row in table.rows)), by_point)
+    return Lines(Setting("", title, tuple(row.title for row in table.rows)), by_point)
 
 
 def _charts(table: DesignTable, columns: list[Column], lines: Lines, pages: Mapping[str, str]) -> Child:

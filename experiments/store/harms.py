@@ -157,5 +157,5 @@ class Impact(msgspec.Struct, frozen=True, kw_only=True):
     start_harms: tuple[Harm, ...] = ()  # after the warm-up, but before the cluster's first answer
     as_usual: tuple[AsUsual, ...] = ()
     checks_losses: bool = True  # false: clients wrote, and neither final reads nor a check would show a loss
-    final_reads_differ: bool = False  # servers gave different answers to a final read, so some copy may only lag
+    proven_remnants: dict[str, int] = {}  # if final reads differ: how many of a metric such as `resurrected` are no lag
     version: int = 1

@@ -175,6 +175,7 @@ def test_a_side_wins_nothing_by_a_failure_that_it_was_not_run_under(tmp_path, co
     spared, tested, _ = table["rows"]
     assert spared["values"]["availability"] > tested["values"]["availability"]
     assert (spared["best"], spared["outcome"], tested["outcome"]) == (["latency_p50_ms"], "undecided", "better")
+    assert "availability" not in tested["best"]
     assert "fsync=500us: not run under long" in table["notes"]
 
 

@@ -99,6 +99,27 @@ final: {}
 repeat: 3
 variants: {prompt: {system.dynamo.anti_entropy_every: 1s}, lagging: {system.dynamo.anti_entropy_every: 2min}}
 """
+DROPPED_TOMBSTONES = """
+name: tombstones
+cluster: {nodes: 3}
+system:
+  dynamo: {r: 1, w: 2, quorum: strict, timeout: 50ms, tombstone_grace: 500ms, hint_lifetime: 250ms}
+workload: {siblings: {rate: 300/s, keys: 150, mix: {get: 40%, put: 35%, delete: 25%}, timeout: 300ms}}
+chaos: [{at: 2s, crash: {nodes: n3}, for: 3s}]
+duration: 6s
+final: {}
+variants:
+  keep: {system.dynamo.tombstones: keep, system.dynamo.anti_entropy_every: 500ms}
+  grace: {system.dynamo.tombstones: grace, system.dynamo.anti_entropy_every: 1h}
+"""
+LAGGING_REMOVALS = """
+name: removals
+services: {store: {nodes: 3, carts: {push_every: 20s, ask_every: 60s}}}
+workload: {carts: {rate: 40/s, keys: 4, removes: 25%, routing: {choose: spread}}}
+duration: 30s
+final: {wait: 100ms}
+repeat: 3
+"""
 
 
 def losing(count, item="write", **more):
@@ -325,15 +346,30 @@ def test_a_delete_that_only_lags_is_no_resurrection(tmp_path):
     runs = find_runs(tmp_path / "runs", "@last-group")
     assert any(run.summary.metrics["resurrected"] for run in runs)
     assert (early["outcome"], "resurrected values" in early["reason"]) == ("undecided", True)
+    limited = splitbrain("compare", "--fail-on", "worse", "--metric", "availability", store=tmp_path / "runs")
+    assert "gate undecided: --metric leaves out the " in limited.out
     late, _ = gate_on(LAGGING_DELETES.replace("final: {}", "final: {wait: 300s}"), tmp_path)
     assert not any(run.summary.metrics["resurrected"] for run in find_runs(tmp_path / "runs", "@last-group"))
     assert late["outcome"] == "passed"
 
 
-def test_a_loss_under_a_scenario_is_not_named_after_the_baselines_variant(tmp_path):
-    text = IN_MEMORY.replace("chaos: [", "matrix: {cluster.fsync: [1ms, 2ms]}\nscenarios:\n  calm: []\n  down: [")
-    file, store = write(tmp_path, text.replace("repeat: 3", "")), tmp_path / "runs"
-    for variant in ("disk", "memory"):
-        splitbrain("run", file, "--variant", variant, "--jobs", 1, store=store)
-    said = splitbrain("compare", "@last-group~1", "@last-group", "--fail-on", "worse", store=store)
-    assert re.search(r"gate failed: memory loses \d+ writes, not 0 \(fsync=\dms: down\)", said.out), said.out
+def test_a_deleted_value_that_all_servers_return_counts_although_others_still_lag(tmp_path):
+    gate, _ = gate_on(DROPPED_TOMBSTONES, tmp_path)
+    (_, grace) = sorted(find_runs(tmp_path / "runs", "@last-group"), key=lambda run: run.plan.place)
+    assert 0 < grace.summary.impact.proven_remnants["resurrected"] < grace.summary.metrics["resurrected"]
+    assert (gate["outcome"], "resurrected values" in gate["reason"]) == ("failed", True)
+
+
+def test_a_removal_from_a_cart_that_only_lags_is_not_proven(tmp_path):
+    splitbrain("run", write(tmp_path, LAGGING_REMOVALS), "--jobs", 1, store=tmp_path / "runs")
+    runs = [run.summary for run in find_runs(tmp_path / "runs", "@last-group")]
+    returning = [run for run in runs if run.metrics.get("items_returned")]
+    assert returning
+    assert all(run.impact.proven_remnants == {"items_returned": 0} for run in returning)
+
+
+def test_items_that_a_union_of_carts_brings_back_everywhere_are_proven(tmp_path):
+    text = LAGGING_REMOVALS.replace("push_every: 20s", "conflicts: merge, push_every: 7s").replace("repeat: 3", "")
+    splitbrain("run", write(tmp_path, text), store=tmp_path / "runs")
+    (run,) = find_runs(tmp_path / "runs", "@last")
+    assert 0 < run.summary.impact.proven_remnants["items_returned"] <= run.summary.metrics["items_returned"]

@@ -1,0 +1,50 @@
+"""Values that a last read shows although a write had removed them. A replica that only lags returns those too.
+
+So if the final reads of a run differ, only the values that every server returns are proven.
+"""
+
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+
+from splitbrain.actors.history import Operation
+from splitbrain.experiments.checkers.final_state.carts import cart_outcomes
+from splitbrain.experiments.checkers.final_state.write_anomalies import judge_siblings
+from splitbrain.experiments.harms.items import Metrics, missing_of_keys
+from splitbrain.experiments.harms.losses import UNREADABLE
+from splitbrain.experiments.harms.missing_writes import Lacked
+from splitbrain.experiments.recording import Recording
+
+
+def proven_remnants(run: Recording, metrics: Metrics) -> dict[str, int]:
+    """For each metric that counts some: the removals whose effect all final reads of their key lack."""
+    counts = {}
+    for name, (model, lacked) in _REMOVALS.items():
+        if metrics.get(name):
+            with suppress(*UNREADABLE):
+                fates = [fate for _, fate in missing_of_keys(run, model, lacked)]
+                counts[name] = min(fates.count("lost"), int(metrics[name]))
+    return counts
+
+
+def _lacked_deletes(writes: Sequence[Operation], read: Operation) -> Iterator[Operation]:
+    return (finding.write for finding in judge_siblings([*writes, read]).resurrected)
+
+
+def _lacked_overwrites(writes: Sequence[Operation], read: Operation) -> Iterator[Operation]:
+    return (finding.write for finding in judge_siblings([*writes, read]).false_siblings)
+
+
+def _lacked_cart_removals(writes: Sequence[Operation], read: Operation) -> Iterator[Operation]:
+    outcomes = cart_outcomes([*writes, read])
+    returned = {item for _, item in outcomes.returned} if outcomes else set()
+    return (
+        write for write in writes if write.function == "remove" and write.result is True and write.value in returned
+    )
+
+
+_REMOVALS: Mapping[str, tuple[str, Lacked]] = {
+    "resurrected": ("siblings", _lacked_deletes),
+    "siblings_false": ("siblings", _lacked_overwrites),
+    "items_returned": ("carts", _lacked_cart_removals),
+}
+"""For each such metric, the model of its workloads and the removals that a read lacks."""
