@@ -54,7 +54,7 @@ def test_repeats_run_side_by_side_with_the_clients_file(machines: Machines):
     assert ended.code == 0, ended.out + ended.said
     runs = [load_run(plan.parent).stored for plan in machines.head.path(STORE).glob("*/plan.json")]
     assert len(runs) == 3
-    first_ns, second_ns, third_ns = sorted(run.origin.created_ns for run in runs)
+    first_ns, second_ns, third_ns = sorted(run.start_wall_ns for run in runs)
     assert second_ns < first_ns + 10e9 < third_ns, "two machines take two runs at a time"
     for run in runs:
         assert len({start.event.host for start in of_kinds(load_run(run.path).recording().events, NodeStarted)}) == 1
