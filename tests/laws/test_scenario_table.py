@@ -39,11 +39,19 @@ DESIGNS = {"one": {}, "both": {"system": {"dynamo": {"n": 2, "r": 1, "w": 2}}}}
 CUT = [{"at": "500ms", "for": "1500ms", "partition": {"between": ["n1", "n2"]}}]
 MISS = [{"at": "1s", "for": "1us", "partition": {"between": ["n1", "n2"]}}]
 SCENARIOS = {"calm": [], "cut": CUT, "miss": MISS}
-# Each request stands for half of the time to its two neighbours.
+# Each request stands for half of the time to its two neighbours. In each window of 50 requests, those from the first
+# unserved one to the last share their time equally.
 UNSERVED_MS = """
-    SELECT coalesce(sum(own) FILTER (NOT answered), 0) / 1e6 FROM (
-        SELECT answered, (lead(intended_ns) OVER due - lag(intended_ns) OVER due) / 2 AS own
-        FROM requests WINDOW due AS (ORDER BY intended_ns))
+    WITH numbered AS (
+        SELECT answered, row_number() OVER due - 1 AS place,
+            (lead(intended_ns) OVER due - lag(intended_ns) OVER due) / 2 AS own
+        FROM requests WINDOW due AS (ORDER BY intended_ns)
+    ), windows AS (
+        SELECT min(place) AS earliest, max(place) AS latest, count(*) AS unserved
+        FROM numbered WHERE NOT answered GROUP BY place // 50
+    )
+    SELECT coalesce(sum(own * unserved / (latest + 1 - earliest)), 0) / 1e6
+    FROM numbered JOIN windows ON place BETWEEN earliest AND latest
 """
 
 
@@ -194,6 +202,7 @@ def test_a_fault_that_hit_nothing_has_no_value(group):
 
 @pytest.mark.parametrize("designs", [1, 2, 3, pytest.param(12, marks=pytest.mark.long)])
 def test_fifteen_failures_all_stand_on_the_screen(group, designs):
+    """Beyond four designs, that is the screen of `--full`."""
     draw, left_out = random.Random(designs), (LeftOut("disk", "disk stalled", "it has no disk " * 9),)
     rows = [ScenarioPlan(name=f"s{row}", title=f"long failure no {row:02}", row=row) for row in range(1, 16)]
     cases = [ScenarioPlan(name="calm", title="calm", is_calm=True)]
@@ -208,7 +217,8 @@ def test_fifteen_failures_all_stand_on_the_screen(group, designs):
     ]  # fmt: skip
     done = [Finished(path=group.runs[0].stored.path, plan=plan, summary=run, recording=None) for plan, run in runs]
     out = io.StringIO()
-    assert print_survival(console(out), done, "g1", GroupJudgement((), (), ok=False), total=len(done))
+    together = GroupJudgement((), (), ok=False)
+    assert print_survival(console(out), done, "g1", together, total=len(done), is_full=designs > 4)
     lines = out.getvalue().splitlines()
     assert list(dict.fromkeys(re.findall(r"long failure no \d+", out.getvalue()))) == [row.title for row in rows]
     assert max(len(line) for line in lines if "splitbrain" not in line) <= 80
