@@ -90,9 +90,8 @@ class Loop(Mailboxes):
             self.machine = Machine(setup.machine, pack_hosts(setup.topology, setup.density).values(), self)
         self._incarnations: dict[NodeId, int] = {}
         self._disks: dict[NodeId, Stored] = {}
-        self._recorded_faults = defaultdict[NodeId, set[DiskCallFault]](
-            set
-        )  # since the node's impairments last changed
+        # For each node, those since its impairments last changed.
+        self._recorded_faults = defaultdict[NodeId, set[DiskCallFault]](set)
         self._plan_detours()
 
     # what differs between the fabrics

@@ -50,7 +50,8 @@ def _axes(table: DesignTable) -> list[Lines]:
     are_few = len(labels) <= MOST_NAMED
     if are_few and has_own_names and not is_one_setting:
         return [_side_by_side(table, every_design)]
-    undrawn = [index for index in every_design if not any(index in lines.designs for lines in axes)]
+    drawn = {index for lines in axes for index in lines.designs}
+    undrawn = [index for index in every_design if index not in drawn]
     if undrawn and are_few:
         return [*axes, _side_by_side(table, every_design)]
     for start in range(0, len(undrawn), MOST_NAMED):

@@ -16,7 +16,7 @@ from splitbrain.experiments.ui.opened_runs import OpenedRuns
 from splitbrain.experiments.ui.reports import sides_response
 from splitbrain.experiments.ui.rows import SEEDS_OF, Row, rows_by_tag, rows_named, rows_of
 from splitbrain.experiments.ui.served import name_of
-from splitbrain.experiments.ui.table.listing import FACETS, matching_rows
+from splitbrain.experiments.ui.table.listing import FACETS, matching_folders, rows_with
 
 routes = Blueprint("comparison", __name__)
 
@@ -60,10 +60,11 @@ def compare() -> Response:
 
 def _matching_designs() -> list[Row]:
     """The rows that pass the filters. Of a group that passes them only in part, its variants that do."""
-    folders = {entry.folder for row in matching_rows("variant") for entry in row.entries}
+    matching = matching_folders()
+    of_variants = {entry.folder for row in rows_with(matching, "variant") for entry in row.entries}
     rows = []
-    for row in matching_rows():
-        kept = [entry for entry in row.entries if entry.folder in folders]
+    for row in rows_with(matching):
+        kept = [entry for entry in row.entries if entry.folder in of_variants]
         rows += [row] if len(kept) == len(row.entries) else rows_of(kept, "variant")
     return rows
 

@@ -54,14 +54,16 @@ class Listing(NamedTuple):
         return self.rows[self.offset : self.offset + PAGE_ROWS]
 
 
-def matching_rows(kind: str = "") -> list[Row]:
+def matching_rows() -> list[Row]:
     """The rows with a run that passes the filters. They keep their other runs, or a filter could hide failed seeds.
-
-    Args:
-        kind: a key of KINDS; by default the one in the address.
 
     Raises: BadRequest, NotFound.
     """
+    return rows_with(matching_folders())
+
+
+def matching_folders() -> set[str]:
+    """The folders of the runs that pass the filters. Raises BadRequest or NotFound."""
     entries = filtered(served_entries(), request.args.get("q", ""))
     for facet in FACETS:
         if wanted := request.args.get(facet):
@@ -69,6 +71,11 @@ def matching_rows(kind: str = "") -> list[Row]:
     folders = {entry.folder for entry in entries}
     if names := request.args.getlist("of"):
         folders &= {entry.folder for row in rows_named(names) for entry in row.entries}
+    return folders
+
+
+def rows_with(folders: set[str], kind: str = "") -> list[Row]:
+    """The rows with a run in these folders. `kind` is a key of KINDS; by default the one in the address."""
     rows = rows_of(served_entries(), kind or _kind())
     return [row for row in rows if any(entry.folder in folders for entry in row.entries)]
 
