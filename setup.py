@@ -101,9 +101,10 @@ def stepper() -> list[Extension]:
     main = Path(STEPPER.replace(".", "/") + ".c")
     sources = [main, *sorted(main.with_name("stepper").rglob("*.c"))]
     library = str(main.with_name("preload.c"))
+    without_libc = ["-nodefaultlibs", "-Wl,-z,lazy"]  # see preload.c
     return [
         Extension(STEPPER, list(map(str, sources)), extra_compile_args=flags, optional=True),
-        Extension(PRELOAD, [library], extra_compile_args=flags, libraries=["dl", "pthread"], optional=True),
+        Extension(PRELOAD, [library], extra_compile_args=flags, extra_link_args=without_libc, optional=True),
     ]
 
 

@@ -44,6 +44,7 @@ from splitbrain.actors.real.events import (
     StopAllowed,
     UnsyncedNames,
     WroteOutside,
+    WroteToImage,
 )
 from splitbrain.cluster.journal_format import NEXT, Header, write_whole
 from splitbrain.cluster.models.link_rule import LinkTrouble
@@ -425,7 +426,7 @@ OF_SERVERS = (
     SentinelDisagrees,
 )
 OF_SHELLS = (ShellStarted, ShellEnded, StopAllowed, Answering)
-OF_DISKS = (FsyncFaultMissed, PowerLost, FailedBlocksLost, UnsyncedNames, WroteOutside)
+OF_DISKS = (FsyncFaultMissed, PowerLost, FailedBlocksLost, UnsyncedNames, WroteOutside, WroteToImage)
 OF_CLIENTS = (Invoke, Return, Abandoned, Backlog, Retried, ProcessBound, AnswerIgnored, ProbeMessages, HttpReplied)
 
 KEPT: dict[str, frozenset[type[Event]] | None] = {

@@ -71,6 +71,12 @@ class ChangesOutside(NamedTuple):
     path: str  # "" if this machine can't watch for that
 
 
+class WriteRefused(NamedTuple):
+    """One of the container's processes is about to fail to change a file, because its image is read-only."""
+
+    path: str  # in the image
+
+
 class Printed(NamedTuple):
     """One of the container's commands has printed a line that the schedule waits for."""
 
@@ -78,7 +84,17 @@ class Printed(NamedTuple):
 
 
 Report: TypeAlias = (
-    ProbeFailed | Answered | Redirected | Probed | Ready | Exited | Restarted | Executed | ChangesOutside | Printed
+    ProbeFailed
+    | Answered
+    | Redirected
+    | Probed
+    | Ready
+    | Exited
+    | Restarted
+    | Executed
+    | ChangesOutside
+    | WriteRefused
+    | Printed
 )
 
 

@@ -101,6 +101,12 @@ class WroteOutside(Event, frozen=True):
     path: str  # "" if its machine can't watch for that
 
 
+class WroteToImage(Event, frozen=True):
+    """The emitting server has failed to change a file of its image, which is read-only outside its volumes."""
+
+    path: str
+
+
 class ShellStarted(Event, frozen=True):
     """A fault has given the emitting server a shell command, or has begun to damage its files."""
 

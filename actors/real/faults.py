@@ -43,6 +43,7 @@ OTHER_REASON = "its class leaves it out of supported_faults"
 TRUE_CLOCK_REASON = (
     "it reads the clock without libc, as Go programs do, so libfaketime does not reach it; set `clock: virtual`"
 )
+IMAGE_CLOCK_REASON = "the machine's libfaketime can't be loaded into the programs of an image; set `clock: virtual`"
 
 DIFFERENCES = {
     "crash": "It falls silent, but keeps its unsynced writes. `power_loss` loses them, and `kill` resets connections.",

@@ -4,6 +4,7 @@ Commands run under `sh -e` in the node's folder, with $NAME, $ADDRESS, $FIRST (t
 server), $SERVERS (the names of all of them), $SERVERS_DB (those of a service `db`), $CLIENT_DIR (the folder of the
 client's file, or else of the experiment), $PYTHON and, if the settings mention it, $SPLITBRAIN_REGION. Each node has
 its own address, so default ports work. A container is no security boundary: it sees the user's files.
+With an `image`, `run` sees only that image's files, and the other commands start its programs with $IN_IMAGE.
 """
 
 import re
@@ -30,6 +31,7 @@ from splitbrain.actors.real.container import (
     Probed,
     Ready,
     Restarted,
+    WriteRefused,
 )
 from splitbrain.actors.real.events import (
     Answering,
@@ -48,6 +50,7 @@ from splitbrain.actors.real.events import (
     StopAllowed,
     UnsyncedNames,
     WroteOutside,
+    WroteToImage,
 )
 from splitbrain.actors.real.faults import CLOCK_FUNCTIONS, ClockFunction
 from splitbrain.actors.real.requirements import Program, program_of
@@ -58,6 +61,7 @@ HTTP_CONNECTION = "splitbrain.cluster.processes.clients.http_client:HttpConnecti
 STRICT_HTTP_CONNECTION = "splitbrain.cluster.processes.clients.http_connection:StrictHttpConnection"
 NO_CONNECTION = "splitbrain.actors.real.connection:Connection"  # it opens no socket, and is ready at once
 _VARIABLE = re.compile(r"[A-Za-z_][A-Za-z0-9_]*=[^\0]*")
+_IMAGE_FOLDER = re.compile(r"/[^:\0]*")  # without the colon of a mapping, as in Compose
 
 
 class RealSettings(Settings, frozen=True, kw_only=True):
@@ -263,6 +267,9 @@ class RealServer(ContainerActor):
     def _on_changes_outside(self, change: ChangesOutside) -> None:
         self.node.emit(WroteOutside(change.path))
 
+    def _on_write_refused(self, refused: WriteRefused) -> None:
+        self.node.emit(WroteToImage(refused.path))
+
     def _on_printed(self, printed: Printed) -> None:
         self.node.emit(Logged(printed.line))
 
@@ -290,24 +297,41 @@ class RealServer(ContainerActor):
         Ready: _on_ready,
         Printed: _on_printed,
         ChangesOutside: _on_changes_outside,
+        WriteRefused: _on_write_refused,
     }
 
 
 class ServerSettings(RealSettings, frozen=True, kw_only=True):
     """The commands and the client of a server that is not built in."""
 
-    run: ShellCommands  # the node's command, or several that run side by side; each stays in the foreground
+    run: ShellCommands = ()  # the node's command, or several that run side by side; each stays in the foreground
     client: str | dict[str, Any] | None = None  # HTTP requests by function, or a `Connection` as file.py:ClassName
     setup: str | None = None  # a command that fills an empty folder: at the first start, and after a wipe
     version: str = ""  # a command that prints the program's version, which is kept with the run
     clock_functions: tuple[ClockFunction, ...] = CLOCK_FUNCTIONS  # those that clock faults replace; [] for Go programs
+    image: str | None = None  # a folder from `umoci unpack --rootless`; `run` runs in it, by default as the image says
+    volumes: tuple[str, ...] = ()  # more folders of the image that the server may write to, such as /var/log/nginx
+
+    def problems(self) -> list[tuple[str, str]]:
+        problems = super().problems()
+        if not self.run and self.image is None:
+            problems.append(("run", "it is required: write the command that starts the server, or give an `image`"))
+        if self.image is not None and (not self.image or "\0" in self.image):
+            problems.append(("image", "write the path of a folder that `umoci unpack --rootless` has made"))
+        if self.volumes and self.image is None:
+            problems.append(("volumes", "they are folders of an image; give an `image`, or remove them"))
+        for path in self.volumes:
+            if not _IMAGE_FOLDER.fullmatch(path):
+                advice = "write its absolute path, such as /var/log/nginx, and let `setup` fill it"
+                problems.append(("volumes", f"{path!r} is no folder of the image; {advice}"))
+        return problems
 
 
 class Server(RealServer):
     """A real server whose commands and client are given in the experiment file."""
 
     settings_type = ServerSettings
-    events: ClassVar = (*RealServer.events, TriedAgain)  # its connection may run transactions
+    events: ClassVar = (*RealServer.events, TriedAgain, WroteToImage)  # its connection may run transactions
 
     @classmethod
     def commands(cls, settings: ServerSettings, servers: Mapping[str, str]) -> Commands:
@@ -315,9 +339,9 @@ class Server(RealServer):
 
     @classmethod
     def programs(cls, settings: ServerSettings) -> tuple[Program, ...]:
-        """The first word of each command. Programs that `setup` may install are not looked for."""
-        may_be_installed = settings.setup and "PATH" in settings.environment()
-        names = map(program_of, (settings.setup or "", *(() if may_be_installed else settings.run)))
+        """The first word of each command. Programs of an image, or that `setup` may install, are not looked for."""
+        may_be_elsewhere = settings.image or (settings.setup and "PATH" in settings.environment())
+        names = map(program_of, (settings.setup or "", *(() if may_be_elsewhere else settings.run)))
         remedy = "install it, or write its full path in the command"
         return tuple(Program((name,), remedy) for name in names if name and not (settings.setup and "/" in name))
 
@@ -331,4 +355,11 @@ class Server(RealServer):
 
     @classmethod
     def clock_functions(cls, settings: ServerSettings) -> tuple[ClockFunction, ...]:
-        return settings.clock_functions
+        return () if settings.image else settings.clock_functions
+
+    @classmethod
+    def why_unsupported(cls, fault: str, settings: Any) -> str | None:
+        reason = super().why_unsupported(fault, settings)
+        if reason is not None and getattr(settings, "image", None) and fault in faults.CLOCK_FAULTS:
+            return faults.IMAGE_CLOCK_REASON
+        return reason

@@ -27,4 +27,5 @@ removes their files. `resets.py` and `wall_clock.py` apply faults from the host'
 
 `program.py` starts the nodes of `system: program`, which need no container. `virtual/` has the containers of
 `clock: virtual`. Both get virtual time from the stepper: `lockstep.c`, with its system calls in `stepper/`.
+`bundle/` runs a server from its container image, on either clock.
 """

@@ -4,7 +4,16 @@ from collections.abc import Callable
 
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.real.bootstrap import Bootstrap
-from splitbrain.actors.real.container import ChangesOutside, Executed, Exited, Probed, Ready, Report, Restarted
+from splitbrain.actors.real.container import (
+    ChangesOutside,
+    Executed,
+    Exited,
+    Probed,
+    Ready,
+    Report,
+    Restarted,
+    WriteRefused,
+)
 from splitbrain.actors.real.events import ServerNotReady
 from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.processes.start_order import system_of
@@ -40,6 +49,8 @@ class BootProgress:
                 self.reports[node].append(report)
             elif isinstance(report, ChangesOutside):
                 self.outside.setdefault(node, []).append(report)
+            elif isinstance(report, WriteRefused):
+                self.reports.setdefault(node, []).append(report)
             elif isinstance(report, Executed):
                 self.bootstraps[node].on_executed(report, now_ns)
 

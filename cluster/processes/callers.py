@@ -7,6 +7,8 @@ from contextlib import suppress
 from functools import lru_cache
 from pathlib import Path
 
+from splitbrain.cluster.processes.bundle.paths import ROOT, resolve
+
 AT_FDCWD, PATH_MAX = -100, 4096
 
 
@@ -44,12 +46,21 @@ def descriptor_path(caller: str, argument: int) -> str:
     return f"{caller}/cwd" if number == AT_FDCWD else f"{caller}/fd/{number}"
 
 
-def path_argument(caller: str, base: int, address: int) -> str:
-    """The path in a call's arguments, as this process can open it."""
+def path_argument(caller: str, base: int, address: int, *, follows_link: bool = True) -> str:
+    """The path in a call's arguments, as this process can open it. `follows_link` says whether the call does."""
     name = os.fsdecode(read_memory(caller, address, PATH_MAX).partition(b"\0")[0])
+    if os.readlink(f"{caller}/root") == ROOT:  # we would follow the image's links to files of the machine
+        name = resolve(ROOT, _absolute_in_image(caller, base, name), follows_last=follows_link)
     if own := re.match(r"/(?:proc/self|proc/thread-self|dev(?=/fd/))/", name):
         return f"{caller}/{name[own.end() :]}"
     return f"{caller}/root{name}" if os.path.isabs(name) else f"{descriptor_path(caller, base)}/{name}"
+
+
+def _absolute_in_image(caller: str, base: int, name: str) -> str:
+    if os.path.isabs(name):
+        return name
+    folder = os.readlink(descriptor_path(caller, base))
+    return f"{folder.removeprefix(ROOT)}/{name}"
 
 
 def read_memory(caller: str, address: int, size_bytes: int) -> bytes:

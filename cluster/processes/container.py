@@ -27,6 +27,7 @@ from splitbrain.actors.real.container import (
     ProbeFailed,
     Ready,
     Report,
+    WriteRefused,
 )
 from splitbrain.cluster.failures import ClientMistake, FabricError
 from splitbrain.cluster.processes import exits, init, logs, terminate
@@ -179,6 +180,8 @@ class LinuxContainer:
                 self._alive = value
             elif isinstance(value, dict) and "path" in value:
                 yield ChangesOutside(**value)
+            elif isinstance(value, dict) and "refused" in value:
+                yield WriteRefused(value["refused"])
             elif isinstance(value, dict):
                 self.executing.discard(value["number"])
                 yield Executed(**value)

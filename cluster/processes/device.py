@@ -51,6 +51,12 @@ def reuse_closed_ports() -> None:
         Path("/proc/sys/net/ipv4/tcp_tw_reuse").write_text("1")
 
 
+def open_low_ports() -> None:
+    """Let any user listen on the ports below 1024, as container engines do."""
+    with suppress(OSError):
+        Path("/proc/sys/net/ipv4/ip_unprivileged_port_start").write_text("0")
+
+
 def _create_pair(mtu: int) -> None:
     """Create the veth pair with one rtnetlink request, so that iproute2 is not needed. Raises OSError."""
     size = _attribute(IFLA_MTU, struct.pack("I", mtu))

@@ -30,6 +30,11 @@ def inherited(kind: type[RealServer]) -> dict[str, str]:
     return {name: users_variable(name) for name in os.environ if not ignored.fullmatch(name)}
 
 
+def named_variables(settings: RealSettings) -> dict[str, str]:
+    """The variables of the user's shell that the setting `inherited_variables` names."""
+    return {name: users_variable(name) for name in settings.inherited_variables if name in os.environ}
+
+
 def shared_paths(settings: RealSettings, variables: Mapping[str, str]) -> tuple[str, ...]:
     """The paths outside a node that its server may change, given its variables: those of the file, and its caches."""
     paths = (Template(path).safe_substitute(variables) for path in (*settings.shared_paths, *CACHES))

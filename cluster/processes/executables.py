@@ -23,7 +23,7 @@ def users_variable(name: str, default: str = "") -> str:
 
 def why_unusable(program: Program, path: str) -> str | None:
     """Why none of a program's names can be started with this PATH, and the remedy; None if one can."""
-    if any(map(_is_shell_word, program.names)):
+    if any(map(is_shell_word, program.names)):
         return None
     reasons = {file: _why_not_executable(file) for name in program.names if (file := _file_of(name, path))}
     if not reasons:
@@ -33,7 +33,7 @@ def why_unusable(program: Program, path: str) -> str | None:
     return next(f"{file} can't be executed: {reason}" for file, reason in reasons.items())
 
 
-def _is_shell_word(name: str) -> bool:
+def is_shell_word(name: str) -> bool:
     """Whether a word is a builtin or a keyword."""
     lookup = ["/bin/sh", "-c", 'command -v "$0"', name]
     return "/" not in name and not subprocess.run(lookup, env={"PATH": os.devnull}, capture_output=True).returncode

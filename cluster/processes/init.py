@@ -21,10 +21,11 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from splitbrain.cluster.processes import disk_size, executions, namespaces
 from splitbrain.cluster.processes.channel import Channel
-from splitbrain.cluster.processes.device import create_device, reuse_closed_ports
-from splitbrain.cluster.processes.private_folders import NODE_FOLDER, PrivateFolders, make_private
+from splitbrain.cluster.processes.device import create_device, open_low_ports, reuse_closed_ports
+from splitbrain.cluster.processes.private_folders import FIXED, NODE_FOLDER, PrivateFolders, make_private
 
 if TYPE_CHECKING:
+    from splitbrain.cluster.processes.bundle.root import NodeImage
     from splitbrain.cluster.processes.disk.model import Disk
     from splitbrain.cluster.processes.outside_writes import OutsideWrites
 
@@ -57,6 +58,7 @@ class ContainerSpec(NamedTuple):
     tracks_writes: bool = False  # whether the node may have failed blocks, which only a write makes dirty again
     names: str | None = None  # the mode of the disk's names
     disk_size: int = 0  # in bytes; 0: no limit
+    image: "NodeImage | None" = None  # in which the commands of `run` start
 
 
 class Signal(NamedTuple):
@@ -109,7 +111,13 @@ class Init:
             return
         if spec.has_strict_files:
             self._outside = OutsideWrites(
-                spec.folder, private.has, spec.shared_paths, self._send_outside, watches_names=spec.watches_names
+                spec.folder,
+                private.has,
+                spec.shared_paths,
+                self._send_outside,
+                watches_names=spec.watches_names,
+                image=spec.image,
+                report_refused=self._send_refused,
             )
         if spec.tracks_syncs:
             self._disk = Disk(spec.folder, names=spec.names)
@@ -123,6 +131,9 @@ class Init:
 
     def _send_outside(self, path: str) -> None:
         self._channel.send({"path": os.fsencode(path).decode(errors="replace")})
+
+    def _send_refused(self, path: str) -> None:
+        self._channel.send({"refused": os.fsencode(path).decode(errors="replace")})
 
     def start_agent(self, descriptor: int) -> None:
         """Start the agent, and pass on its end of its channel."""
@@ -145,12 +156,14 @@ class Init:
             if exited[1]:
                 self._channel.send((spec.setup, exited[1]))
                 return
+            if spec.setup:
+                _mount_image(spec)
             if self._disk is not None:
                 self._disk.sync_all()
             _marker(spec).touch()
         if self._outside is not None:
             self._outside.is_active = True
-        servers = {self._spawn(command): command for command in spec.run}
+        servers = {self._spawn_server(command): command for command in spec.run}
         self._commands |= servers
         self._channel.send(set(servers))
         threading.Thread(target=self._execute_requested, daemon=True).start()
@@ -180,6 +193,10 @@ class Init:
             self._channel.send(version_text(ended.returncode, ended.stdout.decode(errors="replace")))
         except subprocess.TimeoutExpired:
             self._channel.send(version_text(None, ""))
+
+    def _spawn_server(self, command: str) -> int:
+        image = self._spec.image
+        return self._spawn(command if image is None else image.command_inside(command))
 
     def _spawn(self, command: str, output: int = 1, **variables: str) -> int:
         arguments, actions = ["sh", "-ec", command], [(os.POSIX_SPAWN_DUP2, output, stream) for stream in (1, 2)]
@@ -239,13 +256,37 @@ def _run_folder(spec: ContainerSpec) -> Path:
     return folder
 
 
+def _prepare_for_image(spec: ContainerSpec, image: "NodeImage") -> None:
+    """Give the container the fixed paths and the rights that it has in virtual time."""
+    os.makedirs(FIXED, exist_ok=True)
+    namespaces.mount("tmpfs", FIXED, "tmpfs")
+    for path, original in {NODE_FOLDER: str(spec.folder), **image.mounts}.items():
+        namespaces.bind(original, path)
+    namespaces.allow_chroot()
+    open_low_ports()
+
+
+def _mount_image(spec: ContainerSpec) -> None:
+    """Mount the container's image, if it has one. A failure ends the container, and the host reports the last line."""
+    if spec.image is None:
+        return
+    from splitbrain.cluster.processes.bundle.root import mount_image  # imported here: most containers have none
+
+    try:
+        mount_image(spec.image)
+    except OSError as error:
+        sys.stderr.write(f"its image can't be mounted: {error}\n")
+        sys.stderr.flush()
+        os._exit(1)
+
+
 def _create_container(spec: ContainerSpec, channel: Channel) -> PrivateFolders:
     """Continue as process 1 of the container, in its folder, and send the host the device's socket."""
     hosts_file, temporary = spec.folder.with_suffix(".hosts"), spec.folder.with_suffix(".tmp")
     with hosts_file.open("a") as hosts:
         # The process that stays outside holds the lock until this incarnation has no process left.
         fcntl.flock(hosts, fcntl.LOCK_EX)
-        namespaces.become_init(channel.fileno())
+        namespaces.become_init(channel.fileno(), as_nobody=spec.image is not None)
     hosts_file.write_text(spec.hosts)
     if wipe_request(spec).exists() or not _marker(spec).exists():
         _marker(spec).unlink(missing_ok=True)
@@ -257,8 +298,12 @@ def _create_container(spec: ContainerSpec, channel: Channel) -> PrivateFolders:
     paths = os.pathsep.join(value for name, value in spec.environment.items() if name.endswith(("PATH", "HOME", "PWD")))
     needed = (sys.executable, *sys.path, *spec.needed, *spec.shared_paths, *paths.split(os.pathsep))
     private = make_private(temporary, needed, _run_folder(spec) if spec.has_strict_files else None)
-    with suppress(FileExistsError, PermissionError):  # the machine's own is needed, or /run is not private
-        os.symlink(spec.folder, NODE_FOLDER)
+    if spec.image is None:
+        with suppress(FileExistsError, PermissionError):  # the machine's own is needed, or /run is not private
+            os.symlink(spec.folder, NODE_FOLDER)
+    else:
+        _prepare_for_image(spec, spec.image)
+        _mount_image(spec)
     os.chdir(spec.folder)
     with create_device(spec.address, spec.netmask, spec.mtu) as device:
         channel.send_descriptor(device.fileno())  # only the host keeps it, so a crashed node is silent at once

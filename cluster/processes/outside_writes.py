@@ -1,6 +1,7 @@
 """Finds the files outside its node that a server changes in real time. `stepper/files/outside.c` is for virtual time.
 
 No fault reaches such a file, and all nodes and runs share it. Each call is inspected before the kernel executes it.
+It also finds the changes that fail because the server's image is read-only.
 """
 
 import os
@@ -10,7 +11,10 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from pathlib import Path
 
+from splitbrain.cluster.processes.bundle.paths import ROOT, is_within
+from splitbrain.cluster.processes.bundle.root import NodeImage
 from splitbrain.cluster.processes.callers import AT_FDCWD, path_argument, proc_folder, read_memory
+from splitbrain.cluster.processes.private_folders import CLIENT_DIR
 from splitbrain.cluster.processes.sync_filter import OPENS_TO_WRITE, Call
 
 MOST_NAMED = 20  # paths of one incarnation
@@ -50,13 +54,19 @@ class OutsideWrites:
         report: Callable[[str], None],
         *,
         watches_names: bool,
+        image: NodeImage | None = None,
+        report_refused: Callable[[str], None] = lambda _: None,
     ) -> None:
         """`is_private` accepts the paths in the node's own /tmp and the like. `shared` has those that it may change.
 
         Without `watches_names` only the calls that write a file are held. A signal can make a held call fail with
-        EINTR, which runtimes retry for `open`, but not for `rename` or `unlink`.
+        EINTR, which runtimes retry for `open`, but not for `rename` or `unlink`. With an `image`, the calls that
+        create a name are held in any case, and `report_refused` gets the paths in it that can't be changed.
         """
         self.calls = frozenset(OPENS | WRITES | (CREATES | REMOVES if watches_names else {}))
+        if image is not None:
+            self.calls |= CREATES.keys()
+        self._image, self._report_refused = image, report_refused
         self.is_active = False
         self._folder, self._is_private, self._report = os.path.realpath(folder), is_private, report
         self._shared = [os.path.realpath(path) for path in shared]
@@ -68,20 +78,35 @@ class OutsideWrites:
             return
         with suppress(OSError, OverflowError, struct.error):  # a bad argument, or the caller was killed
             for path in _changed_by(call):
-                if path not in self._reported and self._is_outside(path, is_written=call.name in OPENS | WRITES):
-                    self._reported.add(path)
-                    self._report(path)
+                if path not in self._reported:
+                    self._inspect_change(path, is_written=call.name in OPENS | WRITES)
+
+    def _inspect_change(self, path: str, *, is_written: bool) -> None:
+        if _is_read_only_in_image(path):
+            if not OF_RUNTIMES.search(path):
+                self._reported.add(path)
+                self._report_refused(path.removeprefix(ROOT))
+        elif self._is_outside(on_machine := self._on_machine(path), is_written=is_written):
+            self._reported.add(path)
+            self._report(on_machine)
+
+    def _on_machine(self, path: str) -> str:
+        """A node with an image has the client's folder at a fixed path, and at the same one inside the image."""
+        in_node = path.removeprefix(ROOT)
+        if self._image is None or CLIENT_DIR not in self._image.mounts or not is_within(in_node, CLIENT_DIR):
+            return path
+        return os.path.realpath(self._image.mounts[CLIENT_DIR]) + in_node.removeprefix(CLIENT_DIR)
 
     def _is_outside(self, path: str, *, is_written: bool) -> bool:
-        if _is_within(path, self._folder):
+        if is_within(path, self._folder):
             return is_written and self._has_name_outside(path)
-        if any(_is_within(path, folder) or _is_within(folder, path) for folder in self._shared):
+        if any(is_within(path, folder) or is_within(folder, path) for folder in self._shared):
             return False
         if path.startswith(f"{self._folder}.") or self._is_private(path) or OF_RUNTIMES.search(path):
             return False
         if path.endswith(" (deleted)"):  # an open file without a name, behind /proc/self/fd
             return False
-        return _is_within(path, "/dev/shm") or not any(_is_within(path, folder) for folder in OF_THE_KERNEL)
+        return is_within(path, "/dev/shm") or not any(is_within(path, folder) for folder in OF_THE_KERNEL)
 
     def _has_name_outside(self, path: str) -> bool:
         """Whether a file in the node's folder is a hard link to one elsewhere."""
@@ -92,12 +117,16 @@ class OutsideWrites:
 
 
 def _changed_by(call: Call) -> Iterator[str]:
-    """The paths that a call changes, without links. Calls that are bound to fail have none. Raises OSError."""
+    """The paths that a call changes, without links. Raises OSError.
+
+    A call that is bound to fail has none, unless the only reason is that its image is read-only.
+    """
     caller = proc_folder(call.thread)
 
     def path_at(folder: int | None, index: int, *, follows_link: bool = False) -> str:
         base = AT_FDCWD if folder is None else call.arguments[folder]
-        parent, name = os.path.split(path_argument(caller, base, call.arguments[index]).rstrip("/"))
+        given = path_argument(caller, base, call.arguments[index], follows_link=follows_link)
+        parent, name = os.path.split(given.rstrip("/"))
         path = os.path.normpath(os.path.join(_without_links(parent), name))
         return os.path.realpath(path) if follows_link and os.path.islink(path) else path
 
@@ -131,7 +160,7 @@ def _open_flags(caller: str, call: Call) -> int:
 
 def _is_written(path: str, flags: int) -> bool:
     if os.path.isfile(path):
-        return bool(flags & OPENS_TO_WRITE & ~os.O_CREAT) and os.access(path, os.W_OK)
+        return bool(flags & OPENS_TO_WRITE & ~os.O_CREAT) and _is_writable(path)
     return bool(flags & os.O_CREAT) and _can_create(path)
 
 
@@ -140,8 +169,16 @@ def _can_create(path: str) -> bool:
 
 
 def _can_rename(path: str) -> bool:
-    return os.access(os.path.dirname(path), os.W_OK)
+    return _is_writable(os.path.dirname(path))
 
 
-def _is_within(path: str, folder: str) -> bool:
-    return f"{path}/".startswith(f"{folder.rstrip('/')}/")
+def _is_writable(path: str) -> bool:
+    return os.access(path, os.W_OK) or _is_read_only_in_image(path)
+
+
+def _is_read_only_in_image(path: str) -> bool:
+    """Whether a file, or the folder of a new one, is a part of the node's image outside its volumes."""
+    if not is_within(path, ROOT) or is_within(path, f"{ROOT}/sys"):
+        return False
+    existing = path if os.path.exists(path) else os.path.dirname(path)
+    return bool(os.statvfs(existing).f_flag & os.ST_RDONLY)

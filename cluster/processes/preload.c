@@ -1,5 +1,7 @@
 /* A library that the processes of a stepped node preload. It makes system calls where the stepper would see none,
- * and spares it some that it need not see. */
+ * and spares it some that it need not see.
+ *
+ * It is linked without a C library, so that it loads with that of any image: an older glibc, or musl. */
 #include "stepper/clock.h"
 #include "stepper/clock_page.h"
 #include "stepper/files/status.h"
@@ -21,10 +23,13 @@ static void count_spin(void) {
 /* The dlsym of glibc may allocate, and an allocator may unlock a mutex. musl lacks both this problem and this alias. */
 extern int glibc_unlock(pthread_mutex_t *mutex) __asm__("__pthread_mutex_unlock") __attribute__((weak));
 
+/* Before glibc 2.34, a program without libpthread and libdl has neither function. Its mutexes do nothing. */
+#pragma weak dlsym
+
 int pthread_mutex_unlock(pthread_mutex_t *mutex) {
     static int (*unlock)(pthread_mutex_t *) = glibc_unlock;
-    if (!unlock) unlock = dlsym(RTLD_NEXT, "pthread_mutex_unlock");
-    int result = unlock(mutex);
+    if (!unlock && dlsym) unlock = dlsym(RTLD_NEXT, "pthread_mutex_unlock");
+    int result = unlock ? unlock(mutex) : 0;
     count_spin();
     return result;
 }

@@ -15,6 +15,8 @@ from typing import NamedTuple
 from splitbrain.cluster.processes.namespaces import MS_BIND, MS_REC, mount
 
 NODE_FOLDER = "/run/node"  # the path of a node's folder in virtual time, and a link to it in real time
+FIXED = "/run/splitbrain"  # has what a node sees of the machine at fixed paths, in virtual time or with an image
+CLIENT_DIR = f"{FIXED}/client"
 ON_DISK = ("/tmp", "/var/tmp")  # their files survive a crash, since some servers keep their data there by default
 IN_MEMORY = ("/run", "/dev/shm")
 USERS_FILES = ("/run/media", "/run/secrets")

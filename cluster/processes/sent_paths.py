@@ -7,6 +7,7 @@ from functools import cache
 from pathlib import Path
 from typing import NamedTuple
 
+from splitbrain.cluster.processes.bundle.folder import is_bundle
 from splitbrain.cluster.processes.ignore_files import IgnoreFiles, Pattern, matches_name
 from splitbrain.cluster.store_folders import is_store, is_store_entry
 
@@ -24,6 +25,7 @@ class UserFiles(NamedTuple):
     named: frozenset[Path] = frozenset()  # files that are sent even if their folder stays behind
     named_folders: frozenset[Path] = frozenset()  # these are sent even if they are ignored, but not all inside them
     programs: frozenset[Path] = frozenset()  # the folders of programs, whose dependencies and builds are sent
+    bundles: frozenset[Path] = frozenset()  # the images of servers, which are never sent
 
 
 class Kind(Enum):
@@ -76,6 +78,8 @@ class Selection:
         """Whether a path stays although no ignore file lists it. A `!*` is too vague to send such a path."""
         if path.name.startswith("."):
             return not self._request(path).startswith(".")
+        if is_bundle(path):  # each machine has its own
+            return True
         if self._is_store(path.parent) and is_store_entry(path.name):
             return not (self._request(path) or self._request(path.parent))
         is_only_store = path not in self._above_named and path not in self._files.folders and self._is_store(path)

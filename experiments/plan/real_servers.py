@@ -67,18 +67,20 @@ def _own_clients(plan: Plan) -> Iterator[str]:
 def check_machine(plans: Iterable[Plan], address: str | None = None) -> None:
     """Raise FabricError if this machine can't run the real servers of these plans.
 
-    With the address of a Ray cluster they may run on other machines, so each host checks its own.
+    With the address of a Ray cluster they may run on other machines, so each host checks its own. Their
+    bundles must be here too, since a stored run is compared with this machine's files.
     """
     systems = [(part.system, plan_faults(plan)) for plan in plans if has_real_servers(plan) for part in plan.parts]
-    if not systems or cluster_address(address) not in (None, "local"):
+    if not systems:
         return
     from splitbrain.actors.real.server import RealServer, RealSettings  # imported late: few plans have real servers
-    from splitbrain.cluster.processes.preflight import problems
+    from splitbrain.cluster.processes.preflight import bundle_problems, problems
 
+    is_local = cluster_address(address) in (None, "local")
     for system, faults in {repr(entry): entry for entry in systems}.values():
         kind = class_of(system)
         settings = settings_from(system.settings, kind.settings_type)
         assert issubclass(kind, RealServer)
         assert isinstance(settings, RealSettings)
-        for problem in problems(kind, settings, faults):
+        for problem in problems(kind, settings, faults) if is_local else bundle_problems(settings):
             raise FabricError(problem)

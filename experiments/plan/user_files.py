@@ -9,6 +9,7 @@ from pathlib import Path
 from msgspec import Struct
 from msgspec.structs import asdict
 
+from splitbrain.cluster.processes.bundle.folder import is_bundle
 from splitbrain.cluster.processes.sent_paths import UserFiles, is_code
 from splitbrain.cluster.user_modules import imported_beside
 from splitbrain.cluster.user_places import is_users_file
@@ -18,6 +19,7 @@ from splitbrain.experiments.spec.relative_paths import FOLDER, experiment_folder
 
 COMMANDS = (".program.command", ".system.settings.command")  # in a document, and in a plan
 PROFILES = (".capacity", ".latency", ".latency.file")  # a hunt's workers read them; a plan has their content
+IMAGES = (".server.image", ".system.settings.image")  # in a document, and in a plan
 CLASS = re.compile(r"(.+\.py):\w+")
 IN_CLIENT_DIR = re.compile(r"""\$\{?CLIENT_DIR\}?"?/([^\s"';:|&<>()]+)""")
 WORD = re.compile(r"""[^\s"';:|&<>()=]+""")
@@ -53,6 +55,7 @@ def user_files(experiment: object) -> UserFiles:
         named=frozenset(filter(os.path.isfile, named)),
         named_folders=frozenset(experiments | programs),
         programs=frozenset(programs),
+        bundles=frozenset(_absolute(text) for key, text in texts if key.endswith(IMAGES) and is_bundle(text)),
     )
 
 

@@ -1,9 +1,9 @@
-"""The files that real servers have changed outside their folders, which only real time allows."""
+"""The files that real servers have changed outside their folders in real time, or failed to change in their images."""
 
 from collections.abc import Iterator
 
 from splitbrain.actors.message import NodeId
-from splitbrain.actors.real.events import WroteOutside
+from splitbrain.actors.real.events import WroteOutside, WroteToImage
 from splitbrain.actors.real.faults import POWER_LOSS
 from splitbrain.experiments.printable import printable
 from splitbrain.experiments.recording import Recording, of_kinds
@@ -23,6 +23,7 @@ def outside_writes(run: Recording) -> dict[NodeId, str]:
 
 def outside_remarks(run: Recording) -> Iterator[str]:
     """The lines for a run's summary."""
+    yield from _image_remarks(run)
     for node, paths in outside_writes(run).items():
         yield (
             f"{run.topology.name(node)} wrote outside its folder: {paths}. All nodes and runs share such files, so a "
@@ -40,6 +41,22 @@ def unreached_files(run: Recording) -> Iterator[str]:
             for node in sorted(outside.keys() & fault.nodes):
                 name = run.topology.name(node)
                 yield f"{fault.fault} did not reach {outside[node]}, outside the folder of {name}; {REMEDY}"
+
+
+def _image_remarks(run: Recording) -> Iterator[str]:
+    """One line for all servers, since those of one image mostly try the same paths."""
+    nodes: set[NodeId] = set()
+    paths: set[str] = set()
+    for observed in of_kinds((run.whole or run).events, WroteToImage):
+        if isinstance(observed.event, WroteToImage):
+            nodes.add(observed.node)
+            paths.add(observed.event.path)
+    if nodes:
+        names = _listed([run.topology.name(node) for node in sorted(nodes)])
+        yield (
+            f"{names} could not write {_listed(sorted(paths))}, because an image is read-only; "
+            "if the server needs that, list the folder in `volumes`, or let it write in the node's folder, /run/node"
+        )
 
 
 def _written(run: Recording) -> Iterator[tuple[NodeId, str]]:

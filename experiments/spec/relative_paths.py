@@ -32,6 +32,7 @@ WHOLE = ("capacity", "latency", "model", "prices", SCENARIOS)
 """Keys that name a whole file. Under the other keys a plain word such as raft is never taken for a file."""
 COMMAND = "program.command"
 FOLDER = "client_dir"
+IMAGE = "server.image"
 
 experiment_folders: set[Path] = set()  # of the files read so far; a cluster is sent those that hold the code it runs
 
@@ -54,6 +55,9 @@ def resolve_paths(tree: Tree, folder: Path, key: str = "", *, place: Keys = ()) 
         return Tree(tree.mark, with_absolute_paths(tree.value, folder))
     if key == FOLDER and isinstance(tree.value, str) and os.path.isdir(folder / tree.value):
         return Tree(tree.mark, str((folder / tree.value).resolve()))
+    if key == IMAGE and isinstance(tree.value, str) and tree.value:
+        image = folder / os.path.expanduser(tree.value)
+        return Tree(tree.mark, os.path.abspath(image)) if os.path.exists(image) else tree
     if key not in NAMING or not isinstance(tree.value, str) or (key == "latency" and not names_a_file(tree.value)):
         return tree
     path, colon, name = tree.value.rpartition(":") if ".py:" in tree.value else (tree.value, "", "")
@@ -76,7 +80,7 @@ def map_paths(tree: Tree, change: Callable[[str], str], key: str = "") -> Tree:
     elif key in NAMING and ".py:" in text:
         path, _, name = text.rpartition(":")
         text = f"{change(path)}:{name}"
-    elif key in (*WHOLE, FOLDER):
+    elif key in (*WHOLE, FOLDER, IMAGE):
         text = change(text)
     return tree if text == tree.value else Tree(tree.mark, text)
 
@@ -126,8 +130,9 @@ def files_named(tree: Tree, key: str = "", place: Keys = ()) -> Iterator[str]:
 
 def _naming(key: str, name: str) -> str:
     """The key that a value counts as: the last part of a dotted path, but `latency` for `latency.file`."""
-    if f".{key}.{name}".endswith(f".{COMMAND}"):
-        return COMMAND
+    for qualified in (COMMAND, IMAGE):
+        if f".{key}.{name}".endswith(f".{qualified}"):
+            return qualified
     return (
         key if name == REPLACE or (key, name) in (("latency", FILE), (SCENARIOS, EXTENDS)) else name.rpartition(".")[2]
     )

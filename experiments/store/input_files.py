@@ -17,6 +17,7 @@ from pathlib import Path
 
 import msgspec
 
+from splitbrain.cluster.processes.bundle.folder import is_bundle
 from splitbrain.cluster.store_folders import is_store, is_store_entry
 from splitbrain.experiments.store.output_files import output_files
 
@@ -119,6 +120,8 @@ def _walk(tops: Collection[str], store: Path) -> Iterator[str]:
         if (real := os.path.realpath(folder)) in seen or (folder not in tops and os.path.exists(f"{folder}pyvenv.cfg")):
             continue
         seen.add(real)
+        if is_bundle(folder):  # it counts as one file, and only for the runs that use it
+            continue
         has_runs = True if real == own_store else None  # None: no name has suggested it so far
         with suppress(OSError), os.scandir(folder) as entries:
             for entry in entries:

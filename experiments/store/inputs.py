@@ -12,6 +12,7 @@ from typing import NamedTuple
 
 import msgspec
 
+from splitbrain.cluster.processes.bundle.folder import fingerprint
 from splitbrain.cluster.store_folders import INPUTS
 from splitbrain.cluster.user_class import is_current, loaded_sources, text_in
 from splitbrain.cluster.whole_files import draft_of
@@ -108,6 +109,8 @@ def inputs_of(experiment: object, folder: Path | None, store: Path) -> Snapshot:
     files = user_files(experiment)
     imported = texts_with_imports(path for path in files.named if path.suffix == ".py")
     snapshot = snapshot_of((*files.folders, *filter(None, [folder])), {*files.named, *imported}, store)
+    for bundle in files.bundles:
+        snapshot.hashes[str(bundle)] = fingerprint(bundle)
     # What runs may not be what is on disk: a stored run's copy, or a module that was imported before an edit.
     for path, text in (*filter(is_current, loaded_sources()), *imported_beside().values()):
         if path in snapshot.hashes and text != text_in(path):

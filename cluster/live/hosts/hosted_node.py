@@ -18,6 +18,7 @@ from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.real.addresses import NETMASK, address_of
 from splitbrain.actors.real.container import Commands, Executed, Exited, Packet, RunShell
 from splitbrain.actors.real.events import ShellEnded
+from splitbrain.actors.real.server import ServerSettings
 from splitbrain.actors.settings import SECOND
 from splitbrain.cluster.live.hosts.fault_hooks import FaultHooks
 from splitbrain.cluster.live.hosts.host_loop import HostLoop
@@ -26,12 +27,14 @@ from splitbrain.cluster.models.node_impairments import HEALTHY
 from splitbrain.cluster.models.power_cut import PowerCut
 from splitbrain.cluster.processes import logs
 from splitbrain.cluster.processes.agent import AgentSpec
+from splitbrain.cluster.processes.bundle.image import NODE_VARIABLES, has_image, node_image
 from splitbrain.cluster.processes.container import LinuxContainer, load_connection, read_packets, write_packet
 from splitbrain.cluster.processes.disk.model import Disk
 from splitbrain.cluster.processes.disk.power import cut_power, evict_failed_blocks
-from splitbrain.cluster.processes.environment import inherited, shared_paths, variables_of
+from splitbrain.cluster.processes.environment import inherited, named_variables, shared_paths, variables_of
 from splitbrain.cluster.processes.host_names import hosts_file
 from splitbrain.cluster.processes.init import ContainerSpec, boot_request
+from splitbrain.cluster.processes.private_folders import CLIENT_DIR
 from splitbrain.cluster.processes.start_order import system_of
 
 
@@ -276,4 +279,19 @@ class HostedNode:
             has_strict_files=self.is_server and settings.strict_files,
             shared_paths=shared_paths(settings, environment),
         )
+        if self.is_server and has_image(settings):
+            spec = self._with_image(spec, settings, runs_server=runs_server)
         return self.hooks.install(spec) if self.is_server else spec
+
+    def _with_image(self, spec: ContainerSpec, settings: ServerSettings, *, runs_server: bool) -> ContainerSpec:
+        variables = named_variables(settings) | variables_of(self.id, self._loop.setup.topology, self.kind, settings)
+        image = node_image(settings, variables, python=sys.executable)
+        environment = spec.environment | NODE_VARIABLES
+        if CLIENT_DIR in image.mounts:  # so that a path in it means the same inside and outside the image
+            environment["CLIENT_DIR"] = CLIENT_DIR
+        return spec._replace(
+            image=image,
+            run=image.run if runs_server else (),
+            environment=environment,
+            needed=(*spec.needed, *image.mounts.values()),
+        )

@@ -4,6 +4,7 @@
 #include "family.h"
 #include "launch.h"
 #include "mounts.h"
+#include "roots.h"
 #include "scheduler.h"
 
 #include <sys/epoll.h>
@@ -93,6 +94,7 @@ static void spawn(const struct frame *frame) {
     commands = command;
     int input = header.has_channel ? open_stream(&command->channel, CHANNEL, frame->key) : open("/dev/null", O_RDONLY);
     int output = open_stream(&command->output, OUTPUT, frame->key);
+    use_machines_root(); /* the command inherits it */
     command->pid = launch(arguments, environment, input, output);
     free((void *)arguments);
     free((void *)environment);
@@ -143,6 +145,7 @@ static void crash(void) {
         buffer_free(&command->unwritten);
         free(command);
     }
+    use_machines_root();
     clear_shared_memory();
     CALL_HOOKS(on_kill_all);
 }

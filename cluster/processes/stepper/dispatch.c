@@ -1,6 +1,7 @@
 #include "dispatch.h"
 
 #include "family.h"
+#include "roots.h"
 
 #define MOST_HANDLERS 15 /* of one call */
 
@@ -49,6 +50,7 @@ static void trace(struct thread *thread, long result) {
 }
 
 void continue_call(struct thread *thread) {
+    use_root_of(thread->process);
     long result = call_handlers(thread);
     /* A stop has ended its wait. By SIGCONT, another process may have taken what is ready now. */
     if (result == KERNEL && thread->process->is_stopped) result = execute_call(thread);

@@ -3,6 +3,7 @@
 /* A family that emulates a kind of descriptor comes before `transfer_family`, which handles any kind. */
 // clang-format off
 #define EACH_FAMILY(DO) \
+    DO(root_family) \
     DO(limit_family) \
     DO(outside_family) \
     DO(failpoint_family) \

@@ -8,7 +8,7 @@ struct options options;
 
 static _Noreturn void exit_with_usage(void) {
     fputs("usage: lockstep [-stij] SEED PROGRAM [ARGUMENT...]\n"
-          "       lockstep [-stijf] [-w SHARED_PATH]... -n HOST_NAME -a ADDRESS -h HOSTS SEED [PATH_IN_NODE "
+          "       lockstep [-stijfr] [-w SHARED_PATH]... -n HOST_NAME -a ADDRESS -h HOSTS SEED [PATH_IN_NODE "
           "PATH_ON_MACHINE]...\n",
           stderr);
     exit(2);
@@ -17,12 +17,13 @@ static _Noreturn void exit_with_usage(void) {
 void parse_options(int count, char **arguments) {
     options.hosts = "";
     options.shared = (const char **)allocate(count * sizeof *options.shared);
-    for (int option; (option = getopt(count, arguments, "+stijfw:n:a:h:")) != -1;) {
+    for (int option; (option = getopt(count, arguments, "+stijfrw:n:a:h:")) != -1;) {
         if (option == 's') options.shuffles_threads = true;
         else if (option == 't') options.traces = true;
         else if (option == 'i') options.stops_end_waits = true;
         else if (option == 'j') options.keeps_java_arguments = true;
         else if (option == 'f') options.has_strict_files = true;
+        else if (option == 'r') options.has_image = true;
         else if (option == 'w') options.shared[options.shared_count++] = optarg;
         else if (option == 'n') options.host_name = optarg;
         else if (option == 'a') options.address = ntohl(inet_addr(optarg));

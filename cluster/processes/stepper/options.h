@@ -10,6 +10,7 @@ struct options {
     bool stops_end_waits;  /* the setting `pause_interrupts_waits` */
     bool is_node;
     bool has_strict_files; /* the setting `strict_files` */
+    bool has_image;        /* a node's server runs in one */
     uint32_t address;      /* a node's IPv4 address, in host byte order */
     const char *host_name; /* of a node */
     const char *hosts;     /* the text of a node's /etc/hosts */

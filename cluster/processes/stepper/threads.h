@@ -23,6 +23,7 @@ struct process {
     bool has_had_threads; /* besides its first */
     bool is_stopped;      /* none of its threads runs meanwhile */
     bool expects_kill;    /* we have sent it SIGKILL, or it has asked for that at its parent's death */
+    bool is_in_image;     /* its root is the node's image; see roots.h */
     struct fault_handler fault_handler;
 };
 

@@ -13,12 +13,14 @@ from typing import NamedTuple, TypeAlias
 from splitbrain.actors.real.container import Commands, Executed, Exited
 from splitbrain.actors.settings import SECOND
 from splitbrain.cluster.engine.drive import NEVER
+from splitbrain.cluster.processes.bundle.root import NodeImage
 from splitbrain.cluster.processes.disk.model import Disk
 from splitbrain.cluster.processes.executions import END_BYTES
 from splitbrain.cluster.processes.init import VERSION_CHARACTERS, VERSION_TIMEOUT_S, version_text
 from splitbrain.cluster.processes.private_folders import NODE_FOLDER
 from splitbrain.cluster.processes.virtual.agent_channel import AGENT
 from splitbrain.cluster.processes.virtual.environment import with_fixed_paths
+from splitbrain.cluster.processes.virtual.image import mount_in_node
 from splitbrain.cluster.processes.virtual.stepper import NodeStepper
 
 PID_FILE = "/run/pid-{key}"
@@ -57,10 +59,12 @@ class NodeCommands:
         disk: Disk | None,
         report: Callable[[Exited | Executed], None],
         log: Callable[[int, bytes], None],
+        image: NodeImage | None = None,
     ) -> None:
         """`disk` is None unless the node may lose power. `log` gets a command's key and its output."""
         self.executing: set[int] = set()  # the numbers of the open commands of faults
         self._stepper, self.given, self._disk, self._report, self._log = stepper, commands, disk, report, log
+        self._image = image
         self._keys = count(AGENT + 1)
         self._servers: dict[int, str] = {}  # the running commands of `run`, by key
         self._is_empty, self._is_set_up = True, False
@@ -85,6 +89,7 @@ class NodeCommands:
         """Accept the files that were copied into the folder, from a set-up with this output."""
         self._is_empty, self._is_set_up = False, True
         self._log(next(self._keys), output)
+        self._mount_image()
         if self._disk is not None:
             self._disk.track()
 
@@ -154,21 +159,31 @@ class NodeCommands:
         arguments = ["/bin/sh", "-ec", with_fixed_paths(command)]
         self._stepper.spawn(key, arguments, environment=variables, is_guarded=is_guarded)
 
+    def _mount_image(self) -> None:
+        """Mount the image anew unless the server uses it: a crash or a command may have replaced a folder in it."""
+        if self._image is not None and not self._servers:
+            mount_in_node(self._stepper, self._image)
+
     # the jobs
 
     def _read_version(self, command: str, keep: Callable[[str], None]) -> Job:
+        self._mount_image()
         ended = yield Run(command, round(VERSION_TIMEOUT_S * SECOND), is_logged=False)
         keep(version_text(*ended))
 
     def _set_up(self) -> Generator[Run, Ended, int | None]:
         """Fill the folder unless that is done. Returns the status of the set-up."""
         if self._is_set_up:
+            self._mount_image()
             return 0
         if not self._is_empty:
             yield Run(WIPE, is_logged=False)
         self._is_empty = False
-        if self.given.setup and (status := (yield Run(self.given.setup)).status):
-            return status
+        self._mount_image()
+        if self.given.setup:
+            if status := (yield Run(self.given.setup)).status:
+                return status
+            self._mount_image()
         self._is_set_up = True
         if self._disk is not None:
             self._disk.track()
@@ -179,9 +194,11 @@ class NodeCommands:
             self._report(Exited(self.given.setup, status))
             return
         start_agent()
-        for command in self.given.run:
+        image = self._image
+        for command in self.given.run if image is None else image.run:
             self._servers[key := next(self._keys)] = command
-            self._spawn(key, f"echo $$ >{PID_FILE.format(key=key)}; {command}", {}, is_guarded=True)
+            start = command if image is None else image.command_inside(command)
+            self._spawn(key, f"echo $$ >{PID_FILE.format(key=key)}; {start}", {}, is_guarded=True)
 
     def _execute(self, number: int, command: str, timeout_ns: int) -> Job:
         yield from self._set_up()  # a restart reports its failure

@@ -18,14 +18,15 @@ from splitbrain.cluster.processes import terminate
 from splitbrain.cluster.processes.agent import AgentSpec
 from splitbrain.cluster.processes.container import load_connection
 from splitbrain.cluster.processes.host_names import hosts_file
-from splitbrain.cluster.processes.private_folders import NODE_FOLDER, clear_run
+from splitbrain.cluster.processes.private_folders import FIXED, NODE_FOLDER, clear_run
 from splitbrain.cluster.processes.probe_schedule import ANNOUNCED_PERIODS, UNANNOUNCED_PERIODS
 from splitbrain.cluster.processes.start_order import system_of
 from splitbrain.cluster.processes.virtual import network
 from splitbrain.cluster.processes.virtual.agent_channel import AGENT, AgentChannel
 from splitbrain.cluster.processes.virtual.commands import NodeCommands
 from splitbrain.cluster.processes.virtual.disk import NodeDisk
-from splitbrain.cluster.processes.virtual.environment import FIXED, Environment, environment_of
+from splitbrain.cluster.processes.virtual.environment import Environment, environment_of
+from splitbrain.cluster.processes.virtual.image import WRITE_REFUSED, RefusedWrites
 from splitbrain.cluster.processes.virtual.stepper import CHANNEL, EXITED, OUTPUT, NodeStepper, exit_code
 from splitbrain.cluster.processes.virtual.transcript import PROGRAM_USED, Transcript
 from splitbrain.cluster.processes.watched_lines import WatchedLines
@@ -61,6 +62,7 @@ class VirtualContainer:
         self._node, self._nodes, self._transcript, self._time_ns = node, len(setup.actors), transcript, time_ns
         self._clock, self._started_ns = Clock(), 0
         self._watched = WatchedLines(setup.log_patterns)
+        self._refused_writes = RefusedWrites()
         rng = stream(setup.seed, "process", node)
         self._date_ns = BOOT_DATE_NS + rng.randrange(MOST_SKEW_NS)
 
@@ -83,6 +85,7 @@ class VirtualContainer:
             disk=self.disk.model if POWER_LOSS in setup.faults else None,
             report=self._report,
             log=self._on_output,
+            image=self.environment.image,
         )
 
     # incarnations
@@ -242,6 +245,8 @@ class VirtualContainer:
                 self.network.on_frame(kind, key, data, now_ns)
             elif kind == PROGRAM_USED:
                 self._transcript.add_program(self.stepper.root, data)
+            elif kind == WRITE_REFUSED:
+                self.reports += self._refused_writes.add(data)
             elif kind not in (CHANNEL, OUTPUT, EXITED):
                 self.disk.on_frame(kind, key, data, now_ns)
             elif key == AGENT:
@@ -291,6 +296,7 @@ def new_stepper(setup: Setup, node: NodeId, environment: Environment, *, seed: i
         shared_paths=environment.shared_paths,
         stops_end_waits=system_of(setup, node)[1].pause_interrupts_waits,
         java_batch=system_of(setup, node)[1].java_batch,
+        has_image=environment.image is not None,
     )
     try:
         environment.install(stepper.root)

@@ -15,9 +15,11 @@ from typing import NamedTuple
 
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.real.server import RealServer, RealSettings
-from splitbrain.cluster.processes.environment import shared_paths, variables_of
+from splitbrain.cluster.processes.bundle.image import NODE_VARIABLES, has_image, node_image
+from splitbrain.cluster.processes.bundle.root import NodeImage
+from splitbrain.cluster.processes.environment import named_variables, shared_paths, variables_of
 from splitbrain.cluster.processes.executables import users_variable
-from splitbrain.cluster.processes.private_folders import NODE_FOLDER
+from splitbrain.cluster.processes.private_folders import CLIENT_DIR, FIXED, NODE_FOLDER
 from splitbrain.cluster.processes.virtual.search_paths import (
     SYSTEM_PATH,
     entries_of,
@@ -29,8 +31,7 @@ from splitbrain.cluster.topology import Topology
 from splitbrain.cluster.user_class import loaded_sources
 from splitbrain.cluster.user_modules import imported_beside
 
-FIXED = "/run/splitbrain"
-PROGRAMS, LIBRARIES, MODULES, CLIENT_DIR = f"{FIXED}/bin", f"{FIXED}/lib", f"{FIXED}/modules", f"{FIXED}/client"
+PROGRAMS, LIBRARIES, MODULES = f"{FIXED}/bin", f"{FIXED}/lib", f"{FIXED}/modules"
 PYTHON_FOLDER, USER_BASE = f"{FIXED}/python", f"{FIXED}/user"
 PYTHON = f"{PYTHON_FOLDER}/bin/python{sys.version_info.major}.{sys.version_info.minor}"
 PRELOAD = f"{FIXED}/preload.so"  # see preload.c
@@ -38,6 +39,10 @@ PRELOAD_FILE = str(Path(__file__).parents[1] / "preload")
 PACKAGE = str(Path(__file__).parents[3])
 TEMPORARY_PATH = re.compile(r"(?<![\w/.])(?:/tmp|/var/tmp)/[^\s'\":;,*$]+")
 
+WITHOUT_RDRAND = {
+    "OPENSSL_ia32cap": "~0x4000000000000000:~0x40000",  # without RDRAND and RDSEED; BoringSSL reads it too
+    "GNUTLS_CPUID_OVERRIDE": "0x1",
+}
 DEFAULTS = {
     "HOME": NODE_FOLDER,
     "USER": "nobody",
@@ -47,8 +52,7 @@ DEFAULTS = {
     "SPLITBRAIN_TRACKS_SYNCS": "1",  # `sync` reaches only the node's disk, so PostgreSQL's supervisor may call it
     "PYTHONDONTWRITEBYTECODE": "1",
     "PYTHONUSERBASE": USER_BASE,
-    "OPENSSL_ia32cap": "~0x4000000000000000:~0x40000",  # without RDRAND and RDSEED; BoringSSL reads it too
-    "GNUTLS_CPUID_OVERRIDE": "0x1",
+    **WITHOUT_RDRAND,
 }
 """The setting `variables` overrides these."""
 SEARCH_PATHS = {"PATH": f"{PROGRAMS}:{SYSTEM_PATH}", "LD_LIBRARY_PATH": LIBRARIES, "PYTHONPATH": MODULES}
@@ -63,6 +67,7 @@ class Environment(NamedTuple):
     programs: dict[str, str]  # a name in `PROGRAMS` -> the program that it starts
     client_folder: str  # on this machine; "" if the experiment names no client file
     shared_paths: tuple[str, ...] | None = None  # those that it may change on the machine; None without `strict_files`
+    image: NodeImage | None = None  # in which the server runs
 
     def install(self, root: Path) -> None:
         """Create the fixed paths, before any process starts. `root` is the node's `/`. Raises OSError."""
@@ -87,8 +92,9 @@ def _restore_code(folder: str, target: Path) -> None:
 
 def environment_of(node: NodeId, topology: Topology, kind: type[RealServer], settings: RealSettings) -> Environment:
     """The environment of a server, or of a client of its service."""
-    inherited = {name: users_variable(name) for name in settings.inherited_variables if name in os.environ}
-    variables = DEFAULTS | inherited | variables_of(node, topology, kind, settings)
+    inherited = named_variables(settings)
+    own_variables = inherited | variables_of(node, topology, kind, settings)
+    variables = DEFAULTS | own_variables
     paths = {name: variables.get(name, users_variable(name)) for name in SEARCH_PATHS}
     shared = shared_paths(settings, variables)
     needed = [*map(folders_of, paths.values()), sys.path, TEMPORARY_PATH.findall(repr((settings, inherited)))]
@@ -103,6 +109,11 @@ def environment_of(node: NodeId, topology: Topology, kind: type[RealServer], set
         variables[name] = os.pathsep.join(filter(None, (settings.environment().get(name), fixed)))
     variables["PYTHON"] = with_fixed_paths(variables["PYTHON"])
     environment = Environment(variables, mounts, _links(paths), programs_of(paths["PATH"]), client_folder)
+    if node in topology.servers and has_image(settings):
+        image = node_image(settings, WITHOUT_RDRAND | own_variables, python=PYTHON, preload=PRELOAD)
+        environment = environment._replace(
+            variables=variables | NODE_VARIABLES, mounts=mounts | image.mounts, image=image
+        )
     return environment._replace(shared_paths=shared) if settings.strict_files else environment
 
 

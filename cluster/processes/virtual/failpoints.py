@@ -124,6 +124,8 @@ class NodeFailpoints:
             call = SeenCall(Call(kind, peer), Call(kind, peer), ())
         else:
             paths = tuple(map(relative_path, target.decode(errors="replace").split("\0")))
+            if self._container.environment.image is not None:  # a volume has the same path below the node's folder
+                paths = (*(path.removeprefix("/") for path in paths), *paths)
             call = SeenCall(Call(kind, paths[0]), Call(kind, masked(paths[0])), paths)
         if len(self._known) < MOST_KNOWN_CALLS:
             self._known[data] = call

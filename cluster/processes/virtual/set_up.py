@@ -23,6 +23,7 @@ from splitbrain.cluster.processes.virtual import network
 from splitbrain.cluster.processes.virtual.container import BOOT_DATE_NS, VirtualContainer, new_stepper
 from splitbrain.cluster.processes.virtual.disk import NodeDisk
 from splitbrain.cluster.processes.virtual.environment import Environment, environment_of, with_fixed_paths
+from splitbrain.cluster.processes.virtual.image import WRITE_REFUSED, mount_in_node
 from splitbrain.cluster.processes.virtual.set_up_files import Entry, read_entries, write_entries
 from splitbrain.cluster.processes.virtual.stepper import EXITED, OUTPUT, Frame, NodeStepper, exit_code
 from splitbrain.cluster.processes.virtual.transcript import PROGRAM_USED, Transcript
@@ -96,6 +97,8 @@ def _set_up(setup: Setup, node: NodeId, command: str, environment: Environment) 
     with closing(new_stepper(setup, node, environment, seed=node)) as stepper:
         hosts = stepper.root / "etc/hosts"
         paths_before, hosts_before = _runtime_paths(stepper), hosts.read_bytes()
+        if environment.image is not None:
+            mount_in_node(stepper, environment.image)
         frames = _run(stepper, node, command, system_of(setup, node)[1])
         has_daemon = sum(map(str.isdigit, os.listdir(stepper.root / "proc"))) > 1
         if frames is None or has_daemon or hosts.read_bytes() != hosts_before:
@@ -126,6 +129,8 @@ def _run(stepper: NodeStepper, node: NodeId, command: str, settings: RealSetting
                 frames.append(Frame(kind, key, data))
             elif kind == EXITED:
                 status = exit_code(data)
+            elif kind == WRITE_REFUSED:  # the server's own node reports it
+                return None
             elif kind in network.KINDS:
                 sockets.on_frame(kind, key, data, now_ns)
             else:

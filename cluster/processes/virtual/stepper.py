@@ -49,6 +49,7 @@ class NodeStepper:
         shared_paths: Sequence[str] | None = None,
         stops_end_waits: bool = True,
         java_batch: bool = True,
+        has_image: bool = False,
         binary: Path = LOCKSTEP,
     ) -> None:
         """Create the node, with an empty disk and no process. Raises CannotStep and OSError.
@@ -63,11 +64,13 @@ class NodeStepper:
             shared_paths: what guarded commands may change on the machine; None: as without `strict_files`.
             stops_end_waits: whether SIGSTOP affects waits as on Linux; otherwise all go on after SIGCONT.
             java_batch: whether each JVM gets -Xbatch.
+            has_image: whether its commands may enter an image.
             binary: the stepper's executable.
         """
         flags = "-st" if os.environ.get("SPLITBRAIN_TRACE_CALLS") else "-s"
         flags += "i" * stops_end_waits
         flags += "" if java_batch else "j"
+        flags += "r" if has_image else ""
         paths = [path for pair in (mounts or {}).items() for path in pair]
         strict = [] if shared_paths is None else ["-f", *(f"-w{path}" for path in shared_paths)]
         command = [str(binary), flags, *strict, "-n", name, "-a", address, "-h", hosts, str(seed), *paths]
@@ -85,6 +88,7 @@ class NodeStepper:
         self._pauses = b""  # requests that precede the next step
         self._is_in_step = False
         self.on_call: Callable[[int, bytes], bool] = lambda *_: False  # gets CALL_BEGINS; returns whether to halt
+        self.pid = self._process.pid  # of the process that stays outside its namespace of process ids
         self.root = Path(f"/proc/{self._process.pid}/root")  # its `/`, as this process reaches it
         self.wake_ns = NEVER  # when it needs its next step, on the monotonic clock
         try:

@@ -5,7 +5,7 @@
 #include "../family.h"
 
 enum { SYNC = 64, SYNC_ENDED, DISK_FULL, PROGRAM_USED }; /* kinds of frames; see virtual/disk.py and transcript.py */
-enum { DISK_SIZE = 72, REPORT_WRITES, WRITTEN, NO_SPACE };
+enum { DISK_SIZE = 72, REPORT_WRITES, WRITTEN, NO_SPACE, WRITE_REFUSED };
 
 /* inodes.c */
 
@@ -64,7 +64,7 @@ long open_kernel_file(struct thread *thread, const char *path, int flags);
 
 /* programs.c */
 
-void note_opened(const char *path);
+void note_opened(const struct thread *thread, const char *path);
 
 /* The machine that every node seems to be. */
 #define MEMORY_BYTES (4LL << 30)

@@ -39,7 +39,7 @@ static long open_at(struct thread *thread, int folder_fd, const uint64_t *argume
     if (flags & O_DIRECT) /* a tmpfs refuses it before Linux 6.6, and it makes nothing durable */
         return MAKE_CALL(thread, openat, folder_fd, path_address, flags & ~O_DIRECT, mode);
     if (*path != '/' && folder_fd != AT_FDCWD) prepend_folder(thread, folder_fd, path);
-    if ((flags & O_ACCMODE) == O_RDONLY) note_opened(path);
+    if ((flags & O_ACCMODE) == O_RDONLY) note_opened(thread, path);
     note_import(path);
     return open_kernel_file(thread, path, flags);
 }

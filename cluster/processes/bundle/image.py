@@ -1,0 +1,103 @@
+"""Derives the image of one node from its bundle, its settings and its variables."""
+
+import os
+import re
+import shlex
+from collections.abc import Iterable, Mapping
+from pathlib import Path
+from typing import TypeGuard
+
+from splitbrain.actors.real.server import RealSettings, ServerSettings
+from splitbrain.cluster.processes.bundle.config import Bundle, read_bundle
+from splitbrain.cluster.processes.bundle.paths import (
+    BUNDLE,
+    ENTER,
+    IN_IMAGE,
+    PROFILE,
+    ROOT,
+    is_within,
+    resolve,
+)
+from splitbrain.cluster.processes.bundle.root import NodeImage
+from splitbrain.cluster.processes.bundle.shell import machines_shell
+from splitbrain.cluster.processes.private_folders import CLIENT_DIR, NODE_FOLDER, ON_DISK
+
+NODE_VARIABLES = {"IN_IMAGE": IN_IMAGE}  # for the commands that run outside the image
+OF_THE_MACHINE = ("PATH", "PYTHON")  # of a node's variables, these name programs that the image does not have
+SHELL_NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
+NOT_FOR_VOLUMES = ("/dev", "/proc", "/sys", NODE_FOLDER, os.path.dirname(CLIENT_DIR))
+
+
+def has_image(settings: RealSettings) -> TypeGuard[ServerSettings]:
+    return isinstance(settings, ServerSettings) and settings.image is not None
+
+
+def node_image(settings: ServerSettings, variables: Mapping[str, str], *, python: str, preload: str = "") -> NodeImage:
+    """The image of a server that has one. Raises FabricError.
+
+    Args:
+        variables: the node's own, without those that it inherits from the user's shell unasked.
+        python: the interpreter, as the node reaches it.
+        preload: a library for all programs of the image, as the node reaches it.
+    """
+    assert settings.image is not None
+    bundle, shell = read_bundle(settings.image), machines_shell()
+    mounts = {BUNDLE: bundle.root, ENTER: str(Path(__file__).with_name("enter.py")), **shell.mounts}
+    if os.path.isdir(client_folder := variables.get("CLIENT_DIR", "")):
+        mounts[CLIENT_DIR] = client_folder
+    image = NodeImage(
+        run=settings.run or (f"exec {shlex.join(bundle.arguments)}",),
+        mounts=mounts,
+        scripts={},
+        volumes=_volumes(bundle, settings.volumes),
+        working_folder=resolve(bundle.root, bundle.working_folder),
+        shell=(python, "-IS", ENTER, ROOT, *shell.command),
+    )
+    scripts = {
+        PROFILE: _profile(bundle, _variables(bundle, settings, variables, preload)),
+        IN_IMAGE: _in_image_script(image),
+    }
+    return image._replace(scripts=scripts)
+
+
+def can_be_volume(path: str) -> bool:
+    """Whether a folder of an image, without links, leaves the folders in place that every node needs."""
+    return not any(is_within(path, needed) or is_within(needed, path) for needed in NOT_FOR_VOLUMES)
+
+
+def _volumes(bundle: Bundle, listed: Iterable[str]) -> tuple[str, ...]:
+    """The outermost of the writable folders, without links. The image's others, such as /run, are writable anyway."""
+    temporary = ("/tmp", *(path for path in ON_DISK if os.path.isdir(bundle.root + resolve(bundle.root, path))))
+    paths = [*temporary, *bundle.volumes, *listed]
+    if "TMPDIR" in bundle.variables:
+        paths.append(bundle.variables["TMPDIR"])
+    volumes: list[str] = []
+    for path in sorted(resolve(bundle.root, path) for path in paths):
+        if can_be_volume(path) and not any(is_within(path, outer) for outer in volumes):
+            volumes.append(path)
+    return tuple(volumes)
+
+
+def _variables(bundle: Bundle, settings: ServerSettings, of_node: Mapping[str, str], preload: str) -> dict[str, str]:
+    """The node's variables override those of the image, and the experiment's override both."""
+    variables = {"HOME": NODE_FOLDER} | bundle.variables
+    variables |= {name: value for name, value in of_node.items() if name not in OF_THE_MACHINE}
+    if "CLIENT_DIR" in of_node:
+        variables["CLIENT_DIR"] = CLIENT_DIR
+    variables |= settings.environment()
+    if preload:
+        variables["LD_PRELOAD"] = f"{preload} {variables.get('LD_PRELOAD', '')}".strip()
+    return variables
+
+
+def _profile(bundle: Bundle, variables: Mapping[str, str]) -> str:
+    """The shell sets the variables itself, so that those for the image's dynamic loader don't affect its own."""
+    lines = [f"export {name}={shlex.quote(value)}" for name, value in variables.items() if SHELL_NAME.fullmatch(name)]
+    lines.append(f"cd {shlex.quote(bundle.working_folder)}")
+    lines.append(f"test $# != 0 || set -- {shlex.join(bundle.arguments)}")
+    return "".join(f"{line}\n" for line in lines)
+
+
+def _in_image_script(image: NodeImage) -> str:
+    start_program = image.command_inside('exec "$@"')
+    return f'#!/bin/sh\n{start_program} "$@"\n'

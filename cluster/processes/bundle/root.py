@@ -1,0 +1,147 @@
+"""Mounts the file system of an image in a node: the bundle read-only, with the node's volumes, /run and devices.
+
+The bundle is shared and may lack the mount points. An overlay could add them, but its files change their identity when
+they are first written, which the model of the disk can't follow. So each folder on the way to a mount point is made
+anew, and the bundle's entries are mounted in it one by one.
+
+Process 1 calls `mount_image` in real time. In virtual time this module runs as a program that joins the node.
+"""
+
+import os
+import pickle
+import shlex
+import shutil
+import stat
+import sys
+from contextlib import suppress
+from pathlib import Path, PurePosixPath
+from typing import NamedTuple
+
+from splitbrain.cluster.processes import namespaces
+from splitbrain.cluster.processes.bundle.paths import BUNDLE, PROFILE, ROOT, is_within, resolve
+from splitbrain.cluster.processes.private_folders import NODE_FOLDER
+
+OF_THE_NODE = ("/run", "/dev", "/proc", "/sys")  # /run is first, while it has none of the mounts below ROOT
+NAME_FILES = ("/etc/hosts", "/etc/resolv.conf")
+
+
+class NodeImage(NamedTuple):
+    """An image as one node runs it."""
+
+    run: tuple[str, ...]  # the server's shell commands
+    mounts: dict[str, str]  # a path in the node -> the file or folder of the machine that it must show
+    scripts: dict[str, str]  # a path in the node -> its text
+    volumes: tuple[str, ...]  # the writable folders; each has the same path below the node's folder
+    working_folder: str
+    shell: tuple[str, ...]  # the command that starts a shell in the image
+
+    def command_inside(self, command: str) -> str:
+        """A shell command for the node that replaces its process with a shell command in the image."""
+        return "exec " + shlex.join((*self.shell, "-ec", f". {PROFILE}; {command}", "sh"))
+
+
+def mount_image(image: NodeImage) -> None:
+    """Copy the volumes that the node's folder lacks, and mount `ROOT` anew. Raises OSError.
+
+    Call it whenever the server is down and a command is about to start, since a volume may have been replaced.
+    """
+    for path, text in image.scripts.items():
+        Path(path).write_bytes(os.fsencode(text))
+        os.chmod(path, 0o755)
+    namespaces.make_read_only(BUNDLE)  # mounts of its entries inherit that
+    _copy_missing(image)
+    with suppress(OSError):  # it is not mounted yet
+        namespaces.unmount(ROOT)
+    os.makedirs(ROOT, exist_ok=True)
+    namespaces.bind(ROOT, ROOT)
+    for folder in OF_THE_NODE:
+        namespaces.bind(folder, ROOT + folder)
+    name_files = [resolve(BUNDLE, path, follows_last=False) for path in NAME_FILES]
+    _mount_bundle_around(image, {*OF_THE_NODE, *image.volumes, *name_files})
+    for volume in image.volumes:
+        namespaces.bind(NODE_FOLDER + volume, ROOT + volume)
+    for original, path in zip(NAME_FILES, name_files, strict=True):
+        _copy_name_file(Path(original), Path(ROOT + path))
+    os.makedirs(ROOT + image.working_folder, exist_ok=True)
+    namespaces.make_read_only(ROOT)
+
+
+def _copy_missing(image: NodeImage) -> None:
+    for volume in image.volumes:
+        copy, original = Path(NODE_FOLDER + volume), Path(BUNDLE + volume)
+        if not os.path.lexists(copy):
+            copy.parent.mkdir(parents=True, exist_ok=True)
+            if original.exists():
+                _copy(original, copy)
+            else:
+                copy.mkdir()
+    for original in _entries(Path(BUNDLE + resolve(BUNDLE, "/run"))):  # such as the folder of a server's socket
+        if not os.path.lexists(copy := Path("/run", original.name)):
+            _copy(original, copy)
+
+
+def _copy(original: Path, copy: Path) -> None:
+    """Copy a tree. All of it becomes writable, as it is for root, whom most images expect."""
+    mode = original.lstat().st_mode
+    if stat.S_ISLNK(mode):
+        copy.symlink_to(os.readlink(original))
+    elif stat.S_ISREG(mode):
+        shutil.copyfile(original, copy)
+        copy.chmod(stat.S_IMODE(mode) | stat.S_IRUSR | stat.S_IWUSR)
+    elif stat.S_ISDIR(mode):
+        copy.mkdir()
+        copy.chmod(stat.S_IMODE(mode) | stat.S_IRWXU)
+        for entry in _entries(original):
+            _copy(entry, copy / entry.name)
+
+
+def _mount_bundle_around(image: NodeImage, replaced: set[str]) -> None:
+    """Show all of the bundle in `ROOT` except for these paths, each of which can then be created."""
+    new = set(replaced)
+    if not os.path.isdir(BUNDLE + image.working_folder):
+        new.add(image.working_folder)
+    above = {str(parent) for path in new for parent in PurePosixPath(path).parents}
+    for folder in sorted(above):
+        if any(is_within(folder, path) for path in replaced):
+            continue
+        os.makedirs(ROOT + folder, exist_ok=True)
+        for entry in _entries(Path(BUNDLE + folder)):
+            path = os.path.join(folder, entry.name)
+            if path not in new and path not in above:
+                _show(entry, ROOT + path)
+
+
+def _show(entry: Path, place: str) -> None:
+    if not entry.is_symlink():
+        namespaces.bind(str(entry), place)
+    elif not os.path.lexists(place):
+        os.symlink(os.readlink(entry), place)
+
+
+def _copy_name_file(original: Path, copy: Path) -> None:
+    """A mount would keep a wipe from emptying a volume /etc. An equal copy stays, since it may be durable."""
+    text = original.read_bytes() if original.exists() else b""
+    if copy.is_symlink():
+        copy.unlink()
+    if not copy.exists() or copy.read_bytes() != text:
+        copy.write_bytes(text)
+
+
+def _entries(folder: Path) -> list[Path]:
+    """Sorted, since the order of creation decides the numbers of inodes."""
+    return sorted(folder.iterdir()) if folder.is_dir() else []
+
+
+def main() -> None:
+    """Mount the pickled image on standard input in the node of the process whose id is the argument."""
+    image = pickle.load(sys.stdin.buffer)
+    os.umask(0o022)
+    try:
+        namespaces.join_mounts(int(sys.argv[1]))
+        mount_image(image)
+    except OSError as error:
+        sys.exit(str(error))
+
+
+if __name__ == "__main__":
+    main()
