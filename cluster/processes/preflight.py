@@ -24,7 +24,7 @@ from splitbrain.actors.real.requirements import Program
 from splitbrain.actors.real.server import RealServer, RealSettings, ServerSettings
 from splitbrain.cluster.failures import CannotStep
 from splitbrain.cluster.processes.bundle.image import has_image
-from splitbrain.cluster.processes.bundle.problems import image_problems, why_no_bundle
+from splitbrain.cluster.processes.bundle.problems import image_problems, platform_problems
 from splitbrain.cluster.processes.executables import users_variable, why_unusable
 
 SYSCTL = Path("/proc/sys")
@@ -52,7 +52,7 @@ def problems(
     if with_programs and isinstance(settings, ServerSettings):
         yield from _unbuilt_go_programs(settings)
     if with_programs and has_image(settings):
-        yield from image_problems(settings)
+        yield from list(image_problems(settings)) or platform_problems(settings)
     for library in kind.libraries:
         if find_spec(library) is None:
             yield (
@@ -65,12 +65,6 @@ def problems(
     yield from filter(None, [_why_no_namespaces()])
     if with_programs:
         yield from _fault_problems({fault for fault in faults if kind.why_unsupported(fault, settings) is None})
-
-
-def bundle_problems(settings: RealSettings) -> Iterator[str]:
-    """What a machine lacks that starts a run, but need not be able to run its servers."""
-    if has_image(settings) and (reason := why_no_bundle(settings.image or "")) is not None:
-        yield reason
 
 
 def _unbuilt_go_programs(settings: ServerSettings) -> Iterator[str]:

@@ -68,13 +68,15 @@ def check_machine(plans: Iterable[Plan], address: str | None = None) -> None:
     """Raise FabricError if this machine can't run the real servers of these plans.
 
     With the address of a Ray cluster they may run on other machines, so each host checks its own. Their
-    bundles must be here too, since a stored run is compared with this machine's files.
+    images must be here too, since a stored run is compared with this machine's files. A bad one raises BadRequest.
     """
     systems = [(part.system, plan_faults(plan)) for plan in plans if has_real_servers(plan) for part in plan.parts]
     if not systems:
         return
     from splitbrain.actors.real.server import RealServer, RealSettings  # imported late: few plans have real servers
-    from splitbrain.cluster.processes.preflight import bundle_problems, problems
+    from splitbrain.cluster.processes.bundle.image import has_image
+    from splitbrain.cluster.processes.bundle.problems import image_problems
+    from splitbrain.cluster.processes.preflight import problems
 
     is_local = cluster_address(address) in (None, "local")
     for system, faults in {repr(entry): entry for entry in systems}.values():
@@ -82,5 +84,10 @@ def check_machine(plans: Iterable[Plan], address: str | None = None) -> None:
         settings = settings_from(system.settings, kind.settings_type)
         assert issubclass(kind, RealServer)
         assert isinstance(settings, RealSettings)
-        for problem in problems(kind, settings, faults) if is_local else bundle_problems(settings):
+        if has_image(settings):
+            for problem in image_problems(settings):
+                raise BadRequest(problem)
+        if not is_local:
+            continue
+        for problem in problems(kind, settings, faults):
             raise FabricError(problem)

@@ -66,16 +66,13 @@ def can_be_volume(path: str) -> bool:
 
 
 def _volumes(bundle: Bundle, listed: Iterable[str]) -> tuple[str, ...]:
-    """The outermost of the writable folders, without links. The image's others, such as /run, are writable anyway."""
+    """The writable folders, without links and sorted. The image's others, such as /run, are writable anyway."""
     temporary = ("/tmp", *(path for path in ON_DISK if os.path.isdir(bundle.root + resolve(bundle.root, path))))
     paths = [*temporary, *bundle.volumes, *listed]
     if "TMPDIR" in bundle.variables:
         paths.append(bundle.variables["TMPDIR"])
-    volumes: list[str] = []
-    for path in sorted(resolve(bundle.root, path) for path in paths):
-        if can_be_volume(path) and not any(is_within(path, outer) for outer in volumes):
-            volumes.append(path)
-    return tuple(volumes)
+    without_links = {resolve(bundle.root, path) for path in paths}
+    return tuple(sorted(filter(can_be_volume, without_links)))
 
 
 def _variables(bundle: Bundle, settings: ServerSettings, of_node: Mapping[str, str], preload: str) -> dict[str, str]:

@@ -23,11 +23,11 @@ ARCHIVE_SUFFIXES = re.compile(r"\.(tar|tgz|tar\.\w+)$")
 
 
 def image_problems(settings: ServerSettings) -> Iterator[str]:
-    """The problems of a server that has an image."""
+    """The problems of a server that has an image, whatever the machine's architecture."""
     image = settings.image
     assert image is not None
-    if (reason := why_no_bundle(image)) is not None:
-        yield reason
+    if not is_bundle(image):
+        yield _why_no_bundle(image)
         return
     try:
         bundle = read_bundle(image)
@@ -36,15 +36,27 @@ def image_problems(settings: ServerSettings) -> Iterator[str]:
         return
     if not bundle.is_rootless:
         yield f"the bundle {image} has files of several users; unpack the image again, with `umoci unpack --rootless`"
-    yield from _platform_problems(image, bundle)
     yield from _volume_problems(settings, bundle)
     yield from _program_problems(settings, bundle)
 
 
-def why_no_bundle(image: str) -> str | None:
-    """None if the value of the setting `image` is a bundle."""
-    if is_bundle(image):
-        return None
+def platform_problems(settings: ServerSettings) -> Iterator[str]:
+    """Why this machine can't execute an image that has no other problem. Raises FabricError."""
+    assert settings.image is not None
+    bundle, machine = read_bundle(settings.image), os.uname().machine
+    if machine not in ARCHITECTURES:
+        yield f"images need {' or '.join(ARCHITECTURES)}, and this is {machine}; install the server instead"
+        return
+    own = ARCHITECTURES[machine]
+    platform = f"{bundle.os or 'linux'}/{bundle.architecture or own}"
+    if platform != f"linux/{own}":
+        yield (
+            f"the image in {settings.image} is built for {platform}, and this machine is linux/{own}; "
+            f"fetch it again with `skopeo --override-os linux --override-arch {own} copy`"
+        )
+
+
+def _why_no_bundle(image: str) -> str:
     if os.path.isfile(image):
         return _with_commands(f"{image} is a file", f"{_archive_format(image)}:{image}")
     if os.path.isfile(os.path.join(image, "oci-layout")):
@@ -73,20 +85,6 @@ def _with_commands(reason: str, source: str) -> str:
     copy = shlex.join(("skopeo", "copy", source, f"oci:{name}-oci:latest"))
     unpack = shlex.join(("umoci", "unpack", "--rootless", "--image", f"{name}-oci:latest", f"{name}-bundle"))
     return f"`image` needs a bundle, but {reason}; run `{copy} && {unpack}`, and write `image: {name}-bundle`"
-
-
-def _platform_problems(image: str, bundle: Bundle) -> Iterator[str]:
-    machine = os.uname().machine
-    if machine not in ARCHITECTURES:
-        yield f"images need {' or '.join(ARCHITECTURES)}, and this is {machine}; install the server instead"
-        return
-    own = ARCHITECTURES[machine]
-    platform = f"{bundle.os or 'linux'}/{bundle.architecture or own}"
-    if platform != f"linux/{own}":
-        yield (
-            f"the image in {image} is built for {platform}, and this machine is linux/{own}; "
-            f"fetch it again with `skopeo --override-os linux --override-arch {own} copy`"
-        )
 
 
 def _volume_problems(settings: ServerSettings, bundle: Bundle) -> Iterator[str]:

@@ -31,7 +31,7 @@ class NodeImage(NamedTuple):
     run: tuple[str, ...]  # the server's shell commands
     mounts: dict[str, str]  # a path in the node -> the file or folder of the machine that it must show
     scripts: dict[str, str]  # a path in the node -> its text
-    volumes: tuple[str, ...]  # the writable folders; each has the same path below the node's folder
+    volumes: tuple[str, ...]  # the writable folders, sorted; each has the same path below the node's folder
     working_folder: str
     shell: tuple[str, ...]  # the command that starts a shell in the image
 
@@ -58,12 +58,17 @@ def mount_image(image: NodeImage) -> None:
         namespaces.bind(folder, ROOT + folder)
     name_files = [resolve(BUNDLE, path, follows_last=False) for path in NAME_FILES]
     _mount_bundle_around(image, {*OF_THE_NODE, *image.volumes, *name_files})
-    for volume in image.volumes:
+    for volume in _outermost(image.volumes):
         namespaces.bind(NODE_FOLDER + volume, ROOT + volume)
     for original, path in zip(NAME_FILES, name_files, strict=True):
         _copy_name_file(Path(original), Path(ROOT + path))
     os.makedirs(ROOT + image.working_folder, exist_ok=True)
     namespaces.make_read_only(ROOT)
+
+
+def _outermost(folders: tuple[str, ...]) -> list[str]:
+    """A mount point inside the node's folder would keep a wipe from emptying it."""
+    return [inner for inner in folders if not any(outer != inner and is_within(inner, outer) for outer in folders)]
 
 
 def _copy_missing(image: NodeImage) -> None:
@@ -119,7 +124,7 @@ def _show(entry: Path, place: str) -> None:
 
 
 def _copy_name_file(original: Path, copy: Path) -> None:
-    """A mount would keep a wipe from emptying a volume /etc. An equal copy stays, since it may be durable."""
+    """It is no mount, since /etc may be a volume. An equal copy stays, since it may be durable."""
     text = original.read_bytes() if original.exists() else b""
     if copy.is_symlink():
         copy.unlink()
