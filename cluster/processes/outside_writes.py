@@ -10,12 +10,15 @@ import struct
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from pathlib import Path
+from typing import TYPE_CHECKING
 
-from splitbrain.cluster.processes.bundle.paths import ROOT, is_within
-from splitbrain.cluster.processes.bundle.root import NodeImage
+from splitbrain.cluster.processes.bundle.paths import BUNDLE, ROOT, is_within
 from splitbrain.cluster.processes.callers import AT_FDCWD, path_argument, proc_folder, read_memory
 from splitbrain.cluster.processes.private_folders import CLIENT_DIR
 from splitbrain.cluster.processes.sync_filter import OPENS_TO_WRITE, Call
+
+if TYPE_CHECKING:
+    from splitbrain.cluster.processes.bundle.root import NodeImage
 
 MOST_NAMED = 20  # paths of one incarnation
 OF_RUNTIMES = re.compile(r"/(__pycache__|hsperfdata_[^/]*)(/|$)")  # of Python and the JVM
@@ -54,7 +57,7 @@ class OutsideWrites:
         report: Callable[[str], None],
         *,
         watches_names: bool,
-        image: NodeImage | None = None,
+        image: "NodeImage | None" = None,
         report_refused: Callable[[str], None] = lambda _: None,
     ) -> None:
         """`is_private` accepts the paths in the node's own /tmp and the like. `shared` has those that it may change.
@@ -85,7 +88,7 @@ class OutsideWrites:
         if _is_read_only_in_image(path):
             if not OF_RUNTIMES.search(path):
                 self._reported.add(path)
-                self._report_refused(path.removeprefix(ROOT))
+                self._report_refused(path.removeprefix(ROOT).removeprefix(BUNDLE))
         elif self._is_outside(on_machine := self._on_machine(path), is_written=is_written):
             self._reported.add(path)
             self._report(on_machine)

@@ -1,4 +1,7 @@
-"""Gives the experiment's folder, as `client_dir`, to the real services that have no client's file."""
+"""Gives the experiment's folder, as `client_dir`, to the real services that have no client's file.
+
+It also completes the path of an `image` that an override has set, which no file has resolved.
+"""
 
 from collections.abc import Iterator
 from dataclasses import replace
@@ -7,7 +10,7 @@ from pathlib import Path
 from splitbrain.experiments import defaults
 from splitbrain.experiments.spec import overrides
 from splitbrain.experiments.spec.document import Tree
-from splitbrain.experiments.spec.relative_paths import FOLDER
+from splitbrain.experiments.spec.relative_paths import FOLDER, image_path
 
 OWN_SERVER = "server"
 BUILT_IN_SINCE = 4  # the number of the first defaults with which built-in servers have a folder
@@ -23,6 +26,9 @@ def with_client_dirs(tree: Tree, folder: Path) -> Tree:
     number = _entries(tree).get(defaults.KEY)
     is_earlier = number is not None and number.value in range(BUILT_IN_SINCE)
     for path, settings in list(_real_systems(tree)):
+        image = _entries(settings).get("image")
+        if image is not None and isinstance(image.value, str):
+            tree = _with_value(tree, (*path, "image"), image_path(image.value, folder))
         given = settings.plain() or {}
         if not isinstance(given, dict) or FOLDER in given or isinstance(given.get("client"), str):
             continue

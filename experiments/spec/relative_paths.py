@@ -55,14 +55,22 @@ def resolve_paths(tree: Tree, folder: Path, key: str = "", *, place: Keys = ()) 
         return Tree(tree.mark, with_absolute_paths(tree.value, folder))
     if key == FOLDER and isinstance(tree.value, str) and os.path.isdir(folder / tree.value):
         return Tree(tree.mark, str((folder / tree.value).resolve()))
-    if key == IMAGE and isinstance(tree.value, str) and tree.value:
-        image = folder / os.path.expanduser(tree.value)
-        return Tree(tree.mark, os.path.abspath(image)) if os.path.exists(image) else tree
+    if key == IMAGE and isinstance(tree.value, str):
+        return Tree(tree.mark, image_path(tree.value, folder))
     if key not in NAMING or not isinstance(tree.value, str) or (key == "latency" and not names_a_file(tree.value)):
         return tree
     path, colon, name = tree.value.rpartition(":") if ".py:" in tree.value else (tree.value, "", "")
     resolved = file_in(folder, path) if name or key in WHOLE else None
     return tree if resolved is None else Tree(tree.mark, f"{resolved.resolve()}{colon}{name}")
+
+
+def image_path(image: str, folder: Path) -> str:
+    """The absolute form of a server's `image`; unchanged if nothing is there, as for a name such as redis:7."""
+    path = os.path.expanduser(image)
+    for place in (folder / path, Path(path)):
+        if image and os.path.exists(place):
+            return os.path.abspath(place)
+    return image
 
 
 def map_paths(tree: Tree, change: Callable[[str], str], key: str = "") -> Tree:

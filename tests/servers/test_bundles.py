@@ -17,6 +17,7 @@ from support.command import refused, splitbrain
 from support.images import add_file, written_bundle
 from support.shell_servers import write_experiment
 
+from splitbrain.cluster.processes.bundle.folder import fingerprint
 from splitbrain.cluster.processes.bundle.paths import resolve
 from splitbrain.cluster.processes.sent_paths import Selection, UserFiles
 from splitbrain.experiments.store.input_files import changed_since
@@ -94,9 +95,9 @@ def test_the_error_for_a_name_or_an_archive_has_the_commands_that_make_the_bundl
 @pytest.mark.parametrize(
     ("bundle", "settings", "words"),
     [
-        ({"arguments": []}, {}, "has no entrypoint and no command; give the server a `run`"),
+        ({"arguments": ["sh"]}, {}, "has no entrypoint and no command; give the server a `run`"),
         ({"arguments": ["other"]}, {}, "has no program other"),
-        ({}, {"run": "exec sleep 1"}, "has no program sleep; `run` sees only the image's programs"),
+        ({}, {"run": "exec sleep 1"}, "has no program sleep; start one of its own in `run`"),
         ({}, {"volumes": ["/"]}, "/ can't be in `volumes`"),
         ({}, {"volumes": ["/var/run"]}, "/var/run can't be in `volumes`"),
         ({}, {"volumes": ["./data:/data"]}, "is no folder of the image; write its absolute path"),
@@ -172,6 +173,25 @@ def test_any_change_to_a_bundle_outdates_its_runs_and_no_others(tmp_path, edit):
     assert changed_since(before, snapshot(), tmp_path / "runs") == []
     edit(tmp_path / "used/rootfs/usr/share/deep/file")
     assert changed_since(before, snapshot(), tmp_path / "runs") == [str(tmp_path / "used")]
+
+
+def test_a_change_behind_a_linked_root_is_noticed(tmp_path):
+    root = written_bundle(tmp_path / "bundle").rename(tmp_path / "elsewhere")
+    (tmp_path / "bundle/rootfs").symlink_to(root)
+    before = fingerprint(tmp_path / "bundle")
+    add_file(root, "/new")
+    assert fingerprint(tmp_path / "bundle") != before
+
+
+@pytest.mark.parametrize("place", ["project", "current"])
+def test_an_image_from_an_override_gets_an_absolute_path(tmp_path, monkeypatch, place):
+    for name in ("project", "current"):
+        (tmp_path / name).mkdir()
+    written_bundle(tmp_path / place / "other")
+    monkeypatch.chdir(tmp_path / "current")
+    file = write_experiment(tmp_path / "project", server={"image": "first"})
+    said = splitbrain("run", file, "--set", "system.server.image=other", store=tmp_path / "runs")
+    assert f"the image in {tmp_path / place / 'other'} has no program" in " ".join(refused(said).split())
 
 
 def test_a_bundle_is_not_sent_to_a_cluster(tmp_path):

@@ -19,7 +19,7 @@ from splitbrain.actors.real.connection import Connection
 from splitbrain.actors.real.container import ChangesOutside, Exited, WriteRefused
 from splitbrain.actors.real.events import FailpointReached, WroteToImage
 from splitbrain.actors.real.server import RealSettings, ServerSettings
-from splitbrain.cluster.failures import CannotStep, OutsideWrite
+from splitbrain.cluster.failures import CannotStep, FabricError, OutsideWrite
 from splitbrain.cluster.processes.agent import AgentSpec
 from splitbrain.cluster.processes.bundle.folder import fingerprint
 from splitbrain.cluster.processes.bundle.image import node_image
@@ -141,6 +141,37 @@ def test_setup_edits_the_copy_of_a_listed_folder(in_node, bundle):
     lines, _ = in_node(bundle, "cat /etc/store.conf", volumes=("/etc",), setup="echo edited >> etc/store.conf")
     assert lines == ["packaged", "edited"]
     assert (bundle / "rootfs/etc/store.conf").read_text() == "packaged\n"
+
+
+@on_both_clocks
+def test_through_a_link_in_a_volume_setup_reaches_the_images_file_and_never_the_machines(in_node, bundle, tmp_path):
+    root, of_machine = bundle / "rootfs", tmp_path / "machine.conf"
+    of_machine.write_text("machine\n")
+    add_file(root, str(of_machine), "temporary\n")
+    links = {"absolute": "/var/db/seed", "relative": "../data/seed", "same": of_machine, "fixed": "/etc/../bin/id"}
+    for name, target in links.items():
+        (root / "etc" / name).symlink_to(target)
+    setup = "for name in absolute relative same; do echo $name >> etc/$name; done; ! test -w etc/fixed"
+    script = f"echo $(cat /data/seed {of_machine}); /etc/fixed -u; {{ echo > /etc/fixed; }} 2> /dev/null || true"
+    lines, refused = in_node(bundle, script, volumes=("/etc", str(tmp_path)), setup=setup)
+    assert lines == ["seed absolute relative temporary same", "65534"]
+    assert refused == {"/bin/id"}
+    assert of_machine.read_text() == "machine\n"
+
+
+@on_both_clocks
+def test_a_volume_that_is_a_link_out_of_the_node_ends_the_run(in_node, bundle):
+    outside = bundle.with_name("outside")
+    outside.mkdir()
+    with pytest.raises(FabricError, match=r"the volume /etc is a link to .*, where no fault reaches it"):
+        in_node(bundle, "echo", volumes=("/etc",), setup=f"rm -r etc; ln -s {outside} etc")
+    assert not list(outside.iterdir())
+
+
+@in_virtual_time
+def test_a_command_that_edits_the_hosts_reaches_the_running_server(bundle):
+    step = {"at": "200ms", "for": "100ms", "command": {"nodes": "n1", "run": "echo added name >> /etc/hosts"}}
+    assert printed(virtual_run(bundle, "sleep 0.6; cat /etc/hosts", [step]), "added") == ["name"]
 
 
 def generate_tree(root, rng):

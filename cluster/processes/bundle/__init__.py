@@ -10,6 +10,7 @@ is mounted in a folder of the node, and the server changes its root to that fold
     shell.py     finds the files of the machine's shell, which runs in every image
     image.py     derives the image of one node from its settings
     root.py      mounts that image in the node
+    volumes.py   copies its volumes into the node's folder
     enter.py     starts a command in it
 
 In virtual time, `../stepper/roots.c` lets the stepper see paths as the calling process does.

@@ -12,12 +12,13 @@ def is_bundle(folder: str | Path) -> bool:
 
 
 def fingerprint(bundle: str | Path) -> str:
-    """A hash that changes whenever a file of the bundle does.
+    """A hash that changes whenever the image's configuration or one of its files does.
 
     It reads no content: every change sets the ctime of a file, or of its folder.
     """
     digest = hashlib.sha256()
-    for parent, folders, files in os.walk(bundle):
+    digest.update(_status_line(os.path.realpath(os.path.join(bundle, CONFIG_FILE))))
+    for parent, folders, files in os.walk(os.path.realpath(os.path.join(bundle, ROOT_FOLDER))):
         folders.sort()
         for name in (os.curdir, *sorted(files)):
             digest.update(_status_line(os.path.join(parent, name)))

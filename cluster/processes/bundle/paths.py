@@ -1,6 +1,8 @@
 """The fixed paths of a node that has an image, and how a path is resolved inside an image."""
 
 import os
+from collections.abc import Iterable
+from pathlib import Path
 
 from splitbrain.cluster.processes.private_folders import FIXED
 
@@ -11,6 +13,7 @@ SHELL = f"{FOLDER}/shell"  # the machine's shell, with its libraries
 PROFILE = f"{FOLDER}/profile"  # a script that sets the variables, the working folder and "$@"
 ENTER = f"{FOLDER}/enter.py"
 IN_IMAGE = f"{FOLDER}/in-image"  # the program $IN_IMAGE
+OF_THE_NODE = ("/run", "/dev", "/proc", "/sys")  # the same inside and outside the image
 
 MOST_LINKS = 40  # as in Linux
 
@@ -18,6 +21,15 @@ MOST_LINKS = 40  # as in Linux
 def is_within(path: str, folder: str) -> bool:
     """Whether a path is a folder or below it. Both are absolute and normalized."""
     return f"{path}/".startswith(f"{folder.rstrip('/')}/")
+
+
+def is_in_any(path: str, folders: Iterable[str]) -> bool:
+    return any(is_within(path, folder) for folder in folders)
+
+
+def entries(folder: Path) -> list[Path]:
+    """Those of a folder, if it is one. They are sorted, since the order of creation decides the numbers of inodes."""
+    return sorted(folder.iterdir()) if folder.is_dir() else []
 
 
 def resolve(root: str, path: str, *, follows_last: bool = True) -> str:

@@ -18,6 +18,7 @@ from splitbrain.cluster.processes.bundle.paths import resolve
 from splitbrain.cluster.processes.executables import is_shell_word
 
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}  # as Linux names them -> as images do
+UMOCIS_COMMAND = ("sh",)  # what it writes for an image without one
 IMAGE_NAME = re.compile(r"(docker://)?[a-z0-9][\w./:@-]*")
 ARCHIVE_SUFFIXES = re.compile(r"\.(tar|tgz|tar\.\w+)$")
 
@@ -97,8 +98,9 @@ def _volume_problems(settings: ServerSettings, bundle: Bundle) -> Iterator[str]:
 
 
 def _program_problems(settings: ServerSettings, bundle: Bundle) -> Iterator[str]:
-    if not settings.run and not bundle.arguments:
+    if not settings.run and bundle.arguments in ((), UMOCIS_COMMAND):
         yield f"the image in {settings.image} has no entrypoint and no command; give the server a `run`"
+        return
     if settings.setup:  # it may put programs into a volume
         return
     if settings.run:
@@ -109,8 +111,8 @@ def _program_problems(settings: ServerSettings, bundle: Bundle) -> Iterator[str]
     for program in programs:
         if not _has_program(bundle, program, search_path):
             yield (
-                f"the image in {settings.image} has no program {program}; `run` sees only the image's programs, "
-                f"and its PATH is {search_path}"
+                f"the image in {settings.image} has no program {program}; start one of its own in `run`, "
+                f"whose PATH is {search_path}"
             )
 
 

@@ -10,19 +10,18 @@ Process 1 calls `mount_image` in real time. In virtual time this module runs as 
 import os
 import pickle
 import shlex
-import shutil
-import stat
 import sys
 from contextlib import suppress
 from pathlib import Path, PurePosixPath
 from typing import NamedTuple
 
 from splitbrain.cluster.processes import namespaces
-from splitbrain.cluster.processes.bundle.paths import BUNDLE, PROFILE, ROOT, is_within, resolve
+from splitbrain.cluster.processes.bundle.paths import BUNDLE, OF_THE_NODE, PROFILE, ROOT, entries, is_in_any, resolve
+from splitbrain.cluster.processes.bundle.volumes import copy_missing
 from splitbrain.cluster.processes.private_folders import NODE_FOLDER
 
-OF_THE_NODE = ("/run", "/dev", "/proc", "/sys")  # /run is first, while it has none of the mounts below ROOT
-NAME_FILES = ("/etc/hosts", "/etc/resolv.conf")
+HOSTS = "/etc/hosts"
+NAME_FILES = (HOSTS, "/etc/resolv.conf")
 
 
 class NodeImage(NamedTuple):
@@ -49,55 +48,26 @@ def mount_image(image: NodeImage) -> None:
         Path(path).write_bytes(os.fsencode(text))
         os.chmod(path, 0o755)
     namespaces.make_read_only(BUNDLE)  # mounts of its entries inherit that
-    _copy_missing(image)
+    copy_missing(image.volumes)
     with suppress(OSError):  # it is not mounted yet
         namespaces.unmount(ROOT)
     os.makedirs(ROOT, exist_ok=True)
     namespaces.bind(ROOT, ROOT)
-    for folder in OF_THE_NODE:
+    for folder in OF_THE_NODE:  # first, while /run has none of the mounts below ROOT
         namespaces.bind(folder, ROOT + folder)
     name_files = [resolve(BUNDLE, path, follows_last=False) for path in NAME_FILES]
     _mount_bundle_around(image, {*OF_THE_NODE, *image.volumes, *name_files})
     for volume in _outermost(image.volumes):
         namespaces.bind(NODE_FOLDER + volume, ROOT + volume)
     for original, path in zip(NAME_FILES, name_files, strict=True):
-        _copy_name_file(Path(original), Path(ROOT + path))
+        _show_name_file(original, path, image)
     os.makedirs(ROOT + image.working_folder, exist_ok=True)
     namespaces.make_read_only(ROOT)
 
 
 def _outermost(folders: tuple[str, ...]) -> list[str]:
     """A mount point inside the node's folder would keep a wipe from emptying it."""
-    return [inner for inner in folders if not any(outer != inner and is_within(inner, outer) for outer in folders)]
-
-
-def _copy_missing(image: NodeImage) -> None:
-    for volume in image.volumes:
-        copy, original = Path(NODE_FOLDER + volume), Path(BUNDLE + volume)
-        if not os.path.lexists(copy):
-            copy.parent.mkdir(parents=True, exist_ok=True)
-            if original.exists():
-                _copy(original, copy)
-            else:
-                copy.mkdir()
-    for original in _entries(Path(BUNDLE + resolve(BUNDLE, "/run"))):  # such as the folder of a server's socket
-        if not os.path.lexists(copy := Path("/run", original.name)):
-            _copy(original, copy)
-
-
-def _copy(original: Path, copy: Path) -> None:
-    """Copy a tree. All of it becomes writable, as it is for root, whom most images expect."""
-    mode = original.lstat().st_mode
-    if stat.S_ISLNK(mode):
-        copy.symlink_to(os.readlink(original))
-    elif stat.S_ISREG(mode):
-        shutil.copyfile(original, copy)
-        copy.chmod(stat.S_IMODE(mode) | stat.S_IRUSR | stat.S_IWUSR)
-    elif stat.S_ISDIR(mode):
-        copy.mkdir()
-        copy.chmod(stat.S_IMODE(mode) | stat.S_IRWXU)
-        for entry in _entries(original):
-            _copy(entry, copy / entry.name)
+    return [inner for inner in folders if not is_in_any(os.path.dirname(inner), folders)]
 
 
 def _mount_bundle_around(image: NodeImage, replaced: set[str]) -> None:
@@ -107,10 +77,10 @@ def _mount_bundle_around(image: NodeImage, replaced: set[str]) -> None:
         new.add(image.working_folder)
     above = {str(parent) for path in new for parent in PurePosixPath(path).parents}
     for folder in sorted(above):
-        if any(is_within(folder, path) for path in replaced):
+        if is_in_any(folder, replaced):
             continue
         os.makedirs(ROOT + folder, exist_ok=True)
-        for entry in _entries(Path(BUNDLE + folder)):
+        for entry in entries(Path(BUNDLE + folder)):
             path = os.path.join(folder, entry.name)
             if path not in new and path not in above:
                 _show(entry, ROOT + path)
@@ -123,18 +93,18 @@ def _show(entry: Path, place: str) -> None:
         os.symlink(os.readlink(entry), place)
 
 
-def _copy_name_file(original: Path, copy: Path) -> None:
-    """It is no mount, since /etc may be a volume. An equal copy stays, since it may be durable."""
-    text = original.read_bytes() if original.exists() else b""
+def _show_name_file(original: str, path: str, image: NodeImage) -> None:
+    """Give the image the node's /etc/hosts or /etc/resolv.conf, at a path without links."""
+    if original == HOSTS and not is_in_any(path, image.volumes):
+        namespaces.bind(original, ROOT + path)
+        return
+    # A volume must have no mount point, and the machine's resolv.conf must not become writable.
+    copy = Path(ROOT + path)
+    text = Path(original).read_bytes() if os.path.exists(original) else b""
     if copy.is_symlink():
         copy.unlink()
-    if not copy.exists() or copy.read_bytes() != text:
+    if not copy.exists() or copy.read_bytes() != text:  # an equal copy may be durable
         copy.write_bytes(text)
-
-
-def _entries(folder: Path) -> list[Path]:
-    """Sorted, since the order of creation decides the numbers of inodes."""
-    return sorted(folder.iterdir()) if folder.is_dir() else []
 
 
 def main() -> None:

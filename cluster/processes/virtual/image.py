@@ -8,6 +8,7 @@ from pathlib import Path
 from splitbrain.actors.real.container import WriteRefused
 from splitbrain.cluster.failures import FabricError
 from splitbrain.cluster.processes.bundle import root
+from splitbrain.cluster.processes.bundle.paths import BUNDLE
 from splitbrain.cluster.processes.bundle.root import NodeImage
 from splitbrain.cluster.processes.outside_writes import MOST_NAMED
 from splitbrain.cluster.processes.virtual.stepper import NodeStepper
@@ -39,4 +40,4 @@ class RefusedWrites:
         if path in self._reported or len(self._reported) >= MOST_NAMED:
             return []
         self._reported.add(path)
-        return [WriteRefused(path.decode(errors="replace"))]
+        return [WriteRefused(path.decode(errors="replace").removeprefix(BUNDLE))]
