@@ -59,6 +59,7 @@ from splitbrain.actors.settings import MS, SECOND, DurationNs, Most, Settings, S
 MIN_MTU, MAX_MTU = 576, 65_535  # every IPv4 host must accept the first, and no packet is larger than the second
 HTTP_CONNECTION = "splitbrain.cluster.processes.clients.http_client:HttpConnection"
 STRICT_HTTP_CONNECTION = "splitbrain.cluster.processes.clients.http_connection:StrictHttpConnection"
+REDIRECTED_HTTP_CONNECTION = "splitbrain.cluster.processes.clients.http_redirects:RedirectedHttpConnection"
 NO_CONNECTION = "splitbrain.actors.real.connection:Connection"  # it opens no socket, and is ready at once
 _VARIABLE = re.compile(r"[A-Za-z_][A-Za-z0-9_]*=[^\0]*")
 _IMAGE_FOLDER = re.compile(r"/[^:\0]*")  # without the colon of a mapping, as in Compose
@@ -97,6 +98,9 @@ class RealSettings(Settings, frozen=True, kw_only=True):
     limits_backlog: bool = True  # false: in virtual time, any number of connections can wait for `accept`
     strict_http: bool = True  # false: an HTTP client leaves a server that fails, and may take a cut reply for a result
     java_batch: bool = True  # false: in virtual time, a JVM gets no `-Xbatch`, so busy threads stay interpreted
+    strict_roles: bool = True  # false: an error in reply to `role` leaves a leader its role, and holds up `bootstrap`
+    whole_redirects: bool = True  # false: `follow_redirects` follows only a 307 or 308, and only to its host
+    plain_logs: bool = True  # false: in virtual time, logs keep their colour codes, and a crash its banner
 
     _not_waits: ClassVar[tuple[str, ...]] = ("ready_within_ns", "restart_within_ns", "restart_ns")
 
@@ -185,7 +189,10 @@ class RealServer(ContainerActor):
     @classmethod
     def client_connection(cls, settings: Any) -> str:
         """The `Connection` class that executes the workload: the user's `client`, or else `connection`."""
-        return _users_connection(settings) or cls.connection(settings)
+        connection = _users_connection(settings) or cls.connection(settings)
+        if connection == STRICT_HTTP_CONNECTION and settings.whole_redirects:
+            return REDIRECTED_HTTP_CONNECTION
+        return connection
 
     @classmethod
     def local_connection(cls, settings: Any) -> str:
