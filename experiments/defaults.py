@@ -497,6 +497,33 @@ CHANGES: tuple[Change, ...] = (
         "a run waits out `restart_within` for a real server that is still restarting at its end, and that time also "
         "runs during a rollout",
     ),
+    Change(
+        7,
+        "actors.real.server:RealSettings.strict_roles",
+        False,
+        "a real server's `strict_roles` is true instead of false: any reply to `role` that does not say so means that "
+        "the server does not lead, and lets `bootstrap` run",
+    ),
+    Change(
+        7,
+        "actors.real.server:RealSettings.whole_redirects",
+        False,
+        "a real server's `whole_redirects` is true instead of false: `follow_redirects` goes to the whole `Location`, "
+        "also on the same server, and reads also follow 301 to 303",
+    ),
+    Change(
+        7,
+        "actors.real.server:RealSettings.plain_logs",
+        False,
+        "a real server's `plain_logs` is true instead of false: in virtual time too, logs lose their colour codes, and "
+        "a crash is quoted without its banner",
+    ),
+    Change(
+        7,
+        "actors.programs.program:ProgramSettings.plain_logs",
+        False,
+        "a program's `plain_logs` is true instead of false, with the same effect",
+    ),
 )
 CURRENT = max((change.number for change in CHANGES), default=FIRST)
 

@@ -20,6 +20,7 @@ class Launch(NamedTuple):
     shuffles_threads: bool = False  # the seed also chooses the order of its threads
     pause_interrupts_waits: bool = False  # in virtual time too, a pause is SIGSTOP, which ends some waits with EINTR
     java_batch: bool = True  # in virtual time, each JVM gets -Xbatch
+    plain_logs: bool = True  # its standard error loses its colour codes
 
 
 class Output(NamedTuple):

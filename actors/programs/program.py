@@ -64,6 +64,7 @@ class ProgramSettings(Settings, frozen=True):
     unnamed_exceptions: bool = True  # false: a failure quotes a stack only below a name like IOError
     pause_interrupts_waits: bool = True  # false: in virtual time, no wait ends with EINTR after a pause
     java_batch: bool = True  # false: in virtual time, a JVM gets no `-Xbatch`, so busy threads stay interpreted
+    plain_logs: bool = True  # false: its standard error keeps its colour codes, and a crash its banner
 
     def problems(self) -> list[tuple[str, str]]:
         problems = [
@@ -141,6 +142,7 @@ class Program(ProcessActor):
             settings.shuffle_threads,
             settings.pause_interrupts_waits,
             settings.java_batch,
+            settings.plain_logs,
         )
 
     def start(self) -> None:

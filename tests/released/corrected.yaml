@@ -132,6 +132,18 @@
   step: ^defaults$
   fact: Setup\.awaits_restarts$
   why: A real server that never came back from a restart passed `servers-up`, in a rollout or near the end of a run.
+- until: ef2f991
+  step: ^defaults$
+  fact: RealSettings\.strict_roles$
+  why: A server that answered `role` with an error stayed a leader, and a cluster that did so at first was never initialized.
+- until: ef2f991
+  step: ^defaults$
+  fact: RealSettings\.whole_redirects$
+  why: Requests failed although a redirect named a path at which the service answered them.
+- until: ef2f991
+  step: ^defaults$
+  fact: Settings\.plain_logs$
+  why: Colour codes or a banner hid the cause of a crash, and kept `node logs` from matching a line.
 
 # A later release already differed in these, before there was a test. Add none.
 - until: d2d33dd
