@@ -9,6 +9,8 @@ if TYPE_CHECKING:  # agents start without msgspec
     from splitbrain.actors.message import NodeId, Value
     from splitbrain.actors.request import Command
 
+MOST_REDIRECTS = 20  # in a row, as in browsers
+
 
 class Invocation(NamedTuple):
     """An operation for a client's container to execute."""
@@ -30,6 +32,19 @@ class Answered(NamedTuple):
     value: Value
 
 
+class Relocated(NamedTuple):
+    """Replaces the value of an HTTP operation that a redirect has sent to another server."""
+
+    value: Value
+    urls: tuple[str, ...] = ()  # each `Location` in full; the request goes to the last
+    is_get: bool = False  # a 303 has made it a GET without a body
+    may_have_run: bool = False  # servers send 301 to 303 also after they have processed a request
+
+    @property
+    def is_loop(self) -> bool:
+        return len(self.urls) > MOST_REDIRECTS or len(set(self.urls)) < len(self.urls)
+
+
 class HttpResult(NamedTuple):
     """The value of an `Answered` that has an HTTP reply."""
 
@@ -39,6 +54,7 @@ class HttpResult(NamedTuple):
     error: str | None = None
     value: Value = None
     redirect_host: str | None = None  # as the server named it: compare it with addresses, and never connect to it
+    relocated: Relocated | None = None  # what to send to that host; None: the same request
 
 
 class Redirected(NamedTuple):
@@ -65,6 +81,7 @@ class ProbeFailed(NamedTuple):
     """The probe of a server that is not ready yet has raised another error than before."""
 
     error: str
+    is_reply: bool = False  # whether the server has replied to `role`, though not with a role
 
 
 class Mistake(NamedTuple):

@@ -82,7 +82,8 @@ class Connection:
         `("leader", term, 2)`. Leaders and terms are then compared only within a group.
 
         It is polled from inside the server's container, where no partition hides it. The server counts as started
-        once this returns.
+        once this returns. An exception means that it does not lead, unless the cause is a time-out or a broken
+        connection: the server then keeps its last role.
         """
         return None
 

@@ -23,7 +23,7 @@ from splitbrain.actors.real.addresses import address_of, node_at
 from splitbrain.actors.real.agent_messages import Answered, Invocation, Probed, ProbeFailed, Ready, Redirected
 from splitbrain.actors.real.connection import CompareFailed, Connection, ErrorReply, NotHere
 from splitbrain.cluster.processes.channel import Channel
-from splitbrain.cluster.processes.mistakes import as_readiness, as_role, as_value, described, mistake_in
+from splitbrain.cluster.processes.mistakes import as_readiness, as_role, as_value, described, is_silence, mistake_in
 from splitbrain.cluster.processes.probe_schedule import Logged, ProbeSchedule
 from splitbrain.cluster.processes.thread_pool import ThreadPool
 from splitbrain.cluster.processes.transactions import CONTINUATIONS, LOST, OpenTransactions, execute
@@ -56,26 +56,45 @@ class Agent:
         self._logged: set[type] = set()
 
     def probe(self, server: NodeId) -> None:
-        """Report the server's role whenever it changes, and report once that it is ready. Never returns."""
+        """Report the server's role whenever it changes, and report once that it is ready. Never returns.
+
+        A server leads only while its last reply to `role` says so. Silence is no reply, so it changes no role.
+        """
         connection, last, last_error, is_ready = None, None, None, False
+        is_strict = self._spec.settings.strict_roles
         while True:
+            awaits_role = False
             try:
                 connection = connection or self._connect(server, PROBE_TIMEOUT_S)
+                awaits_role = True
                 if (probed := Probed(as_role(connection.role()))) != last:
+                    if is_strict and probed.role is None:
+                        self._report_follower(last)
                     self._channel.send(last := probed)
+                awaits_role = False
                 if not is_ready and (is_ready := as_readiness(connection.is_ready())):
                     self._channel.send(Ready())
             except Exception as error:
+                is_reply = is_strict and awaits_role and not is_silence(error)
                 if not is_ready:
                     self._read_sources(error)
                     if (text := str(described(self._spec.kind, error))) != last_error:
-                        self._channel.send(ProbeFailed(last_error := text))
-                if isinstance(error, ConnectionRefusedError) and last and last.role and last.role[0] == "leader":
-                    self._channel.send(last := Probed(("follower", *last.role[1:])))  # it has stopped serving
+                        self._channel.send(ProbeFailed(last_error := text, is_reply))
+                was_leader = last is not None and last.role is not None and last.role[0] == "leader"
+                if is_reply or (was_leader and isinstance(error, ConnectionRefusedError)):  # it has stopped serving
+                    last = self._report_follower(last)
                 is_starting = last is None and isinstance(error, OSError)  # not worth a traceback in the server's log
                 self._discard(connection, None if is_starting else error)
                 connection = None
             self.schedule.wait(self._spec.settings.probe_every_ns, is_ready=is_ready)
+
+    def _report_follower(self, last: Probed | None) -> Probed | None:
+        """Report that a server with any other role now follows, in the same term and group. Returns the last report."""
+        if last is None or last.role is None or last.role[0] == "follower":
+            return last
+        follower = Probed(("follower", *last.role[1:]))
+        self._channel.send(follower)
+        return follower
 
     def invoke(self, invocation: Invocation) -> None:
         """Execute an operation, and report its outcome."""

@@ -9,6 +9,7 @@ from splitbrain.actors.real.container import (
     Executed,
     Exited,
     Probed,
+    ProbeFailed,
     Ready,
     Report,
     Restarted,
@@ -30,6 +31,7 @@ class BootProgress:
         self.bootstraps: dict[NodeId, Bootstrap] = {}  # by the first server of each service that has one
         self.late: set[NodeId] = set()  # not ready in time; the run has failed even if they become ready now
         self.restarts_ns: dict[NodeId, int] = {}  # when each server that has exited starts again
+        self.without_role: set[NodeId] = set()  # have replied to `role` with an error, which lets `bootstrap` run
         self._has_final_exit = False
         self._setup = setup
 
@@ -45,6 +47,8 @@ class BootProgress:
                 self.reports[node] = [*kept, report]
                 if isinstance(report, Exited):
                     self._on_exit(node, now_ns)
+            elif isinstance(report, ProbeFailed) and report.is_reply:
+                self.without_role.add(node)
             elif isinstance(report, Ready) and self._restarts(node):
                 self.reports[node].append(report)
             elif isinstance(report, ChangesOutside):
@@ -69,6 +73,7 @@ class BootProgress:
         for node, due_ns in list(self.restarts_ns.items()):
             if due_ns <= now_ns and restart(node):
                 self.reports[node].append(Restarted())
+                self.without_role.discard(node)
                 del self.restarts_ns[node]
 
     def has_failed(self) -> bool:

@@ -86,6 +86,22 @@ def mistake_in(kind: type[Connection], error: Exception) -> Mistake | None:
     return None
 
 
+def is_silence(error: BaseException) -> bool:
+    """Whether an error means that no whole reply has come. Libraries raise their own types from those of a socket.
+
+    Some also report a reply with an `OSError`, as urllib does, but that has no number.
+    """
+    chain = [error]
+    for raised in chain:
+        has_number = isinstance(raised, OSError) and isinstance(raised.errno, int)
+        if has_number or isinstance(raised, TimeoutError | ConnectionError | EOFError):
+            return True
+        earlier = raised.__cause__ if raised.__suppress_context__ else raised.__context__
+        if earlier is not None and earlier not in chain:
+            chain.append(earlier)
+    return False
+
+
 def described(kind: type[Connection], error: Exception) -> Mistake:
     """An error, with the last line of the connection's file that it has passed."""
     path = _file_of(kind)

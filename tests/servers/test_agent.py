@@ -1,21 +1,24 @@
 """What becomes of a connection's exceptions and results. No server is started."""
 
+import errno
 import linecache
 import socket
 from itertools import product
+from urllib.error import HTTPError
 
 import pytest
 
 from splitbrain.actors.errors import outcome_of
 from splitbrain.actors.final_reads import FinalReadSent
 from splitbrain.actors.history import Operation
-from splitbrain.actors.real.container import Answered, Invocation, Mistake, Probed, Redirected
+from splitbrain.actors.real.container import Answered, Invocation, Mistake, Probed, ProbeFailed, Redirected
 from splitbrain.actors.real.server import RealSettings
 from splitbrain.actors.request import Command
 from splitbrain.actors.settings import SECOND
 from splitbrain.cluster.journal import Traffic
 from splitbrain.cluster.processes.agent import Agent, AgentSpec
 from splitbrain.cluster.processes.channel import Channel
+from splitbrain.cluster.processes.clients.etcd_gateway import EtcdError
 from splitbrain.cluster.processes.mistakes import WrongResult, as_readiness, as_role
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.judge.real_clients import clients_verdict
@@ -69,21 +72,79 @@ def test_an_error_has_the_text_of_the_exception(raised, error_texts, error):
     assert [report.error for report in reports_of(raised, error_texts)] == [error]
 
 
-def test_a_leader_whose_port_is_closed_no_longer_leads():
-    class Stopping(Connection):
-        roles = [("leader", 4), TimeoutError(), ("leader", 4), ConnectionRefusedError(), SystemExit()]
+def probe_reports(*roles, readiness=lambda: True, **settings):
+    """The reports of a probe whose `role` returns or raises these, one after the other."""
+    left = [*roles, SystemExit()]
 
+    class Probe(Connection):
         def role(self):
-            if isinstance(role := self.roles.pop(0), BaseException):
+            if isinstance(role := left.pop(0), BaseException):
                 raise role
             return role
+
+        def is_ready(self):
+            return readiness()
 
     ours, theirs = socket.socketpair()
     with ours, theirs:
         with pytest.raises(SystemExit):
-            Agent(AgentSpec(Stopping, RealSettings(), 0), Channel(theirs)).probe(0)
-        reports = Channel(ours).receive(wait=False)
-    assert [report.role for report in reports if isinstance(report, Probed)] == [("leader", 4), ("follower", 4)]
+            Agent(AgentSpec(Probe, RealSettings(probe_every_ns=1, **settings), 0), Channel(theirs)).probe(0)
+        return Channel(ours).receive(wait=False)
+
+
+def roles_in(reports):
+    return [report.role for report in reports if isinstance(report, Probed)]
+
+
+def caused_by(cause):
+    error = RuntimeError("of a library")
+    error.__cause__ = cause
+    return error
+
+
+REPLIES = [
+    ValueError("`role` got HTTP 503"),
+    KeyError("leader"),
+    HTTPError("http://n1/status", 503, "sealed", None, None),
+    EtcdError("etcdserver: server stopped"),
+    OSError("BUSY Redis is busy running a script"),
+]
+SILENCES = [
+    TimeoutError(),
+    ConnectionResetError(),
+    OSError(errno.EHOSTUNREACH, "No route to host"),
+    caused_by(caused_by(TimeoutError())),
+]
+
+
+def test_a_leader_whose_port_is_closed_no_longer_leads():
+    reports = probe_reports(("leader", 4), TimeoutError(), ("leader", 4), ConnectionRefusedError())
+    assert roles_in(reports) == [("leader", 4), ("follower", 4)]
+
+
+@pytest.mark.parametrize("reply", [*REPLIES, None], ids=repr)
+def test_a_server_leads_only_while_its_last_reply_says_so(reply):
+    roles = roles_in(probe_reports(("leader", 4, 7), reply, reply, ("leader", 4, 7)))
+    assert list(filter(None, roles)) == [("leader", 4, 7), ("follower", 4, 7), ("leader", 4, 7)]
+
+
+@pytest.mark.parametrize("silence", SILENCES, ids=repr)
+def test_silence_changes_no_role(silence):
+    assert roles_in(probe_reports(("leader", 4), silence)) == [("leader", 4)]
+
+
+def test_a_failed_health_check_is_no_reply_to_role():
+    assert roles_in(probe_reports(("leader", 4), readiness=lambda: int("HTTP 503"))) == [("leader", 4)]
+
+
+def test_earlier_defaults_keep_the_role_after_an_error():
+    assert roles_in(probe_reports(("leader", 4), REPLIES[0], strict_roles=False)) == [("leader", 4)]
+
+
+@pytest.mark.parametrize("error", [*REPLIES, *SILENCES], ids=repr)
+def test_an_error_makes_no_server_ready_and_only_a_reply_lets_bootstrap_run(error):
+    (report,) = probe_reports(error, error)
+    assert (type(report), report.is_reply) == (ProbeFailed, error in REPLIES)
 
 
 @pytest.mark.parametrize("reads_sources", [False, True])

@@ -8,6 +8,7 @@ import yaml
 from support import redirecting_server
 from support.command import splitbrain
 from support.real_servers import needs, run_unprivileged
+from support.requirements import skip_without
 
 from splitbrain.actors.real.http_requests import functions_in
 
@@ -102,6 +103,53 @@ def test_a_run_names_the_keys_that_it_lacks(tmp_path, client, step, remedy):
 def test_a_mistake_is_named_before_the_run(tmp_path, client, error):
     said = splitbrain("validate", write(tmp_path, client, check=["election-safety"]))
     assert (said.code, error in " ".join(said.err.split())) == (2, True), said.err
+
+
+SEALED = """
+import os, socket
+listener = socket.create_server(("", 8000))
+while True:
+    with listener.accept()[0] as peer:
+        if request := peer.recv(9999):
+            if request.startswith(b"POST /unseal"):
+                open("open", "w").close()
+            status = 200 if os.path.exists("open") else 503
+            body = "leader" if os.environ["NAME"] == "n1" else "follower"
+            peer.sendall(f"HTTP/1.1 {status} X\\r\\nContent-Length: {len(body)}\\r\\n\\r\\n{body}".encode())
+"""
+
+
+def run_sealed(folder, clock, bootstrap, ready_within="60s", **keys):
+    """A run of servers that reply to everything with 503 until they are unsealed."""
+    (folder / "sealed.py").write_text(SEALED)
+    server = {
+        "run": 'exec "$PYTHON" -S "$CLIENT_DIR/sealed.py"',
+        "client": {"http": 8000, "read": "GET /", "role": {"request": "GET /", "leader": "leader"}},
+        "bootstrap": bootstrap,
+        "ready_within": ready_within,
+        "clock": clock,
+    }
+    file = write(folder, {}, system={"server": server}, cluster={"nodes": 2}, **keys)
+    (record,) = run_unprivileged("run", file, "--json", folder=folder).document["runs"]
+    return record
+
+
+@with_servers
+@skip_without("curl")
+@pytest.mark.parametrize("clock", CLOCKS)
+def test_an_error_to_role_lets_bootstrap_run_and_ends_a_leader(tmp_path, clock):
+    unseal = "for server in $SERVERS; do curl -fsS -X POST http://$server:8000/unseal; done"
+    seal = {"at": "500ms", "for": "100ms", "command": {"nodes": "n1", "run": "rm open"}}
+    record = run_sealed(tmp_path, clock, unseal, chaos=[seal], duration="3s")
+    assert record["verdicts"]["servers-up"]["valid"] is True
+    assert [(outage["kind"], outage["lasts_to_end"]) for outage in record["outages"]] == [("no_leader", True)]
+
+
+@with_servers
+def test_a_server_whose_role_never_succeeds_is_never_ready(tmp_path):
+    verdict = run_sealed(tmp_path, "virtual", "echo done", ready_within="1s")["verdicts"]["servers-up"]
+    assert verdict["valid"] is False
+    assert "`role` got HTTP 503" in verdict["reason"]
 
 
 def test_a_function_may_have_the_name_of_a_setting():

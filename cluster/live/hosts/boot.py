@@ -100,9 +100,11 @@ class Boot:
     def _state(self) -> BootState:
         if self.progress.has_failed():
             return "failed"
+        for node in self.nodes.values():
+            has_replied = node.container.has_answered or node.id in self.progress.without_role
+            if node.container.has_exited or not (has_replied or node.container.is_ready):
+                return "starting"
         containers = [node.container for node in self.nodes.values()]
-        if any(one.has_exited or not (one.has_answered or one.is_ready) for one in containers):
-            return "starting"
         return "ready" if all(one.is_ready for one in containers) and self.progress.is_bootstrapped() else "answering"
 
     # the relay's thread
