@@ -8,11 +8,13 @@ ends its operation unless the workload has a `retry` or a `failover`.
 from http import HTTPStatus
 from typing import Any, ClassVar
 
+from msgspec.structs import replace
+
 from splitbrain.actors.caller import Slot
 from splitbrain.actors.errors import SILENCES
 from splitbrain.actors.message import Message, NodeId, Value
 from splitbrain.actors.real.addresses import address_of
-from splitbrain.actors.real.agent_messages import Answered, HttpResult, Redirected
+from splitbrain.actors.real.agent_messages import Answered, HttpResult, Redirected, Relocated
 from splitbrain.actors.real.client import RealClient
 from splitbrain.actors.real.container import ServerDied
 from splitbrain.actors.real.events import HttpReplied
@@ -29,14 +31,26 @@ class HttpClient(RealClient):
         self._under_way: dict[int, list[int]] = {}  # by process: when its attempts that have not ended were sent
         self._died_ns: dict[NodeId, int] = {}  # the last time for each server
         self._replied: set[tuple[str, int, str | None]] = set()  # the function, status and error of each `HttpReplied`
+        self._relocated: dict[int, Relocated | None] = {}  # by process, only during `_follow`
+        self._may_have_run: set[int] = set()  # the processes whose operation was redirected, perhaps after its effect
 
     def _send_request(self, target: NodeId, request: Message) -> None:
         assert isinstance(request, Request)
         self._under_way.setdefault(request.command.process, []).append(self.node.monotonic_ns())
+        if (relocated := self._relocated.get(request.command.process)) is not None:
+            request = replace(request, command=replace(request.command, value=relocated))
         super()._send_request(target, request)
+
+    def _pause(self, slot: Slot) -> None:
+        """An operation starts again after a pause, so one that may have had its effect, as a `dequeue`, must end."""
+        if slot.process in self._may_have_run:
+            self.end(slot, "no-leader", None)
+        else:
+            super()._pause(slot)
 
     def end(self, slot: Slot, error: str | None, value: Value) -> None:
         self._under_way.pop(slot.process, None)
+        self._may_have_run.discard(slot.process)
         super().end(slot, error, value)
 
     def _is_silence(self, error: str | None) -> bool:
@@ -47,9 +61,7 @@ class HttpClient(RealClient):
         if answer.error is not None:  # the reply was no HTTP
             self.on_reply(answer.server, Reply(answer.process, answer.serial, answer.error, None))
         elif isinstance(result, HttpResult) and (target := self._redirect_target(answer, result)) is not None:
-            if self.slot_of(answer.process, answer.serial) is not None:
-                self._under_way[answer.process].pop()
-            self.on_redirected(Redirected(answer.server, answer.process, answer.serial, target))
+            self._follow(answer, target, result.relocated)
         elif isinstance(result, HttpResult) and not self._may_be_cut(answer, result):
             self._on_whole(answer, result)
         else:
@@ -59,6 +71,20 @@ class HttpClient(RealClient):
         """The other server of the service that a redirect names, if any."""
         others = (server for server in self.routes[""].servers if server != answer.server)
         return next((server for server in others if address_of(server) == result.redirect_host), None)
+
+    def _follow(self, answer: Answered, target: NodeId, relocated: Relocated | None) -> None:
+        """Send an operation on to another server at once, or in a loop let it start again after a pause."""
+        slot = self.slot_of(answer.process, answer.serial)
+        if slot is not None:
+            self._under_way[answer.process].pop()
+        if slot is not None and slot.open is not None and relocated is not None:
+            if relocated.may_have_run and slot.open.function not in self._read_only_functions:
+                self._may_have_run.add(slot.process)
+            if not relocated.is_loop:  # a server that has redirected one URL may well serve another
+                slot.redirected_by = tuple(server for server in slot.redirected_by if server != target)
+        self._relocated[answer.process] = relocated
+        self.on_redirected(Redirected(answer.server, answer.process, answer.serial, target))
+        del self._relocated[answer.process]
 
     def _on_server_died(self, server: NodeId, _: ServerDied) -> None:
         self._died_ns[server] = self.node.monotonic_ns()

@@ -14,6 +14,7 @@ from splitbrain.actors.real.http_requests import GROUP, LEADER, OK, REQUEST, RES
 DEFAULT_PORT = 80
 QUOTED_CHARACTERS = 200
 REDIRECTS = (HTTPStatus.TEMPORARY_REDIRECT, HTTPStatus.PERMANENT_REDIRECT)  # those that keep the method and the body
+READ_REDIRECTS = (HTTPStatus.MOVED_PERMANENTLY, HTTPStatus.FOUND, HTTPStatus.SEE_OTHER)  # a write may have run
 CONFLICTS = (HTTPStatus.CONFLICT, HTTPStatus.PRECONDITION_FAILED)
 PATH_STEP = re.compile(r"[^.\[\]*]+")  # so `items.id`, jq's `.items[].id` and JSONPath's `items[*].id` are the same
 

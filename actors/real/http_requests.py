@@ -36,7 +36,7 @@ def functions_in(client: Mapping[str, Any]) -> tuple[str, ...]:
 
 
 def follows_redirects(client: Mapping[str, Any]) -> bool:
-    """Whether a 307 or 308 may send an operation to another server."""
+    """Whether a redirect may send an operation to another path or server."""
     return client.get(FOLLOW_REDIRECTS) is True
 
 

@@ -1,12 +1,15 @@
 """The keys that the `client` of a replicated server lacks, as its run shows."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
+from itertools import islice
+from typing import Any
 
 from splitbrain.actors.election import RoleChanged
+from splitbrain.actors.errors import Failed
 from splitbrain.actors.events.groups import RoleInGroup
 from splitbrain.actors.real.events import HttpReplied
-from splitbrain.actors.real.http_replies import REDIRECTS
-from splitbrain.actors.real.http_requests import FOLLOW_REDIRECTS, ROLE_EXAMPLE, follows_redirects, has_role_request
+from splitbrain.actors.real.http_replies import READ_REDIRECTS, REDIRECTS
+from splitbrain.actors.real.http_requests import FOLLOW_REDIRECTS, OK, ROLE_EXAMPLE, follows_redirects, has_role_request
 from splitbrain.actors.settings import targets_in
 from splitbrain.chaos.conditions import ON_LEADER
 from splitbrain.chaos.schedule import Step, built_in_fault
@@ -17,16 +20,25 @@ from splitbrain.experiments.recording import Recording, of_kinds
 
 def redirect_notes(plan: Plan, recording: Recording) -> Iterator[str]:
     """A note on the first redirect that has ended an operation."""
-    clients = {part.name: part.system.settings.get("client") for part in plan.parts}
+    settings = {part.name: part.system.settings for part in plan.parts}
     for seen in of_kinds(recording.events, HttpReplied):
-        reply, client = seen.event, clients.get(recording.topology.service_of(seen.node))
+        reply = seen.event
         assert isinstance(reply, HttpReplied)
-        if reply.error and reply.status in REDIRECTS:
-            remedy = f"to follow it to another server, add `{FOLLOW_REDIRECTS}: true` to `client`"
-            if client and follows_redirects(client):
-                remedy = f"`{FOLLOW_REDIRECTS}` leads only to the `http` port of another server of the same service"
+        if reply.error == Failed(f"HTTP {reply.status}").answer and reply.status in (*READ_REDIRECTS, *REDIRECTS):
+            remedy = _redirect_remedy(reply, settings.get(recording.topology.service_of(seen.node), {}), recording)
             yield f"HTTP {reply.status} was not followed; {remedy}"
             return
+
+
+def _redirect_remedy(reply: HttpReplied, settings: Mapping[str, Any], recording: Recording) -> str:
+    calls = (operation for operation in recording.history if operation.function == reply.function)
+    if reply.status in READ_REDIRECTS and any(operation.value is not None for operation in islice(calls, 1)):
+        return f"a write follows only 307 and 308, so if {reply.status} means success, list it under `{OK}`"
+    if not follows_redirects(settings.get("client") or {}):
+        return f"to follow it, add `{FOLLOW_REDIRECTS}: true` to `client`"
+    if not settings.get("whole_redirects"):
+        return "without `whole_redirects`, only a 307 or 308 to the `http` port of another server of the service is"
+    return f"`{FOLLOW_REDIRECTS}` leads only to the `http` port of the service's servers, and stops at a loop"
 
 
 def role_remedy(step: Step, plan: Plan, recording: Recording) -> str | None:

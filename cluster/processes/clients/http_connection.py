@@ -34,7 +34,7 @@ HOSTS_FILE = "/etc/hosts"  # in a container, it has the names of the run
 
 
 class StrictHttpConnection(Connection):
-    """Sends one request to its server. `HttpClient` decides whether a redirect leads to another."""
+    """Probes a server, or sends it one request. With `whole_redirects`, `http_redirects.py` replaces `invoke`."""
 
     _is_reusable = False
 
@@ -93,7 +93,12 @@ class StrictHttpConnection(Connection):
 
 
 def _listed_address(host: str) -> str:
-    """The only address of a name of the run; any other host as it is. A resolver would query name servers."""
-    with open(HOSTS_FILE, encoding="utf-8") as lines:
-        addresses = [words[0] for line in lines if host in (words := line.lower().split())[1:]]
+    """The only address of a name of the run; any other host as it is."""
+    addresses = addresses_of(host)
     return addresses[0] if len(addresses) == 1 else host
+
+
+def addresses_of(host: str) -> list[str]:
+    """The addresses of a name of the run; any other host as it is. A resolver would query name servers."""
+    with open(HOSTS_FILE, encoding="utf-8") as lines:
+        return [words[0] for line in lines if host in (words := line.lower().split())[1:]] or [host]
