@@ -9,14 +9,13 @@ MOST_LINES = 2000  # of a run; later ones are ignored
 READ_CHARACTERS, KEPT_CHARACTERS = 600, 240  # of a line, before and after its numbers are masked
 INDENTS = ("\t", "  ")  # such a line continues another, as a stack frame does
 
-_COLOUR = re.compile(r"\x1b\[[0-9;]*m")
 _VALUE = re.compile(r"(?<![\w:.+-])(?:[\w:.+-]*\d[\w:.+-]*|[a-f]{8,}\b)")  # a number, time, address, id or node name
 _VALUES = re.compile(r"\bN(?:\W+N\b)+")  # lists differ in length
 
 
 def masked(line: str) -> str:
     """A line with N in place of each word that has a digit, and of each list of such words."""
-    text = _VALUES.sub("N", _VALUE.sub("N", _COLOUR.sub("", line[:READ_CHARACTERS])))
+    text = _VALUES.sub("N", _VALUE.sub("N", line[:READ_CHARACTERS]))
     return " ".join(text.split())[:KEPT_CHARACTERS]
 
 

@@ -7,6 +7,8 @@ from collections.abc import Callable
 from contextlib import suppress
 from queue import Empty, SimpleQueue
 
+from splitbrain.cluster.processes.logs import without_colours
+
 POLL_S = 0.05
 END_BYTES = 1200  # of the output, for the report; the log gets all of it
 
@@ -36,7 +38,7 @@ class Tee:
         """Close `writer`, and return the end of the output. A process in the background may go on writing."""
         os.close(self.writer)
         self._copier.join(timeout=1)
-        return self._end.decode(errors="replace").strip()
+        return without_colours(self._end).decode(errors="replace").strip()
 
     def _copy(self) -> None:
         while data := os.read(self._reader, 1 << 16):

@@ -21,15 +21,37 @@ REPORT_BYTES = 1 << 16  # of the end of a log that is searched for the cause of 
 CAUSE_CHARACTERS = 300
 CRASH = re.compile(r"^(panic|fatal error): |\bPANIC\b|panicked at|(?i:assertion\b.{0,200}\bfail)|crashed by signal")
 """The line that begins a crash report. The cause is in it, or in the next line with words."""
+BANNER = re.compile(rb"(?m)^=+ PANIC\b.*=\r?\n(?=.*panicked at)")  # a program's own line above Rust's report
 HEADING = re.compile(r"(PANIC|ASSERTION FAILED|:)[ =]*$")  # the end of such a line, if the cause is in the next one
 NUMBERED = re.compile(r"[\w:.-]*\d([\w:.-]*\w)?")  # a number, time, address or node name
 FOLDERS = re.compile(r"(?<![\w./-])[\w.-]*/([\w.-]+/)+")  # of a path; the file's name remains
 THREAD = re.compile(r'^Exception in thread ".*?" ')
 ERROR = re.compile(r"(?i)(?!\s).*(error|exception|fatal)\b")  # not indented, as a stack frame is
 EXIT = re.compile(r"(?i)\b(exiting|exited|exit code|shutting down|aborting|terminating)\b")
+COLOUR = re.compile(rb"\x1b(\[[0-9;:]*[mK]|\(B)")  # gcc and tput add the last two to their colours
+BEGUN_COLOUR = re.compile(rb"\x1b(\[[0-9;:]{0,64}|\()?\Z")
 APPEND = os.O_WRONLY | os.O_APPEND | os.O_CREAT
 
 Append: TypeAlias = Callable[[Path, bytes], None]
+
+
+def without_colours(output: bytes) -> bytes:
+    """Some output without the codes that set a terminal's colours. Many loggers write them to a pipe too."""
+    return COLOUR.sub(b"", output)
+
+
+class ColourFilter:
+    """Removes the colour codes from one stream of output, even those that are split between two reads."""
+
+    def __init__(self) -> None:
+        self._begun = b""
+
+    def plain(self, data: bytes) -> bytes:
+        """Take the next output, and return it without colours."""
+        data, self._begun = self._begun + data, b""
+        if begun := BEGUN_COLOUR.search(data):
+            data, self._begun = data[: begun.start()], begun[0]
+        return without_colours(data)
 
 
 def append(path: Path, data: bytes) -> None:
@@ -67,8 +89,11 @@ def excerpt(
     quotes_exceptions: bool = True,
     may_be_distant: bool = True,
     needs_name: bool = False,
+    skips_banner: bool = True,
 ) -> str:
     """The last lines of a server's output; or the cause of a crash, if that is further up, and the last line."""
+    if skips_banner:
+        output = BANNER.sub(b"", output)
     end = last_lines(output, count)
     lines = [line for line in output.decode(errors="replace").splitlines() if re.search(r"\w", line)]
     if (start := next((index for index, line in enumerate(lines) if CRASH.search(line)), None)) is not None:
@@ -143,8 +168,10 @@ def _remove_middle(path: Path) -> None:
 class Output:
     """A pipe from a container's processes to a log."""
 
-    def __init__(self, path: Path, write: Append) -> None:
+    def __init__(self, path: Path, write: Append, *, is_plain: bool = True) -> None:
+        """`is_plain` is the setting `plain_logs`."""
         self.path, self._write = path, write
+        self._is_plain, self._colours = is_plain, ColourFilter()
         self._end = b""
         self._reader, self.writer = os.pipe()
         os.set_blocking(self._reader, False)
@@ -159,6 +186,8 @@ class Output:
         """Move what is in the pipe to the log."""
         with suppress(BlockingIOError):
             if data := os.read(self._reader, PIPE_BYTES):
+                if self._is_plain:
+                    data = self._colours.plain(data)
                 self._end = (self._end + data)[-REPORT_BYTES:]
                 self._write(self.path, data)
 
@@ -170,7 +199,7 @@ class Output:
     def excerpt(self, count: int = END_LINES, *, needs_name: bool = False) -> str:
         """The `excerpt` of what was written to this pipe."""
         self.copy()
-        return excerpt(self._end, count, needs_name=needs_name)
+        return excerpt(self._end, count, needs_name=needs_name, skips_banner=self._is_plain)
 
     def close(self) -> None:
         self.copy()

@@ -274,7 +274,7 @@ def start_process(
     if launch.clock != "real" and (reason := why_no_stepper()) is not None:
         raise CannotStep(reason)
     try:
-        errors = logs.Output(log or Path(), write if log else lambda *_: None)
+        errors = logs.Output(log or Path(), write if log else lambda *_: None, is_plain=launch.plain_logs)
         return (FreeProcess if launch.clock == "real" else SteppedProcess)(launch, errors, kept)
     except OSError as error:
         remedy = "; use fewer nodes, or raise `ulimit -n`" if error.errno == errno.EMFILE else ""

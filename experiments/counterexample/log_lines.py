@@ -27,7 +27,6 @@ WEIGHTS = {
 }
 """A pattern in a line -> what it adds to the line's weight."""
 
-_COLOUR = re.compile(r"\x1b\[[0-9;]*m")
 _UP_TO_TIME = re.compile(r"^.{0,32}?\d\d:\d\d:\d\d([.,]\d+)?(Z| UTC| ?[+-]\d\d:?\d\d)?\]?[ :|*#]*")
 _NUMBERS = re.compile(r"(\b\w*\d\w*[ ,]*)+")
 _MESSAGE_KEYS = ("msg", "message", "error", "err")
@@ -42,8 +41,8 @@ class LogLine(NamedTuple):
 
 
 def plain_text(line: str) -> str:
-    """A line without colours, control characters and its own time; of a JSON object only the message and the error."""
-    line = _COLOUR.sub("", line).strip()
+    """A line without control characters and its own time; of a JSON object only the message and the error."""
+    line = line.strip()
     text = one_line(" ".join((_message_in(line) or _UP_TO_TIME.sub("", line)).split()))
     return text if len(text) <= LONGEST else f"{text[:LONGEST]}..."
 

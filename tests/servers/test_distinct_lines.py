@@ -12,7 +12,7 @@ from splitbrain.cluster.processes.distinct_lines import MOST_LINES, DistinctLine
         ("7:M 01 Jan 2035 00:00:01.250 * Replica 10.0.0.2:6379", "12:S 02 Jan 2035 10:20:00.001 * Replica n3:6379"),
         ('{"ts":"2035-01-01T00:00:01Z","took":"1.5ms"}', '{"ts":"2035-01-01T00:01:00.25+01:00","took":"200µs"}'),
         ("voters=(11 12 13)", "voters=(11)"),
-        ("\x1b[32mINFO\x1b[0m  at 0x7ffe index -1", "INFO at 0xc000 index 5"),
+        ("INFO  at 0x7ffe index -1", "INFO at 0xc000 index 5"),
     ],
 )
 def test_values_are_masked(one, other):

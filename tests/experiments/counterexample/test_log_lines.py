@@ -12,11 +12,10 @@ from splitbrain.experiments.counterexample.log_lines import LONGEST, MOST_LINES,
         ("7:M 01 Jan 2030 00:00:03.120 # Connection with master lost.", "Connection with master lost."),
         ('{"level":"warn","ts":"2030-01-01T00:00:03Z","msg":"lost leader","error":"EOF"}', "lost leader: EOF"),
         ("2030-01-01 00:00:03.120 UTC FATAL:  no such file", "FATAL: no such file"),
-        ("\x1b[31mred\x1b[0m", "red"),
         ("{not json", "{not json"),
         ("x" * 1000, "x" * LONGEST + "..."),
     ],
-    ids=["redis", "json", "postgres", "colour", "brace", "long"],
+    ids=["redis", "json", "postgres", "brace", "long"],
 )
 def test_a_line_becomes_its_message(line, text):
     assert plain_text(line) == text
