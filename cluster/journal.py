@@ -28,6 +28,7 @@ from splitbrain.actors.real.events import (
     ExitedAfterError,
     FailedBlocksLost,
     FailpointReached,
+    FirstFilesLost,
     FsyncFaultMissed,
     HttpReplied,
     Logged,
@@ -344,6 +345,7 @@ OUTSIDE_DIGEST: tuple[type[Event], ...] = (
     RedirectedBy,
     DiskCallAffected,
     CalmReached,
+    FirstFilesLost,
 )
 """Events that only explain a run. Earlier releases lack them, so digests and flight records leave them out."""
 _TAGS_OUTSIDE_DIGEST = [kind.__name__.encode() for kind in OUTSIDE_DIGEST]

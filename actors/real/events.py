@@ -79,6 +79,12 @@ class PowerLost(Event, frozen=True):
     kept: str  # the same for the files that were left alone, whatever was synced
 
 
+class FirstFilesLost(Event, frozen=True):
+    """The `PowerLost` that follows has dropped files or blocks that the server had written before the run began."""
+
+    files: str  # the first few, and how many others
+
+
 class FailedBlocksLost(Event, frozen=True):
     """The emitting server has lost blocks whose sync had failed: at a restart, or by the `PowerLost` that follows."""
 

@@ -14,6 +14,7 @@ from splitbrain.actors.message import Event, NodeId
 from splitbrain.actors.real.events import (
     FailedBlocksLost,
     FailpointReached,
+    FirstFilesLost,
     PowerLost,
     ProcessExited,
     ProcessRestarted,
@@ -22,9 +23,7 @@ from splitbrain.actors.real.events import (
 )
 from splitbrain.actors.settings import SECOND
 from splitbrain.chaos.schedule import every_step
-from splitbrain.cluster.fabric import Setup
 from splitbrain.cluster.journal import NodeStarted
-from splitbrain.cluster.processes.start_order import system_of
 from splitbrain.experiments.checkers.violation import Violation
 from splitbrain.experiments.counterexample.fault_words import beginning, fault_sentences
 from splitbrain.experiments.counterexample.focus import focus_on
@@ -80,7 +79,7 @@ def server_story(plan: Plan, violations: Sequence[Violation]) -> list[StoryLine]
     logged = dict.fromkeys((*telling_lines(logs, begin_ns, end_ns), *_exceptions(recording, violations, logs)))
     name = recording.topology.name
     lines = (
-        *_young_cluster(run.loop.setup, recording),
+        *_young_cluster(recording),
         *faults,
         *(line for line in events[:-MOST_EVENTS] if line.is_marked or line.text.endswith(RESTARTS)),
         *events[-MOST_EVENTS:],
@@ -103,10 +102,9 @@ def _exceptions(recording: Recording, violations: Sequence[Violation], logs: Seq
             )
 
 
-def _young_cluster(setup: Setup, recording: Recording) -> Iterator[StoryLine]:
-    """A line at time 0, if a server has lost writes that may be from before the run."""
-    losses = (seen for seen in recording.events if isinstance(seen.event, PowerLost | UnsyncedNames))
-    if any(_event_text(seen.event) and not system_of(setup, seen.node)[1].sync_at_start for seen in losses):
+def _young_cluster(recording: Recording) -> Iterator[StoryLine]:
+    """A line at time 0, if a server has lost writes from before the run."""
+    if any(of_kinds(recording.events, FirstFilesLost)):
         yield StoryLine(0, YOUNG)
 
 

@@ -8,7 +8,7 @@ from splitbrain.experiments.harms.spans import length_ns, union
 from splitbrain.experiments.harms.words import MOST_NAMED, length_text, lengths_text, some
 from splitbrain.experiments.printable import one_line
 from splitbrain.experiments.recording.span import Span
-from splitbrain.experiments.store.harms import Cause, Exit, Harm, LateTime, Outage, Reply
+from splitbrain.experiments.store.harms import Cause, Exit, FirstStartLoss, Harm, LateTime, Outage, Reply
 
 
 def cause_text(cause: Cause) -> str:
@@ -44,10 +44,12 @@ def cause_text(cause: Cause) -> str:
 
 
 def reply_text(harm: Harm, reply: Reply) -> str:
-    """`HTTP 500`, `3 of them with HTTP 502`."""
+    """`HTTP 500`, `3 failed with HTTP 502`."""
     if harm.kind != "failed":
         return f"every answered read got HTTP {reply.status}"
-    return f"{harm.replied:,} of them with " * (harm.replied < harm.count) + f"HTTP {reply.status}"
+    if harm.replied < harm.count:
+        return f"{harm.replied:,} {harm.slot} with HTTP {reply.status}"
+    return f"HTTP {reply.status}"
 
 
 def reply_note(reply: Reply) -> str:
@@ -70,6 +72,19 @@ def exits_note(exits: Sequence[Exit]) -> str:
         servers.setdefault(how, []).append(ended.server)
     reasons = [f"{some(sorted(set(names)))} ended with {how}" for how, names in servers.items()]
     return "; ".join(reasons[:MOST_NAMED])
+
+
+def first_start_text(losses: Sequence[FirstStartLoss]) -> str:
+    """`n3 lost files of its first start`."""
+    servers = list(dict.fromkeys(loss.server for loss in losses))
+    return f"{some(servers)} lost files of {'their' if servers[1:] else 'its'} first start"
+
+
+def first_start_note(losses: Sequence[FirstStartLoss]) -> str:
+    return (
+        f"{losses[0].server} had not synced {one_line(losses[0].files)}; Linux would write that back within 30 s, "
+        "so to test an older cluster, set `sync_at_start: true` in the server's settings"
+    )
 
 
 def outage_text(outage: Outage, *, has_length: bool = True) -> str:

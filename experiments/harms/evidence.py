@@ -25,7 +25,17 @@ from splitbrain.experiments.plan.real_servers import has_real_servers
 from splitbrain.experiments.recording import FaultRecord, Recording
 from splitbrain.experiments.recording.final_phase import before_final_wait
 from splitbrain.experiments.recording.span import Span
-from splitbrain.experiments.store.harms import DELIVERY, LOAD_CHANGE, NO_ROW, Cause, Exit, FirstReply, Harm, Outage
+from splitbrain.experiments.store.harms import (
+    DELIVERY,
+    LOAD_CHANGE,
+    NO_ROW,
+    Cause,
+    Exit,
+    FirstReply,
+    FirstStartLoss,
+    Harm,
+    Outage,
+)
 from splitbrain.experiments.store.summary import NEVER_SENT
 from splitbrain.experiments.store.timeline import UserGroup
 from splitbrain.experiments.users.requests import FAILED, Group, Requests
@@ -99,6 +109,7 @@ class Facts(Struct, frozen=True, kw_only=True, dict=True):
     has_whole_table: bool = False  # no request or fault of the table of users is left out, so it can be made again
     replies: tuple[FirstReply, ...] = ()
     exits: tuple[Exit, ...] = ()
+    first_start_losses: tuple[FirstStartLoss, ...] = ()
     proven_remnants: dict[str, int] = {}  # see `Impact`
     planned: dict[str, Planned] = {}  # by the label of each fault
 
@@ -228,7 +239,7 @@ def _planned(fault: FaultRecord) -> Planned:
 
 
 def _with_replies_and_exits(facts: Facts, plan: Plan, run: Recording) -> Facts:
-    from splitbrain.experiments.harms.exits import exits_of  # lazy: only real servers have these
+    from splitbrain.experiments.harms.exits import exits_of, first_start_losses  # lazy: only real servers have these
     from splitbrain.experiments.harms.replies import first_replies, nothing_found
 
     def step_at(at_ns: int) -> tuple[str, int]:
@@ -239,7 +250,8 @@ def _with_replies_and_exits(facts: Facts, plan: Plan, run: Recording) -> Facts:
 
     replies = tuple(first_replies(plan, run))
     losses = facts.losses and tuple(replace(one, reply=nothing_found(replies, one.users)) for one in facts.losses)
-    return replace(facts, replies=replies, losses=losses, exits=tuple(exits_of(run, step_at)))
+    exits, dropped = tuple(exits_of(run, step_at)), tuple(first_start_losses(run, step_at))
+    return replace(facts, replies=replies, losses=losses, exits=exits, first_start_losses=dropped)
 
 
 def _is_kept_whole(table: Table) -> bool:

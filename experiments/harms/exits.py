@@ -1,4 +1,7 @@
-"""Each exit of a real server that nobody killed or stopped, whether or not `restart` or a fault excuses it."""
+"""Each exit of a real server that nobody killed or stopped, whether or not `restart` or a fault excuses it.
+
+A common reason is beside it: a loss of power has dropped files of the server's first start.
+"""
 
 from collections.abc import Callable, Iterator
 
@@ -6,12 +9,13 @@ from msgspec.structs import replace
 
 from splitbrain.actors.message import NodeId
 from splitbrain.actors.real.container import CLEAN_STATUSES
-from splitbrain.actors.real.events import ExitedAfterError, ProcessExited
+from splitbrain.actors.real.events import ExitedAfterError, FirstFilesLost, ProcessExited
 from splitbrain.cluster.journal import NodeDraining, NodeStarted
 from splitbrain.cluster.processes.logs import fatal_line
 from splitbrain.experiments.recording import Recording, of_kinds
+from splitbrain.experiments.recording.power_cuts import power_cut_ns
 from splitbrain.experiments.recording.restarted_exits import restarted_exits
-from splitbrain.experiments.store.harms import NO_ROW, Exit
+from splitbrain.experiments.store.harms import NO_ROW, Exit, FirstStartLoss
 
 
 def exits_of(run: Recording, step_at: Callable[[int], tuple[str, int]]) -> Iterator[Exit]:
@@ -47,3 +51,11 @@ def exits_of(run: Recording, step_at: Callable[[int], tuple[str, int]]) -> Itera
                 alike.setdefault(key, []).append(ended)
     for key in sorted(alike, key=lambda key: key[0]):
         yield replace(alike[key][0], count=len(alike[key]))
+
+
+def first_start_losses(run: Recording, step_at: Callable[[int], tuple[str, int]]) -> Iterator[FirstStartLoss]:
+    """Each in the row of its loss of power. `step_at` is as for `exits_of`."""
+    for seen in of_kinds(run.events, FirstFilesLost):
+        assert isinstance(seen.event, FirstFilesLost)
+        _, row = step_at(power_cut_ns(run, seen.node, seen.time_ns))
+        yield FirstStartLoss(server=run.topology.name(seen.node), files=seen.event.files, row=row)

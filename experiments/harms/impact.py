@@ -71,6 +71,7 @@ def impact_of(run: Evidence, calm: Calm | None = None) -> Impact:
         proven_remnants=facts.proven_remnants,
         is_against_calm=calm is not None,
         exits=tuple(one for one in facts.exits if _exit_kind(one) not in usual_exits),
+        first_start_losses=facts.first_start_losses,
         start_harms=worst_first(_with_lengths(start.usual_harms)),
         sums=replace(added.sums, start=_with_lengths(start.sums.usual), usual=usual.sums.usual),
         machine_late=(*start.machine_late, *usual.machine_late, *added.machine_late),

@@ -6,7 +6,17 @@ from typing import NamedTuple
 from splitbrain.experiments.harms.joined_outages import joined_outages
 from splitbrain.experiments.harms.runs import Run
 from splitbrain.experiments.harms.severity import severity, total_severity
-from splitbrain.experiments.store.harms import Exit, Harm, Impact, Kind, LateTime, Ongoing, Outage, Topic
+from splitbrain.experiments.store.harms import (
+    Exit,
+    FirstStartLoss,
+    Harm,
+    Impact,
+    Kind,
+    LateTime,
+    Ongoing,
+    Outage,
+    Topic,
+)
 from splitbrain.experiments.store.summary import StepRecord, Summary
 
 MOST_CLAUSES = 2
@@ -34,6 +44,10 @@ class Seed(NamedTuple):
     @property
     def impact(self) -> Impact:
         return self.summary.impact or Impact()
+
+    @property
+    def first_start_losses(self) -> list[FirstStartLoss]:
+        return [loss for loss in self.impact.first_start_losses if loss.row in self.rows]
 
     def of_kinds(self, *kinds: Kind) -> list[Harm]:
         return [harm for harm in self.harms if harm.kind in kinds and not harm.is_unknown]

@@ -62,6 +62,7 @@ def statements_of(result: Result, *, is_whole: bool = False) -> list[Statement]:
         *_spread(result),
         *dict.fromkeys(causes),
         *_exits(result),
+        *_first_start_losses(result),
         *_outages(outages, has_lengths=has_lengths),
         *_prolonged(result.typical),
         *_ongoing(result),
@@ -216,6 +217,13 @@ def _exits(result: Result) -> Iterator[Statement]:
     if runs := sum(bool(seed.exits) for seed in result.seeds):
         text = cause_words.exits_text(result.exits) + result.in_runs(runs)
         yield Statement(text, "exit", cause_words.exits_note(result.exits), caption=text)
+
+
+def _first_start_losses(result: Result) -> Iterator[Statement]:
+    """As in the first run that has any. Like an exit, it befalls servers, and may harm no user."""
+    if by_run := [seed.first_start_losses for seed in result.seeds if seed.first_start_losses]:
+        text = f"{cause_words.first_start_text(by_run[0])}{result.in_runs(len(by_run))} (no sync_at_start)"
+        yield Statement(text, "exit", cause_words.first_start_note(by_run[0]))
 
 
 def _outages(outages: Sequence[Outage], *, has_lengths: bool) -> Iterator[Statement]:

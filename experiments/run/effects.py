@@ -158,6 +158,8 @@ def _of_disks(plan: Plan, recording: Recording) -> Iterator[str]:
 
 def _losses(recording: Recording, outside: Mapping[int, str]) -> Iterator[str]:
     """A line on each loss of power, and on each restart that lost blocks."""
+    from splitbrain.experiments.recording.power_cuts import power_cut_ns  # lazy: for servers
+
     lost: dict[str, list[str]] = {}  # by server, from the events before its `PowerLost`
     forgiven: dict[str, str] = {}
     for observed in of_kinds(recording.events, FailedBlocksLost, UnsyncedNames, PowerLost):
@@ -179,15 +181,8 @@ def _losses(recording: Recording, outside: Mapping[int, str]) -> Iterator[str]:
             losses = ", and ".join(unsynced + lost.pop(server, [])) or "nothing in its folder"
             kept = f", and kept all of {event.kept}" if event.kept else ""
             kept += f"; the fault did not reach {outside[observed.node]}" if observed.node in outside else ""
-            time = seconds(_power_cut_ns(recording, observed.node, observed.time_ns))
+            time = seconds(power_cut_ns(recording, observed.node, observed.time_ns))
             yield f"power_loss at {time}: {server} lost {losses}{kept}{forgiven.pop(server, '')}"
-
-
-def _power_cut_ns(recording: Recording, node: int, undone_ns: int) -> int:
-    """When a node lost its power. In real time its writes are undone a while later."""
-    cuts = (fault for fault in recording.faults if fault.fault == "power_loss" and node in fault.nodes)
-    active = (cut.injected_ns for cut in cuts if cut.injected_ns <= undone_ns <= (cut.healed_ns or undone_ns))
-    return max(active, default=undone_ns)
 
 
 def _of_shells(recording: Recording) -> Iterator[str]:

@@ -189,6 +189,14 @@ class Exit(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
         return self.at_ms <= 0
 
 
+class FirstStartLoss(msgspec.Struct, frozen=True, kw_only=True):
+    """A loss of power that dropped files which a real server had written before the run."""
+
+    server: str
+    files: str  # the first few, and how many others
+    row: int
+
+
 def exits_by_key(exits: tuple[Exit, ...]) -> dict[str, tuple[Exit, ...]]:
     """For `--json`, where `exits` has only those during the run to which `restart` applied."""
     restarted = tuple(ended for ended in exits if ended.has_restart and not ended.is_before_run)
@@ -218,6 +226,7 @@ class Impact(msgspec.Struct, frozen=True, kw_only=True):
     sums: HarmSums = HarmSums()
     machine_late: tuple[LateTime, ...] = ()  # in order of time
     lag_factors: dict[str, float] = {}  # by metric, the most by which the machine's lag has multiplied it
+    first_start_losses: tuple[FirstStartLoss, ...] = ()
     version: int = 1
 
     @property

@@ -21,6 +21,7 @@ from typing import NamedTuple
 from splitbrain.cluster.processes.disk import blocks, failed_blocks
 from splitbrain.cluster.processes.disk.blocks import BLOCK_BYTES, opened, size_of
 from splitbrain.cluster.processes.disk.durable_names import MOST_WALKS, UNDONE, DurableNames
+from splitbrain.cluster.processes.disk.first_start import FirstStart
 from splitbrain.cluster.processes.disk.identity import identity, identity_at
 
 KEPT = ".kept"  # the suffix of the mark beside the image of a file that loses nothing
@@ -126,6 +127,10 @@ class Disk:
             for file in sorted({file for file, _ in self._versions() - before} - unsynced):
                 with suppress(FileNotFoundError):
                     self.sync(file)
+
+    def first_start(self) -> FirstStart:
+        """What the folders had when the run began."""
+        return FirstStart(self._roots, self._images)
 
     def undoes_names(self) -> bool:
         """Whether a loss of power undoes the unsynced names."""

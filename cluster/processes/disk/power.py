@@ -4,7 +4,7 @@ from collections import Counter
 from collections.abc import Sequence
 
 from splitbrain.actors.message import Event, NodeId
-from splitbrain.actors.real.events import FailedBlocksLost, PowerLost, UnsyncedNames
+from splitbrain.actors.real.events import FailedBlocksLost, FirstFilesLost, PowerLost, UnsyncedNames
 from splitbrain.actors.real.server import RealSettings
 from splitbrain.cluster.failures import FabricError
 from splitbrain.cluster.models.power_cut import PowerCut
@@ -23,12 +23,18 @@ def names_mode(settings: RealSettings) -> str | None:
 
 
 def sync_at_start(disk: Disk, settings: RealSettings, *, name: str) -> None:
-    """Make all files of a node durable as the run begins, if its settings say so. Raises FabricError."""
+    """Make all files of a node durable as the run begins if its settings say so, or else note which are not.
+
+    Raises: FabricError.
+    """
     try:
         if settings.sync_at_start:
             disk.sync_all()
+        else:
+            disk.first_start().record()
     except OSError as error:
-        raise FabricError(f"sync_at_start can't sync the files of {name}: {error}") from error
+        action = "sync_at_start can't sync" if settings.sync_at_start else "power_loss can't read"
+        raise FabricError(f"{action} the files of {name}: {error}") from error
 
 
 def cut_power(disk: Disk, cut: PowerCut, *, node: NodeId, name: str) -> list[Event]:
@@ -36,9 +42,14 @@ def cut_power(disk: Disk, cut: PowerCut, *, node: NodeId, name: str) -> list[Eve
     rng = None if cut.seed is None else stream(cut.seed, "power", node)
     events = evict_failed_blocks(disk, name=name, cut=cut)
     try:
+        first_start = disk.first_start()
+        before = first_start.remnants()
         loss = disk.lose_power(rng, cut.keep)
+        dropped = sorted({before[remnant] for remnant in before.keys() - first_start.remnants().keys()})
     except OSError as error:
         raise FabricError(f"power_loss can't undo the writes of {name}: {error}") from error
+    if dropped:
+        events.append(FirstFilesLost(_listed(dropped)))
     if loss.names:
         events.append(UnsyncedNames(len(loss.names), _listed(loss.names), is_undone=disk.undoes_names()))
     return [*events, PowerLost(*_total_and_largest(loss.lost_bytes), _listed(loss.kept))]
