@@ -82,6 +82,7 @@ class Boot:
             packets += ((self.now_ns + PACKET_DELAY_NS, target, data) for target, data in sent if target in containers)
             self.progress.on_reports(node, container.take_reports(), self.now_ns)
         self.progress.restart_exited(self.now_ns, self._restart)
-        if all(one.agent.has_answered or one.agent.is_ready for one in containers.values()):
+        silent = {node for node, one in containers.items() if not (one.agent.has_answered or one.agent.is_ready)}
+        if silent <= self.progress.without_role:
             for node, bootstrap in self.progress.bootstraps.items():
                 bootstrap.advance(containers[node], self.now_ns)

@@ -4,7 +4,7 @@ The version command, the set-up, the start of the server and the commands of fau
 other. So a restart waits for the commands that a fault has given the node while it was down.
 """
 
-from collections import deque
+from collections import defaultdict, deque
 from collections.abc import Callable, Generator
 from contextlib import nullcontext
 from itertools import count
@@ -17,6 +17,7 @@ from splitbrain.cluster.processes.bundle.root import NodeImage
 from splitbrain.cluster.processes.disk.model import Disk
 from splitbrain.cluster.processes.executions import END_BYTES
 from splitbrain.cluster.processes.init import VERSION_CHARACTERS, VERSION_TIMEOUT_S, version_text
+from splitbrain.cluster.processes.logs import ColourFilter
 from splitbrain.cluster.processes.private_folders import NODE_FOLDER
 from splitbrain.cluster.processes.virtual.agent_channel import AGENT
 from splitbrain.cluster.processes.virtual.environment import with_fixed_paths
@@ -60,11 +61,14 @@ class NodeCommands:
         report: Callable[[Exited | Executed], None],
         log: Callable[[int, bytes], None],
         image: NodeImage | None = None,
+        has_plain_logs: bool = True,
     ) -> None:
         """`disk` is None unless the node may lose power. `log` gets a command's key and its output."""
         self.executing: set[int] = set()  # the numbers of the open commands of faults
         self._stepper, self.given, self._disk, self._report, self._log = stepper, commands, disk, report, log
         self._image = image
+        self._has_plain_logs = has_plain_logs
+        self._colours = defaultdict[int, ColourFilter](ColourFilter)  # by key
         self._keys = count(AGENT + 1)
         self._servers: dict[int, str] = {}  # the running commands of `run`, by key
         self._is_empty, self._is_set_up = True, False
@@ -88,7 +92,7 @@ class NodeCommands:
     def skip_set_up(self, output: bytes) -> None:
         """Accept the files that were copied into the folder, from a set-up with this output."""
         self._is_empty, self._is_set_up = False, True
-        self._log(next(self._keys), output)
+        self.on_output(next(self._keys), output)
         self._mount_image()
         if self._disk is not None:
             self._disk.track()
@@ -133,6 +137,8 @@ class NodeCommands:
         self._continue(None, now_ns)
 
     def on_output(self, key: int, data: bytes) -> None:
+        if self._has_plain_logs:
+            data = self._colours[key].plain(data)
         if key == self._awaited:
             self._output = (self._output + data)[-VERSION_CHARACTERS:]
         if key != self._awaited or self._is_logged:

@@ -86,6 +86,7 @@ class VirtualContainer:
             report=self._report,
             log=self._on_output,
             image=self.environment.image,
+            has_plain_logs=settings.plain_logs,
         )
 
     # incarnations

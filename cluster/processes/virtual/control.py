@@ -7,6 +7,7 @@ from splitbrain.actors.message import Message, NodeId
 from splitbrain.actors.real.container import RunShell
 from splitbrain.cluster import real_primitives
 from splitbrain.cluster.control import CallWait, Heal, LinkRule
+from splitbrain.cluster.journal import OUTSIDE_DIGEST
 from splitbrain.cluster.models.disk import Damage
 from splitbrain.cluster.models.node_impairments import NodeImpairments
 from splitbrain.cluster.models.power_cut import PowerCut
@@ -100,7 +101,8 @@ class VirtualControl(SimControl):
             self._cluster.kill(node, is_silent=True)  # it may have been down before
             container = self._containers[node]
             for event in cut_power(container.disk.model, cut, node=node, name=container.name):
-                self._loop.publish(node, event)
+                publish = self._loop.publish_aside if type(event) in OUTSIDE_DIGEST else self._loop.publish
+                publish(node, event)
         return restart
 
     def is_syncing(self, node: NodeId) -> bool:

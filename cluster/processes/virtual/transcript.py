@@ -46,7 +46,7 @@ class Transcript:
         if self._programs.on_log is not None:
             *lines, rest = (self._open_lines.get((node, command), b"") + data).split(b"\n")
             self._open_lines[node, command] = rest[:LONGEST_LINE_BYTES]
-            for line in lines:
+            for line in map(logs.without_colours, lines):  # they still have them in plans without `plain_logs`
                 self._call(self._programs.on_log, node, line.decode(errors="replace"))
 
     def add_agent_output(self, node: NodeId, data: bytes) -> None:
@@ -80,6 +80,7 @@ class Transcript:
             quotes_exceptions=settings.quote_exceptions,
             may_be_distant=settings.distant_exceptions,
             needs_name=not settings.unnamed_exceptions,
+            skips_banner=settings.plain_logs,
         )
 
     def last_agent_line(self, node: NodeId) -> str:
