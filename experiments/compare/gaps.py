@@ -9,8 +9,11 @@ from splitbrain.experiments.compare.faults import has_equal_faults, has_unequal_
 from splitbrain.experiments.compare.periods import SAME_TIME_NS
 from splitbrain.experiments.compare.sides import ComparableSide, Matched, unmatched
 from splitbrain.experiments.compare.words import listed
+from splitbrain.experiments.judge.judge import CLIENTS, PRIVATE_STATE, SCHEDULE
 from splitbrain.experiments.store.harms import DELIVERY
 from splitbrain.experiments.users.table import Table
+
+ONLY_ON_TROUBLE = frozenset((CLIENTS, PRIVATE_STATE, SCHEDULE))  # verdicts that no `check` asks for
 
 
 def gaps_by_side(
@@ -105,11 +108,14 @@ def unequal_faults(points: Mapping[str, Mapping[str, Matched]]) -> Iterator[str]
 
 
 def missing_checks(sides: Sequence[Side], judged: Sequence[JudgedRow]) -> Iterator[str]:
-    """A line with the remedy for each side that lacks a check of another."""
+    """A line with the remedy for each of two sides that lacks a check of the other."""
     rows = [row for row in judged if row.kind == "check" and row.word == "not comparable"]
-    for side in sides:
-        if names := sorted({row.name for row in rows if side.letter == (row.of if row.counts_a else "a")}):
+    for side, other in zip(sides, reversed(sides), strict=True):
+        lacking = {row.name for row in rows if side.letter == (row.of if row.counts_a else "a")}
+        if names := sorted(lacking - ONLY_ON_TROUBLE):
             yield f"{side.title} was not checked for {listed(names, most=2)}; give both sides the same `check`"
+        if names := sorted(lacking & ONLY_ON_TROUBLE):
+            yield f"only {other.title} has a problem with {listed(names, most=2)}; `splitbrain show` has the reason"
 
 
 def missing_deliveries(

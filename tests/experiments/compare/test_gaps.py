@@ -82,3 +82,12 @@ def test_skipping_the_users_of_identical_cells_changes_no_output(table):
     assert [bool(part.users) for part in (*read.points, *skipped.points)] == [True, True, False, True]
     for output in (type(read).to_json, in_words, junit, lambda one: gate_of(one, "worse")):
         assert output(read) == output(skipped)
+
+
+@pytest.mark.parametrize(("name", "asks_for_check"), [("linearizable", True), ("clients", False), ("schedule", False)])
+def test_only_a_verdict_that_check_can_name_has_check_as_its_remedy(name, asks_for_check):
+    def side(title, **verdicts):
+        return Runs(title, [stored(seed, {"latency_p99_ms": 5.0}, verdicts=verdicts) for seed in range(3)])
+
+    gate = gate_of(compare_sides([side("old"), side("new", **{name: "unknown"})]), "worse")
+    assert (gate.outcome, name in gate.reason, "`check`" in gate.reason) == ("undecided", True, asks_for_check)
