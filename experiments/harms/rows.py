@@ -120,8 +120,8 @@ def _at(name: str, places: Places, failure: FaultScenario, kept: Sequence[str]) 
 
 
 def _are_same(one: Result, other: Result) -> bool:
-    """Whether two results have the same runs, or at least the same harms and exits."""
+    """Whether two results have the same runs, or at least the same harms, exits and lost first files."""
     digests = [[seed.run[1].digest or seed.run[1].run for seed in own.seeds] for own in (one, other)]
-    harms = [[(*seed.harms, *seed.exits) for seed in own.seeds] for own in (one, other)]
+    harms = [[(*seed.harms, *seed.exits, *seed.first_start_losses) for seed in own.seeds] for own in (one, other)]
     is_tested_alike = untested_statement(one) == untested_statement(other)
     return is_tested_alike and (digests[0] == digests[1] or (harms[0] == harms[1] and any(harms[0])))
