@@ -1,10 +1,10 @@
-"""A cache that lets metrics share one pass over a run's events: a long run rereads its journal for every pass."""
+"""A cache that lets metrics share one pass over a run's events or its history."""
 
 from collections.abc import Callable
 from functools import wraps
 from typing import TypeVar
 
-from splitbrain.experiments.recording import HeldEvents, LazyEvents, Recording
+from splitbrain.experiments.recording import Recording, derived_from
 
 T = TypeVar("T")
 
@@ -15,9 +15,7 @@ def once_per_run(compute: Callable[[Recording], T]) -> Callable[[Recording], T]:
     @wraps(compute)
     def cached(run: Recording) -> T:
         run = run.whole or run
-        if not isinstance(run.events, HeldEvents | LazyEvents):
-            return compute(run)
-        results, key = vars(run.events).setdefault("_results", {}), (compute.__qualname__, run.warm_up_ns)
+        results, key = derived_from(run.events), (compute.__qualname__, run.warm_up_ns)
         if key not in results:
             results[key] = compute(run)
         result: T = results[key]
@@ -31,9 +29,7 @@ def once_per_history(compute: Callable[[Recording], T]) -> Callable[[Recording],
 
     @wraps(compute)
     def cached(run: Recording) -> T:
-        if not isinstance(run.events, HeldEvents | LazyEvents):
-            return compute(run)
-        results = vars(run.events).setdefault("_results", {})
+        results = derived_from(run.events)
         key = compute.__qualname__, run.warm_up_ns, id(run.history)
         if key not in results:
             results[key] = compute(run), run.history  # kept, so that no other history gets its id

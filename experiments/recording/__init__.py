@@ -18,6 +18,7 @@ from splitbrain.experiments.recording.recording import (
     Recording,
     ServiceInfo,
     Unsent,
+    derived_from,
     of_kinds,
     too_many,
 )
@@ -39,6 +40,7 @@ __all__ = [
     "Recording",
     "ServiceInfo",
     "Unsent",
+    "derived_from",
     "of_kinds",
     "record",
     "too_many",

@@ -8,7 +8,14 @@ from splitbrain.actors.final_reads import FinalReadSent
 from splitbrain.actors.history import Operation
 from splitbrain.actors.message import NodeId
 from splitbrain.experiments.recording.long_history import LongHistory, Placed
-from splitbrain.experiments.recording.recording import HeldEvents, LazyEvents, Observed, Recording, of_kinds
+from splitbrain.experiments.recording.recording import (
+    HeldEvents,
+    LazyEvents,
+    Observed,
+    Recording,
+    derived_from,
+    of_kinds,
+)
 
 
 def final_servers(run: Recording) -> dict[int, NodeId]:
@@ -35,7 +42,7 @@ def before_final_wait(run: Recording) -> Recording:
         return run
     end_ns = run.final.wait_from_ns
     # Checks, metrics and effects get the same lists, so that they share what `once_per_history` caches.
-    known = run.events.derived if isinstance(run.events, HeldEvents) else {}
+    known = derived_from(run.events)
     key = before_final_wait, end_ns, id(run.history)
     if key not in known:  # the whole history is kept, so that no other gets its id
         known[key] = ordinary_operations(run), _emitted_before(run.events, end_ns), run.history

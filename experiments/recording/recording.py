@@ -4,7 +4,7 @@ import heapq
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
-from itertools import chain, islice
+from itertools import chain, islice, starmap
 from operator import itemgetter
 from typing import TYPE_CHECKING, Any, Literal, NamedTuple, TypeAlias, overload
 
@@ -31,6 +31,7 @@ from splitbrain.cluster.journal import (
     ToldItself,
     Traffic,
     Waited,
+    Written,
 )
 from splitbrain.cluster.models.link_rule import LinkTrouble
 from splitbrain.cluster.topology import Topology
@@ -252,11 +253,16 @@ class IndexedEvents:
         """The events of some kinds, in order."""
         raise NotImplementedError
 
+    @cached_property
+    def derived(self) -> dict[object, Any]:
+        """Results that several readers of these events share. Each key names the function that computes it."""
+        return {}
+
 
 class LazyEvents(Sequence[Observed], IndexedEvents):
-    """Events that are too many for memory: each iteration reads the journal again.
+    """Events that are too many for memory. Those of rare kinds stay there, and the others come from an `EventFile`.
 
-    Events of rare kinds stay in memory, so `of_kinds` returns them quickly.
+    So the journal is read at most once, however many readers these events and their parts have.
     """
 
     def __init__(
@@ -269,9 +275,13 @@ class LazyEvents(Sequence[Observed], IndexedEvents):
         count: the number of events; None: they are counted on demand.
         rare: kind -> its events, each with its index among all events; None if that kind has too many.
         """
+        from splitbrain.experiments.recording.event_file import EventFile  # lazy: few runs are long
+
         self._again = again
         self._count = count
         self._rare = rare
+        self._file = EventFile(lambda: (entry for entry in again() if type(entry.item) not in ELSEWHERE))
+        self._filters: tuple[Callable[[Observed], bool], ...] = ()  # those of `only`
 
     def __len__(self) -> int:
         if self._count is None:
@@ -279,15 +289,20 @@ class LazyEvents(Sequence[Observed], IndexedEvents):
         return self._count
 
     def __iter__(self) -> Iterator[Observed]:
-        return (Observed(*entry) for entry in self._again() if type(entry.item) not in ELSEWHERE)
+        return self._kept(self._file.read())
+
+    def _kept(self, entries: Iterable[Written]) -> Iterator[Observed]:
+        events: Iterator[Observed] = starmap(Observed, entries)
+        for keep in self._filters:
+            events = filter(keep, events)
+        return events
 
     def of_kinds(self, kinds: tuple[type[Event], ...]) -> Iterator[Observed]:
-        """The events of some kinds, in order; the journal is read again only if one of the kinds is frequent."""
         lists = [self._rare[kind] for kind in kinds if kind in self._rare]
         rare = [events for events in lists if events is not None]
         if len(rare) == len(lists):
             return (observed for _, observed in heapq.merge(*rare, key=lambda pair: pair[0]))
-        return (observed for observed in self if isinstance(observed.event, kinds))
+        return self._kept(self._file.read(kinds))
 
     def held_if_few(self) -> "HeldEvents | LazyEvents":
         """All events in memory, if there are at most MANY; the journal is read again only if a kind is frequent."""
@@ -295,23 +310,21 @@ class LazyEvents(Sequence[Observed], IndexedEvents):
             return self
         rare = [events for events in self._rare.values() if events is not None]
         if len(rare) < len(self._rare):
-            return HeldEvents(self)
+            return HeldEvents(self._kept(self._file.journal()))
         return HeldEvents(observed for _, observed in sorted(chain.from_iterable(rare), key=itemgetter(0)))
 
     def only(self, keep: Callable[[Observed], bool]) -> "LazyEvents":
         """The events for which `keep` returns true."""
-
-        def again() -> Iterator[Entry]:
-            return (entry for entry in self._again() if type(entry.item) not in ELSEWHERE and keep(Observed(*entry)))
-
         rare = {
             kind: None if events is None else [pair for pair in events if keep(pair[1])]
             for kind, events in self._rare.items()
         }
-        return LazyEvents(again, None, rare)
+        part = LazyEvents(self._again, None, rare)
+        part._file, part._filters = self._file, (*self._filters, keep)
+        return part
 
     def __reversed__(self) -> Iterator[Observed]:
-        return reversed(list(self))  # the inherited method would read the journal once for each event
+        return reversed(list(self))  # the inherited method would read the file once for each event
 
     @overload
     def __getitem__(self, place: int) -> Observed: ...
@@ -327,11 +340,6 @@ class LazyEvents(Sequence[Observed], IndexedEvents):
 
 class HeldEvents(list[Observed], IndexedEvents):
     """Events in memory, with an index by kind."""
-
-    @cached_property
-    def derived(self) -> dict[object, Any]:
-        """Results that several readers of these events share. Each key names the function that computes it."""
-        return {}
 
     @cached_property
     def _indexes(self) -> dict[type[Event], list[int]]:
@@ -350,6 +358,11 @@ def of_kinds(events: Iterable[Observed], *kinds: type[Event]) -> Iterator[Observ
     if isinstance(events, IndexedEvents):
         return events.of_kinds(kinds)
     return (observed for observed in events if isinstance(observed.event, kinds))
+
+
+def derived_from(events: Iterable[Observed]) -> dict[object, Any]:
+    """The cache of what follows from a recording's events; for other events, a new one."""
+    return events.derived if isinstance(events, IndexedEvents) else {}
 
 
 class FrequentEvents(NamedTuple):

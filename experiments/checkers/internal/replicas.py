@@ -12,7 +12,7 @@ from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.checkers.checker import Checker
 from splitbrain.experiments.checkers.verdict import Verdict, first_in_reason
 from splitbrain.experiments.checkers.violation import Violation
-from splitbrain.experiments.recording import FaultRecord, HeldEvents, Observed, of_kinds
+from splitbrain.experiments.recording import FaultRecord, Observed, derived_from, of_kinds
 from splitbrain.experiments.recording.long_history import LongHistory
 
 WITHIN_NS = 10_000_000_000  # after the last disturbance; a run that ends sooner is unknown unless they agree
@@ -28,7 +28,7 @@ class Final(NamedTuple):
 
 def final_state(events: Iterable[Observed]) -> Final:
     """Follow `Held` events; a node that stops holds nothing until it reports again what its disk kept."""
-    known = events.derived if isinstance(events, HeldEvents) else {}
+    known = derived_from(events)
     if final_state not in known:
         known[final_state] = _final_state(events)
     final: Final = known[final_state]
