@@ -16,7 +16,7 @@ from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import system_in_plan
 from splitbrain.experiments.plan.plan import ServicePlan
 from splitbrain.experiments.recording import Recording, of_kinds
-from splitbrain.experiments.recording.recording import HeldEvents
+from splitbrain.experiments.recording.recording import derived_from
 from splitbrain.experiments.recording.span import Span
 from splitbrain.experiments.store.harms import OutageKind
 
@@ -44,7 +44,7 @@ class _Ability(NamedTuple):
 
 def states_of(plan: Plan, run: Recording) -> dict[str, list[ServiceState]]:
     """For each service, its states from the start of the run to its end."""
-    known = run.events.derived if isinstance(run.events, HeldEvents) else {}
+    known = derived_from(run.events)
     if states_of not in known:
         timeline = dict(conditions(plan, run))
         changes = defaultdict(list)
