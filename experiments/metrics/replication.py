@@ -14,7 +14,7 @@ from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.checkers.checker import SIBLINGS
 from splitbrain.experiments.checkers.final_state.write_anomalies import JUDGED, Judged, judge_siblings
 from splitbrain.experiments.checkers.internal.replicas import final_state, last_disturbance_ns
-from splitbrain.experiments.recording import Observed, Recording, of_kinds
+from splitbrain.experiments.recording import Observed, Recording, derived_from, of_kinds
 from splitbrain.experiments.recording.long_history import of_functions
 from splitbrain.experiments.recording.services import calls, of_workloads, sent_by
 
@@ -37,10 +37,22 @@ def judged(history: Sequence[Operation], events: Iterable[Observed] = ()) -> Jud
 
 def background(events: Iterable[Observed], work: str, what: str) -> int | None:
     """The total of the field `what` (keys or bytes) over one kind of background work; None if there was none."""
-    batches = [
-        observed.event for observed in of_kinds(events, Background) if getattr(observed.event, "work", None) == work
-    ]
-    return sum(getattr(event, what) for event in batches) if batches else None
+    totals = _background_totals(events)
+    return totals[work][what] if work in totals else None
+
+
+def _background_totals(events: Iterable[Observed]) -> dict[str, dict[str, int]]:
+    """For each kind of background work that was done, its keys and bytes."""
+    known = derived_from(events)
+    if _background_totals not in known:
+        sums: dict[str, dict[str, int]] = defaultdict(lambda: {"keys": 0, "bytes": 0})
+        for observed in of_kinds(events, Background):
+            if isinstance(event := observed.event, Background):
+                sums[event.work]["keys"] += event.keys
+                sums[event.work]["bytes"] += event.bytes
+        known[_background_totals] = dict(sums)
+    totals: dict[str, dict[str, int]] = known[_background_totals]
+    return totals
 
 
 def hints(events: Iterable[Observed]) -> int | None:
@@ -193,17 +205,19 @@ def scan_shards(history: Sequence[Operation]) -> float | None:
 
 def moved_share(events: Sequence[Observed], topology: Topology | None = None) -> float | None:
     """Copies sent because a ring changed, as a share of the keys that its store had when the first was sent."""
+    if (moved := background(events, "transfer", "keys")) is None:
+        return None
     service_of = topology.service_of if topology else lambda _: ""
     first_ns: dict[str, int] = {}
     for observed in of_kinds(events, Background):
         if _is_transfer(observed):
             first_ns.setdefault(service_of(observed.node), observed.time_ns)
     held: set[tuple[NodeId, str]] = set()
-    for observed in of_kinds(events, Held) if first_ns else ():
+    for observed in of_kinds(events, Held):
         if isinstance(observed.event, Held) and observed.time_ns <= first_ns.get(service_of(observed.node), -1):
             (held.add if observed.event.fingerprint else held.discard)((observed.node, observed.event.key))
     keys = {(service_of(node), key) for node, key in held}
-    return (background(events, "transfer", "keys") or 0) / len(keys) if keys else None
+    return moved / len(keys) if keys else None
 
 
 def rebalancing(events: Iterable[Observed], topology: Topology | None = None) -> list[tuple[int, int]]:
@@ -226,6 +240,9 @@ def rebalancing_by_service(events: Iterable[Observed], topology: Topology | None
     Throttled batches, and those between regions, are far apart. So a pause ends a span only if a ring or a node's
     membership state changed during it.
     """
+    events = list(events) if isinstance(events, Iterator) else events
+    if "transfer" not in _background_totals(events):
+        return {}
     spans: dict[str, list[tuple[int, int]]] = defaultdict(list)
     changed: set[str] = set()  # the services whose membership changed since their last batch
     rings: dict[NodeId, Owned] = {}  # a node reports its ring again at each start
