@@ -137,7 +137,8 @@ def measure_with_reasons(
     if recording.final is None:
         outcomes = _outcomes(recording, views)
     else:
-        outcomes = _outcomes(before_final_wait(recording), None) | _of_final_state(settled(recording))
+        of_final_state = _of_final_state(settled(recording))
+        outcomes = _outcomes(before_final_wait(recording), None, skipped=of_final_state) | of_final_state
     own = {name: outcome for name, outcome in own_outcomes(recording).items() if name not in RESERVED}
     if DOWNTIME.name in own:
         outcomes[IS_BOUND.name] = None
@@ -158,7 +159,10 @@ def _of_final_state(recording: Recording) -> dict[str, Outcome]:
     }
 
 
-def _outcomes(recording: Recording, views: Mapping[str, Recording] | None) -> dict[str, Outcome]:
+def _outcomes(
+    recording: Recording, views: Mapping[str, Recording] | None, *, skipped: Collection[str] = ()
+) -> dict[str, Outcome]:
+    """All built-in metrics with their labels. Those of the whole run that are `skipped` are None."""
     counted = after_warm_up(recording)
     unsent = [operation for operation in recording.abandoned if operation.intended_ns >= recording.warm_up_ns]
     phases = phases_in(recording)
@@ -168,7 +172,7 @@ def _outcomes(recording: Recording, views: Mapping[str, Recording] | None) -> di
         counts = together(view.counts for view in views.values() if view.counts)
         recording = msgspec.structs.replace(recording, counts=counts)
     whole = Sample(recording, counted, unsent, shared=shared)
-    outcomes = {name: metric.outcome(whole) for name, metric in METRICS.items()}
+    outcomes = {name: None if name in skipped else metric.outcome(whole) for name, metric in METRICS.items()}
     for label, sample in _labels(recording, counted, shared):
         outcomes |= _labelled(sample, label)
     for kind, messages in sorted(_by_type(recording.messages).items()):
@@ -335,12 +339,12 @@ def _select_operations(
         conditions = {"region = ?": region, "function = ?": function}
         given = {condition: name for condition, name in conditions.items() if name is not None}
         return operations.only(" AND ".join(given), *given.values())
-    regions = recording.topology.regions
-    return [
-        operation
-        for operation in operations
-        if region in (None, regions[operation.node]) and function in (None, operation.function)
-    ]
+    if function is not None:
+        operations = [operation for operation in operations if operation.function == function]
+    if region is not None:
+        regions = recording.topology.regions
+        operations = [operation for operation in operations if regions[operation.node] == region]
+    return operations
 
 
 def _client_regions(recording: Recording) -> list[str]:

@@ -32,7 +32,7 @@ def final_reads(run: Recording) -> list[Placed]:
     if isinstance(history, LongHistory):
         late = history.placed("invoke_ns >= ?", run.final.healed_ns)
     else:
-        late = (Placed(index, operation) for index, operation in enumerate(history))
+        late = (Placed(index, operation) for index, operation in enumerate(history) if operation.process in servers)
     return [read for read in late if read.operation.process in servers and read.operation.node in clients]
 
 
