@@ -3,6 +3,8 @@
 `splitbrain bench sim --scale` measures minutes of virtual time. An hour is 3.6 million operations:
 
     python -m splitbrain.benchmarks.long_runs 60 300 900 3600
+
+It also measures the share of a run's time that its metrics take, with its events in memory and with too many for that.
 """
 
 import re
@@ -17,6 +19,11 @@ from typing import NamedTuple
 
 from splitbrain.benchmarks.bars import bar
 from splitbrain.benchmarks.failures import BenchmarkFailed, command_failed
+from splitbrain.experiments.metrics import measure
+from splitbrain.experiments.run.collecting import seldom_collected
+from splitbrain.experiments.run.request import Changes, plans_of_mapping
+from splitbrain.experiments.run.runner import run_plan
+from splitbrain.experiments.store import finalise
 
 LENGTHS_S = (60, 180)
 SHORTEST_S = 11  # `liveness` needs 10 s
@@ -32,6 +39,15 @@ workload: {register: {clients: 50, rate: 1000/s, keys: 8}}
 seed: 3
 check: [raft-safety, election-safety, linearizable, liveness]
 """
+
+QUIET_LENGTHS_S = (3_600, 36_000)  # the events of the first fit in memory, and those of the second don't
+QUIET_DYNAMO = {
+    "name": "quiet",
+    "cluster": {"nodes": 6},
+    "system": "dynamo",
+    "workload": {"register": {"rate": "2/s", "keys": 100}},
+    "chaos": [{"at": "5s", "for": "5s", "crash": {"nodes": "n1"}}],
+}
 
 COMMAND = """
 import atexit, sys
@@ -111,6 +127,29 @@ def figures(progress: Callable[[str], None], lengths_s: Sequence[int] = LENGTHS_
         first, last = lengths_s[0], lengths_s[-1]
         growth_mb = results[f"run_peak_mb_{last}_s"] - results[f"run_peak_mb_{first}_s"]
         results["run_mb_an_hour_more"] = growth_mb * 3600 / (last - first)
+    return results
+
+
+def metrics_share(length_s: int) -> float:
+    """The share of metrics in the CPU time to simulate, record and measure a quiet Dynamo."""
+    (plan,) = plans_of_mapping(QUIET_DYNAMO | {"duration": f"{length_s}s"}, Changes()).plans
+    with tempfile.TemporaryDirectory(prefix="splitbrain-bench-") as name, seldom_collected():
+        began_s = time.process_time()
+        run_plan(plan, Path(name), watch=lambda _: None)
+        recording = finalise(Path(name), plan)
+        recorded_s = time.process_time()
+        measure(recording)
+        ended_s = time.process_time()
+    return (ended_s - recorded_s) / (ended_s - began_s)
+
+
+def metrics_figures(progress: Callable[[str], None], lengths_s: Sequence[int]) -> dict[str, float]:
+    """The share of metrics by the length of the run."""
+    metrics_share(SHORTEST_S)  # so that no figure includes imports
+    results: dict[str, float] = {}
+    for length_s in lengths_s:
+        share = results[f"dynamo_metrics_share_{length_s}_s"] = metrics_share(length_s)
+        progress(f"{length_s:>6,} s  of Dynamo: metrics take {share:.1%} of the CPU time")
     return results
 
 
