@@ -6,6 +6,9 @@ state (`place`: out, joining, normal, leaving, left) is ordered by `since`, whic
 can remove or replace a lost node, and it learns of that when it comes back. A rumour is forwarded about log n times and
 then dropped.
 
+A node that was away requests all records. In a large cluster it asks the seeds, a few nodes that all know, and the
+others only if no seed can tell. If each restarted node asked all, the records sent would grow with the nodes cubed.
+
 Source: Das, Gupta, Motivala, "SWIM: scalable weakly-consistent infection-style process group membership protocol",
 2002, §4.1-4.2.
 """
@@ -17,7 +20,7 @@ from splitbrain.actors.events.members import Health, HealthChanged, Place, Place
 from splitbrain.actors.incarnations import first_number
 from splitbrain.actors.message import Event, Message, NodeId
 from splitbrain.actors.node import Actor, Node
-from splitbrain.actors.settings import Settings
+from splitbrain.actors.settings import SECOND, Settings
 
 ALIVE, SUSPECT, DEAD = 0, 1, 2
 HEALTHS: tuple[Health, ...] = ("alive", "suspect", "dead")
@@ -26,6 +29,7 @@ PLACES: tuple[Place, ...] = ("out", "joining", "normal", "leaving", "left")
 
 RUMOURS_A_MESSAGE = 8
 SPREAD = 3  # times log2 n: how often a rumour is passed on
+SEEDS_SILENT_NS = 5 * SECOND  # after this long without a seed's reply, all peers are asked, as in Cassandra
 
 
 class Rumour(Message, frozen=True):
@@ -59,6 +63,12 @@ class Exchange(Message, frozen=True):
     question: int = 0  # the request number, echoed in the reply
 
 
+class AwayToo(Message, frozen=True):
+    """The reply to a request for records from a node that waits for the seeds itself: its own may be outdated."""
+
+    question: int
+
+
 @lru_cache(maxsize=16)
 def _shared_ids(first: NodeId, count: int) -> tuple[NodeId, ...]:
     """Consecutive ids. Cached, or each of a thousand nodes would allocate a thousand integers."""
@@ -73,7 +83,9 @@ class Gossip(Actor):
         "spread": dict[NodeId, int],
         "exchanged": bool,
         "question": int,
+        "_awaited_seeds": tuple[NodeId, ...],
     }
+    _awaited_seeds: tuple[NodeId, ...] = ()  # those that may still answer; empty unless only seeds were asked so far
     stopping: frozenset[NodeId] = frozenset()  # the nodes that have announced a planned stop: see `drain`
 
     def __init__(self, node: Node, settings: Settings) -> None:
@@ -189,10 +201,42 @@ class Gossip(Actor):
 
     def on_exchange(self, peer: NodeId, exchange: Exchange) -> None:
         self.hear(exchange.rumours)
-        if exchange.answer:
+        if exchange.answer and self._awaited_seeds:
+            self.node.send(peer, AwayToo(exchange.question))
+        elif exchange.answer:
             self.exchange_with(peer, answer=False, question=exchange.question)
         elif exchange.question == self.question:
-            self.exchanged = True
+            self.exchanged, self._awaited_seeds = True, ()
+
+    def _request_records(self, seeds: tuple[NodeId, ...]) -> None:
+        """Begin a new request for the current records: from the seeds, or from all peers if there are none."""
+        self.question += 1
+        self.exchanged, self._awaited_seeds = False, seeds
+        for peer in seeds or self.others:
+            self.exchange_with(peer)
+        if seeds:
+            self.node.set_timer("seeds_silent", SEEDS_SILENT_NS)
+
+    def _widen_request(self) -> None:
+        """If the request still waits for the seeds, send it to all peers."""
+        if self._awaited_seeds:
+            self._awaited_seeds = ()
+            for peer in self.others:
+                self.exchange_with(peer)
+
+    def _request_again(self, peer: NodeId) -> None:
+        """Repeat the request to a peer that is up. Two nodes that wait for seeds must not ask each other for ever."""
+        if not self._awaited_seeds or peer in self._awaited_seeds:
+            self.exchange_with(peer)
+
+    def _on_away_too(self, peer: NodeId, reply: AwayToo) -> None:
+        """If all seeds were away too, they may all have missed a change of the ring, and only others know of it."""
+        if reply.question != self.question:
+            return
+        if remaining := tuple(seed for seed in self._awaited_seeds if seed != peer):
+            self._awaited_seeds = remaining
+        else:
+            self._widen_request()
 
     def rumours_for(self, peer: NodeId) -> tuple[Rumour, ...]:
         """The rumours to piggyback on a message: the newest, and first any suspicion of the receiver itself."""
@@ -208,5 +252,6 @@ class Gossip(Actor):
             fresh.insert(0, peer)  # so that it can refute it (Lifeguard's buddy system)
         return tuple(self.records[node] for node in fresh)
 
-    handlers: ClassVar = {Exchange: on_exchange}
+    handlers: ClassVar = {Exchange: on_exchange, AwayToo: _on_away_too}
+    timers: ClassVar = {"seeds_silent": _widen_request}
     events: ClassVar[tuple[type[Event], ...]] = (HealthChanged, PlaceChanged)

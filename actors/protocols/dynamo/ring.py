@@ -30,6 +30,7 @@ from splitbrain.actors.protocols.dynamo.membership_gossip import (
 )
 from splitbrain.actors.protocols.dynamo.phi_detector import ACCRUAL, PhiDetector
 from splitbrain.actors.protocols.dynamo.settings import DynamoSettings
+from splitbrain.actors.protocols.dynamo.startup import seeds_for
 from splitbrain.actors.state.consistency import Level, Requirements, requirements
 from splitbrain.actors.state.ring import Member, Ring, partition_of, ring_of
 from splitbrain.actors.zones import zones_of
@@ -132,15 +133,13 @@ class RingView(PhiDetector):
     # catching up after an absence
 
     def ask_for_ring(self) -> None:
-        """Request the current ring from all peers: this node was away, and may have been removed meanwhile.
+        """Request the current ring: this node was away, and may have been removed meanwhile.
 
         Tombstones are collected without waiting for a removed node, so its old copies would resurrect deleted values.
         """
         if self.settings.detector != "none":
-            self.away, self.exchanged = True, False
-            self.question += 1
-            for peer in self.others:
-                self.exchange_with(peer)
+            self.away = True
+            self._request_records(seeds_for(self.node, self.settings))
 
     def on_exchange(self, peer: NodeId, exchange: Exchange) -> None:
         """End an absence once a peer has replied. Until then, query each peer that sends a request, since it is up."""
@@ -151,12 +150,13 @@ class RingView(PhiDetector):
             self.away = False
             self.came_back()
         if self.away and exchange.answer:
-            self.exchange_with(peer)
+            self._request_again(peer)
 
     def hear(self, rumours: tuple[Rumour, ...]) -> None:
         """A node that learns late of a ring change was cut off, and so counts as away too."""
         if rumours and not self.away and any(map(self.is_late_news, rumours)):
             self.ask_for_ring()
+            self._widen_request()  # the seeds may have been cut off with it, and not know that yet
         super().hear(rumours)
 
     def is_late_news(self, rumour: Rumour) -> bool:
@@ -273,6 +273,7 @@ class RingView(PhiDetector):
             if seat_of(record) in seats and record.moved_after(current) and not self.may_move(record):
                 if not self.away:
                     self.ask_for_ring()
+                    self._widen_request()
                 if record.node == self.node.id:
                     self.hear_of_self(record, current, moved=True)
                 else:

@@ -39,6 +39,7 @@ class DynamoKeywordSettings(SwimSettings, frozen=True, kw_only=True):
     hint_window_ns: DurationNs = 0  # an owner that has had hints for this long gets no more; 0: no limit
 
     start_delay_ns: DurationNs = 0  # after a restart, a server refuses clients and sends no heartbeats for this long
+    ask_seeds: bool = True  # from ten servers on, one that restarts or resumes asks the seeds first; false: all peers
     shadow_round_ns: DurationNs = 0  # `start_delay` is longer by up to this time while no running peer has replied
     gossip_settle_ns: DurationNs = 0  # after `start_delay`, it serves its peers but refuses clients for this long
     stop_delay_ns: DurationNs = 0  # the least time from the announcement of a planned stop to the server's end
@@ -166,6 +167,9 @@ class DynamoSettings(DynamoKeywordSettings, frozen=True):
         partitions, tokens = self.partitions or _PARTITIONS, self.tokens or _TOKENS
         layout = Layout(self.replicas, partitions, tokens, self.spread, self.partitioner, by_region)
         return layout if first is None else layout.scaled_to(range(first, first + partitions // tokens))
+
+    def _has_seeds(self, servers: Sequence[NodeId]) -> bool:
+        return self.ask_seeds and len(servers) > _SMALL_RING_SERVERS
 
     def _resolved_for(self, servers: Sequence[NodeId]) -> Self:
         is_small = len(servers) <= _SMALL_RING_SERVERS

@@ -232,5 +232,5 @@ class Swim(Gossip):
             self.suspected_ns.pop(rumour.node, None)
 
     handlers: ClassVar = {**Gossip.handlers, Ping: on_ping, Ack: on_ack, PingRequest: on_ping_request}
-    timers: ClassVar = {"probe": on_probe, "probe_timeout": on_probe_timeout}
+    timers: ClassVar = {**Gossip.timers, "probe": on_probe, "probe_timeout": on_probe_timeout}
     events: ClassVar[tuple[type[Event], ...]] = (HealthChanged, PlaceChanged)
