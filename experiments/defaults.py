@@ -524,6 +524,12 @@ CHANGES: tuple[Change, ...] = (
         False,
         "a program's `plain_logs` is true instead of false, with the same effect",
     ),
+    Change(
+        7,
+        "actors.protocols.dynamo.settings:DynamoKeywordSettings.ask_seeds",
+        False,
+        "`ask_seeds` of `dynamo` is true instead of false: from ten servers on, one that restarts asks the seeds first",
+    ),
 )
 CURRENT = max((change.number for change in CHANGES), default=FIRST)
 
