@@ -9,7 +9,6 @@ and `FailureDetector`.
 """
 
 from collections.abc import Iterator, Sequence
-from operator import itemgetter
 from random import Random
 from typing import Protocol, TypeAlias
 
@@ -27,12 +26,17 @@ LAST_BEAT = 1 << 31  # of a node that has announced its stop
 Beat: TypeAlias = tuple[int, int]
 """A node's starts so far, and its periods since the last."""
 
+NodeBeat: TypeAlias = tuple[NodeId, Beat]
+"""A counter as messages carry it. Nodes store it like that too, so that a message needs no new object for each node."""
+
+_UNHEARD: NodeBeat = (-1, (0, 0))  # below every counter that a node sends
+
 
 class Beats(Message, frozen=True):
     """One of the three messages of an exchange. The first has no counters, so that news need a link in both ways."""
 
     step: int  # 1, 2 or 3
-    beats: tuple[tuple[NodeId, Beat], ...]
+    beats: tuple[NodeBeat, ...]
     rumours: tuple[Rumour, ...]
 
 
@@ -53,7 +57,7 @@ class HeartbeatGossip(msgspec.Struct):
     """The latest counter of each node, and the times at which they came."""
 
     every_ns: int = 0
-    beats: dict[NodeId, Beat] = {}
+    latest: dict[NodeId, NodeBeat] = {}
     arrivals: dict[NodeId, Arrivals] = {}
     checked_ns: int = 0
     lenient_until_ns: int = 0
@@ -67,21 +71,28 @@ class HeartbeatGossip(msgspec.Struct):
         return cls(every_ns, {}, arrivals, now_ns, now_ns + every_ns, list(peers) if is_restart else [])
 
     def beat(self, me: NodeId, starts: int) -> None:
-        self.beats[me] = starts, self.beats.get(me, (starts, 0))[1] + 1
+        _, periods = self._beat_of(me)
+        self.latest[me] = me, (starts, periods + 1)
 
     def note_stop(self, peer: NodeId) -> None:
         """Only a counter from the peer's next start is a sign of life from now on."""
-        self.beats[peer] = self.beats.get(peer, (0, 0))[0], LAST_BEAT
+        starts, _ = self._beat_of(peer)
+        self.latest[peer] = peer, (starts, LAST_BEAT)
 
-    def counters(self) -> tuple[tuple[NodeId, Beat], ...]:
+    def _beat_of(self, node: NodeId) -> Beat:
+        _, beat = self.latest.get(node, _UNHEARD)
+        return beat
+
+    def counters(self) -> tuple[NodeBeat, ...]:
         """All counters, in the order of their nodes."""
-        return tuple(sorted(self.beats.items(), key=itemgetter(0)))
+        return tuple([self.latest[node] for node in sorted(self.latest)])
 
-    def merge(self, beats: tuple[tuple[NodeId, Beat], ...], now_ns: int) -> Iterator[NodeId]:
+    def merge(self, beats: tuple[NodeBeat, ...], now_ns: int) -> Iterator[NodeId]:
         """Adopt the higher counters of peers, and yield those peers."""
-        for peer, beat in beats:
-            if beat > self.beats.get(peer, (0, 0)) and peer in self.arrivals:
-                self.beats[peer] = beat
+        for counter in beats:
+            peer, beat = counter
+            if beat > self.latest.get(peer, _UNHEARD)[1] and peer in self.arrivals:
+                self.latest[peer] = counter
                 self.arrivals[peer].heard(now_ns)
                 yield peer
 

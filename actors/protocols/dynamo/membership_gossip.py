@@ -243,7 +243,8 @@ class Gossip(Actor):
         if not self.spread:
             record = self.records.get(peer)
             return (record,) if record is not None and record.health != ALIVE else ()
-        fresh = sorted(self.spread, key=lambda node: (self.spread[node], node))[:RUMOURS_A_MESSAGE]
+        by_id = sorted(self.spread)  # breaks the ties of the next sort, which is stable
+        fresh = sorted(by_id, key=self.spread.__getitem__)[:RUMOURS_A_MESSAGE]
         for node in fresh:
             self.spread[node] += 1
             if self.spread[node] >= self.spread_limit:

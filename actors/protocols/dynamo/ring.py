@@ -10,6 +10,7 @@ The membership states are on disk: a node that restarts resumes with the rings t
 
 from collections.abc import Sequence
 from functools import lru_cache
+from operator import attrgetter
 from typing import ClassVar, NamedTuple, TypeAlias
 
 import msgspec
@@ -184,7 +185,7 @@ class RingView(PhiDetector):
 
     def all_moved(self) -> list[Rumour]:
         """The records of the nodes that have ever changed their membership state."""
-        return [self.records[node] for node in sorted(self.records) if self.records[node].since]
+        return sorted([record for record in self.records.values() if record.since], key=attrgetter("node"))
 
     def came_back(self) -> None:
         """Called when this node has learned the current ring after an absence; layers above override it."""

@@ -107,6 +107,8 @@ class RingCommands(LostPartitions):
 
     def last_command(self, node: NodeId) -> int:
         """The number of the last command that names a node; -1 if there is none."""
+        if not self.commands:  # the usual case, which needs no generator
+            return -1
         return max((number for number, change in self.commands.items() if node in names_of(change)), default=-1)
 
     def follows_settings(self, place: int) -> bool:
