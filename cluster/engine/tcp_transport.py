@@ -139,10 +139,11 @@ class TcpTransport:
         broken = self._broken.pop(node, {})
         self.close(target=node)
         heap = self._loop.heap
-        kept = [due for due in heap if due[2:4] != (DELIVER, node) or due[4] in (NOBODY, node)]
-        self._loop.dropped += len(heap) - len(kept)
-        heap[:] = kept
-        heapq.heapify(heap)
+        kept = [due for due in heap if due[3] != node or due[2] != DELIVER or due[4] in (NOBODY, node)]
+        if len(kept) < len(heap):
+            self._loop.dropped += len(heap) - len(kept)
+            heap[:] = kept
+            heapq.heapify(heap)
         for source, connection in broken.items():
             self._reopen(source, node, connection)
 

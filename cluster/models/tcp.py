@@ -7,7 +7,6 @@ arrives and when its acknowledgement returns. The sender's logic uses an acknowl
 is acknowledged at once, and the receiver's window has no limit.
 """
 
-from collections import deque
 from collections.abc import Callable
 
 from msgspec.structs import replace
@@ -54,7 +53,7 @@ class TcpConnection(TcpSender):
         self._resolve = resolve
         self._nic = nic
         self._last_due_ns = 0
-        self.held: deque[Segment] = deque()  # unresolved: they, or earlier ones, have not passed the link
+        self.held: list[Segment] = []  # unresolved: they, or earlier ones, have not passed the link
         self._is_established = True
 
     @property
@@ -64,7 +63,7 @@ class TcpConnection(TcpSender):
     def _reset(self) -> None:
         super()._reset()
         self._held_bytes = 0
-        self._acks: deque[tuple[int, Packet]] = deque()  # under way, with their arrival times
+        self._acks: list[tuple[int, Packet]] = []  # under way, with their arrival times
         self._last_overdue = -1  # the last packet whose acknowledgement won't come within the RTO
 
     def send(self, segment: Segment, now_ns: int) -> None:
@@ -85,9 +84,10 @@ class TcpConnection(TcpSender):
 
     def close(self) -> None:
         """Discard the held messages. The next message begins with a handshake."""
-        while self.held:
-            if (segment := self.held.popleft()).is_last:
+        for segment in self.held:
+            if segment.is_last:
                 self._resolve(segment, None)
+        self.held.clear()
         self._reset()
 
     def _is_waiting(self) -> bool:
@@ -104,7 +104,7 @@ class TcpConnection(TcpSender):
     def advance(self, now_ns: int) -> None:
         """Take the acknowledgements that have arrived, handle the timers, and send what that allows."""
         while self._acks and self._acks[0][0] <= now_ns:
-            at_ns, packet = self._acks.popleft()
+            at_ns, packet = self._acks.pop(0)
             self._acknowledge(at_ns, packet)
         if self._is_established and self._last_overdue < 0 and not (self._unsent or self._lost):
             return  # all is sent, and will be acknowledged in time
@@ -133,12 +133,19 @@ class TcpConnection(TcpSender):
         for segment in segments:
             if segment.arrives_ns is None or arrives_ns < segment.arrives_ns:
                 segment.arrives_ns = arrives_ns
-        while self.held and (first_ns := self.held[0].arrives_ns) is not None:
-            segment = self.held.popleft()
+        received = 0
+        for segment in self.held:
+            if (first_ns := segment.arrives_ns) is None:
+                break
+            received += 1
             self._held_bytes -= segment.size_bytes
             self._last_due_ns = first_ns if first_ns > self._last_due_ns else self._last_due_ns
             if segment.is_last:
                 self._resolve(segment, self._last_due_ns)
+            if segment.part is not None:
+                # Its packet stays until the next `send`, which may never come, and must not keep a large message alive.
+                segment.message = segment.part
+        del self.held[:received]
 
 
 def _split(whole: Segment, nic: NicModel | None) -> list[Segment]:

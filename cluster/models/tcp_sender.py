@@ -4,9 +4,9 @@ As in Linux, a lost packet is sent again when a later one is acknowledged, by a 
 after a timeout that doubles each time (RFC 6298). `tcp_window.py` has the congestion window, and `rto.py` the timeouts.
 
 Code that runs for each packet avoids `min` and `max`, which cost several times as much as a comparison in Python 3.11.
+The queues are lists: an empty deque takes 760 bytes, and a cluster has a connection for each pair of servers.
 """
 
-from collections import deque
 from operator import attrgetter
 from typing import Any
 
@@ -56,9 +56,9 @@ class TcpSender:
 
     def _reset(self) -> None:
         self._is_established = False
-        self._unsent: deque[Segment] = deque()
-        self._lost: deque[Segment] = deque()  # to be sent again
-        self._flight: deque[Packet] = deque()
+        self._unsent: list[Segment] = []
+        self._lost: list[Segment] = []  # to be sent again
+        self._flight: list[Packet] = []
         self._timeouts = Timeouts()
         self._window = Window() if self._splits else OpenWindow()
         self._resends_at_once = False
@@ -86,7 +86,7 @@ class TcpSender:
         self._window.on_ack(packet.number)
         in_flight = len(self._flight)
         while self._flight and self._flight[0].number <= packet.number:
-            covered = self._flight.popleft()
+            covered = self._flight.pop(0)
             is_lost = False
             for segment in covered.segments:
                 if segment.arrives_ns is None:
@@ -97,7 +97,7 @@ class TcpSender:
             else:
                 self._window.on_arrived(covered.number, in_flight)
         while self._lost and self._lost[0].arrives_ns is not None:  # a timeout took them for lost
-            self._lost.popleft()
+            del self._lost[0]
         if self._flight:
             rto_at_ns = at_ns + self._timeouts.rto_ns
             if not self._plan_probe(at_ns, rto_at_ns):
@@ -135,7 +135,7 @@ class TcpSender:
         if self._is_established:
             self._window.on_timeout(self._flight[0].number, self._packets)
         unacknowledged = [*self._lost, *(segment for packet in self._flight for segment in packet.segments)]
-        self._lost = deque(sorted({each.number: each for each in unacknowledged}.values(), key=attrgetter("number")))
+        self._lost = sorted({each.number: each for each in unacknowledged}.values(), key=attrgetter("number"))
         self._flight.clear()
         self._fill_window(now_ns)
 
@@ -173,12 +173,13 @@ class TcpSender:
         raise NotImplementedError
 
 
-def _take_packet(waiting: deque[Segment], mss_bytes: int) -> list[Segment]:
+def _take_packet(waiting: list[Segment], mss_bytes: int) -> list[Segment]:
     """Take the first segments that fit into a packet: at least one, if there is any."""
     if not waiting:
         return []
-    segments = [waiting.popleft()]
-    size = segments[0].size_bytes
-    while waiting and (size := size + waiting[0].size_bytes) <= mss_bytes:
-        segments.append(waiting.popleft())
+    count, size = 1, waiting[0].size_bytes
+    while count < len(waiting) and (size := size + waiting[count].size_bytes) <= mss_bytes:
+        count += 1
+    segments = waiting[:count]
+    del waiting[:count]
     return segments
