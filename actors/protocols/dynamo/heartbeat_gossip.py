@@ -61,14 +61,14 @@ class HeartbeatGossip(msgspec.Struct):
     arrivals: dict[NodeId, Arrivals] = {}
     checked_ns: int = 0
     lenient_until_ns: int = 0
-    unconfirmed: list[NodeId] = []  # the peers that have not replied since this node restarted
+    unconfirmed: set[NodeId] = set()  # the peers that have not replied since this node restarted
 
     @classmethod
     def begin(cls, peers: Sequence[NodeId], every_ns: int, now_ns: int, *, is_restart: bool) -> "HeartbeatGossip":
         """At the start of a run the cluster has long been up, so the estimates have reached the period."""
         guess_ns = LONGEST * every_ns if is_restart else every_ns
         arrivals = {peer: Arrivals(now_ns, [guess_ns], LONGEST * every_ns, every_ns) for peer in peers}
-        return cls(every_ns, {}, arrivals, now_ns, now_ns + every_ns, list(peers) if is_restart else [])
+        return cls(every_ns, {}, arrivals, now_ns, now_ns + every_ns, set(peers) if is_restart else set())
 
     def beat(self, me: NodeId, starts: int) -> None:
         _, periods = self._beat_of(me)
@@ -85,13 +85,14 @@ class HeartbeatGossip(msgspec.Struct):
 
     def counters(self) -> tuple[NodeBeat, ...]:
         """All counters, in the order of their nodes."""
-        return tuple([self.latest[node] for node in sorted(self.latest)])
+        return tuple(sorted(self.latest.values()))
 
     def merge(self, beats: tuple[NodeBeat, ...], now_ns: int) -> Iterator[NodeId]:
         """Adopt the higher counters of peers, and yield those peers."""
         for counter in beats:
             peer, beat = counter
-            if beat > self.latest.get(peer, _UNHEARD)[1] and peer in self.arrivals:
+            known = self.latest.get(peer, _UNHEARD)
+            if known is not counter and beat > known[1] and peer in self.arrivals:  # the first test only saves time
                 self.latest[peer] = counter
                 self.arrivals[peer].heard(now_ns)
                 yield peer
@@ -103,7 +104,7 @@ class HeartbeatGossip(msgspec.Struct):
         self.checked_ns = now_ns
         if now_ns < self.lenient_until_ns:
             return []
-        unconfirmed, self.unconfirmed = set(self.unconfirmed), []
+        unconfirmed, self.unconfirmed = self.unconfirmed, set()
         # No mean is below the period, so phi can't pass the threshold in as many periods. That spares most estimates.
         recent_ns = now_ns - threshold * self.every_ns
         return [

@@ -70,7 +70,7 @@ class PhiDetector(Swim):
             now, is_restart = self.node.monotonic_ns(), self.node.incarnation > 0
             self._gossip = HeartbeatGossip.begin(self.others, self.settings.probe_every_ns, now, is_restart=is_restart)
             self._gossip.beat(self.node.id, self.node.incarnation)
-            for peer in self._gossip.unconfirmed:
+            for peer in sorted(self._gossip.unconfirmed):
                 self.node.send(peer, Echo())
             self.begin_periods("gossip")
 
@@ -145,8 +145,7 @@ class PhiDetector(Swim):
         if not echo.is_reply:
             self.node.send(peer, Echo(is_reply=True))
             return
-        if peer in self._gossip.unconfirmed:
-            self._gossip.unconfirmed.remove(peer)
+        self._gossip.unconfirmed.discard(peer)
         self._mark(peer, ALIVE)
 
     handlers: ClassVar = {**Swim.handlers, Heartbeat: on_heartbeat, Beats: _on_beats, Echo: _on_echo}
