@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from splitbrain.actors.message import NodeId
-from splitbrain.benchmarks import load, sim_scale
+from splitbrain.benchmarks import load, rack_restarts, sim_scale
 from splitbrain.benchmarks.alternation import alternate
 from splitbrain.benchmarks.heap_loop import HeapLoop, UnevenLoop
 from splitbrain.cluster.fabric import DiskModel, Setup
@@ -95,7 +95,9 @@ def figures(progress: Callable[[str], None], *, small: bool = False) -> dict[str
             "checked": simulator(raft, CheckedLoop),
         }, progress, small=small)  # fmt: skip
         results |= _raft_figures(rates)
-    return results | sim_scale.node_figures(progress, small=small) | sim_scale.dynamo_figures(progress, small=small)
+    for measure in (sim_scale.node_figures, sim_scale.dynamo_figures, rack_restarts.figures):
+        results |= measure(progress, small=small)
+    return results
 
 
 def _ring_figures(rates: dict[str, Rate]) -> dict[str, float]:

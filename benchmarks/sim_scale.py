@@ -74,7 +74,9 @@ def dynamo_figures(progress: Callable[[str], None], *, small: bool = False) -> d
 
 
 def scale(progress: Callable[[str], None], *, small: bool = False) -> dict[str, float]:
-    """The cost per message by the number of nodes and of heap entries, and the memory and metrics of long runs."""
+    """The cost per message by the number of nodes and of heap entries, and the costs of large and long runs."""
+    from splitbrain.benchmarks import rack_restarts  # imported here: `in_fresh_process` should start lean
+
     results: dict[str, float] = {}
     rounds, sizes, heaps = (1, SIZES[:1], PENDING[:1]) if small else (ROUNDS, SIZES, PENDING)
     gossips = {nodes: partial(in_fresh_process, nodes) for nodes in sizes}
@@ -86,6 +88,7 @@ def scale(progress: Callable[[str], None], *, small: bool = False) -> dict[str, 
     for pending, cost_us in alternate(rings, rounds=rounds, best=min).items():
         results[f"ring_us_message_{pending}_pending"] = cost_us
         progress(f"{pending:>8,} pending  {cost_us:6.2f} us a message  {bar(cost_us / BLOCK_US)}")
+    results |= rack_restarts.scale(progress, small=small)
     shortest_s = (long_runs.SHORTEST_S,)
     results |= long_runs.figures(progress, shortest_s if small else long_runs.LENGTHS_S)
     return results | long_runs.metrics_figures(progress, shortest_s if small else long_runs.QUIET_LENGTHS_S)
