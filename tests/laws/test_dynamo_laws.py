@@ -5,6 +5,7 @@ from functools import partial
 import pytest
 from support.laws.dynamo import under_faults, without_faults
 from support.laws.dynamo_log import with_restarts
+from support.laws.network import LARGE
 
 SAMPLE = range(20)
 
@@ -34,6 +35,14 @@ def test_restarts_reuse_no_dot_and_lose_only_unsynced_writes():
 def test_more_experiments(law, first):
     for seed in range(first, first + 20):
         law(seed)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("law", [under_faults, without_faults])
+@pytest.mark.parametrize("first", range(0, 40, 5))
+def test_clusters_that_have_seeds(law, first):
+    for seed in range(first, first + 5):
+        law(seed, sizes=LARGE)
 
 
 @pytest.mark.long

@@ -21,6 +21,7 @@ from splitbrain.experiments.workloads.siblings import Siblings
 GAPS_MS = (1, 5, 50, 150, 400, 1000, 3000, 11000)
 OUTAGES_MS = (5, 300, 2000, 11000, 14000)
 CALM_S = 12
+SMALL = (2, 3, 4, 4, 5, 6)  # numbers of servers
 
 
 def drawn_lines(rng: Random, names: list[str]) -> list[Line]:
@@ -65,20 +66,24 @@ def split_lines(rng: Random, names: list[str]) -> list[Line]:
     return sorted(lines, key=lambda line: line.at)
 
 
-def drawn_run(seed: int, kind: type[Actor] = Dynamo) -> tuple[list[Line], dict[str, Any], Run]:
+def drawn_run(
+    seed: int, kind: type[Actor] = Dynamo, *, sizes: tuple[int, ...] = SMALL
+) -> tuple[list[Line], dict[str, Any], Run]:
     """A seed's steps and settings, and its run, which ends in a calm."""
-    return _run(seed, stream(seed, "ring storm"), drawn_lines, kind)
+    return _run(seed, stream(seed, "ring storm"), drawn_lines, kind, sizes)
 
 
-def split_run(seed: int, kind: type[Actor] = Dynamo) -> tuple[list[Line], dict[str, Any], Run]:
+def split_run(
+    seed: int, kind: type[Actor] = Dynamo, *, sizes: tuple[int, ...] = SMALL
+) -> tuple[list[Line], dict[str, Any], Run]:
     """`drawn_run` with the steps of `split_lines`."""
-    return _run(seed, stream(seed, "split ring"), split_lines, kind)
+    return _run(seed, stream(seed, "split ring"), split_lines, kind, sizes)
 
 
 def _run(
-    seed: int, rng: Random, draw: Callable[[Random, list[str]], list[Line]], kind: type[Actor]
+    seed: int, rng: Random, draw: Callable[[Random, list[str]], list[Line]], kind: type[Actor], sizes: tuple[int, ...]
 ) -> tuple[list[Line], dict[str, Any], Run]:
-    servers = rng.choice((2, 3, 4, 4, 5, 6))
+    servers = rng.choice(sizes)
     lines = draw(rng, [f"n{number + 1}" for number in range(servers)])
     settings = {
         "servers": servers,

@@ -11,7 +11,7 @@ from statistics import median
 from support.laws.dynamo_log import counted_dots, require_unique, with_restarts
 from support.laws.dynamo_oracle import Oracle
 from support.laws.experiment import draw_clients, require, run, scheduled, search
-from support.laws.network import draw_faults, draw_layout
+from support.laws.network import SMALL, draw_faults, draw_layout
 from support.laws.settings import as_file, draw_settings, time_text
 
 from splitbrain.actors.events.replicas import Held
@@ -24,10 +24,13 @@ JITTER_NS = MS // 4  # by which a median may be below the nominal round trips
 LEAST_SAMPLES = 9  # of a median
 
 
-def draw_experiment(rng, *, has_faults, avoid_silent, rate=30):
+def draw_experiment(rng, *, has_faults, avoid_silent, rate=30, sizes=SMALL):
     """An oracle, and its experiment without a schedule. `avoid_silent=False` takes that correction out."""
-    layout = draw_layout(rng)
-    settings = draw_settings(rng, DynamoSettings, layout, given={"avoid_silent": avoid_silent})
+    layout = draw_layout(rng, sizes)
+    given = {"avoid_silent": avoid_silent, "ask_seeds": True}
+    if sizes != SMALL:
+        given["n"] = rng.choice([2, 3, 3])  # the oracle tries all sets of owners
+    settings = draw_settings(rng, DynamoSettings, layout, given=given)
     clients, routing, retry = draw_clients(rng, layout, client_timeout_ns(settings), rate=rate)
     workload = {"keys": rng.choice([6, 30]) if has_faults else 40, "mix": {"get": "50%", "put": "40%", "delete": "10%"}}
     document = {
@@ -51,13 +54,13 @@ def ring_settled_ns(oracle):
     return oracle.ring_changes * (FAULT_NS + (oracle.leaving + settings.spares) * each_ns)
 
 
-def under_faults(seed, *, avoid_silent=True):
+def under_faults(seed, *, avoid_silent=True, sizes=SMALL):
     """The promised checks pass, users with a quorum are answered, and those without get no write acknowledged.
 
     Returns: how many operations had to be answered, and how many had to fail.
     """
     rng = Random(f"dynamo faults {seed}")
-    oracle, document = draw_experiment(rng, has_faults=True, avoid_silent=avoid_silent)
+    oracle, document = draw_experiment(rng, has_faults=True, avoid_silent=avoid_silent, sizes=sizes)
     settings, timeout_ns = oracle.settings, client_timeout_ns(oracle.settings)
     silent = max(map(oracle.count_silent, oracle.layout.users))
     judged_ns = FAULT_NS + SECOND + silent * timeout_ns  # clients leave a silent server after a timeout
@@ -103,11 +106,11 @@ def first_timeouts(recording, oracle, user):
     return lost
 
 
-def without_faults(seed, *, avoid_silent=True):
+def without_faults(seed, *, avoid_silent=True, sizes=SMALL):
     """The median latency is what the round trips give, at any rate. Returns: how many medians were judged."""
     rng = Random(f"dynamo calm {seed}")
     rate = rng.choice([1, 3, 10, 30, 100])
-    oracle, document = draw_experiment(rng, has_faults=False, avoid_silent=avoid_silent, rate=rate)
+    oracle, document = draw_experiment(rng, has_faults=False, avoid_silent=avoid_silent, rate=rate, sizes=sizes)
     begin_ns = 2 * SECOND + ring_settled_ns(oracle)
     end_ns = begin_ns + 5 * LEAST_SAMPLES * len(oracle.layout.users) * SECOND // rate
     document |= {"duration": time_text(end_ns + SECOND), "check": ["values-written"]}

@@ -9,6 +9,7 @@ from itertools import combinations, product
 
 MS = 1_000_000
 INSIDE_RTT_NS = MS
+SMALL, LARGE = (3, 3, 3, 4, 5, 5, 6, 7), (10, 11, 12)  # numbers of servers
 
 
 @dataclass(frozen=True)
@@ -60,8 +61,8 @@ class Layout:
         }
 
 
-def draw_layout(rng):
-    count = rng.choice([3, 3, 3, 4, 5, 5, 6, 7])
+def draw_layout(rng, sizes=SMALL):
+    count = rng.choice(sizes)
     regions = ["us-east-1", "eu-west-1", "us-west-2", "sa-east-1"][: min(count, rng.choice([1, 2, 3, 3, 3, 4]))]
     homes = sorted(regions + rng.choices(regions, k=count - len(regions)), key=regions.index)
     width_ms = rng.choice([5, 40, 120])
