@@ -144,6 +144,14 @@
   step: ^defaults$
   fact: Settings\.plain_logs$
   why: Colour codes or a banner hid the cause of a crash, and kept `node logs` from matching a line.
+- until: ef2f991
+  step: ^defaults$
+  fact: Settings\.ask_seeds$
+  why: A restarted server exchanged all records with all peers, where Cassandra asks its seeds.
+- until: ef2f991
+  step: ^preview (catalog/(failure-detectors|virtual-nodes)|programs/rings/racks)\.yaml
+  fact: ^digest =
+  why: They have ten or more servers, and each that restarted asked all peers.
 
 # A later release already differed in these, before there was a test. Add none.
 - until: d2d33dd
