@@ -133,7 +133,7 @@ def once_for_each_version(examine: Callable[[Path], T]) -> Callable[[Path], T]:
     return examined
 
 
-_of_stored_file = once_for_each_version(_of_file)
+of_stored_file = once_for_each_version(_of_file)
 
 
 def verify(folder: Path, name: str) -> bool:
@@ -141,7 +141,7 @@ def verify(folder: Path, name: str) -> bool:
     checksums = load(folder)
     if checksums is None or name not in checksums.files:
         return False
-    _compare(folder / name, checksums.files[name])
+    compare(folder / name, checksums.files[name])
     return True
 
 
@@ -151,17 +151,18 @@ def verify_folder(folder: Path, name: str) -> None:
     listed = {} if checksums is None else checksums.files
     expected = {folder / file: digest for file, digest in listed.items() if Path(file).parent == Path(name)}
     for path, digest in expected.items():
-        _compare(path, digest)
+        compare(path, digest)
     suffixes = {path.suffix for path in expected}
     for path in sorted((folder / name).glob("[!.]*")):
         if path.suffix in suffixes and path not in expected:
             raise DamagedRun(path, f"it is not among the files in {CHECKSUMS}")
 
 
-def _compare(path: Path, digest: str) -> None:
+def compare(path: Path, digest: str) -> None:
+    """Compare a file with its checksum. Raises DamagedRun, StoreError."""
     if not path.is_file():
         raise DamagedRun(path, MISSING)
-    if _of_stored_file(path) != digest:
+    if of_stored_file(path) != digest:
         raise DamagedRun(path, DIFFERS)
 
 

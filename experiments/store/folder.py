@@ -6,6 +6,7 @@ import re
 import secrets
 import shutil
 import time
+from collections.abc import Mapping
 from contextlib import ExitStack, suppress
 from pathlib import Path
 from types import TracebackType
@@ -72,18 +73,22 @@ class OpenRun:
         if os.getpid() == self._process:  # a forked process may have closed the descriptor
             write_progress(self._lock, RunProgress(now_ns))
 
-    def finish(self, summary: Summary) -> None:
-        """Write how the run ended, and the checksums of its files. Once `summary.json` exists, the run is over."""
+    def finish(self, summary: Summary, known: Mapping[str, str] | None = None) -> None:
+        """Write how the run ended, and the checksums of its files. Once `summary.json` exists, the run is over.
+
+        Args:
+            known: by name, the checksums of files that need not be read for them.
+        """
         from splitbrain.experiments.store.tables import written  # lazy: reading summaries needs no tables
 
         write_atomically(self.path / VERDICTS, _json(summary.verdicts))
         self._keep_late_modules()
-        first, data = self._first, _json(summary)
+        first, data, known = self._first, _json(summary), dict(known or {})
         removed = (JOURNALS,) if written(self.path) else ()  # `drop_journals` will delete them
-        later = checksums.of_files(self.path, without=(*CHANGING, *removed, *first.files)) if first else {}
+        later = checksums.of_files(self.path, without=(*CHANGING, *removed, *first.files, *known)) if first else {}
         write_atomically(self.path / SUMMARY, data)
         if first:
-            files = first.files | later | {SUMMARY: checksums.sha256(data)}
+            files = first.files | known | later | {SUMMARY: checksums.sha256(data)}
             write_atomically(self.path / CHECKSUMS, Checksums(first.identity, files).encoded())
 
     def _keep_late_modules(self) -> None:
@@ -177,8 +182,8 @@ def create(
         with ExitStack() as on_error:
             draft = on_error.enter_context(OpenRun(hidden, origin, lock, first))
             if copy_of is not None:
-                _copy_tables(copy_of.path, hidden)
-                draft.finish(summary_of_copy(copy_of, plan, origin, path))
+                copied = _copy_tables(copy_of.path, hidden)
+                draft.finish(summary_of_copy(copy_of, plan, origin, path), copied)
             hidden.rename(path)
             on_error.pop_all()
     except OSError as error:
@@ -194,15 +199,22 @@ def summary_of_copy(run: StoredRun, plan: Plan, origin: Origin, path: Path) -> S
     return msgspec.structs.replace(run.summary, run=origin.run, dir=str(path), params=plan.params)
 
 
-def _copy_tables(source: Path, folder: Path) -> None:
-    """Copy a run's tables. With links, damage to one run would reach the other. Raises OSError, StoreError."""
+def _copy_tables(source: Path, folder: Path) -> dict[str, str]:
+    """Copy a run's tables, and return their checksums. Raises OSError, StoreError.
+
+    With links, damage to one run would reach the other.
+    """
     from splitbrain.experiments.store.tables import EVENTS, HISTORY, METRICS  # lazy: reading summaries needs no tables
 
+    listed, copied = checksums.load(source), {}
     for name in (EVENTS, HISTORY, METRICS, *[EVIDENCE] * (source / EVIDENCE).exists()):
-        if not checksums.verify(source, name):
+        if listed is None or name not in listed.files:
             raise DamagedRun(source / name, "it has no checksum")
+        checksums.compare(source / name, listed.files[name])
+        copied[name] = listed.files[name]
         with draft_of(folder / name) as draft, draft.open("wb") as copy, (source / name).open("rb") as table:
             shutil.copyfileobj(table, copy)
+    return copied
 
 
 def _fill(folder: Path, plan: Plan, origin: Origin, source: bytes | None) -> tuple[int, Checksums]:
@@ -244,6 +256,12 @@ def open_run(path: Path) -> StoredRun:
     except (msgspec.DecodeError, LookupError, TypeError, ValueError) as error:
         raise StoreError(f"{path} is damaged, or no run folder that this splitbrain can read: {error}") from error
     return StoredRun(path=path, plan=plan, origin=origin, state=_state(summary, is_locked=is_locked), summary=summary)
+
+
+def origin_of(path: Path) -> Origin:
+    """A run's origin, which is faster than opening the run. Raises StoreError."""
+    plan = checksums.read(path, PLAN, checksums.load(path))
+    return decoded(path, PLAN, plan or b"", _PlanFile).origin
 
 
 def trusted(run: StoredRun) -> StoredRun:
