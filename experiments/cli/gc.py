@@ -7,6 +7,7 @@ from rich.console import Console
 
 from splitbrain.experiments.cli.output import NOT_OK, OK, Answer, answering, plain_table, store_option
 from splitbrain.experiments.cli.whole_number import WholeNumber
+from splitbrain.experiments.store.cache_files import remove_files
 from splitbrain.experiments.store.errors import StoreError
 from splitbrain.experiments.store.index import entries
 from splitbrain.experiments.store.removal import prepare_removal, remove, size_text, unneeded
@@ -27,7 +28,7 @@ SHOWN = 30
 def gc(older_than: str | None, keep: int | None, *, yes: bool, store: Path) -> Answer:
     """Remove runs that were cut off, failed or interrupted, and leftovers of killed processes; show them first.
 
-    Runs with a tag or a note stay, and those in progress.
+    Runs with a tag or a note stay, and those in progress. Cached results that no remaining run can use go too.
 
     \b
     splitbrain gc
@@ -40,7 +41,10 @@ def gc(older_than: str | None, keep: int | None, *, yes: bool, store: Path) -> A
         prepare_removal(store, [candidate.path for candidate in candidates])
     for candidate in candidates if yes else ():
         try:
-            remove(candidate.path)
+            if candidate.cached:
+                remove_files(candidate.cached)
+            else:
+                remove(candidate.path)
             removed.append(candidate)
         except StoreError as error:  # another process has begun to use it, or its files are another user's
             errors.append(str(error))

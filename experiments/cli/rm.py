@@ -12,9 +12,10 @@ from splitbrain.experiments.cli.output import Answer, answering, store_option
 from splitbrain.experiments.folding import print_to_stderr
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.store.cache_files import remove_files
 from splitbrain.experiments.store.index import Entry, entry_of
 from splitbrain.experiments.store.naming import find_entries
-from splitbrain.experiments.store.removal import prepare_removal, remove, size_bytes, size_text
+from splitbrain.experiments.store.removal import prepare_removal, remove, results_lost_with, size_bytes, size_text
 
 SHOWN = 10
 
@@ -39,15 +40,18 @@ def rm(names: Sequence[str], *, yes: bool, dry_run: bool, store: Path) -> Answer
     if running:
         raise BadRequest(f"{', '.join(running)}: in progress, so nothing is removed; end it first")
     ids = [run.run or run.folder for run in by_path.values()]
-    size = size_text(sum(map(size_bytes, by_path)))
+    stores = {path.parent for path in by_path}  # a named folder may be in another store
+    cached = [file for parent in stores for file in results_lost_with(parent, by_path)]
+    size = size_text(sum(map(size_bytes, by_path)) + sum(file.size_bytes for file in cached))
     summary = f"{counted(len(by_path), 'run')}, {size}"
     if not dry_run and not yes:
         _confirm(list(by_path.values()), summary)
     if not dry_run:
-        for parent in {path.parent for path in by_path}:  # a named folder may be in another store
+        for parent in stores:
             prepare_removal(parent, by_path)
         for path in by_path:
             remove(path)
+        remove_files(cached)
 
     def view(out: Console) -> None:
         for run in by_path.values():

@@ -15,6 +15,7 @@ from splitbrain.experiments.cli.whole_number import WholeNumber
 from splitbrain.experiments.short_path import near
 from splitbrain.experiments.spec import InvalidFile
 from splitbrain.experiments.store import StoreError
+from splitbrain.experiments.store.cache_files import code_hash
 from splitbrain.experiments.ui.debug import sessions_of
 from splitbrain.experiments.ui.server import PORT, Server
 
@@ -44,6 +45,7 @@ def ui(target: str | None, *, trust: bool, port: int | None, no_open: bool, stor
     splitbrain ui --no-open --port 0
     """
     interrupt_on_signals()
+    code_hash()  # now, since an upgrade while it serves must not put this code's results under the new code's keys
     try:
         with redirect_stdout(sys.stderr):  # what a user's file prints must not precede the document
             path = None if target is None else _checked_path(target, store)

@@ -1,6 +1,6 @@
 """The entry point of comparisons: builds a `Comparison` from sides of runs."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 
 from msgspec.structs import replace
 
@@ -8,9 +8,10 @@ from splitbrain.experiments.compare.clients import client_warnings
 from splitbrain.experiments.compare.comparison import Comparison, Side
 from splitbrain.experiments.compare.gaps import gaps_by_side, unequal_faults
 from splitbrain.experiments.compare.harm_tables import harm_tables
+from splitbrain.experiments.compare.kept_tests import Tests, remembered_tests, tests_in, with_tests
 from splitbrain.experiments.compare.notes import limits_of, notes_on_means
 from splitbrain.experiments.compare.parameters import differences
-from splitbrain.experiments.compare.parts import Scope, parts_of
+from splitbrain.experiments.compare.parts import Scope, tested_parts, untested_parts
 from splitbrain.experiments.compare.points import split_by_point
 from splitbrain.experiments.compare.released_titles import released_titles
 from splitbrain.experiments.compare.rows import is_identical, metric_names
@@ -85,18 +86,16 @@ def compare_sides(
 
     points = {} if pooled else _points(checked[0].runs, matched, is_table=bool(survival))
     points |= worst_places(checked, survival)
-    skipped = {point for point in points if survival and not with_identical and _has_same_users(points[point])}
+    skipped = [point for point in points if survival and not with_identical and _has_same_users(points[point])]
     judged = points or {"": matched}
-    to_read = () if metrics else _runs_of(judged[point] for point in judged if point not in skipped)
-    tables, unread = tables_of(to_read, classified_table)
     shown = shown_metrics(runs, metrics, every=every, labelled=labelled)
     voting = shown if every or labelled else judged_metrics(runs)
-    scope = Scope(shown, not metrics, with_shift, brief, voting, tables, {})
-    (whole,) = parts_of(titled, {"": matched}, scope._replace(with_groups=scope.with_groups and not points))
-    parts = list(parts_of(titled, points, scope._replace(is_table=bool(survival), skipped=skipped)))
+    titles_by_letter = {side.letter: side.title for side in titled}
+    scope = Scope(titles_by_letter, shown, not metrics, with_shift, brief, voting, {}, {}, bool(survival), skipped)
+    in_cells = runs_in_shared_cells(survival)
+    whole, parts = _tested(checked, matched, points, scope, in_cells=in_cells)
 
     harms = () if metrics else tuple(harm_tables(checked, parts or [whole], survival, skipped=skipped))
-    in_cells = runs_in_shared_cells(survival)
     faults = () if metrics else tuple(faults_among(metric_names(runs)))
     ran = {side.title: [(run.plan, run.summary) for run in of_side if run.summary] for side, of_side in checked}
     return replace(
@@ -112,18 +111,9 @@ def compare_sides(
         notes=(
             *(unequal_faults(judged) if survival else ()),
             *release_notes,
-            *unread,
+            *whole.notes,
             *limits_of(checked, matched, in_cells),
             *notes_on_means(points.values() or [matched]),
-        ),
-        gaps=gaps_by_side(
-            checked,
-            matched,
-            judged,
-            parts=parts or [whole],
-            tables=tables,
-            in_cells=in_cells,
-            metrics=shown if metrics else (),
         ),
         warnings=tuple(client_warnings(checked, differs)),
         faults=faults,
@@ -131,6 +121,38 @@ def compare_sides(
         what_ran=tuple(what_sides_ran(ran)),
         points=tuple(replace(part, faults=faults) for part in parts),
     )
+
+
+def _tested(
+    sides: Sequence[ComparableSide],
+    matched: Mapping[str, Matched],
+    points: Mapping[str, Mapping[str, Matched]],
+    scope: Scope,
+    *,
+    in_cells: Collection[str],
+) -> tuple[Comparison, list[Comparison]]:
+    """The whole comparison with its gaps, and its points. Their tests come from the store's cache if it has them."""
+    titled, judged = [entry.side for entry in sides], points or {"": matched}
+    whole_scope = scope._replace(with_groups=scope.with_groups and not points, is_table=False, skipped=())
+    (whole,) = untested_parts(titled, {"": matched}, with_groups=whole_scope.with_groups)
+    parts = untested_parts(titled, points, with_groups=scope.with_groups)
+
+    def test() -> Tests:
+        to_read = _runs_of(judged[point] for point in judged if point not in scope.skipped) if scope.with_groups else ()
+        tables, unread = tables_of(to_read, classified_table)
+        percentiles: dict[str, dict[int, float]] = {}
+        (of_whole,) = tested_parts([whole], {"": matched}, whole_scope._replace(tables=tables, percentiles=percentiles))
+        of_points = list(tested_parts(parts, points, scope._replace(tables=tables, percentiles=percentiles)))
+        metrics = () if scope.with_groups else scope.shown
+        gaps = gaps_by_side(
+            sides, matched, judged, parts=of_points or [of_whole], tables=tables, in_cells=in_cells, metrics=metrics
+        )
+        return Tests(tests_in(of_whole), tuple(map(tests_in, of_points)), gaps, tuple(unread))
+
+    are_in_cells = [run.origin.run in in_cells for side in sides for run in side.runs]
+    tests = remembered_tests(sides, [{"": matched}, points], (scope, are_in_cells), test)
+    tested_whole = replace(with_tests(whole, tests.whole), gaps=tests.gaps, notes=tests.unread)
+    return tested_whole, list(map(with_tests, parts, tests.points))
 
 
 def _measured_alike(sides: Sequence[ComparableSide]) -> tuple[list[ComparableSide], list[str]]:

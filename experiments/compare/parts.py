@@ -43,6 +43,7 @@ _Row = TypeVar("_Row", MetricRow, JudgedRow, ShiftRow)
 class Scope(NamedTuple):
     """What is compared."""
 
+    titles: Mapping[str, str]  # of the sides, by letter
     shown: Sequence[str]
     with_groups: bool
     with_shift: bool
@@ -61,10 +62,25 @@ class Scope(NamedTuple):
         return parts is None or parts.function is None
 
 
-def parts_of(sides: Sequence[Side], points: Mapping[str, Mapping[str, Matched]], scope: Scope) -> Iterator[Comparison]:
-    """A comparison for each point. Their tests are corrected together, so that more points raise no more alarms."""
+def untested_parts(
+    sides: Sequence[Side], points: Mapping[str, Mapping[str, Matched]], *, with_groups: bool
+) -> list[Comparison]:
+    """A comparison for each point, with its runs and their harms."""
+    plans = (run.plan for matched in points.values() for pair in matched.values() for run in pair.a)
+    short = short_names(plans) | scenario_titles(points)
+    parts = []
+    for point, matched in points.items():
+        part = replace(_untested_part(sides, matched), point=point, short_point=short.get(point, ""))
+        parts.append(replace(part, matched=matched) if with_groups else part)
+    return parts
+
+
+def tested_parts(
+    parts: Sequence[Comparison], points: Mapping[str, Mapping[str, Matched]], scope: Scope
+) -> Iterator[Comparison]:
+    """The `untested_parts` with their tests. These are corrected together, so that more points raise no more alarms."""
     pairs = {_key(letter, point): runs for point, matched in points.items() for letter, runs in matched.items()}
-    titles = {_key(side.letter, point): side.title for side in sides for point in ("", *points)}
+    titles = {_key(letter, point): title for letter, title in scope.titles.items() for point in ("", *points)}
     verdict_tests = sum(row.p is not None for row in matched_rows(pairs))
     rows = metric_rows(pairs, shown=scope.shown, other_tests=verdict_tests, titles=titles, is_needed=scope.is_needed)
     metric_tests = sum(row.shown and row.p is not None for row in rows)
@@ -76,13 +92,10 @@ def parts_of(sides: Sequence[Side], points: Mapping[str, Mapping[str, Matched]],
     rows_of: dict[str, list[MetricRow]] = {point: [] for point in points}
     for row in rows:
         rows_of[point_of[row.of]].append(row)
-    short = short_names(run.plan for matched in pairs.values() for run in matched.a) | scenario_titles(points)
-    for point, matched in points.items():
+    for untested, (point, matched) in zip(parts, points.items(), strict=True):
         letters = {_key(letter, point): letter for letter in matched}
         part = replace(
-            _untested_part(sides, matched),
-            point=point,
-            short_point=short.get(point, ""),
+            untested,
             judged=_of_sides(judged, letters),
             metrics=_of_sides(rows_of[point], letters),
             shift=_of_sides(shift, letters),
@@ -123,7 +136,6 @@ def _with_users(part: Comparison, matched: Mapping[str, Matched], scope: Scope, 
     part = replace(
         part,
         outages={letter: outage for letter, runs in sides.items() if (outage := outage_of(runs))},
-        matched=matched,
         labelled=() if scope.brief else tuple(labelled_rows(matched)),
         named=tuple(scope.shown),
     )

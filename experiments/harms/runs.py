@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
-from functools import cache, lru_cache
+from functools import cache, lru_cache, partial
 from pathlib import Path
 from typing import TYPE_CHECKING, TypeAlias
 
@@ -21,6 +21,7 @@ from splitbrain.experiments.store.harms import VERSION, Impact
 if TYPE_CHECKING:  # the search imports numpy, which showing a summary does not need
     from splitbrain.experiments.checkers.verdict import Verdict
     from splitbrain.experiments.harms.evidence import Evidence
+    from splitbrain.experiments.harms.impact import Calm
     from splitbrain.experiments.recording import Recording
 
 Run: TypeAlias = tuple[Plan, Summary]
@@ -50,11 +51,17 @@ def with_harms(run: StoredRun) -> StoredRun:
         return run
     if run.summary.impact and run.summary.impact.version >= VERSION:
         return replace(run, summary=with_doubles(run.summary))  # they need no history, so they have no version
-    if (evidence := stored_evidence(run.path)) is None:
-        return run
-    from splitbrain.experiments.harms.impact import impact_of
+    from splitbrain.experiments.store.derived import remembered  # lazy: only old runs need it
 
-    return replace(run, summary=with_checks_and_doubles(replace(run.summary, impact=impact_of(evidence))))
+    def measure() -> Impact | None:
+        from splitbrain.experiments.harms.impact import impact_of
+
+        evidence = stored_evidence(run.path)
+        return impact_of(evidence) if evidence else None
+
+    if (impact := remembered([run.path], "harms", Impact | None, measure)) is None:
+        return run
+    return replace(run, summary=with_checks_and_doubles(replace(run.summary, impact=impact)))
 
 
 def against_calm(runs: Iterable[Run]) -> list[Run]:
@@ -66,20 +73,30 @@ def against_calm(runs: Iterable[Run]) -> list[Run]:
     calm = {_design(plan): run for plan, run in reversed(runs) if _is_calm(plan) and run.state == "complete"}
     if not any(_design(plan) in calm for plan, _ in runs if not _is_calm(plan)):
         return runs
-    from splitbrain.experiments.harms.impact import Calm, calm_of, impact_of
+    from splitbrain.experiments.store.derived import remembered  # lazy: a single run has no calm one
 
     @cache
-    def usual(design: tuple[str, str, str, int]) -> Calm | None:
-        evidence = stored_evidence(Path(calm[design].dir)) if design in calm else None
+    def usual(calm_folder: Path) -> Calm | None:
+        from splitbrain.experiments.harms.impact import calm_of
+
+        evidence = stored_evidence(calm_folder)
         return calm_of(evidence) if evidence else None
 
+    def measure(folder: Path, calm_folder: Path) -> Impact | None:
+        from splitbrain.experiments.harms.impact import impact_of
+
+        if usual(calm_folder) is None or (evidence := stored_evidence(folder)) is None:
+            return None
+        return impact_of(evidence, usual(calm_folder))
+
     def measured(plan: Plan, summary: Summary) -> Summary:
-        design = _design(plan)
-        if _is_calm(plan) or (summary.impact and summary.impact.is_against_calm) or not usual(design):
+        if _is_calm(plan) or (summary.impact and summary.impact.is_against_calm):
             return summary
-        if (evidence := stored_evidence(Path(summary.dir))) is None:
+        if (calm_run := calm.get(_design(plan))) is None:
             return summary
-        return with_checks_and_doubles(replace(summary, impact=impact_of(evidence, usual(design))), calm[design])
+        folders = Path(summary.dir), Path(calm_run.dir)
+        impact = remembered(folders, "harms against the calm run", Impact | None, partial(measure, *folders))
+        return with_checks_and_doubles(replace(summary, impact=impact), calm_run) if impact else summary
 
     return [(plan, measured(plan, summary)) for plan, summary in runs]
 
@@ -115,6 +132,12 @@ def stored_evidence(folder: Path) -> Evidence | None:
 @lru_cache(maxsize=512)
 def _evidence_from_record(folder: Path, _changed_ns: int) -> bytes | None:
     """It is kept, compressed, until the folder changes: a view needs each run's evidence several times."""
+    from splitbrain.experiments.store.derived import remembered
+
+    return remembered([folder], "evidence", bytes | None, partial(_packed_record, folder))
+
+
+def _packed_record(folder: Path) -> bytes | None:
     from splitbrain.experiments.harms.evidence import evidence_of
     from splitbrain.experiments.harms.evidence_file import packed
     from splitbrain.experiments.store.recorded import recording_of

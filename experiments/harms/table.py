@@ -133,6 +133,11 @@ class HarmTable(NamedTuple):
         return "No write was lost." if self.has_all_writes else ""
 
 
+def plain_row(title: str, texts: Iterable[str]) -> HarmRow:
+    """A row that a view adds, with a text for each design."""
+    return HarmRow((title,), tuple(HarmCell(None, (Statement(text, "fine"),)) for text in texts))
+
+
 def untested_count(*tables: HarmTable) -> str:
     """What a headline adds, such as `, 2 cells not tested`; empty if all were.
 

@@ -5,7 +5,7 @@ import os
 import re
 import shutil
 import time
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence, Set
 from contextlib import contextmanager
 from pathlib import Path
 from typing import NamedTuple
@@ -13,6 +13,7 @@ from typing import NamedTuple
 from splitbrain.cluster.store_folders import GROUPS, INPUTS
 from splitbrain.cluster.whole_files import DRAFTS
 from splitbrain.experiments.store.activity import PREFIX
+from splitbrain.experiments.store.cache_files import CACHE, CacheFile, cache_files, code_hash, content_name, content_of
 from splitbrain.experiments.store.errors import StoreError
 from splitbrain.experiments.store.groups import ID, mark_finished
 from splitbrain.experiments.store.index import INDEX, LOCK, Entry, entries, locked
@@ -28,12 +29,14 @@ class Unneeded(NamedTuple):
     why: str
     run: str = ""  # its id, if it is a run
     size_bytes: int = 0
+    cached: tuple[CacheFile, ...] = ()  # if it is the cache: the files to remove from it
 
 
 def unneeded(
     store: Path, known: Sequence[Entry], *, older_than_ns: int | None = None, keep: int | None = None
 ) -> list[Unneeded]:
-    """What `gc` removes: runs that were cut off, failed or interrupted, and drafts left by killed processes.
+    """What `gc` removes: runs that were cut off, failed or interrupted, drafts left by killed processes, and the
+    cached results that no remaining run can use.
 
     Runs with a tag or a note, and those in progress, are always kept.
 
@@ -56,7 +59,31 @@ def unneeded(
         if why and not entry.tags and not entry.note:
             path = store / entry.folder
             garbage.append(Unneeded(path, why, entry.run, size_bytes(path)))
+    removed = {candidate.path.name for candidate in garbage}
+    if files := _unusable_results(store, _content_names(entry for entry in known if entry.folder not in removed)):
+        why = "cached results of removed runs or other versions"
+        garbage.append(Unneeded(store / CACHE, why, size_bytes=sum(file.size_bytes for file in files), cached=files))
     return garbage
+
+
+def _unusable_results(store: Path, remaining: Set[str]) -> tuple[CacheFile, ...]:
+    unusable = []
+    for file in cache_files(store):
+        cached = content_of(file.path)
+        if cached is None or cached.code != code_hash() or not cached.runs <= remaining:
+            unusable.append(file)
+    return tuple(unusable)
+
+
+def results_lost_with(store: Path, paths: Collection[Path]) -> list[CacheFile]:
+    """The cached results that follow from some runs, unless a copy of each remains. Raises StoreError."""
+    folders, stored = {path.name for path in paths}, entries(store)
+    lost = _content_names(stored) - _content_names(entry for entry in stored if entry.folder not in folders)
+    return [file for file in cache_files(store) if (cached := content_of(file.path)) and cached.runs & lost]
+
+
+def _content_names(runs: Iterable[Entry]) -> set[str]:
+    return {content_name(entry.run, entry.digest) for entry in runs}
 
 
 def _leftovers(store: Path, known: Sequence[Entry]) -> Iterator[Unneeded]:

@@ -1,0 +1,87 @@
+"""The tests of a comparison as the store's cache keeps them: figures and words, without a run's id or path."""
+
+from collections.abc import Callable, Mapping, Sequence
+from typing import TypeAlias
+
+import msgspec
+from msgspec.structs import asdict, replace
+
+from splitbrain.experiments.compare.anomalies import Anomaly
+from splitbrain.experiments.compare.comparison import AnomalyRow, Comparison, JudgedRow, MetricRow, Outage, ShiftRow
+from splitbrain.experiments.compare.measures import MEASURES
+from splitbrain.experiments.compare.sides import ComparableSide, Matched
+from splitbrain.experiments.compare.user_changes import Section, Undecided, UserRow
+from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.store.derived import remembered_of_runs
+
+_Section: TypeAlias = tuple[str, str, str, float, bool, bool, tuple[UserRow, ...], str]  # with the name of its measure
+_MEASURES = {measure.name: measure for measure in MEASURES}
+
+
+class PartTests(msgspec.Struct, frozen=True, kw_only=True):
+    """The fields of a `Comparison` that `tested_parts` fills."""
+
+    judged: tuple[JudgedRow, ...]
+    metrics: tuple[MetricRow, ...]
+    anomalies: tuple[tuple[Anomaly, MetricRow], ...]
+    shift: tuple[ShiftRow, ...]
+    groups: tuple[MetricRow, ...]
+    labelled: tuple[MetricRow, ...]
+    cells: tuple[MetricRow, ...]
+    outages: dict[str, Outage]
+    named: tuple[str, ...]
+    due_to_lag: frozenset[str]
+    undecided: dict[str, Undecided]
+    users: tuple[_Section, ...]
+    failovers: tuple[_Section, ...]
+
+
+class Tests(msgspec.Struct, frozen=True):
+    """All of a comparison that takes statistics, or the runs' requests."""
+
+    whole: PartTests
+    points: tuple[PartTests, ...]
+    gaps: dict[str, tuple[str, ...]]  # as in `Comparison`
+    unread: tuple[str, ...]  # notes on the runs whose requests can't be read
+
+
+def tests_in(part: Comparison) -> PartTests:
+    fields = {name: getattr(part, name) for name in PartTests.__struct_fields__}
+    for name in ("users", "failovers"):
+        fields[name] = tuple((section.measure.name, *section[1:]) for section in fields[name])
+    return PartTests(**fields)
+
+
+def with_tests(part: Comparison, tests: PartTests) -> Comparison:
+    fields = asdict(tests)
+    fields["anomalies"] = tuple(map(AnomalyRow._make, tests.anomalies))
+    for name in ("users", "failovers"):
+        fields[name] = tuple(Section(_MEASURES[measure], *others) for measure, *others in fields[name])
+    return replace(part, **fields)
+
+
+def remembered_tests(
+    sides: Sequence[ComparableSide],
+    pairings: Sequence[Mapping[str, Mapping[str, Matched]]],
+    options: object,
+    compute: Callable[[], Tests],
+) -> Tests:
+    """The result of `compute`, which must depend only on the other arguments.
+
+    Args:
+        pairings: each has, by point and letter, the runs that are tested against each other.
+    """
+    runs = [run for side in sides for run in side.runs]
+    positions = {run.path: position for position, run in enumerate(runs)}
+
+    def placed(of_runs: Sequence[StoredRun]) -> list[int]:
+        return [positions[run.path] for run in of_runs]
+
+    pairs = []
+    for index, points in enumerate(pairings):
+        for point, matched in points.items():
+            for letter, pair in matched.items():
+                pairs.append((index, point, letter, placed(pair.a), placed(pair.b), *pair[2:]))
+    titled = [(side.letter, side.title, placed(of_side)) for side, of_side in sides]
+    inputs = ("tests", titled, pairs, options)
+    return remembered_of_runs(runs, inputs, Tests, compute, is_lasting=lambda tests: not tests.unread)
