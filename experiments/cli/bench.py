@@ -31,7 +31,7 @@ from splitbrain.experiments.store.origin import machine
     "--baseline",
     metavar="FOLDER",
     type=click.Path(path_type=Path),
-    help="instructions: also count those of the version in this folder, such as a built checkout of a release.",
+    help="commands, instructions: also measure the version in this folder, such as a built checkout of a release.",
 )
 @answering
 def bench(
@@ -69,8 +69,8 @@ def bench(
         raise BadRequest("--runs and --budget both set a limit; give only one of them")
     if held_out and name != "blind":
         raise BadRequest(f"--held-out goes with bench blind, not with bench {name}")
-    if baseline is not None and name != "instructions":
-        raise BadRequest(f"--baseline goes with bench instructions, not with bench {name}")
+    if baseline is not None and name not in ("commands", "instructions"):
+        raise BadRequest(f"--baseline goes with bench commands and bench instructions, not with bench {name}")
     module, _, function = (SCALES if scale else BENCHES)[name].partition(":")
     options: dict[str, Any] = {"peers": True} if peers else {**hunt_options}
     if budget is not None:

@@ -12,8 +12,7 @@ from splitbrain.experiments.compare.measures import ANSWERED, LARGE, LATENCIES
 from splitbrain.experiments.compare.outcome import verdicts_of
 from splitbrain.experiments.compare.sentences import NO_VALUE, halves
 from splitbrain.experiments.compare.words import change, has_numbers_of
-from splitbrain.experiments.harms.statements import Statement
-from splitbrain.experiments.harms.table import HarmCell, HarmRow, HarmTable
+from splitbrain.experiments.harms.table import HarmRow, HarmTable, plain_row
 from splitbrain.experiments.overview.margins import with_margin
 from splitbrain.experiments.overview.readings import ELECTIONS, STALE, USUAL
 from splitbrain.experiments.plan import Plan
@@ -48,14 +47,13 @@ def shown_tables(
     return tables
 
 
-def with_numbers(table: HarmTable, comparison: Comparison) -> HarmTable:
-    """A group's own table of two designs, with the usual numbers and the sentence's figures before its further rows."""
-    shown = SidesTable("", ("a", "b"), (), table)
+def number_rows(comparison: Comparison) -> HarmTable:
+    """The usual numbers of two designs and their sentence's figures, as `more` and `beside_captions` of a table."""
+    shown = SidesTable("", ("a", "b"), (), HarmTable((), HarmRow((), ()), ()))
     numbers = dict(_numbers(comparison, shown, comparison.parts, with_named=False))
-    longer = _with_rows(comparison, shown, numbers, _reasons(comparison, None, comparison.parts))
-    assert longer is not None  # since `shown` has a table
-    titles = {row.title for row in longer.more}
-    return longer._replace(more=(*longer.more, *(row for row in table.more if row.title not in titles)))
+    table = _with_rows(comparison, shown, numbers, _reasons(comparison, None, comparison.parts))
+    assert table is not None  # since `shown` has one
+    return table
 
 
 def _without_cells(comparison: Comparison) -> Iterator[SidesTable]:
@@ -166,6 +164,5 @@ def _plans(comparison: Comparison) -> Iterator[Plan]:
 def _rows(texts: _Rows, letters: Sequence[str]) -> tuple[HarmRow, ...]:
     rows = []
     for title, by_letter in texts.items():
-        cells = (HarmCell(None, (Statement(by_letter.get(letter, NO_VALUE), "fine"),)) for letter in letters)
-        rows.append(HarmRow((title,), tuple(cells)))
+        rows.append(plain_row(title, (by_letter.get(letter, NO_VALUE) for letter in letters)))
     return tuple(rows)

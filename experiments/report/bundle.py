@@ -16,11 +16,12 @@ from splitbrain.experiments.report.first_screen import example_of
 from splitbrain.experiments.report.markup import Markup
 from splitbrain.experiments.report.page import Page
 from splitbrain.experiments.report.run_page import run_page
-from splitbrain.experiments.report.scene import scene_of, scene_with
+from splitbrain.experiments.report.scene import scene_of, scene_with, with_picture
 from splitbrain.experiments.report.served import users_of
 from splitbrain.experiments.report.survival_page import survival_page
 from splitbrain.experiments.report.tally import check_tallies, has_failed_check
 from splitbrain.experiments.store import StoredRun, StoreError, open_run
+from splitbrain.experiments.store.derived import remembered
 from splitbrain.experiments.store.errors import DamagedRun
 from splitbrain.experiments.store.source import opened
 
@@ -67,8 +68,14 @@ def with_runs(
 
 def stored_scene(folder: Path) -> dict[str, Any]:
     """`scene_of` the run in a folder, without its strips. Raises StoreError."""
-    with opened(run := open_run(folder)) as source:
-        return scene_with(source, table_in_evidence(run) or users_of(source))
+    run = open_run(folder)
+
+    def read() -> dict[str, Any]:
+        with opened(run) as source:
+            return scene_with(source, table_in_evidence(run) or users_of(source))
+
+    # The picture is markup, which a page must not take from a file.
+    return with_picture(remembered([run.path], "scene", dict[str, Any], read), run.plan)
 
 
 def by_interest(sides: Sequence[Runs]) -> list[StoredRun]:

@@ -9,6 +9,7 @@ from typing import Any
 
 from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.overview.fault_words import fault_title
+from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.recording import Recording
 from splitbrain.experiments.recording.final_phase import before_final_wait
@@ -36,11 +37,16 @@ EXACT = 200  # with more terms of leaders, or with groups, leaders are sampled a
 @once_per_source
 def scene_of(source: Source) -> dict[str, Any]:
     """One run's data for `scene`. Times are in seconds."""
-    return with_strips(scene_with(source, users_of(source)), strips_in(source))
+    return with_strips(with_picture(scene_with(source, users_of(source)), source.plan), strips_in(source))
+
+
+def with_picture(run: dict[str, Any], plan: Plan) -> dict[str, Any]:
+    """Add the cluster's picture to the result of `scene_with`."""
+    return run | {"picture": cluster_picture(plan)}
 
 
 def with_strips(run: dict[str, Any], strips: Strips) -> dict[str, Any]:
-    """Complete the result of `scene_with`."""
+    """Add the strips to the result of `scene_with`."""
     begin_ns, end_ns, step_ns = (round(time_s * 1e9) for time_s in (*run["span"], run["bin"]))
     by_title = strips.shares(begin_ns, step_ns, max(1, ceil((end_ns - begin_ns) / step_ns)))
     return run | {
@@ -50,7 +56,7 @@ def with_strips(run: dict[str, Any], strips: Strips) -> dict[str, Any]:
 
 
 def scene_with(source: Source, table: Table) -> dict[str, Any]:
-    """`scene_of` a run without its strips, given its table of users."""
+    """`scene_of` a run without its picture and its strips, given its table of users."""
     run = before_final_wait(source.recording)
     sites = sites_of(run.topology)
     start_ns = min([run.warm_up_ns, *(fault.injected_ns for fault in run.faults)])
@@ -60,7 +66,6 @@ def scene_with(source: Source, table: Table) -> dict[str, Any]:
     lines = chronicle(run)
     return {
         "seed": source.plan.seed,
-        "picture": cluster_picture(source.plan),
         "span": _seconds(*whole),
         "bin": (bins[0].end_ns - bins[0].begin_ns) / 1e9,
         "faults": [
