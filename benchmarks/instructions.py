@@ -74,7 +74,7 @@ def figures(progress: Callable[[str], None], *, baseline: Path | None = None, sm
     if baseline is None:
         progress("no ratios: to compare with a release, name its folder with --baseline")
     else:
-        _check_comparable(baseline)
+        check_comparable(baseline)
     jobs = ["one_operation"] if small else list(JOBS)
     results: dict[str, float] = {}
     roots = [ROOT] if baseline is None else [ROOT, baseline.resolve()]
@@ -92,7 +92,7 @@ def figures(progress: Callable[[str], None], *, baseline: Path | None = None, sm
     return results
 
 
-def _check_comparable(baseline: Path) -> None:
+def check_comparable(baseline: Path) -> None:
     """Refuse a folder without the package, since Python would import this one instead, and one built differently."""
     if not (baseline / "splitbrain" / "__main__.py").is_file():
         raise BadRequest(f"--baseline: {baseline} has no package `splitbrain`; name a checkout, or a site-packages")
