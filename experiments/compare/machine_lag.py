@@ -100,8 +100,10 @@ def _is_metric_due_to_lag(row: MetricRow, matched: Matched) -> bool:
     if is_about_staleness(metric) and not (row.a and row.b):
         return False
     for worse, better in _worse_and_better(word, matched):
+        if not _has_lag(worse):
+            continue
         best = [metrics_without_lag(run.summary).get(row.name) for run in worse if run.summary]
-        if _has_lag(worse) and _explains(values_of(row.name, worse), values_of(row.name, better), without_lag=best):
+        if _explains(values_of(row.name, worse), values_of(row.name, better), without_lag=best):
             return True
     return False
 

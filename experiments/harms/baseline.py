@@ -30,7 +30,11 @@ class Baseline(NamedTuple):
 
     def usual_wait_ns(self, users: Column) -> int:
         """The median over some rows' users; 0 if most never got an answer."""
-        return int(np.nan_to_num(np.median(self.waits.median_ns[users]), posinf=0))
+        waits_ns = np.sort(self.waits.median_ns[users])  # `np.median` takes ten times as long for so few
+        if not len(waits_ns):
+            return 0
+        median_ns = (waits_ns[(len(waits_ns) - 1) // 2] + waits_ns[len(waits_ns) // 2]) / 2
+        return 0 if median_ns == np.inf else int(median_ns)
 
 
 def baseline_of(run: Evidence, calm: Evidence | None = None) -> Baseline:

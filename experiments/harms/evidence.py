@@ -2,7 +2,7 @@
 
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from functools import cached_property
+from functools import cached_property, lru_cache
 from typing import TYPE_CHECKING, NamedTuple, TypeAlias
 
 import numpy as np
@@ -78,9 +78,15 @@ class RequestRows(NamedTuple):
     def of(self, users: UserSet, span: Span | None = None) -> Indexes:
         """The rows of some users: all, or those that were due in a span."""
         first, stop = self.due_ns.searchsorted(span) if span else (0, len(self.users))
-        is_chosen = np.zeros(max(users) + 2, bool)
-        is_chosen[list(users)] = True
-        return np.flatnonzero(is_chosen.take(self.users[first:stop], mode="clip")) + int(first)
+        return _mask_of(users).take(self.users[first:stop], mode="clip").nonzero()[0] + int(first)
+
+
+@lru_cache(maxsize=1024)  # a search asks for the same few sets thousands of times
+def _mask_of(users: UserSet) -> Mask:
+    """By the index of a group, whether it is one of these. The last entry stands for all later groups."""
+    is_chosen = np.zeros(max(users) + 2, bool)
+    is_chosen[list(users)] = True
+    return is_chosen
 
 
 class Planned(NamedTuple):

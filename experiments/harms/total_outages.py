@@ -1,7 +1,7 @@
 """Finds the time in which harmed users got no answer at all. Its length does not depend on their timeout."""
 
 from collections.abc import Callable, Iterator
-from functools import cache, partial
+from functools import cache, cached_property, partial
 from typing import NamedTuple, TypeAlias
 
 import numpy as np
@@ -18,6 +18,7 @@ LONG_PAUSE_NS = 1_000_000_000  # between two answers; a shorter one within a par
 IDLE_INTERVALS = 30  # mean times between two requests
 NEIGHBOURS = 10  # answers before and after a pause
 STANDS_OUT = 3  # a factor
+NEVER_NS = np.iinfo(np.int64).max
 
 
 class TotalOutage(NamedTuple):
@@ -38,11 +39,14 @@ class Arrivals:
         self._counts = counts
         self._rows, self._users, self._is_closed = run.rows, users, run.facts.is_closed(users)
         sent = run.rows.of(users)
-        answered = sent[run.rows.answered[sent] > 0]
-        self._arrivals_ns = np.r_[-1, np.sort(run.rows.ended_ns[answered]), np.iinfo(np.int64).max]
-        self._answers = run.rows.where(answered)
+        self._answered = sent[run.rows.answered[sent] > 0]
+        self._arrivals_ns = np.concatenate(([-1], np.sort(run.rows.ended_ns[self._answered]), [NEVER_NS]))
         self._interval_ns = run.facts.span.end_ns / max(1, run.rows.sizes[sent].sum())
         self._step_ns = run.facts.step_ns
+
+    @cached_property
+    def _answers(self) -> RequestRows:
+        return self._rows.where(self._answered)
 
     def outage_of_most(self, harmed: Indexes, within: Span, usual_wait_ns: int) -> TotalOutage | None:
         """The pause in which most of some requests waited, if it is too long for chance."""
@@ -50,12 +54,13 @@ class Arrivals:
         waited_ns = rows.ended_ns[harmed] - rows.due_ns[harmed]
         # A client of a closed loop may hang long before the others do.
         waiting_ns = rows.due_ns[harmed] + (waited_ns // 2).clip(0, None if self._is_closed else usual_wait_ns)
-        pauses, pause_of = np.unique(self._arrivals_ns.searchsorted(waiting_ns), return_inverse=True)
-        by_pause = np.bincount(pause_of, counts)
+        pauses = self._arrivals_ns.searchsorted(waiting_ns)
+        first_pause = int(pauses.min())
+        by_pause = np.bincount(pauses - first_pause, counts)
         if 2 * by_pause.max() <= counts.sum():
             return None
-        first_due_ns = int(rows.due_ns[harmed[pause_of == by_pause.argmax()][0]])
-        return self._outage(int(pauses[by_pause.argmax()]), first_due_ns, within, usual_wait_ns)
+        pause = first_pause + int(by_pause.argmax())
+        return self._outage(pause, int(rows.due_ns[harmed[pauses == pause][0]]), within, usual_wait_ns)
 
     def longest_outage(self, harmed: Indexes, within: Span, usual_wait_ns: int) -> TotalOutage | None:
         """The longest pause in which any of some requests waited, if it is long or stands out."""
