@@ -74,7 +74,7 @@ def figures(
 
 def _beside(ours: dict[str, float], theirs: dict[str, float]) -> dict[str, float]:
     """The baseline's times, and ours divided by them."""
-    results = {}
+    results: dict[str, float] = {}
     for name in ours:
         if name.endswith("_cpu_s"):
             job = name.removesuffix("_cpu_s")
