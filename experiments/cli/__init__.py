@@ -117,7 +117,7 @@ _HINTS = {  # for the names that say too little, even under their topic
 
 INTERRUPTED = 130
 REPEAT_AFTER_S = 0.05
-AFTER_IMPORTS = 250_000
+AFTER_IMPORTS = 500_000
 """The garbage collector's threshold, in new objects. Most commands end before they reach it."""
 
 

@@ -119,7 +119,7 @@ def _run_or_group(store: Path, name: str, metrics: Sequence[str]) -> _Subject:
     if len(runs) == 1 and not lacks_others(runs[0], name):
         return _Subject([Runs(name, runs)], lost, {}, runs[0].path / REPORT, is_run=True)
     path = store / f"report-{runs[0].origin.group}.html"
-    return _Subject(sides_of_group(runs, lost), lost, group_command(store, name, metrics), path)
+    return _Subject(sides_of_group(runs, lost), lost, group_command(store, name, runs, metrics), path)
 
 
 def _written(

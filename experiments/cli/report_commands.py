@@ -6,7 +6,7 @@ from pathlib import Path
 
 from splitbrain.experiments.cli.group_view import store_option_of
 from splitbrain.experiments.compare.tagged import has_tag
-from splitbrain.experiments.store import StoreError, find_runs
+from splitbrain.experiments.store import StoredRun, StoreError, find_runs
 from splitbrain.experiments.store.filters import NO_FILTER, RunFilter, select_runs
 from splitbrain.experiments.store.lost import lacks_others
 from splitbrain.experiments.store.naming import steps_back
@@ -16,16 +16,19 @@ TITLE = "The same in a terminal"
 
 def pinned(store: Path, name: str) -> str:
     """An id in place of a name that moves with the next run, such as @last or NAME~1. Raises StoreError."""
-    runs = find_runs(store, name)
+    return _pinned_among(find_runs(store, name), name)
+
+
+def _pinned_among(runs: Sequence[StoredRun], name: str) -> str:
     first = runs[0]
     if has_tag(first, name) or not (name.startswith("@") or steps_back(name)[0] == first.plan.experiment):
         return name
     return first.origin.run if len(runs) == 1 and not lacks_others(first, name) else first.origin.group
 
 
-def group_command(store: Path, name: str, metrics: Sequence[str]) -> dict[str, str]:
-    """The command for the page of one name, under its title."""
-    return _command(["compare" if metrics else "show", pinned(store, name)], store, metrics)
+def group_command(store: Path, name: str, runs: Sequence[StoredRun], metrics: Sequence[str]) -> dict[str, str]:
+    """The command for the page of one name, which stands for `runs`, under its title."""
+    return _command(["compare" if metrics else "show", _pinned_among(runs, name)], store, metrics)
 
 
 def compare_command(

@@ -71,7 +71,7 @@ def stored_scene(folder: Path) -> dict[str, Any]:
     run = open_run(folder)
 
     def read() -> dict[str, Any]:
-        with opened(run) as source:
+        with opened(run, loads_history=False) as source:
             return scene_with(source, table_in_evidence(run) or users_of(source))
 
     # The picture is markup, which a page must not take from a file.

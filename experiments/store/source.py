@@ -170,15 +170,18 @@ class Source(NamedTuple):
 
 
 @contextmanager
-def opened(stored: StoredRun) -> Iterator[Source]:
+def opened(stored: StoredRun, *, loads_history: bool = True) -> Iterator[Source]:
     """Open a run's tables. For a run in progress, or one that was cut off, they are made from its journals.
+
+    Args:
+        loads_history: read a short history into memory, which pays only for many queries.
 
     Raises: StoreError if the record can't be read.
     """
     with tabled(stored) as with_tables, _connection_for(with_tables.path) as connection:
         folder = with_tables.path
         try:
-            _add_tables(connection, folder)
+            _add_tables(connection, folder, loads_history=loads_history)
             entries = list(tables.read_events(folder, event_types(stored.plan), only=DRAWN))
             recording = _recording(stored.plan, connection, entries)
             [(count,)] = connection.execute("SELECT count(*) FROM history").fetchall()
@@ -200,9 +203,9 @@ def _connection_for(folder: Path) -> AbstractContextManager[duckdb.DuckDBPyConne
     return connection_for(folder / tables.EVENTS) if is_short else small_connection()
 
 
-def _add_tables(connection: duckdb.DuckDBPyConnection, folder: Path) -> None:
+def _add_tables(connection: duckdb.DuckDBPyConnection, folder: Path, *, loads_history: bool) -> None:
     """Define `history` and `events`. They are temporary, so other connections to the database don't see them."""
-    kind_of_history = "TABLE" if _is_short(folder / tables.HISTORY) else "VIEW"
+    kind_of_history = "TABLE" if loads_history and _is_short(folder / tables.HISTORY) else "VIEW"
     for name, file, kind in (("history", tables.HISTORY, kind_of_history), ("events", tables.EVENTS, "VIEW")):
         path = parquet.quoted(parquet.exactly(folder / file))
         connection.execute(
