@@ -27,7 +27,7 @@ COMMANDS = {
 FEW_DESIGNS = """
 name: designs
 cluster: {regions: {us-east-1: 1, eu-west-1: 1, ap-southeast-1: 1}}
-system: raft
+system: {raft: {election_timeout: 1s..2s}}
 workload: {register: {rate: 30/s, keys: 8}}
 duration: 15s
 warm_up: 3s
