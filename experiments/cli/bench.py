@@ -70,7 +70,7 @@ def bench(
     if held_out and name != "blind":
         raise BadRequest(f"--held-out goes with bench blind, not with bench {name}")
     if baseline is not None and name not in ("commands", "instructions"):
-        raise BadRequest(f"--baseline goes with bench commands and bench instructions, not with bench {name}")
+        raise BadRequest(f"--baseline goes with bench instructions and bench commands, not with bench {name}")
     module, _, function = (SCALES if scale else BENCHES)[name].partition(":")
     options: dict[str, Any] = {"peers": True} if peers else {**hunt_options}
     if budget is not None:
