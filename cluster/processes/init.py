@@ -250,8 +250,6 @@ def _run_folder(spec: ContainerSpec) -> Path:
     if boot_request(spec.folder).exists() or not _marker(spec).exists():
         shutil.rmtree(folder, ignore_errors=True)
         boot_request(spec.folder).unlink(missing_ok=True)
-    if folder.exists():
-        namespaces.skip_process_ids()
     folder.mkdir(exist_ok=True)
     return folder
 
@@ -295,6 +293,8 @@ def _create_container(spec: ContainerSpec, channel: Channel) -> PrivateFolders:
         shutil.rmtree(temporary, ignore_errors=True)
         spec.folder.mkdir()
     namespaces.set_up_host(spec.name, hosts_file)
+    if _marker(spec).exists():
+        namespaces.skip_process_ids()
     paths = os.pathsep.join(value for name, value in spec.environment.items() if name.endswith(("PATH", "HOME", "PWD")))
     needed = (sys.executable, *sys.path, *spec.needed, *spec.shared_paths, *paths.split(os.pathsep))
     private = make_private(temporary, needed, _run_folder(spec) if spec.has_strict_files else None)

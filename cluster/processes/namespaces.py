@@ -61,7 +61,7 @@ def set_up_host(name: str, hosts_file: Path) -> None:
 
 
 def skip_process_ids() -> None:
-    """Let new processes get other ids than the last incarnation's, which its files in /run may name."""
+    """Let new processes get other ids than the last incarnation's, which its files may name."""
     with suppress(OSError):  # some kernels lack the file
         Path("/proc/sys/kernel/ns_last_pid").write_text(str(1000 + int.from_bytes(os.urandom(2)) % 25_000))
 

@@ -105,6 +105,14 @@ def test_a_crash_at_the_next_start_does_not_undo_a_wipe(node):
     assert node.read("result").split() == ["draft"]
 
 
+def test_after_a_crash_a_file_with_the_servers_id_names_no_process_or_thread(node):
+    container = node.start("echo $$ > draft; mv draft id; sleep 600")
+    node.read("id")
+    container.close()
+    node.start("if kill -0 $(cat id); then echo taken; else echo free; fi > draft; mv draft result")
+    assert node.read("result") == "free\n"
+
+
 @pytest.mark.long
 def test_a_pause_holds_commands_that_have_yet_to_start_and_a_crash_ends_them(node):
     container = node.start("touch served; sleep 600", setup="sleep 0.2", version="sleep 0.2")
