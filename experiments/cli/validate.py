@@ -13,6 +13,7 @@ from rich.console import Console
 from splitbrain.experiments.cli.output import Answer, answering, experiment_argument, text
 from splitbrain.experiments.judge.untested import steps_left_out
 from splitbrain.experiments.plan import Plan, encode, timeline
+from splitbrain.experiments.plan.real_servers import check_images
 from splitbrain.experiments.plan.scenarios import table_estimate
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.run.request import Changes, load_changed, overrides
@@ -52,6 +53,7 @@ def validate(
     changes = Changes(sets=sets, variant=variant, scenario=scenario)
     values = overrides(changes)
     spec, plans = load_changed(file, changes)
+    check_images(plans)
     if any(point.file.hunt.vary for point in spec.points):
         from splitbrain.experiments.hunt.swarm import swarm_of  # lazy: few files are for hunts
 

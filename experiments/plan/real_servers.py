@@ -68,26 +68,36 @@ def check_machine(plans: Iterable[Plan], address: str | None = None) -> None:
     """Raise FabricError if this machine can't run the real servers of these plans.
 
     With the address of a Ray cluster they may run on other machines, so each host checks its own. Their
-    images must be here too, since a stored run is compared with this machine's files. A bad one raises BadRequest.
+    images must pass `check_images` here too, since a stored run is compared with this machine's files.
     """
-    systems = [(part.system, plan_faults(plan)) for plan in plans if has_real_servers(plan) for part in plan.parts]
-    if not systems:
+    plans = list(filter(has_real_servers, plans))
+    check_images(plans)
+    if not plans or cluster_address(address) not in (None, "local"):
         return
     from splitbrain.actors.real.server import RealServer, RealSettings  # imported late: few plans have real servers
-    from splitbrain.cluster.processes.bundle.image import has_image
-    from splitbrain.cluster.processes.bundle.problems import image_problems
     from splitbrain.cluster.processes.preflight import problems
 
-    is_local = cluster_address(address) in (None, "local")
+    systems = [(part.system, plan_faults(plan)) for plan in plans for part in plan.parts]
     for system, faults in {repr(entry): entry for entry in systems}.values():
         kind = class_of(system)
         settings = settings_from(system.settings, kind.settings_type)
         assert issubclass(kind, RealServer)
         assert isinstance(settings, RealSettings)
-        if has_image(settings):
-            for problem in image_problems(settings):
-                raise BadRequest(problem)
-        if not is_local:
-            continue
         for problem in problems(kind, settings, faults):
             raise FabricError(problem)
+
+
+def check_images(plans: Iterable[Plan]) -> None:
+    """Raise BadRequest if a server's `image` is no bundle from which it can start."""
+    systems = {repr(part.system): part.system for plan in plans if has_real_servers(plan) for part in plan.parts}
+    if not systems:
+        return
+    from splitbrain.actors.real.server import RealSettings  # imported late, as above
+    from splitbrain.cluster.processes.bundle.image import has_image
+    from splitbrain.cluster.processes.bundle.problems import image_problems
+
+    for system in systems.values():
+        settings = settings_from(system.settings, class_of(system).settings_type)
+        if isinstance(settings, RealSettings) and has_image(settings):
+            for problem in image_problems(settings):
+                raise BadRequest(problem)

@@ -20,6 +20,7 @@ from support.shell_servers import write_experiment
 from splitbrain.cluster.processes.bundle.folder import fingerprint
 from splitbrain.cluster.processes.bundle.paths import resolve
 from splitbrain.cluster.processes.sent_paths import Selection, UserFiles
+from splitbrain.experiments.counterexample.finding import made_relative
 from splitbrain.experiments.store.input_files import changed_since
 from splitbrain.experiments.store.inputs import inputs_of
 
@@ -63,7 +64,9 @@ def error_of(folder, **settings):
     document = json.loads(file.read_text())
     document["system"]["server"] = {"client": "client.py:Client", **settings}
     file.write_text(json.dumps(document))
-    return " ".join(refused(splitbrain("run", file, store=folder / "runs")).split())
+    error = refused(splitbrain("run", file, store=folder / "runs"))
+    assert error.endswith(refused(splitbrain("validate", file)))
+    return " ".join(error.split())
 
 
 def write_archive(path, member):
@@ -140,8 +143,10 @@ def test_a_damaged_bundle_is_refused(tmp_path, file, text, words):
 
 @pytest.mark.parametrize(("clock", "code"), [("real", 2), ("virtual", 0)])
 def test_clock_faults_need_virtual_time(tmp_path, clock, code):
+    add_file(written_bundle(tmp_path / "b"), "/bin/store")
+    server = {"image": "b", "run": "store", "clock": clock}
     chaos = [{"at": "1s", "for": "1s", "clock_jump": {"nodes": "n1", "by": "1h"}}]
-    said = splitbrain("validate", write_experiment(tmp_path, server={"image": "b", "clock": clock}, chaos=chaos))
+    said = splitbrain("validate", write_experiment(tmp_path, server=server, chaos=chaos))
     assert said.code == code, said
     assert ("the programs of an image; set `clock: virtual`" in " ".join(said.err.split())) == (clock == "real")
 
@@ -192,6 +197,12 @@ def test_an_image_from_an_override_gets_an_absolute_path(tmp_path, monkeypatch, 
     file = write_experiment(tmp_path / "project", server={"image": "first"})
     said = splitbrain("run", file, "--set", "system.server.image=other", store=tmp_path / "runs")
     assert f"the image in {tmp_path / place / 'other'} has no program" in " ".join(refused(said).split())
+
+
+def test_a_finding_moves_with_a_bundle_in_its_project(tmp_path):
+    written_bundle(tmp_path / "bundle")
+    document, found = {"system": {"server": {"image": str(tmp_path / "bundle")}}}, tmp_path / "runs/found"
+    assert made_relative(document, found, [tmp_path]) == {"system": {"server": {"image": "../../bundle"}}}
 
 
 def test_a_bundle_is_not_sent_to_a_cluster(tmp_path):
