@@ -52,6 +52,7 @@ def bundle(tmp_path):
     add_programs(root, *PROGRAMS)
     add_file(root, "/data/seed", "seed\n", 0o444)
     add_file(root, "/etc/store.conf", "packaged\n")
+    add_file(root, "/etc/hostname", "builder\n")
     add_file(root, "/run/store/README")
     (root / "var").mkdir()
     (root / "var/db").symlink_to("/data")
@@ -128,11 +129,12 @@ def test_the_server_gets_what_the_image_says_unless_the_experiment_gives_others(
         echo variables $KEPT $CHANGED $NAME $PATH $OF_THE_SHELL; echo folder $PWD; echo arguments $# $2
         echo files $(cat /var/db/seed /etc/store.conf; find /var/run/store -type f; find $CLIENT_DIR/ -name umoci.json)
         echo linked > /var/out.log; while read address name; do echo host $name; done < /etc/hosts
+        echo named $(cat /etc/hostname)
     """
     lines, refused = in_node(bundle, script, variables=("CHANGED=file", "PATH=/bin:/other"))
     assert lines[:3] == ["variables image file n1 /bin:/other", "folder /srv", "arguments 2 a b"]
     assert lines[3] == "files seed packaged /var/run/store/README /run/splitbrain/client/bundle/umoci.json"
-    assert {"linked", "host n1"} <= set(lines)
+    assert {"linked", "host n1", "named n1"} <= set(lines)
     assert not refused
 
 
@@ -215,6 +217,13 @@ def test_a_refused_folder_is_named_too_but_no_cache(in_node, bundle):
 def test_an_entrypoint_may_switch_users(in_node, bundle):
     lines, _ = in_node(bundle, "chown -R 999:999 /data; setpriv --reuid 999 --regid 999 --clear-groups id -u")
     assert lines == ["65534"]
+
+
+@on_both_clocks
+def test_it_can_read_its_capabilities_as_older_versions_of_setpriv_do(in_node, bundle):
+    lines, _ = in_node(bundle, "cat /proc/self/status")
+    assert "CapEff: 0000000000000000" in lines
+    assert any(line.startswith("CapBnd: ") for line in lines)
 
 
 @on_both_clocks

@@ -12,6 +12,7 @@ from splitbrain.cluster.processes.bundle.config import Bundle, read_bundle
 from splitbrain.cluster.processes.bundle.paths import (
     BUNDLE,
     ENTER,
+    HOST_NAME,
     IN_IMAGE,
     PROFILE,
     ROOT,
@@ -48,16 +49,17 @@ def node_image(settings: ServerSettings, variables: Mapping[str, str], *, python
     image = NodeImage(
         run=settings.run or (f"exec {shlex.join(bundle.arguments)}",),
         mounts=mounts,
-        scripts={},
+        files={},
         volumes=_volumes(bundle, settings.volumes),
         working_folder=resolve(bundle.root, bundle.working_folder),
         shell=(python, "-IS", ENTER, ROOT, *shell.command),
     )
-    scripts = {
+    files = {
         PROFILE: _profile(bundle, _variables(bundle, settings, variables, preload)),
         IN_IMAGE: _in_image_script(image),
+        HOST_NAME: f"{variables['NAME']}\n",
     }
-    return image._replace(scripts=scripts)
+    return image._replace(files=files)
 
 
 def can_be_volume(path: str) -> bool:

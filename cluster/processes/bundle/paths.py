@@ -11,6 +11,7 @@ BUNDLE = f"{FOLDER}/bundle"  # shows the bundle's files
 ROOT = f"{FOLDER}/root"  # the server's `/`; see IMAGE_ROOT in stepper/roots.c
 SHELL = f"{FOLDER}/shell"  # the machine's shell, with its libraries
 PROFILE = f"{FOLDER}/profile"  # a script that sets the variables, the working folder and "$@"
+HOST_NAME = f"{FOLDER}/hostname"  # the image's /etc/hostname
 ENTER = f"{FOLDER}/enter.py"
 IN_IMAGE = f"{FOLDER}/in-image"  # the program $IN_IMAGE
 OF_THE_NODE = ("/run", "/dev", "/proc", "/sys")  # the same inside and outside the image

@@ -16,12 +16,22 @@ from pathlib import Path, PurePosixPath
 from typing import NamedTuple
 
 from splitbrain.cluster.processes import namespaces
-from splitbrain.cluster.processes.bundle.paths import BUNDLE, OF_THE_NODE, PROFILE, ROOT, entries, is_in_any, resolve
+from splitbrain.cluster.processes.bundle.paths import (
+    BUNDLE,
+    HOST_NAME,
+    OF_THE_NODE,
+    PROFILE,
+    ROOT,
+    entries,
+    is_in_any,
+    resolve,
+)
 from splitbrain.cluster.processes.bundle.volumes import copy_missing
 from splitbrain.cluster.processes.private_folders import NODE_FOLDER
 
 HOSTS = "/etc/hosts"
-NAME_FILES = (HOSTS, "/etc/resolv.conf")
+NAME_FILES = {HOSTS: HOSTS, "/etc/resolv.conf": "/etc/resolv.conf", "/etc/hostname": HOST_NAME}
+"""A path in the image -> the node's file that it shows."""
 
 
 class NodeImage(NamedTuple):
@@ -29,7 +39,7 @@ class NodeImage(NamedTuple):
 
     run: tuple[str, ...]  # the server's shell commands
     mounts: dict[str, str]  # a path in the node -> the file or folder of the machine that it must show
-    scripts: dict[str, str]  # a path in the node -> its text
+    files: dict[str, str]  # a path in the node -> its text; all are executable
     volumes: tuple[str, ...]  # the writable folders, sorted; each has the same path below the node's folder
     working_folder: str
     shell: tuple[str, ...]  # the command that starts a shell in the image
@@ -44,7 +54,7 @@ def mount_image(image: NodeImage) -> None:
 
     Call it whenever the server is down and a command is about to start, since a volume may have been replaced.
     """
-    for path, text in image.scripts.items():
+    for path, text in image.files.items():
         Path(path).write_bytes(os.fsencode(text))
         os.chmod(path, 0o755)
     namespaces.make_read_only(BUNDLE)  # mounts of its entries inherit that
@@ -59,7 +69,7 @@ def mount_image(image: NodeImage) -> None:
     _mount_bundle_around(image, {*OF_THE_NODE, *image.volumes, *name_files})
     for volume in _outermost(image.volumes):
         namespaces.bind(NODE_FOLDER + volume, ROOT + volume)
-    for original, path in zip(NAME_FILES, name_files, strict=True):
+    for original, path in zip(NAME_FILES.values(), name_files, strict=True):
         _show_name_file(original, path, image)
     os.makedirs(ROOT + image.working_folder, exist_ok=True)
     namespaces.make_read_only(ROOT)
@@ -94,7 +104,7 @@ def _show(entry: Path, place: str) -> None:
 
 
 def _show_name_file(original: str, path: str, image: NodeImage) -> None:
-    """Give the image the node's /etc/hosts or /etc/resolv.conf, at a path without links."""
+    """Give the image one of the `NAME_FILES`, at a path without links."""
     if original == HOSTS and not is_in_any(path, image.volumes):
         namespaces.bind(original, ROOT + path)
         return

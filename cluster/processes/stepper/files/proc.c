@@ -86,6 +86,10 @@ static bool print_stat(FILE *out, pid_t tid) {
     return true;
 }
 
+/* Entrypoints that switch users read these. Outside an image, the lines would change the digests of stored runs. */
+static const char CAPABILITIES[] = "CapInh:\t0000000000000000\nCapPrm:\t0000000000000000\nCapEff:\t0000000000000000\n"
+                                   "CapBnd:\t000001ffffffffff\nCapAmb:\t0000000000000000\n";
+
 static bool print_status(FILE *out, pid_t tid) {
     char text[PAGE_BYTES];
     read_proc(tid, "status", text, sizeof text);
@@ -98,6 +102,7 @@ static bool print_status(FILE *out, pid_t tid) {
             fprintf(out, "%.*s:\t%lld kB\n", (int)strcspn(line, ":"), line, RESIDENT_BYTES >> 10);
     }
     fputs("TracerPid:\t0\nCpus_allowed_list:\t0\nvoluntary_ctxt_switches:\t0\nnonvoluntary_ctxt_switches:\t0\n", out);
+    if (options.has_image) fputs(CAPABILITIES, out);
     return true;
 }
 
