@@ -77,17 +77,13 @@ class PhiDetector(Swim):
     def hear(self, rumours: tuple[Rumour, ...]) -> None:
         """With phi-accrual, ignore the health in rumours: perhaps only the sender's link to that node is cut."""
         if cast(_Choice, self.settings).detector in ACCRUAL:
-            rumours = tuple(self.as_seen_here(rumour) for rumour in rumours if self._tells_more_than_health(rumour))
+            rumours = tuple(map(self.as_seen_here, rumours))
         super().hear(rumours)
-
-    def _tells_more_than_health(self, rumour: Rumour) -> bool:
-        """Whether a rumour has a newer incarnation or membership state. Most repeat what is known."""
-        record = self.record_of(rumour.node)
-        return rumour.incarnation > record.incarnation or rumour.moved_after(record)
 
     def as_seen_here(self, rumour: Rumour) -> Rumour:
         """The rumour with its health replaced by this node's own estimate."""
-        return msgspec.structs.replace(rumour, health=self.record_of(rumour.node).health)
+        health = self.record_of(rumour.node).health
+        return rumour if rumour.health == health else msgspec.structs.replace(rumour, health=health)
 
     def on_heartbeat_due(self) -> None:
         """Send heartbeats to all nodes, and check the silence of each."""

@@ -39,7 +39,7 @@ class DynamoKeywordSettings(SwimSettings, frozen=True, kw_only=True):
     hint_window_ns: DurationNs = 0  # an owner that has had hints for this long gets no more; 0: no limit
 
     start_delay_ns: DurationNs = 0  # after a restart, a server refuses clients and sends no heartbeats for this long
-    ask_seeds: bool = True  # from ten servers on, one that restarts or resumes asks the seeds first; false: all peers
+    ask_seeds: bool = True  # a restarted or resumed server, of ten or more, asks the seeds first; false: all peers
     shadow_round_ns: DurationNs = 0  # `start_delay` is longer by up to this time while no running peer has replied
     gossip_settle_ns: DurationNs = 0  # after `start_delay`, it serves its peers but refuses clients for this long
     stop_delay_ns: DurationNs = 0  # the least time from the announcement of a planned stop to the server's end
