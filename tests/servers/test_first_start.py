@@ -20,7 +20,7 @@ from splitbrain.cluster.processes.disk.power import cut_power, names_mode, sync_
 pytestmark = skip_without("linux")
 
 FILES = st.sampled_from("ab")
-ACTIONS = st.lists(st.tuples(st.sampled_from(["append", "append", "sync", "sync folder"]), FILES), max_size=4)
+ACTIONS = st.lists(st.tuples(st.sampled_from(["append", "overwrite", "sync", "sync folder"]), FILES), max_size=4)
 
 
 def act(disk, folder, actions):
@@ -28,6 +28,12 @@ def act(disk, folder, actions):
         if action == "append":
             with (folder / name).open("ab") as file:
                 file.write(b"x" * 3000)
+        elif action == "overwrite":
+            (folder / name).touch()
+            with (folder / name).open("r+b") as file:
+                counter = int.from_bytes(file.read(1))
+                file.seek(0)
+                file.write(bytes([counter + 1]))
         elif action == "sync folder":
             disk.sync(folder)
         elif action == "remove":
@@ -39,7 +45,7 @@ def act(disk, folder, actions):
 
 
 def after_loss(boot, run, seed=None, **keys):
-    """The sizes of the files that remain, and those that are said to be of the first start."""
+    """The content of the files that remain, and those that are said to be of the first start."""
     settings = RealSettings(**keys)
     with tempfile.TemporaryDirectory() as parent:
         (folder := Path(parent, "n1")).mkdir()
@@ -50,13 +56,14 @@ def after_loss(boot, run, seed=None, **keys):
         act(disk, folder, run)
         events = cut_power(Disk(folder), PowerCut(seed=seed), node=0, name="n1")
         named = [name for event in events if isinstance(event, FirstFilesLost) for name in event.files.split(", ")]
-        return {name: (folder / name).stat().st_size for name in os.listdir(folder)}, named
+        return {name: (folder / name).read_bytes() for name in os.listdir(folder)}, named
 
 
 @given(boot=ACTIONS, run=ACTIONS, dirsync=st.booleans())
 @example(boot=[("append", "a")], run=[("sync", "a"), ("append", "a"), ("append", "b")], dirsync=True)
 @example(boot=[("append", "a"), ("sync", "a"), ("append", "b")], run=[], dirsync=True)
 @example(boot=[("append", "a"), ("sync", "a")], run=[], dirsync=False)
+@example(boot=[("append", "a")], run=[("overwrite", "a")], dirsync=True)
 def test_the_named_files_are_those_that_a_sync_at_the_start_changes(boot, run, dirsync):
     young, named = after_loss(boot, run, dirsync=dirsync)
     old, named_in_old = after_loss(boot, run, dirsync=dirsync, sync_at_start=True)
@@ -72,7 +79,7 @@ def test_a_file_is_followed_by_its_identity(run, named):
 
 def test_a_partial_loss_counts_only_if_it_reaches_the_first_bytes():
     losses = [after_loss([("append", "a")] * 2, [("append", "a")] * 3, seed) for seed in range(12)]
-    assert {(sizes["a"] < 6000, bool(named)) for sizes, named in losses} == {(True, True), (False, False)}
+    assert {(len(files["a"]) < 6000, bool(named)) for files, named in losses} == {(True, True), (False, False)}
 
 
 @needs("virtual-servers")

@@ -1,7 +1,8 @@
 """Tells whether a loss of power has dropped something that `sync_at_start` would have made durable.
 
-As the run begins, a record is made of each file and folder, with the checksums of its unsynced blocks. The loss has
-dropped a file of the first start if the file, or one of these blocks, is there before it and not afterwards.
+As the run begins, a record is made of each file and folder, with its unsynced blocks. The loss has dropped a file of
+the first start if it removes the file, or returns one of these blocks to what was durable then. The server may have
+changed the block meanwhile.
 """
 
 import marshal
@@ -19,7 +20,7 @@ from splitbrain.cluster.processes.disk import blocks, names
 RECORD = "first-start"  # in the folder of images, from which a loss of power or a wipe removes it
 
 Block: TypeAlias = tuple[int, int, int]
-"""Its offset, its size in bytes, and its checksum."""
+"""Its offset, its size in bytes, and the checksum of its durable content."""
 Remnant: TypeAlias = tuple[str, Block | None]
 """The identity of a file or folder, with one of its recorded blocks, or with None for itself."""
 
@@ -54,7 +55,7 @@ class FirstStart:
         for path, inode in self._inodes():
             if inode.identity in self._unsynced:
                 name = os.path.relpath(path, self._roots[0])
-                for block in (None, *_unchanged(path, self._unsynced[inode.identity])):
+                for block in (None, *_newer_than_recorded(path, self._unsynced[inode.identity])):
                     remnants[inode.identity, block] = name
         return remnants
 
@@ -67,13 +68,18 @@ def _unsynced_blocks(path: str, image_path: Path) -> list[Block]:
     """A file without an image has never been synced."""
     with open(path, "rb") as file, open(image_path, "rb") if image_path.exists() else TemporaryFile() as image:
         differing = blocks.differing(file.fileno(), image.fileno(), blocks.size_of(file.fileno()))
-        return [(offset, len(data), crc32(data)) for offset, data in differing]
+        return [(offset, len(data), _checksum(image.fileno(), offset, len(data))) for offset, data in differing]
 
 
-def _unchanged(path: str, recorded: list[Block]) -> Iterator[Block]:
+def _newer_than_recorded(path: str, recorded: list[Block]) -> Iterator[Block]:
     if not recorded:
         return
     with suppress(PermissionError), blocks.opened(path, os.O_RDONLY) as file:
         for offset, size_bytes, checksum in recorded:
-            if crc32(os.pread(file, size_bytes, offset)) == checksum:
+            if _checksum(file, offset, size_bytes) != checksum:
                 yield offset, size_bytes, checksum
+
+
+def _checksum(descriptor: int, offset: int, size_bytes: int) -> int:
+    """A file counts as zeros after its end."""
+    return crc32(os.pread(descriptor, size_bytes, offset).ljust(size_bytes, b"\0"))
