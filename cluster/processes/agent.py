@@ -23,7 +23,15 @@ from splitbrain.actors.real.addresses import address_of, node_at
 from splitbrain.actors.real.agent_messages import Answered, Invocation, Probed, ProbeFailed, Ready, Redirected
 from splitbrain.actors.real.connection import CompareFailed, Connection, ErrorReply, NotHere
 from splitbrain.cluster.processes.channel import Channel
-from splitbrain.cluster.processes.mistakes import as_readiness, as_role, as_value, described, is_silence, mistake_in
+from splitbrain.cluster.processes.mistakes import (
+    as_readiness,
+    as_role,
+    as_value,
+    described,
+    is_refusal,
+    is_silence,
+    mistake_in,
+)
 from splitbrain.cluster.processes.probe_schedule import Logged, ProbeSchedule
 from splitbrain.cluster.processes.thread_pool import ThreadPool
 from splitbrain.cluster.processes.transactions import CONTINUATIONS, LOST, OpenTransactions, execute
@@ -59,11 +67,12 @@ class Agent:
         """Report the server's role whenever it changes, and report once that it is ready. Never returns.
 
         A server leads only while its last reply to `role` says so. Silence is no reply, so it changes no role.
+        Libraries report a broken connection in many ways, so an error is a reply only on a new connection.
         """
-        connection, last, last_error, is_ready = None, None, None, False
+        connection, last, last_failure, is_ready = None, None, None, False
         is_strict = self._spec.settings.strict_roles
         while True:
-            awaits_role = False
+            is_new, awaits_role = connection is None, False
             try:
                 connection = connection or self._connect(server, PROBE_TIMEOUT_S)
                 awaits_role = True
@@ -75,18 +84,26 @@ class Agent:
                 if not is_ready and (is_ready := as_readiness(connection.is_ready())):
                     self._channel.send(Ready())
             except Exception as error:
-                is_reply = is_strict and awaits_role and not is_silence(error)
+                may_be_reply = is_strict and awaits_role and not is_silence(error)
+                is_reply = may_be_reply and is_new
                 if not is_ready:
                     self._read_sources(error)
-                    if (text := str(described(self._spec.kind, error))) != last_error:
-                        self._channel.send(ProbeFailed(last_error := text, is_reply))
-                was_leader = last is not None and last.role is not None and last.role[0] == "leader"
-                if is_reply or (was_leader and isinstance(error, ConnectionRefusedError)):  # it has stopped serving
+                    if (failure := ProbeFailed(str(described(self._spec.kind, error)), is_reply)) != last_failure:
+                        self._channel.send(last_failure := failure)
+                if is_reply or self._has_stopped_leading(last, error):
                     last = self._report_follower(last)
                 is_starting = last is None and isinstance(error, OSError)  # not worth a traceback in the server's log
                 self._discard(connection, None if is_starting else error)
                 connection = None
+                if may_be_reply and not is_new:
+                    continue
             self.schedule.wait(self._spec.settings.probe_every_ns, is_ready=is_ready)
+
+    def _has_stopped_leading(self, last: Probed | None, error: Exception) -> bool:
+        """Whether a leader has closed its port."""
+        if last is None or last.role is None or last.role[0] != "leader":
+            return False
+        return is_refusal(error) if self._spec.settings.strict_roles else isinstance(error, ConnectionRefusedError)
 
     def _report_follower(self, last: Probed | None) -> Probed | None:
         """Report that a server with any other role now follows, in the same term and group. Returns the last report."""

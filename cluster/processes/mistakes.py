@@ -91,15 +91,25 @@ def is_silence(error: BaseException) -> bool:
 
     Some also report a reply with an `OSError`, as urllib does, but that has no number.
     """
-    chain = [error]
-    for raised in chain:
+    for raised in _with_causes(error):
         has_number = isinstance(raised, OSError) and isinstance(raised.errno, int)
         if has_number or isinstance(raised, TimeoutError | ConnectionError | EOFError):
             return True
-        earlier = raised.__cause__ if raised.__suppress_context__ else raised.__context__
-        if earlier is not None and earlier not in chain:
-            chain.append(earlier)
     return False
+
+
+def is_refusal(error: BaseException) -> bool:
+    """Whether an error means that nothing listens on the server's port."""
+    return any(isinstance(raised, ConnectionRefusedError) for raised in _with_causes(error))
+
+
+def _with_causes(error: BaseException) -> list[BaseException]:
+    chain: list[BaseException] = []
+    raised: BaseException | None = error
+    while raised is not None and raised not in chain:
+        chain.append(raised)
+        raised = raised.__cause__ if raised.__suppress_context__ else raised.__context__
+    return chain
 
 
 def described(kind: type[Connection], error: Exception) -> Mistake:

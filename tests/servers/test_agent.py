@@ -117,8 +117,9 @@ SILENCES = [
 ]
 
 
-def test_a_leader_whose_port_is_closed_no_longer_leads():
-    reports = probe_reports(("leader", 4), TimeoutError(), ("leader", 4), ConnectionRefusedError())
+@pytest.mark.parametrize("refusal", [ConnectionRefusedError(), caused_by(ConnectionRefusedError())], ids=repr)
+def test_a_leader_whose_port_is_closed_no_longer_leads(refusal):
+    reports = probe_reports(("leader", 4), TimeoutError(), ("leader", 4), refusal)
     assert roles_in(reports) == [("leader", 4), ("follower", 4)]
 
 
@@ -133,12 +134,22 @@ def test_silence_changes_no_role(silence):
     assert roles_in(probe_reports(("leader", 4), silence)) == [("leader", 4)]
 
 
+def test_an_error_that_a_new_connection_does_not_repeat_changes_no_role():
+    ended_session = RuntimeError("terminating connection due to administrator command")
+    assert roles_in(probe_reports(("leader", 4), ended_session, ("leader", 4))) == [("leader", 4)]
+
+
+def test_a_reply_lets_bootstrap_run_after_silence_with_the_same_text():
+    reports = probe_reports(caused_by(ConnectionRefusedError()), caused_by(REPLIES[0]))
+    assert [report.is_reply for report in reports] == [False, True]
+
+
 def test_a_failed_health_check_is_no_reply_to_role():
     assert roles_in(probe_reports(("leader", 4), readiness=lambda: int("HTTP 503"))) == [("leader", 4)]
 
 
 def test_earlier_defaults_keep_the_role_after_an_error():
-    assert roles_in(probe_reports(("leader", 4), REPLIES[0], strict_roles=False)) == [("leader", 4)]
+    assert roles_in(probe_reports(("leader", 4), REPLIES[0], REPLIES[0], strict_roles=False)) == [("leader", 4)]
 
 
 @pytest.mark.parametrize("error", [*REPLIES, *SILENCES], ids=repr)
