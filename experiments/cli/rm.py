@@ -2,6 +2,7 @@
 
 import sys
 from collections.abc import Sequence
+from contextlib import suppress
 from pathlib import Path
 
 import click
@@ -11,7 +12,7 @@ from splitbrain.experiments.bad_request import BadRequest
 from splitbrain.experiments.cli.output import Answer, answering, store_option
 from splitbrain.experiments.folding import print_to_stderr
 from splitbrain.experiments.plurals import counted
-from splitbrain.experiments.store import StoredRun
+from splitbrain.experiments.store import StoredRun, StoreError
 from splitbrain.experiments.store.cache_files import remove_files
 from splitbrain.experiments.store.index import Entry, entry_of
 from splitbrain.experiments.store.naming import find_entries
@@ -51,7 +52,8 @@ def rm(names: Sequence[str], *, yes: bool, dry_run: bool, store: Path) -> Answer
             prepare_removal(parent, by_path)
         for path in by_path:
             remove(path)
-        remove_files(cached)
+        with suppress(StoreError):  # the runs are gone, and `gc` finds what remains of their results
+            remove_files(cached)
 
     def view(out: Console) -> None:
         for run in by_path.values():

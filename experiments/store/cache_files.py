@@ -1,7 +1,7 @@
 """The files of a store's cache, `.groups/cache/DIGIT/KEY`: one for each result of `derived.py`.
 
-A file begins with a checksum of its key and its content, so one that is damaged, truncated or renamed is not used. No
-function here raises an error: whatever can't be read or written only costs time.
+A file begins with a checksum of its key and its content, so one that is damaged, truncated or renamed is not used. A
+file that can't be read or written is no error, and only costs time.
 
 The cache is inside `.groups`, because earlier releases take a new name in a store for one of the user's input files.
 """
@@ -18,8 +18,9 @@ from typing import NamedTuple
 
 import msgspec
 
-from splitbrain.cluster.store_folders import GROUPS
+from splitbrain.cluster.store_folders import GROUPS, is_store
 from splitbrain.cluster.whole_files import draft_of
+from splitbrain.experiments.store.errors import StoreError
 from splitbrain.experiments.store.origin import sources_hash, versions
 
 CACHE = Path(GROUPS, "cache")
@@ -84,6 +85,8 @@ def write_cached(store: Path, key: str, cached: Cached) -> None:
     with suppress(OSError):
         if len(data) > MOST_FOLDER_BYTES or store.stat().st_uid != os.geteuid() or _has_link(folder):
             return
+        if not (store / GROUPS).is_dir() and not is_store(store):  # a run may have been copied to any folder
+            return
         for missing in (store / GROUPS, store / CACHE, folder):  # but not a store that was removed meanwhile
             missing.mkdir(exist_ok=True)
         with draft_of(folder / key, durable=False) as draft:
@@ -99,9 +102,12 @@ def cache_files(store: Path) -> Iterator[CacheFile]:
 
 
 def remove_files(files: Iterable[CacheFile]) -> None:
+    """Raises StoreError at the first that can't be removed."""
     for file in files:
-        with suppress(OSError):
-            file.path.unlink()
+        try:
+            file.path.unlink(missing_ok=True)
+        except OSError as error:
+            raise StoreError(f"{file.path} can't be removed: {error.strerror or error}") from error
 
 
 def _checksum(key: str, content: bytes) -> bytes:
@@ -129,4 +135,4 @@ def _trim(folder: Path) -> None:
     for file in sorted(_files_in(folder), key=lambda file: file.written_ns, reverse=True):
         total_bytes += max(file.size_bytes, BLOCK_BYTES)
         if total_bytes > MOST_FOLDER_BYTES:
-            remove_files([file])
+            file.path.unlink(missing_ok=True)

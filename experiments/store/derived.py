@@ -2,8 +2,8 @@
 
 The law: a command's output is the same in a used store as with an empty cache. Three rules uphold it.
 
-1. A key covers all that its result depends on: the runs' files, which include the copies of the user's code, the
-   caller's other inputs, and our code.
+1. A key covers all that its result depends on: the runs' files, which include their tags and the copies of the
+   user's code, the caller's other inputs, and our code.
 2. A key has no path and no id, so that a copy of a run finds the results of the original. A result that
    names one is not kept.
 3. A caller gets the result as it decodes from its file, also when it has just been computed, or can't be written.
@@ -30,6 +30,7 @@ from splitbrain.experiments.store.checksums import CHECKSUMS
 from splitbrain.experiments.store.description import PLAN, SUMMARY, decoded
 from splitbrain.experiments.store.errors import StoreError
 from splitbrain.experiments.store.folder import CHANGING, EXPERIMENT, JOURNALS, StoredRun
+from splitbrain.experiments.store.marks import read_marks
 from splitbrain.experiments.store.program_hashes import kept_hashes
 from splitbrain.experiments.store.summary import Summary
 
@@ -153,7 +154,7 @@ def _other_files(folder: Path) -> dict[str, object]:
             content[name] = _listed_hashes(folder / name)
         elif name not in (PLAN, SUMMARY, *CHANGING, EXPERIMENT) and not name.startswith("."):
             content[name] = _version_of(folder / name)
-    return content | {"programs": kept_hashes(folder)}
+    return content | {"programs": kept_hashes(folder), "marks": read_marks(folder)}
 
 
 def _version_of(path: Path) -> object:

@@ -77,9 +77,11 @@ def _unusable_results(store: Path, remaining: Set[str]) -> tuple[CacheFile, ...]
 
 def results_lost_with(store: Path, paths: Collection[Path]) -> list[CacheFile]:
     """The cached results that follow from some runs, unless a copy of each remains. Raises StoreError."""
+    if not (files := list(cache_files(store))):
+        return []
     folders, stored = {path.name for path in paths}, entries(store)
     lost = _content_names(stored) - _content_names(entry for entry in stored if entry.folder not in folders)
-    return [file for file in cache_files(store) if (cached := content_of(file.path)) and cached.runs & lost]
+    return [file for file in files if (cached := content_of(file.path)) and cached.runs & lost]
 
 
 def _content_names(runs: Iterable[Entry]) -> set[str]:

@@ -64,9 +64,14 @@ class Used:
             "duration": "3s",
             "warm_up": "1s",
             "repeat": seeds,
-            "variants": {name: DESIGNS[name] for name in designs},
+            **FAULTS[faults],
         }
-        self.file = write(folder, yaml.safe_dump(experiment | FAULTS[faults], sort_keys=False))
+        if designs:
+            experiment["variants"] = {name: DESIGNS[name] for name in designs}
+        else:  # sides without names, for which tags stand in
+            experiment["system"] = "raft"
+            experiment["matrix"] = {"cluster.fsync": ["1ms", "30ms"], **experiment.get("matrix", {})}
+        self.file = write(folder, yaml.safe_dump(experiment, sort_keys=False))
         self.store, self.moves, self.is_read_only = folder / "runs", count(), False
 
     def output(self, command):
@@ -98,6 +103,15 @@ class Used:
 
     def protect(self):
         self.is_read_only = True
+
+    def tag(self):
+        self.output(("tag", "@last", "tagged"))
+
+    def untag(self):
+        self.output(("tag", "@last", "--remove", "tagged"))
+
+    def annotate(self):
+        self.output(("note", "@last", "a note"))
 
     def remove_run(self):
         self.output(("rm", "@last", "--yes"))
@@ -142,6 +156,7 @@ class Used:
 EVENTS = [
     *(Used.run_again, Used.run_changed, Used.move, Used.copy, Used.protect, Used.remove_run, Used.collect),
     *(Used.lose_evidence, Used.lose_requests, Used.truncate, Used.flip_bits, Used.swap_files, Used.block_files),
+    *(Used.tag, Used.untag, Used.annotate),
 ]
 
 
@@ -153,7 +168,7 @@ def without_cache():
 @pytest.mark.long
 @settings(max_examples=max(3, settings().max_examples // 10), deadline=None)
 @given(
-    st.lists(st.sampled_from(list(DESIGNS)), min_size=1, max_size=3, unique=True),
+    st.lists(st.sampled_from(list(DESIGNS)), max_size=3, unique=True),
     st.sampled_from(list(FAULTS)),
     st.integers(1, 3),
     st.lists(st.sampled_from(COMMANDS), min_size=2, max_size=4, unique=True),
@@ -170,6 +185,10 @@ def test_output_does_not_depend_on_the_cache(designs, faults, seeds, commands, e
 
 def test_a_repeated_and_moved_table_with_a_damaged_cache_shows_the_same():
     assert_law(["raft", "slow"], "scenarios", 1, COMMANDS[:1], [Used.run_again, Used.move, Used.swap_files])
+
+
+def test_a_tag_names_its_side_as_soon_as_it_is_set_and_until_it_is_removed():
+    assert_law([], "schedule", 1, COMMANDS[:1], [Used.tag, Used.untag])
 
 
 def assert_law(designs, faults, seeds, commands, events):

@@ -159,6 +159,7 @@ def test_a_result_is_not_kept_if_its_run_changed_meanwhile(store):
 
 def test_the_oldest_files_give_way(tmp_path, monkeypatch):
     monkeypatch.setattr(cache_files, "MOST_FOLDER_BYTES", 3 * cache_files.BLOCK_BYTES)
+    (tmp_path / CACHE).mkdir(parents=True)
     for number in range(5):
         write_cached(tmp_path, f"a{number}", Cached("", frozenset(), b"small"))
         os.utime(tmp_path / CACHE / "a" / f"a{number}", (number, number))
@@ -166,10 +167,20 @@ def test_the_oldest_files_give_way(tmp_path, monkeypatch):
     assert [number for number in range(6) if read_cached(tmp_path, f"a{number}")] == [2, 3, 4]
 
 
-def test_only_the_owner_of_a_store_writes_to_its_cache(tmp_path):
-    with patch.object(os, "geteuid", return_value=tmp_path.stat().st_uid + 1):
-        write_cached(tmp_path, "a", Cached("", frozenset(), b""))
-    assert not list(tmp_path.iterdir())
+def test_only_the_owner_of_a_store_writes_to_its_cache(store):
+    with patch.object(os, "geteuid", return_value=store.stat().st_uid + 1):
+        write_cached(store, "a", Cached("", frozenset(), b""))
+    assert read_cached(store, "a") is None
+
+
+def test_a_folder_that_is_no_store_gets_no_cache_and_no_index(store, tmp_path):
+    downloads = tmp_path / "downloads"
+    copies = [downloads / "one", downloads / "two"]
+    for run, copy in zip(find_runs(store, "table"), copies, strict=False):
+        shutil.copytree(run.path, copy)
+    for command in (("compare", *copies), ("rm", copies[0], "--dry-run")):
+        assert splitbrain(*command, store=store).code == 0
+    assert sorted(downloads.iterdir()) == copies
 
 
 def test_a_link_directs_no_write_and_no_removal(store, tmp_path):
@@ -207,6 +218,15 @@ def test_gc_removes_what_no_run_can_use(store):
     assert cached(store) == usable
     splitbrain("gc", "--keep", 0, "--yes", store=store)
     assert not cached(store)
+
+
+def test_gc_says_so_if_it_cannot_remove_a_cached_file(store):
+    write_cached(store, "a1", Cached("another release", frozenset(), b""))
+    with patch.object(Path, "unlink", side_effect=PermissionError(13, "Permission denied")):
+        said = splitbrain("gc", "--yes", store=store)
+    assert said.code == 1
+    assert "removed 0" in said.out
+    assert "a1 can't be removed: Permission denied" in said.out
 
 
 def test_commands_that_fill_the_cache_at_once_agree(store):
