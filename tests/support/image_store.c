@@ -4,6 +4,7 @@
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -11,6 +12,7 @@ static void list_values(const char *path, const char *key, char *body) {
     char line_key[64], value[64];
     const char *separator = "";
     FILE *file = fopen(path, "r");
+    if (!file) abort();
     body += sprintf(body, "[");
     while (fscanf(file, "%63s %63s", line_key, value) == 2) {
         if (strcmp(line_key, key) != 0) continue;
@@ -26,13 +28,15 @@ int main(int count, char **arguments) {
     int file = open(arguments[1], O_WRONLY | O_CREAT | O_APPEND, 0644);
     int listener = socket(AF_INET, SOCK_STREAM, 0);
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(80)};
-    if (file < 0 || bind(listener, (struct sockaddr *)&address, sizeof address) || listen(listener, 64)) {
+    if (file < 0 || listener < 0 || bind(listener, (struct sockaddr *)&address, sizeof address) ||
+        listen(listener, 64)) {
         perror("store");
         return 1;
     }
     for (;;) {
         char key[64], value[64];
         int connection = accept(listener, NULL, NULL);
+        if (connection < 0) continue;
         ssize_t length = read(connection, request, sizeof request - 1);
         request[length < 0 ? 0 : length] = 0;
         body[0] = 0;

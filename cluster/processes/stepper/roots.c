@@ -9,6 +9,7 @@ static int machines_root;
 static struct stat machines_root_status;
 static bool uses_image;
 
+// NOLINTBEGIN(clang-analyzer-unix.Chroot): the root decides what paths mean, and confines nothing
 void use_root_of(const struct process *process) {
     if (!process->is_in_image) {
         use_machines_root();
@@ -25,6 +26,7 @@ void use_machines_root(void) {
     must(chdir(NODE_FOLDER), NODE_FOLDER);
     uses_image = false;
 }
+// NOLINTEND(clang-analyzer-unix.Chroot)
 
 /* As `allow_chroot` in namespaces.py. An ambient capability is the only kind that outlasts an exec. */
 static void allow_chroot(void) {
