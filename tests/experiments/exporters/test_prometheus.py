@@ -156,7 +156,8 @@ def test_a_run_whose_own_class_is_gone_is_exported_from_its_data(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The first release kept no copy of it."""
-    (run,) = (Path(__file__).parents[2] / "released" / "8c98307" / "store").glob("*-released-store-*")
+    (stored,) = (Path(__file__).parents[2] / "released" / "8c98307" / "store").glob("*-released-store-*")
+    run = shutil.copytree(stored, tmp_path / "runs" / stored.name)
     monkeypatch.chdir(tmp_path)  # its file is named from the repository's folder on
     assert splitbrain("prometheus", run, "--out", "run.om").code == 0
     assert "splitbrain_operations_total{" in Path("run.om").read_text()
