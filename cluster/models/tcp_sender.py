@@ -135,7 +135,8 @@ class TcpSender:
         if self._is_established:
             self._window.on_timeout(self._flight[0].number, self._packets)
         unacknowledged = [*self._lost, *(segment for packet in self._flight for segment in packet.segments)]
-        self._lost = sorted({each.number: each for each in unacknowledged}.values(), key=attrgetter("number"))
+        by_number = {segment.number: segment for segment in unacknowledged}
+        self._lost = sorted(by_number.values(), key=attrgetter("number"))
         self._flight.clear()
         self._fill_window(now_ns)
 

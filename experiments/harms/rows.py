@@ -121,7 +121,18 @@ def _at(name: str, places: Places, failure: FaultScenario, kept: Sequence[str]) 
 
 def _are_same(one: Result, other: Result) -> bool:
     """Whether two results have the same runs, or at least the same harms, exits and lost first files."""
-    digests = [[seed.run[1].digest or seed.run[1].run for seed in own.seeds] for own in (one, other)]
-    harms = [[(*seed.harms, *seed.exits, *seed.first_start_losses) for seed in own.seeds] for own in (one, other)]
-    is_tested_alike = untested_statement(one) == untested_statement(other)
-    return is_tested_alike and (digests[0] == digests[1] or (harms[0] == harms[1] and any(harms[0])))
+    if untested_statement(one) != untested_statement(other):
+        return False
+    if _digests(one) == _digests(other):
+        return True
+    effects = _effects_by_run(one)
+    return any(effects) and effects == _effects_by_run(other)
+
+
+def _digests(result: Result) -> list[str]:
+    """A run without a digest has its id instead."""
+    return [seed.summary.digest or seed.summary.run for seed in result.seeds]
+
+
+def _effects_by_run(result: Result) -> list[tuple[object, ...]]:
+    return [(*seed.harms, *seed.exits, *seed.first_start_losses) for seed in result.seeds]

@@ -55,6 +55,7 @@ class EventFile:
 class _Copy:
     def __init__(self, entries: Iterable[Written]) -> None:
         """Write the file. Raises OSError if there is no room."""
+        # No `with`: readers come long after this call, so the file is closed when this object is collected.
         self._file = tempfile.TemporaryFile(prefix="splitbrain-events-", buffering=0)  # noqa: SIM115
         weakref.finalize(self, self._file.close)
         self._numbers: dict[type[Event], int] = {}

@@ -72,7 +72,8 @@ def remembered(
     key = key_of(folders, inputs)
     if key and (cached := read_cached(folders[0].parent, key.digest)):
         with suppress(zlib.error, ValueError, RecursionError, msgspec.DecodeError):
-            return msgspec.msgpack.decode(zlib.decompress(cached.result), type=kind)  # type: ignore[no-any-return]
+            kept: T = msgspec.msgpack.decode(zlib.decompress(cached.result), type=kind)
+            return kept
     result = compute()
     try:
         encoded = msgspec.msgpack.encode(result, enc_hook=_plain_number)
