@@ -111,7 +111,7 @@ class Attributes(Place):
                 setattr(self.holder, key, value)
 
 
-class Cell(Place):
+class ClosureCell(Place):
     """A variable of a closure."""
 
     has_attributes = False
@@ -295,7 +295,7 @@ class Places:
         elif kind is FunctionType:
             self._visit_function(value)
         elif kind is CellType:
-            self._add(Cell(name, value))
+            self._add(ClosureCell(name, value))
         elif issubclass(kind, Random | bytearray | array):
             self._add(Numbers(name, value))
         else:

@@ -31,7 +31,7 @@ RETRY_CONCERNS: tuple[Concern, ...] = (
 )
 
 
-class Change(NamedTuple):
+class SettingChange(NamedTuple):
     """Settings that are tried together."""
 
     values: Mapping[str, str]  # dotted path -> value as a file would write it
@@ -40,12 +40,12 @@ class Change(NamedTuple):
     is_own_time: bool = False  # of a user's class, which declares nothing
 
 
-def changes_for(file: ExperimentFile, result: Result) -> list[Change]:
+def changes_for(file: ExperimentFile, result: Result) -> list[SettingChange]:
     """Those that concern a result's harms. First come those for the worst harm, its cause, and its service."""
     harms = [shown.harm for shown in result.worst_first]
     causes: list[Cause | Outage] = [*(harm.cause for harm in harms if harm.cause), *result.typical.outages]
 
-    def relevance(change: Change) -> tuple[int, ...]:
+    def relevance(change: SettingChange) -> tuple[int, ...]:
         concerned = [cause for cause in causes if cause.kind in change.concerns]
         is_there = any(cause.service in ("", change.service) or not change.service for cause in concerned)
         kinds = [harm.kind in change.concerns for harm in harms]
@@ -54,28 +54,28 @@ def changes_for(file: ExperimentFile, result: Result) -> list[Change]:
     return sorted((one for one in all_changes(file) if any(relevance(one))), key=relevance, reverse=True)
 
 
-def all_changes(file: ExperimentFile) -> list[Change]:
+def all_changes(file: ExperimentFile) -> list[SettingChange]:
     """Each differs from the file's values, but may be invalid together with them."""
     retries: dict[str, str] = {}
     for workload in workloads_of(file):
         retries |= _retry(
             workload.path if workload.name in WORKLOADS else (*workload.path, SETTINGS), workload.settings
         )
-    changes = [Change(retries, RETRY_CONCERNS)]
+    changes = [SettingChange(retries, RETRY_CONCERNS)]
     for service, system in systems_of(file).items():
         changes += (one._replace(service=service) for one in _of_system(system))
     return [one for one in changes if one.values]
 
 
-def _of_system(system: ChosenSystem) -> Iterator[Change]:
+def _of_system(system: ChosenSystem) -> Iterator[SettingChange]:
     is_own = system.name not in SYSTEMS
     for field in _own_times(type(system.settings)) if is_own else ():
-        yield Change(_values(system.path, system.settings, {field: HALF}), get_args(Concern), is_own_time=True)
+        yield SettingChange(_values(system.path, system.settings, {field: HALF}), get_args(Concern), is_own_time=True)
     for path, settings in settings_within(system.path, system.settings):
         for values, concerns in declared(type(settings)):
-            yield Change(_values(path, settings, values), concerns)
+            yield SettingChange(_values(path, settings, values), concerns)
     if isinstance(system.settings, ServiceSettings) and (is_own or system.kind.needs_services(system.settings)):
-        yield Change(_retry(system.path, system.settings), RETRY_CONCERNS)
+        yield SettingChange(_retry(system.path, system.settings), RETRY_CONCERNS)
 
 
 def declared(kind: type[Settings]) -> list[Alternative]:

@@ -14,7 +14,7 @@ from splitbrain.experiments.advice.safety import objections
 from splitbrain.experiments.compare.builder import compare_sides
 from splitbrain.experiments.compare.finding import Finding
 from splitbrain.experiments.compare.measures import DOWNTIME, FAILOVER, OUTCOMES, SERVED, STALE
-from splitbrain.experiments.compare.outcome import Outcome, Verdict, verdicts_of
+from splitbrain.experiments.compare.outcome import Outcome, SideVerdict, verdicts_of
 from splitbrain.experiments.compare.sides import Runs
 from splitbrain.experiments.harms.result import Aspect, Result, before_faults, whole, without_faults
 from splitbrain.experiments.harms.runs import against_calm
@@ -25,7 +25,7 @@ SEEDS = 3
 CHANGES, MOST_CHANGES = 4, 8  # each time of a user's class may add one, up to the second number
 
 
-class Measured(NamedTuple):
+class MeasuredDesign(NamedTuple):
     """A design over the seeds."""
 
     faulty: Result  # what the faults added
@@ -44,8 +44,8 @@ class Trial(NamedTuple):
     """What a change did. It has only its values if a run ended with an error."""
 
     values: Mapping[str, str]  # as in `Change`
-    measured: Measured | None = None
-    verdict: Verdict | None = None  # against the unchanged design
+    measured: MeasuredDesign | None = None
+    verdict: SideVerdict | None = None  # against the unchanged design
     better_in: tuple[Aspect, ...] = ()  # the unchanged design's harms that its gains concern
     objections: tuple[str, ...] = ()  # see `safety.py`
 
@@ -65,7 +65,7 @@ class Trial(NamedTuple):
 
 class Advice(NamedTuple):
     seeds: tuple[int, ...]
-    unchanged: Measured
+    unchanged: MeasuredDesign
     trials: tuple[Trial, ...]  # see `_by_outcome`
 
 
@@ -89,7 +89,7 @@ def advice_for(design: Design, result: Result, reruns: Reruns) -> Advice | None:
     return Advice(seeds, unchanged, trials)
 
 
-def measure(plans: Plans, seeds: Sequence[int], reruns: Reruns, label: str) -> Measured | None:
+def measure(plans: Plans, seeds: Sequence[int], reruns: Reruns, label: str) -> MeasuredDesign | None:
     """None if a run ends with an error."""
     every = [replace(plan, seed=seed) for plan in plans if plan for seed in seeds]
     ended = reruns.of(every, label)
@@ -99,14 +99,14 @@ def measure(plans: Plans, seeds: Sequence[int], reruns: Reruns, label: str) -> M
     runs = against_calm(complete)
     faulty, calm = runs[: len(seeds)], runs[len(seeds) :]
     usual = without_faults(calm) if calm else before_faults(faulty)
-    return Measured(whole(faulty), usual, tuple(summary for _, summary in complete))
+    return MeasuredDesign(whole(faulty), usual, tuple(summary for _, summary in complete))
 
 
 def values_text(values: Mapping[str, str]) -> str:
     return " and ".join(f"{path}={text}" for path, text in values.items())
 
 
-def _trial(values: Mapping[str, str], unchanged: Measured, changed: Measured) -> Trial:
+def _trial(values: Mapping[str, str], unchanged: MeasuredDesign, changed: MeasuredDesign) -> Trial:
     """Each change is compared alone, so that its verdict does not depend on what else was tried."""
     sides = [unchanged.side("the unchanged design"), changed.side("this")]
     comparison = compare_sides(sides, with_shift=False, brief=True)

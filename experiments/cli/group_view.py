@@ -35,7 +35,7 @@ from splitbrain.experiments.metrics.client_waits import clients_ran_out_in
 from splitbrain.experiments.over_seeds import statistic_name
 from splitbrain.experiments.overview.broken import all_broken, broken_lines, untested_in
 from splitbrain.experiments.overview.caveats import of_missing_values
-from splitbrain.experiments.overview.cell import Cell, Row
+from splitbrain.experiments.overview.cell import Row, VariantCell
 from splitbrain.experiments.overview.check_results import PASSED, check_results, checker_of
 from splitbrain.experiments.overview.fitting import Lines, print_lines
 from splitbrain.experiments.overview.formatting import format_metric
@@ -98,7 +98,7 @@ def print_all_metrics(out: Console, done: Sequence[Finished]) -> None:
     names = dict.fromkeys(name for run in done for name in run.summary.metrics)
     plans, rows = [run.plan for run in done], []
     for name in names:
-        cells = (Cell(metric_text(name, runs, format_metric)) for runs in variants.values())
+        cells = (VariantCell(metric_text(name, runs, format_metric)) for runs in variants.values())
         rows.append(Row(name, with_margin(name, name, plans), tuple(cells)))
     statistic = statistic_name(max(map(len, variants.values()), default=0))
     out.print()

@@ -15,7 +15,7 @@ from splitbrain.experiments.store.lost import count_lacking
 from splitbrain.experiments.store.naming import all_groups, groups_by_experiment, some
 
 if TYPE_CHECKING:
-    from splitbrain.experiments.compare.history import Change
+    from splitbrain.experiments.compare.history import GroupChange
 
 MOST_CHANGES = 3  # in a group's line
 ON_SCREEN = 10  # groups in a terminal, without --limit
@@ -27,7 +27,7 @@ class _Group(NamedTuple):
     members: Sequence[Entry]  # those that match the filters
     name: str  # such as disk~1; the id of a rerun that such names skip
     previous: str | None  # the id of that group
-    changes: Sequence["Change"]
+    changes: Sequence["GroupChange"]
     lacking: int  # planned runs that are not complete; with a filter, the members that are not
 
 
@@ -59,7 +59,7 @@ def print_rest(out: Console, shown: int, total: int) -> None:
 
 
 def _groups(runs: Sequence[Entry], store: Path, stored: Sequence[Entry]) -> Iterator[_Group]:
-    from splitbrain.experiments.compare.history import Change, History  # lazy: a list of runs needs no plans
+    from splitbrain.experiments.compare.history import GroupChange, History  # lazy: a list of runs needs no plans
 
     readable = [entry for entry in stored if entry.state != "unreadable"]
     history, whole = History(store, readable), _by_group(readable)
@@ -75,7 +75,7 @@ def _groups(runs: Sequence[Entry], store: Path, stored: Sequence[Entry]) -> Iter
     }
     for group, members in _by_group(runs).items():
         name, previous = places.get(group, (members[0].experiment, None))
-        changes = [Change("unreadable")] if previous else []
+        changes = [GroupChange("unreadable")] if previous else []
         if previous in whole:
             pair = whole[previous], whole[group]
             changes = [change for change in history.changes(*pair) if not _is_from_lost_runs(change, *pair)]
@@ -84,7 +84,7 @@ def _groups(runs: Sequence[Entry], store: Path, stored: Sequence[Entry]) -> Iter
         yield _Group(members, name, previous, changes, lacking)
 
 
-def _is_from_lost_runs(change: "Change", before: Sequence[Entry], after: Sequence[Entry]) -> bool:
+def _is_from_lost_runs(change: "GroupChange", before: Sequence[Entry], after: Sequence[Entry]) -> bool:
     """Whether the variants, values or seeds that a group is without may be those of the runs that it lacks."""
     sides = ((before, change.before, change.after), (after, change.after, change.before))
     return change.kind in ("axis", "seeds") and all(

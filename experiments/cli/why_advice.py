@@ -12,7 +12,7 @@ from rich.text import Text
 from splitbrain.experiments.advice.design import Design
 from splitbrain.experiments.advice.events import Event, events_of
 from splitbrain.experiments.advice.reruns import Reruns
-from splitbrain.experiments.advice.trials import Advice, Measured, Trial, advice_for, values_text
+from splitbrain.experiments.advice.trials import Advice, MeasuredDesign, Trial, advice_for, values_text
 from splitbrain.experiments.cli.output import Answer, console, is_json_output
 from splitbrain.experiments.compare.sentences import clause, quoted, sentence
 from splitbrain.experiments.harms.layout import GAP, Footnotes, cell_lines, side_by_side, wrapped
@@ -119,7 +119,7 @@ def _advice_lines(advice: Advice, design: Design, width: int) -> Iterator[Text |
     yield from wrapped(HOW_TO_TRY if advice.trials[0].is_offered else NONE_OFFERED, width)
 
 
-def _row_lines(measured: Measured, width: int, notes: Footnotes) -> Iterator[Text]:
+def _row_lines(measured: MeasuredDesign, width: int, notes: Footnotes) -> Iterator[Text]:
     """A design's two cells. They stand below its name, since the paths of settings are too long for a column."""
     cells = {CALM: usual_cell(measured.usual, with_checks=False), FAULTS: cell_of(measured.faulty, measured.usual)}
     for title, cell in cells.items():

@@ -29,7 +29,7 @@ class Stated(NamedTuple):
         return "overwritten" if self.is_overwritten else self.kind
 
 
-class Anomaly(NamedTuple):
+class AnomalyKind(NamedTuple):
     """One kind of them."""
 
     name: str  # that of its metric, if it has one; overwritten writes have that of lost ones
@@ -45,20 +45,20 @@ def stated_by(harm: Harm) -> Stated | None:
     return None
 
 
-def anomaly_of_metric(name: str) -> Anomaly | None:
+def anomaly_of_metric(name: str) -> AnomalyKind | None:
     """What a metric declares that it counts."""
     metric = METRICS.get(name)
     if metric is None or not metric.is_anomaly:
         return None
-    return _of_cells(Stated(*metric.harm)) if metric.harm else Anomaly(name, title_of(name))
+    return _of_cells(Stated(*metric.harm)) if metric.harm else AnomalyKind(name, title_of(name))
 
 
-def anomalies_in(runs: Iterable[StoredRun]) -> list[Anomaly]:
+def anomalies_in(runs: Iterable[StoredRun]) -> list[AnomalyKind]:
     """Those that some run has, or may have."""
     return list(dict.fromkeys(anomaly for run in runs if run.summary for anomaly in _anomalies_of(run.summary)))
 
 
-def counts_of(anomaly: Anomaly, matched: Matched) -> tuple[list[float | None], list[float | None]]:
+def counts_of(anomaly: AnomalyKind, matched: Matched) -> tuple[list[float | None], list[float | None]]:
     """The count of each run of both sides; None for a run that can't show it."""
     all_look_alike = len(set(map(_way_to_look, (*matched.a, *matched.b)))) == 1
 
@@ -68,26 +68,26 @@ def counts_of(anomaly: Anomaly, matched: Matched) -> tuple[list[float | None], l
     return counts(matched.a), counts(matched.b)
 
 
-def unproven_count(anomaly: Anomaly, run: StoredRun) -> int:
+def unproven_count(anomaly: AnomalyKind, run: StoredRun) -> int:
     """The items that a run may have lost; at least 1 if it can't tell."""
     harms = _harms(anomaly, run.summary) if run.summary else ()
     return sum(max(1, harm.count) for harm in harms if harm.is_unknown)
 
 
-def is_proven(anomaly: Anomaly, run: Summary) -> bool:
+def is_proven(anomaly: AnomalyKind, run: Summary) -> bool:
     """Whether a run's count is that of its harms, and not that of a metric."""
     if run.impact is None or anomaly.stated is None:
         return False
     return run.impact.checks_losses or anomaly.stated.kind != "lost"
 
 
-def _of_cells(stated: Stated) -> Anomaly:
+def _of_cells(stated: Stated) -> AnomalyKind:
     names = [metric.name for metric in _DECLARED if metric.harm == (stated.kind, stated.item)]
     name = names[0] if len(names) == 1 else f"{stated.item}s_{stated.kind}"
-    return Anomaly(name, f"{stated.fate} {stated.item}s", stated)
+    return AnomalyKind(name, f"{stated.fate} {stated.item}s", stated)
 
 
-def _anomalies_of(run: Summary) -> Iterator[Anomaly]:
+def _anomalies_of(run: Summary) -> Iterator[AnomalyKind]:
     for name in (metric.name for metric in _DECLARED if run.metrics.get(metric.name)):
         if (anomaly := anomaly_of_metric(name)) and not is_proven(anomaly, run):
             yield anomaly
@@ -102,12 +102,12 @@ def _way_to_look(run: StoredRun) -> tuple[object, ...]:
     return run.plan.final is None, frozenset(run.plan.check), is_bound
 
 
-def _harms(anomaly: Anomaly, run: Summary) -> list[Harm]:
+def _harms(anomaly: AnomalyKind, run: Summary) -> list[Harm]:
     harms = (*run.impact.harms, *run.impact.usual_harms) if run.impact and anomaly.stated else ()
     return [harm for harm in harms if stated_by(harm) == anomaly.stated]
 
 
-def _count(anomaly: Anomaly, run: Summary, *, all_look_alike: bool) -> float | None:
+def _count(anomaly: AnomalyKind, run: Summary, *, all_look_alike: bool) -> float | None:
     """That none was found means none only if the run would have shown all, or if no other run looked harder."""
     harms = _harms(anomaly, run)
     if harms:

@@ -6,7 +6,7 @@ from statistics import fmean
 from msgspec.structs import replace
 
 from splitbrain.experiments.compare.anomalies import (
-    Anomaly,
+    AnomalyKind,
     anomalies_in,
     anomaly_of_metric,
     counts_of,
@@ -15,7 +15,7 @@ from splitbrain.experiments.compare.anomalies import (
 from splitbrain.experiments.compare.comparison import AnomalyRow, Comparison, MetricRow
 from splitbrain.experiments.compare.one_sided import is_in_most
 from splitbrain.experiments.compare.points import split_by_point
-from splitbrain.experiments.compare.rows import Measured, classified_rows, is_identical, measured_values
+from splitbrain.experiments.compare.rows import MeasuredMetric, classified_rows, is_identical, measured_values
 from splitbrain.experiments.compare.seeds import BySeed
 from splitbrain.experiments.compare.sides import Matched
 from splitbrain.experiments.metrics import Metric
@@ -55,7 +55,7 @@ def with_anomalies(part: Comparison, anomalies: Iterable[AnomalyRow]) -> Compari
     return replace(part, anomalies=anomalies, metrics=tuple(map(in_place_of, part.metrics)))
 
 
-def _gravest(anomaly: Anomaly, letter: str, matched: Matched) -> Measured:
+def _gravest(anomaly: AnomalyKind, letter: str, matched: Matched) -> MeasuredMetric:
     """If several variants are pooled, one in which the anomaly is new stands for all, since a mean could hide it."""
     points = split_by_point(matched.a, matched)
     if len(points) > 1:
@@ -66,12 +66,12 @@ def _gravest(anomaly: Anomaly, letter: str, matched: Matched) -> Measured:
     return _measured(anomaly, letter, matched)
 
 
-def _measured(anomaly: Anomaly, letter: str, matched: Matched) -> Measured:
+def _measured(anomaly: AnomalyKind, letter: str, matched: Matched) -> MeasuredMetric:
     metric = Metric(anomaly.name, "count", anomaly.title, lambda _: None, "lower", is_anomaly=True)
     return measured_values(metric, letter, matched, BySeed(matched), *counts_of(anomaly, matched))
 
 
-def _is_in_doubt(anomaly: Anomaly, matched: Matched) -> bool:
+def _is_in_doubt(anomaly: AnomalyKind, matched: Matched) -> bool:
     """Whether most runs of a side can't show it, or the side may have lost more than the baseline may."""
 
     def unproven(runs: Sequence[StoredRun]) -> float:

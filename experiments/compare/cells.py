@@ -24,12 +24,12 @@ from splitbrain.experiments.recording.span import Span
 from splitbrain.experiments.store import StoredRun
 from splitbrain.experiments.store.harms import DELIVERY
 from splitbrain.experiments.users.requests import Group
-from splitbrain.experiments.users.table import Cell, Table
+from splitbrain.experiments.users.table import Table, WindowCell
 
 TAIL_REQUESTS = 100  # that a p99 needs
 
 
-class Users(NamedTuple):
+class UserGroup(NamedTuple):
     """A group of users. None stands for all."""
 
     region: str | None
@@ -41,10 +41,10 @@ class Users(NamedTuple):
         return self.function == DELIVERY
 
 
-Crowd: TypeAlias = tuple[Users, ...]  # of one workload: its requests or its deliveries
+Crowd: TypeAlias = tuple[UserGroup, ...]  # of one workload: its requests or its deliveries
 
 
-class Place(NamedTuple):
+class CellKey(NamedTuple):
     """What has one value in each run."""
 
     measure: Measure
@@ -65,7 +65,9 @@ class Cells:
         by_region = bool(set.intersection(*({group.region for group in side} for side in groups)))
         by_workload = any(len({group.workload for group in side}) > 1 for side in groups)
         self._users = {
-            group: Users(group.region if by_region else None, group.workload if by_workload else None, group.function)
+            group: UserGroup(
+                group.region if by_region else None, group.workload if by_workload else None, group.function
+            )
             for group in sorted(set.union(*groups))
         }
         closed = {workload for _, table in self._runs.values() for workload in table.closed_loops}
@@ -73,13 +75,13 @@ class Cells:
             (run, kind): _part(tables[run], deliveries=kind) for run in self._runs for kind in (False, True)
         }
         self._closed_loops = {users.workload for group, users in self._users.items() if group.workload in closed}
-        self._cells: dict[tuple[str, Crowd, Period], Cell] = {}
+        self._cells: dict[tuple[str, Crowd, Period], WindowCell] = {}
         self._groups: dict[tuple[str, Crowd], tuple[Group, ...]] = {}
 
     def finest(self, measure: Measure) -> Crowd:
         """The smallest groups. In a closed loop, a client that waits for a write sends no read either."""
         if measure is FAILOVER:
-            return (Users(None, None, None),) * (len(set(map(_source_of_outages, self.sides.values()))) == 1)
+            return (UserGroup(None, None, None),) * (len(set(map(_source_of_outages, self.sides.values()))) == 1)
         if measure in (REFUSED, FAILED) and not any(table.refused for _, table in self._runs.values()):
             return ()
         every = (
@@ -88,34 +90,34 @@ class Cells:
         )
         return tuple(dict.fromkeys(every))
 
-    def is_closed(self, users: Users) -> bool:
+    def is_closed(self, users: UserGroup) -> bool:
         """Whether they wait for each answer before they send again."""
         return users.workload in self._closed_loops and not users.is_delivery
 
-    def values(self, place: Place, runs: Sequence[StoredRun]) -> list[float | None]:
+    def values(self, place: CellKey, runs: Sequence[StoredRun]) -> list[float | None]:
         """Each run's value, if it has one. A wait may be infinite."""
         if place.measure is FAILOVER:
             return [self._outage_ms(place.period, run) if self._has(place, run) else None for run in runs]
         return [self._value(place, run.origin.run) if self._has(place, run) else None for run in runs]
 
-    def spread(self, place: Place, runs: Sequence[StoredRun]) -> OverSeeds | None:
+    def spread(self, place: CellKey, runs: Sequence[StoredRun]) -> OverSeeds | None:
         is_total = place.measure is DOWNTIME and not place.period.title
         bounds = (self._has(place, run) and self._is_lower_bound(place, run.origin.run) for run in runs if is_total)
         return over_seeds(self.values(place, runs), bounds)
 
-    def answered_spread(self, place: Place, runs: Sequence[StoredRun]) -> OverSeeds | None:
+    def answered_spread(self, place: CellKey, runs: Sequence[StoredRun]) -> OverSeeds | None:
         """A latency of only the requests that got an answer."""
         return over_seeds(self._answered_ms(place, run.origin.run) if self._has(place, run) else None for run in runs)
 
-    def requests(self, place: Place, runs: Sequence[StoredRun]) -> int:
+    def requests(self, place: CellKey, runs: Sequence[StoredRun]) -> int:
         """The requests that were due, in all these runs together."""
         return sum(self._cell(place, run.origin.run).requests for run in runs if self._has(place, run))
 
-    def stale_reads(self, place: Place, runs: Sequence[StoredRun]) -> list[int | None]:
+    def stale_reads(self, place: CellKey, runs: Sequence[StoredRun]) -> list[int | None]:
         """Each run's number of them, if it has the place."""
         return [self._cell(place, run.origin.run).stale_reads if self._has(place, run) else None for run in runs]
 
-    def waited_ms(self, place: Place, run: StoredRun) -> float:
+    def waited_ms(self, place: CellKey, run: StoredRun) -> float:
         """How long the requests of a run that has the place waited, all together; never 0."""
         index, table = self._runs[run.origin.run]
         total_ns = 1
@@ -128,7 +130,7 @@ class Cells:
         """The usual length of a period."""
         return median(sum(end - begin for begin, end in spans) for spans in period.spans if spans) / 1e9
 
-    def _has(self, place: Place, run: StoredRun) -> bool:
+    def _has(self, place: CellKey, run: StoredRun) -> bool:
         return run.origin.run in self._runs and bool(place.period.spans[self._runs[run.origin.run][0]])
 
     def _table(self, crowd: Crowd, run: str) -> Table:
@@ -141,13 +143,13 @@ class Cells:
             )
         return self._groups[run, crowd]
 
-    def _cell(self, place: Place, run: str) -> Cell:
+    def _cell(self, place: CellKey, run: str) -> WindowCell:
         if (key := (run, place.users, place.period)) not in self._cells:
             index, table = self._runs[run][0], self._table(place.users, run)
             self._cells[key] = table.cell(self._groups_of(place.users, run), place.period.spans[index])
         return self._cells[key]
 
-    def _value(self, place: Place, run: str) -> float | None:
+    def _value(self, place: CellKey, run: str) -> float | None:
         if place.measure is DOWNTIME:
             index, table, groups = self._runs[run][0], self._table(place.users, run), self._groups_of(place.users, run)
             return sum(table.downtime_ms(groups, span) or 0 for span in place.period.spans[index]) if groups else None
@@ -162,7 +164,7 @@ class Cells:
             return cell.stale_reads / cell.answered if cell.answered else None
         return None if place.measure is TAIL and cell.requests < TAIL_REQUESTS else getattr(cell, place.measure.name)
 
-    def _answered_ms(self, place: Place, run: str) -> float | None:
+    def _answered_ms(self, place: CellKey, run: str) -> float | None:
         cell = self._cell(place, run)
         if cell.answered + cell.refused < cell.requests:
             (index, table), groups = self._runs[run], self._groups_of(place.users, run)
@@ -183,7 +185,7 @@ class Cells:
                 times_ns[outage.kind, outage.service] += compared.cut(round(begin_ms * 1e6), round(end_ms * 1e6))
         return max(times_ns.values(), default=0) / 1e6
 
-    def _is_lower_bound(self, place: Place, run: str) -> bool:
+    def _is_lower_bound(self, place: CellKey, run: str) -> bool:
         groups = self._groups_of(place.users, run)
         return self._table(place.users, run).is_lower_bound(groups) and bool(self._value(place, run))
 

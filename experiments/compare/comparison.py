@@ -25,8 +25,8 @@ from splitbrain.experiments.store.summary import StepRecord
 from splitbrain.experiments.survival.table import Survival
 
 if TYPE_CHECKING:
-    from splitbrain.experiments.compare.anomalies import Anomaly
-    from splitbrain.experiments.compare.outcome import Verdict
+    from splitbrain.experiments.compare.anomalies import AnomalyKind
+    from splitbrain.experiments.compare.outcome import SideVerdict
     from splitbrain.experiments.compare.sides import Matched
     from splitbrain.experiments.compare.titles import Names
 
@@ -143,11 +143,11 @@ class MetricRow(msgspec.Struct, frozen=True, kw_only=True):
 class AnomalyRow(NamedTuple):
     """The proven counts of an anomaly on side a and on one other side."""
 
-    anomaly: "Anomaly"
+    anomaly: "AnomalyKind"
     row: MetricRow
 
 
-class Outage(msgspec.Struct, frozen=True, kw_only=True):
+class WorstOutage(msgspec.Struct, frozen=True, kw_only=True):
     """The longest outage of a side's worst region, in ms."""
 
     regions: tuple[str, ...]  # those that were the worst in some run, the most frequent first
@@ -224,7 +224,7 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     groups: tuple[MetricRow, ...] = ()  # metrics of groups of users that changed, or may have; the largest change first
     labelled: tuple[MetricRow, ...] = ()  # all metrics of regions, functions and phases that changed; they have no vote
     cells: tuple[MetricRow, ...] = ()  # those of the table of users that changed, or may have; the largest first
-    outages: dict[str, Outage] = {}  # by the letter of the side
+    outages: dict[str, WorstOutage] = {}  # by the letter of the side
     heading: str = ""  # `election: simulated, 5 seeds, 15 s`
     names: "Names | None" = None  # of the sides, with the settings in which they differ; None in a point
     released_titles: dict[str, str] = {}  # by letter: see `with_released_titles`
@@ -243,7 +243,7 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     survival: tuple[Survival, ...] = ()  # if the sides share scenarios: see `scenarios.shown_tables`
 
     @cached_property
-    def verdict_cache(self) -> dict[str, "Verdict"]:
+    def verdict_cache(self) -> dict[str, "SideVerdict"]:
         """By letter, what `verdicts_of` has computed. A copy starts with none."""
         return {}
 

@@ -29,7 +29,7 @@ FEWER_SHARE = 0.01  # of all requests; a side that answers so many fewer has a p
 APART = 1.1  # the factor from which two throughputs or latencies differ
 
 
-class Column(NamedTuple):
+class DesignColumn(NamedTuple):
     """A metric, a harm or a check, with a value for each row."""
 
     name: str  # in JSON and data frames: a metric's, or else such as `no_answers_ms` or `check linearizable`
@@ -49,7 +49,7 @@ class Column(NamedTuple):
         return len({value.whole_text for value in self.values if value.text}) > 1
 
 
-def columns_of(rows: Sequence[DesignRow], requested: Sequence[str]) -> list[Column]:
+def columns_of(rows: Sequence[DesignRow], requested: Sequence[str]) -> list[DesignColumn]:
     """The columns with a value, for the metrics that the user `requested` or else the usual ones.
 
     Checks count in every verdict, so one that fails always has a column.
@@ -57,7 +57,7 @@ def columns_of(rows: Sequence[DesignRow], requested: Sequence[str]) -> list[Colu
     columns = [_metric_column(name, rows) for name in requested] or list(_usual_columns(rows))
     columns = [_with_best(column, rows) for column in columns]
     if len({row.seeds for row in rows}) > 1:
-        columns.insert(0, Column("seeds", "seeds", tuple(Value(f"{row.seeds:,}", row.seeds) for row in rows)))
+        columns.insert(0, DesignColumn("seeds", "seeds", tuple(Value(f"{row.seeds:,}", row.seeds) for row in rows)))
     columns += _verdict_columns(rows)
     return [column for column in columns if column.name in requested or any(value.text for value in column.values)]
 
@@ -76,7 +76,7 @@ def _summaries(rows: Sequence[DesignRow]) -> list[Summary]:
     return [run.summary for row in rows for run in row.runs if run.summary]
 
 
-def _usual_columns(rows: Sequence[DesignRow]) -> Iterator[Column]:
+def _usual_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
     named = {name: _metric_column(name, rows) for name in judged_metrics([run for row in rows for run in row.runs])}
     yield from named.values()
     others = [_metric_column(ANSWERED, rows)]
@@ -96,7 +96,7 @@ def _usual_columns(rows: Sequence[DesignRow]) -> Iterator[Column]:
     yield from (column for column in _anomaly_columns(rows) if column.numbers not in named_anomalies)
 
 
-def _slowness_columns(rows: Sequence[DesignRow]) -> Iterator[Column]:
+def _slowness_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
     """What the cells would say of slowness under faults. A whole run's percentiles can hide it."""
     slow = _column(SLOW, "slow", rows, read.slow_value, metric=ANSWERED)
     if any(slow.numbers):
@@ -107,7 +107,7 @@ def _slowness_columns(rows: Sequence[DesignRow]) -> Iterator[Column]:
         yield _column("lowest_ops_s", "lowest throughput", rows, value_of, better="higher", metric=THROUGHPUT)
 
 
-def _metric_column(name: str, rows: Sequence[DesignRow]) -> Column:
+def _metric_column(name: str, rows: Sequence[DesignRow]) -> DesignColumn:
     """Under scenarios it has the calm run's value, unless it measures a harm."""
     plans = [run.plan for row in rows for run in row.runs]
     title = SHORT_TITLES.get(name) or with_margin(title_of(name), name, plans)
@@ -117,7 +117,7 @@ def _metric_column(name: str, rows: Sequence[DesignRow]) -> Column:
         if all(calm) and any(row.has_failures for row in rows):
             values = tuple(value_of(cases[0]) for cases in calm)
             if any(value.text for value in values):
-                return Column(name, f"{title} without a fault", values, better, name, is_calm=True)
+                return DesignColumn(name, f"{title} without a fault", values, better, name, is_calm=True)
     return _column(name, title, rows, value_of, better=better, metric=name)
 
 
@@ -129,8 +129,8 @@ def _column(
     *,
     better: Literal["higher", "lower", ""] = "lower",
     metric: str = "",
-) -> Column:
-    return Column(name, title, tuple(_worst(row, value_of, better) for row in rows), better, metric)
+) -> DesignColumn:
+    return DesignColumn(name, title, tuple(_worst(row, value_of, better) for row in rows), better, metric)
 
 
 def _worst(row: DesignRow, value_of: Callable[[Case], Value], better: str) -> Value:
@@ -175,7 +175,7 @@ def _plainest_case(row: DesignRow) -> Case:
     return max(row.cases, key=lambda case: case.is_calm)
 
 
-def _anomaly_columns(rows: Sequence[DesignRow]) -> Iterator[Column]:
+def _anomaly_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
     for loss in dict.fromkeys(loss for row in rows for case in row.cases for loss in read.losses_in(case)):
         title = f"{loss.item}s {loss.fate}"
         yield _column(title, title, rows, partial(read.loss_value, loss), metric=LOST)
@@ -184,7 +184,7 @@ def _anomaly_columns(rows: Sequence[DesignRow]) -> Iterator[Column]:
             yield _metric_column(anomaly.name, rows)
 
 
-def _verdict_columns(rows: Sequence[DesignRow]) -> Iterator[Column]:
+def _verdict_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
     """The checks that don't pass in all runs, the expectations that fail in some, and the untested steps."""
     runs, passed = _summaries(rows), passed_checks(rows)
     for name in dict.fromkeys(name for run in runs for name in run.verdicts if name not in passed):
@@ -196,7 +196,7 @@ def _verdict_columns(rows: Sequence[DesignRow]) -> Iterator[Column]:
         yield _column("not tested", "not tested", rows, read.untested_value)
 
 
-def _with_best(column: Column, rows: Sequence[DesignRow]) -> Column:
+def _with_best(column: DesignColumn, rows: Sequence[DesignRow]) -> DesignColumn:
     """Marks the best value of each variant's rows, and those that read the same, unless all do."""
     if not column.better:
         return column
@@ -225,7 +225,7 @@ def _with_best(column: Column, rows: Sequence[DesignRow]) -> Column:
     return column._replace(values=tuple(values), has_excluded=has_excluded)
 
 
-def _is_tested(row: DesignRow, column: Column) -> bool:
+def _is_tested(row: DesignRow, column: DesignColumn) -> bool:
     """A side wins nothing by a fault that did not happen to it. Nor does a worse value win in its place."""
     if row.not_run and not column.is_calm:
         return False

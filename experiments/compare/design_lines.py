@@ -10,7 +10,7 @@ from splitbrain.experiments.compare.design_values import Value
 from splitbrain.experiments.compare.sentences import NO_VALUE
 from splitbrain.experiments.harms.layout import wrapped
 from splitbrain.experiments.harms.markdown import escaped, paragraphs
-from splitbrain.experiments.overview.cell import Cell, Mark, Row
+from splitbrain.experiments.overview.cell import Mark, Row, VariantCell
 from splitbrain.experiments.overview.grid import by_row
 from splitbrain.experiments.text_table import GAP
 
@@ -23,7 +23,7 @@ MARKS: Mapping[str, Mark] = {"better": "ok", "worse": "bad", "trade": "unsure", 
 def design_lines(table: DesignTable, width: int) -> list[Text]:
     """The table with its notes. The settings fold into the names of the rows if that takes fewer lines."""
     results = [Row(column.name, column.title, tuple(map(_cell, column.values))) for column in table.columns]
-    outcomes = (Cell(row.outcome, mark=MARKS.get(row.outcome, "")) for row in table.rows)
+    outcomes = (VariantCell(row.outcome, mark=MARKS.get(row.outcome, "")) for row in table.rows)
     results.append(Row(OUTCOME, OUTCOME, tuple(outcomes)))
     usual = _notes([f"unless a row says otherwise: {' '.join(table.usual)}"] if table.usual else [], width)
     cell_widths = (width, NARROW_CELL)
@@ -74,10 +74,10 @@ def _folded_names(table: DesignTable) -> list[str]:
     return [_label(row.point, name) for row, name in zip(table.rows, names, strict=True)]
 
 
-def _cell(value: Value) -> Cell:
+def _cell(value: Value) -> VariantCell:
     text = f"{value.text} {BEST}" if value.is_best else value.text or NO_VALUE
     mark: Mark = "bad" if value.is_bad else "ok" if value.is_best else ""
-    return Cell(text, mark=mark, note=f"({value.note})" if value.note else "")
+    return VariantCell(text, mark=mark, note=f"({value.note})" if value.note else "")
 
 
 def _notes(notes: Sequence[str], width: int) -> list[Text]:

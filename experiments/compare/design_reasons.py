@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 
-from splitbrain.experiments.compare.design_columns import Column
+from splitbrain.experiments.compare.design_columns import DesignColumn
 from splitbrain.experiments.compare.design_rows import DesignRow
 from splitbrain.experiments.compare.finding import Finding
 from splitbrain.experiments.compare.gate import Gate
@@ -14,7 +14,7 @@ MOST_REASONS = 3
 VISIBLE = 0.02  # the relative difference between two values that a reader takes as one
 
 
-def reason_lines(rows: Sequence[DesignRow], columns: Sequence[Column], gate: Gate | None) -> list[str]:
+def reason_lines(rows: Sequence[DesignRow], columns: Sequence[DesignColumn], gate: Gate | None) -> list[str]:
     """A line for the gate's reason and for the first outcomes, unless the columns show them."""
     reasons = list(_unexplained(rows, columns))
     if gate and gate.cause and not _is_shown(*gate.cause, rows, columns):
@@ -28,7 +28,7 @@ def reason_lines(rows: Sequence[DesignRow], columns: Sequence[Column], gate: Gat
     return list(dict.fromkeys(lines))[:MOST_REASONS]
 
 
-def _is_shown(of: str, finding: Finding, rows: Sequence[DesignRow], columns: Sequence[Column]) -> bool:
+def _is_shown(of: str, finding: Finding, rows: Sequence[DesignRow], columns: Sequence[DesignColumn]) -> bool:
     """Whether one column has the figures of a finding, for its side and for the baseline."""
     if not finding.has_figures(of):
         return True
@@ -45,13 +45,13 @@ def _is_shown(of: str, finding: Finding, rows: Sequence[DesignRow], columns: Seq
     return False
 
 
-def _fails_on_baseline(name: str, rows: Sequence[DesignRow], columns: Sequence[Column]) -> bool:
+def _fails_on_baseline(name: str, rows: Sequence[DesignRow], columns: Sequence[DesignColumn]) -> bool:
     """Whether the baseline fails a column's check somewhere. That hides where only another side fails it."""
     baselines = [index for index, row in enumerate(rows) if row.verdict is None]
     return any(column.values[index].is_bad for column in columns if column.name == name for index in baselines)
 
 
-def _unexplained(rows: Sequence[DesignRow], columns: Sequence[Column]) -> Iterator[tuple[str, Finding]]:
+def _unexplained(rows: Sequence[DesignRow], columns: Sequence[DesignColumn]) -> Iterator[tuple[str, Finding]]:
     """The main loss or gain of each side that is worse or better than the baseline, but looks so in no column."""
     baselines = {row.point: index for index, row in enumerate(rows) if row.verdict is None}
     for word in ("worse", "better"):
@@ -61,7 +61,7 @@ def _unexplained(rows: Sequence[DesignRow], columns: Sequence[Column]) -> Iterat
                 yield row.letter, quoted(findings, row.letter)[0]
 
 
-def _direction(column: Column, baseline: int, index: int) -> str:
+def _direction(column: DesignColumn, baseline: int, index: int) -> str:
     """`worse`, `better`, or "" if a row's value looks like the baseline's."""
     a, b = column.values[baseline], column.values[index]
     if not column.better or a.number is None or b.number is None or a.text == b.text:

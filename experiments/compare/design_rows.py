@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from splitbrain.experiments.compare.comparison import Comparison
-from splitbrain.experiments.compare.outcome import Verdict, verdict_in, verdicts_of
+from splitbrain.experiments.compare.outcome import SideVerdict, verdict_in, verdicts_of
 from splitbrain.experiments.harms.result import Result, at_the_end, before_faults, periods_of, whole
 from splitbrain.experiments.harms.runs import Run
 from splitbrain.experiments.harms.table import BEYOND_CALM, FAULTS, table_by_fault
@@ -42,7 +42,7 @@ class DesignRow(NamedTuple):
     point: str  # that variant
     runs: Sequence[StoredRun]
     cases: Sequence[Case]
-    verdict: Verdict | None  # None for the baseline
+    verdict: SideVerdict | None  # None for the baseline
     not_run: Sequence[str]  # the titles of the failures that only other rows ran under
     is_spared: bool  # whether the baseline ran under one of those
 
@@ -133,7 +133,7 @@ def _blocks(comparison: Comparison) -> Iterator[_Block]:
         yield _Block(point, parts, runs)
 
 
-def _verdicts(comparison: Comparison, block: _Block) -> dict[str, Verdict]:
+def _verdicts(comparison: Comparison, block: _Block) -> dict[str, SideVerdict]:
     if not block.point:
         return {verdict.of: verdict for verdict in verdicts_of(comparison)}
     return {letter: verdict_in(comparison, block.parts, letter) for letter in block.runs if letter != "a"}

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple
 
 from splitbrain.experiments.compare.comparison import Comparison
-from splitbrain.experiments.compare.design_columns import Column, columns_of, passed_checks
+from splitbrain.experiments.compare.design_columns import DesignColumn, columns_of, passed_checks
 from splitbrain.experiments.compare.design_reasons import reason_lines
 from splitbrain.experiments.compare.design_rows import DesignRow, lacks_cells, rows_of
 from splitbrain.experiments.compare.doubts import ONE_SEED, doubt_of
@@ -29,7 +29,7 @@ class DesignTable(NamedTuple):
 
     rows: tuple[DesignRow, ...]  # in the order of their values
     settings: tuple[Setting, ...]  # with a value for each row
-    columns: tuple[Column, ...]  # likewise
+    columns: tuple[DesignColumn, ...]  # likewise
     notes: tuple[str, ...]  # what stands below it: the reasons that no column shows, a key, and doubts
     usual: tuple[str, ...] = ()  # see `Names`
 
@@ -79,7 +79,7 @@ def design_table(comparison: Comparison, gate: Gate | None = None) -> DesignTabl
     return DesignTable(tuple(rows), tuple(settings), tuple(columns), notes, comparison.names.usual)
 
 
-def _notes(comparison: Comparison, rows: Sequence[DesignRow], columns: Sequence[Column]) -> Iterator[str]:
+def _notes(comparison: Comparison, rows: Sequence[DesignRow], columns: Sequence[DesignColumn]) -> Iterator[str]:
     failures = dict.fromkeys(case.failure for row in rows for case in row.cases if case.failure and not case.is_calm)
     if failures and lacks_cells(rows):
         yield f"whole runs, under {listed(list(failures), most=MOST_FAILURES)}"

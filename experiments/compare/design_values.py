@@ -32,7 +32,7 @@ RESULTS = {FAILED: "fails", EXPECTED_FAILURE: "fails, as expected", UNEXPECTED_P
 """The text for each result of a check or an expectation but a pass, the worst first."""
 
 
-class Point(NamedTuple):
+class SeedValue(NamedTuple):
     """The value of one seed, for a chart."""
 
     run: Summary
@@ -46,7 +46,7 @@ class Value(NamedTuple):
     text: str = ""  # `131 ms`; empty if the side has no value
     number: float | None = None  # in the unit of its column
     note: str = ""  # `in eu`, `2 of 5 runs`, `machine down`
-    points: tuple[Point, ...] = ()
+    points: tuple[SeedValue, ...] = ()
     is_bound: bool = False  # the true value may be larger
     is_bad: bool = False  # a loss, or a check that fails
     is_best: bool = False
@@ -73,7 +73,7 @@ def metric_value(name: str, case: Case) -> Value:
     points = []
     for _, run in case.runs:
         if name in run.metrics and not (run.too_small and of_performance):
-            points.append(Point(run, run.metrics[name], is_lower_bound(name, run.metrics)))
+            points.append(SeedValue(run, run.metrics[name], is_lower_bound(name, run.metrics)))
     value = _median(name, points)
     if name == LOST and not all(counts_all_losses(point.run.metrics) for point in points):
         value = value._replace(text=f"at least {value.text}" if value.number else NONE_FOUND, is_bound=True)
@@ -86,7 +86,7 @@ def metric_value(name: str, case: Case) -> Value:
 
 def refused_value(case: Case) -> Value:
     """The share of requests that a service refused."""
-    return _median(ANSWERED, [Point(run, refused_share(run)) for _, run in case.runs])
+    return _median(ANSWERED, [SeedValue(run, refused_share(run)) for _, run in case.runs])
 
 
 def slow_value(case: Case) -> Value:
@@ -95,7 +95,7 @@ def slow_value(case: Case) -> Value:
     for index, (_, run) in enumerate(case.runs):
         harms = (harm for cell in case.cells for harm in cell.seeds[index].of_kinds("slow"))
         count = sum(harm.count for harm in harms if harm.throughput_ops_s is None)
-        points.append(Point(run, count / max(1, count, run.metrics.get("operations", 0))))
+        points.append(SeedValue(run, count / max(1, count, run.metrics.get("operations", 0))))
     return _median(STALE, points)
 
 
@@ -108,11 +108,11 @@ def lowest_rate_value(case: Case) -> Value:
         harmed = (shown.harm.throughput_ops_s for shown in stated)
         rates = [*(rate for rate in harmed if rate is not None), *seeds[0].impact.usual_throughputs_ops_s.values()]
         if rates:
-            points.append(Point(run, min(*rates, run.metrics.get(THROUGHPUT, inf))))
+            points.append(SeedValue(run, min(*rates, run.metrics.get(THROUGHPUT, inf))))
     return _median(THROUGHPUT, points)
 
 
-def _median(name: str, points: Sequence[Point]) -> Value:
+def _median(name: str, points: Sequence[SeedValue]) -> Value:
     spread = over_seeds((point.number for point in points), (point.is_bound for point in points))
     if spread is None:
         return Value()
@@ -137,12 +137,12 @@ def outage_value(case: Case) -> Value:
     return value.noted(_some_runs(outage.shown.runs, case))
 
 
-def _outage_points(case: Case) -> Iterator[Point]:
+def _outage_points(case: Case) -> Iterator[SeedValue]:
     periods = case.periods
     for index, (_, run) in enumerate(case.runs):
         outages = filter(None, (longest_outage(Result((cell.seeds[index],))) for cell in periods))
         outage = max(outages, key=lambda stated: stated.length_ms, default=None)
-        yield Point(run, outage.length_ms, outage.harm.lasts_to_end) if outage else Point(run, 0)
+        yield SeedValue(run, outage.length_ms, outage.harm.lasts_to_end) if outage else SeedValue(run, 0)
 
 
 def losses_in(case: Case) -> dict[Stated, list[Shown]]:
@@ -159,7 +159,7 @@ def loss_value(loss: Stated, case: Case) -> Value:
     points = []
     for seed in case.cells[-1].seeds:
         harms = (harm for harm in seed.of_kinds(loss.kind) if stated_by(harm) == loss)
-        points.append(Point(seed.run[1], sum(harm.count for harm in harms)))
+        points.append(SeedValue(seed.run[1], sum(harm.count for harm in harms)))
     phrases = losses_in(case).get(loss)
     if not phrases:
         is_checked = loss.kind == "doubled" or checks_losses(case.runs)

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from math import isfinite
 from typing import Any, Literal, NamedTuple
 
-from splitbrain.experiments.compare.anomalies import Anomaly
+from splitbrain.experiments.compare.anomalies import AnomalyKind
 from splitbrain.experiments.compare.measures import DOWNTIME, SERVED, Measure
 from splitbrain.experiments.compare.user_changes import Certainty
 
@@ -31,7 +31,7 @@ class Finding(NamedTuple):
     values: tuple[float | None, ...]  # the baseline's median and this side's; of a check, the runs that fail it
     point: str = ""  # the scenario, variant or matrix point, if the sides share several
     measure: Measure | None = None  # of users
-    anomaly: Anomaly | None = None  # if it counts one
+    anomaly: AnomalyKind | None = None  # if it counts one
     users: str = ""  # `reads from eu-west-1`; empty for all
     when: str = ""  # `during crash (5 to 10 s)`; empty for the whole run
     size: float = 0.0  # the levels that the measure moved, times the share of requests concerned

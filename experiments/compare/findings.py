@@ -3,7 +3,7 @@
 from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 
-from splitbrain.experiments.compare.anomalies import Anomaly, anomaly_of_metric, is_proven
+from splitbrain.experiments.compare.anomalies import AnomalyKind, anomaly_of_metric, is_proven
 from splitbrain.experiments.compare.comparison import CHANGES, Comparison, JudgedRow, MetricRow
 from splitbrain.experiments.compare.finding import Finding
 from splitbrain.experiments.compare.new_harms import with_new_harms
@@ -70,7 +70,9 @@ def _has_changed(row: MetricRow) -> bool:
     return row.votes and (row.looks or row.word) in CHANGES
 
 
-def _finding(part: Comparison, row: MetricRow, title: str, texts: dict[str, str], anomaly: Anomaly | None) -> Finding:
+def _finding(
+    part: Comparison, row: MetricRow, title: str, texts: dict[str, str], anomaly: AnomalyKind | None
+) -> Finding:
     return Finding(
         word=row.looks or row.word,
         certainty=Certainty.PROBABLE if row.looks else Certainty.SURE,

@@ -5,7 +5,7 @@ from typing import Literal, NamedTuple
 
 from splitbrain.experiments.compare.comparison import CHANGES, Comparison
 from splitbrain.experiments.compare.finding import Finding
-from splitbrain.experiments.compare.outcome import Verdict, verdicts_of
+from splitbrain.experiments.compare.outcome import SideVerdict, verdicts_of
 from splitbrain.experiments.compare.sentences import clause, quoted
 from splitbrain.experiments.compare.words import MOST_SEEDS, listed
 
@@ -55,7 +55,7 @@ def _on_pairs(comparison: Comparison) -> str:
     return "" if are_paired else "; with the same seeds on both sides, fewer do"
 
 
-def _remedy(verdicts: Sequence[Verdict]) -> str:
+def _remedy(verdicts: Sequence[SideVerdict]) -> str:
     """How many seeds would decide. Without an estimate of the noise, it can only suggest a number."""
     needed = max(verdict.seeds_needed for verdict in verdicts)
     if needed > MOST_SEEDS:

@@ -18,7 +18,7 @@ from splitbrain.experiments.store.inputs import kept_inputs
 LONGEST_VALUE = 24  # characters; of a longer one, a text only says that it changed
 
 
-class Change(NamedTuple):
+class GroupChange(NamedTuple):
     """One difference from the previous group."""
 
     kind: Literal["setting", "axis", "code", "file", "seeds", "results", "unreadable"]
@@ -55,7 +55,7 @@ class History:
         self._differences = cache(partial(_differences, folders))
         self._inputs = partial(kept_inputs, store)
 
-    def changes(self, before: Sequence[Entry], after: Sequence[Entry]) -> list[Change]:
+    def changes(self, before: Sequence[Entry], after: Sequence[Entry]) -> list[GroupChange]:
         """What differs between the readable runs of two groups."""
         old, new = ({_point(entry): entry for entry in group} for group in (before, after))
         pairs = [(old[point], new[point]) for point in new if point in old]
@@ -66,25 +66,25 @@ class History:
         # A new file is often a report, and a YAML file an experiment: they are named only for lack of another cause.
         changes += [file for file in files if file.before and file.after and not file.name.endswith((".yaml", ".yml"))]
         if not changes and _has_other_results(before, after):
-            changes += files or [Change("results")]
+            changes += files or [GroupChange("results")]
         seeds = [sorted({entry.seed for entry in group}) for group in (before, after)]
-        return changes if seeds[0] == seeds[1] else [*changes, Change("seeds", "seed", *seeds)]
+        return changes if seeds[0] == seeds[1] else [*changes, GroupChange("seeds", "seed", *seeds)]
 
-    def _files(self, before: Sequence[Entry], after: Sequence[Entry]) -> Iterator[Change]:
+    def _files(self, before: Sequence[Entry], after: Sequence[Entry]) -> Iterator[GroupChange]:
         """The input files that differ, if both groups have recorded theirs."""
         if (old := self._inputs(before[0].group)) and (new := self._inputs(after[0].group)):
             for path in differing(old, new):
-                yield Change("file", printable(new.name_of(path)), old.hashes.get(path), new.hashes.get(path))
+                yield GroupChange("file", printable(new.name_of(path)), old.hashes.get(path), new.hashes.get(path))
 
-    def _settings(self, pairs: Sequence[tuple[Entry, Entry]]) -> list[Change]:
+    def _settings(self, pairs: Sequence[tuple[Entry, Entry]]) -> list[GroupChange]:
         """Each changed setting once. Those of faults come last, since one new step has many."""
-        by_path: dict[str, Change] = {}
+        by_path: dict[str, GroupChange] = {}
         try:
             for old, new in pairs:
                 for found in self._differences(old.settings, new.settings):
-                    by_path.setdefault(found.path, Change("setting", found.path, *found.values.values()))
+                    by_path.setdefault(found.path, GroupChange("setting", found.path, *found.values.values()))
         except StoreError:
-            return [Change("unreadable")]
+            return [GroupChange("unreadable")]
         return sorted(by_path.values(), key=lambda change: (change.name.startswith("chaos."), "." not in change.name))
 
 
@@ -104,11 +104,11 @@ def _point(entry: Entry) -> str:
     return repr(sorted(_coordinates(entry).items()))
 
 
-def _axes(before: Sequence[Entry], after: Sequence[Entry]) -> Iterator[Change]:
+def _axes(before: Sequence[Entry], after: Sequence[Entry]) -> Iterator[GroupChange]:
     old, new = _values_by_axis(before), _values_by_axis(after)
     for axis in old | new:
         if old.get(axis) != new.get(axis):
-            yield Change("axis", axis, *(list(values.get(axis, {}).values()) for values in (old, new)))
+            yield GroupChange("axis", axis, *(list(values.get(axis, {}).values()) for values in (old, new)))
 
 
 def _values_by_axis(group: Sequence[Entry]) -> dict[str, dict[str, Any]]:
@@ -119,11 +119,13 @@ def _values_by_axis(group: Sequence[Entry]) -> dict[str, dict[str, Any]]:
     return axes
 
 
-def _code(before: Sequence[Entry], after: Sequence[Entry]) -> Iterator[Change]:
+def _code(before: Sequence[Entry], after: Sequence[Entry]) -> Iterator[GroupChange]:
     old, new = ({name: text for entry in group for name, text in entry.code.items()} for group in (before, after))
-    yield from (Change("code", name, old[name], new[name]) for name in new if old.get(name, new[name]) != new[name])
+    yield from (
+        GroupChange("code", name, old[name], new[name]) for name in new if old.get(name, new[name]) != new[name]
+    )
     if before[0].release != after[0].release:
-        yield Change("code", "splitbrain", before[0].release[0], after[0].release[0])
+        yield GroupChange("code", "splitbrain", before[0].release[0], after[0].release[0])
 
 
 def _has_other_results(before: Sequence[Entry], after: Sequence[Entry]) -> bool:

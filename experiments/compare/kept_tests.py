@@ -6,8 +6,15 @@ from typing import TypeAlias
 import msgspec
 from msgspec.structs import asdict, replace
 
-from splitbrain.experiments.compare.anomalies import Anomaly
-from splitbrain.experiments.compare.comparison import AnomalyRow, Comparison, JudgedRow, MetricRow, Outage, ShiftRow
+from splitbrain.experiments.compare.anomalies import AnomalyKind
+from splitbrain.experiments.compare.comparison import (
+    AnomalyRow,
+    Comparison,
+    JudgedRow,
+    MetricRow,
+    ShiftRow,
+    WorstOutage,
+)
 from splitbrain.experiments.compare.measures import MEASURES
 from splitbrain.experiments.compare.sides import ComparableSide, Matched
 from splitbrain.experiments.compare.user_changes import Section, Undecided, UserRow
@@ -23,12 +30,12 @@ class PartTests(msgspec.Struct, frozen=True, kw_only=True):
 
     judged: tuple[JudgedRow, ...]
     metrics: tuple[MetricRow, ...]
-    anomalies: tuple[tuple[Anomaly, MetricRow], ...]
+    anomalies: tuple[tuple[AnomalyKind, MetricRow], ...]
     shift: tuple[ShiftRow, ...]
     groups: tuple[MetricRow, ...]
     labelled: tuple[MetricRow, ...]
     cells: tuple[MetricRow, ...]
-    outages: dict[str, Outage]
+    outages: dict[str, WorstOutage]
     named: tuple[str, ...]
     due_to_lag: frozenset[str]
     undecided: dict[str, Undecided]

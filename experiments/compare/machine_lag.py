@@ -10,14 +10,14 @@ from statistics import fmean
 
 from msgspec.structs import replace
 
-from splitbrain.experiments.compare.cells import Cells, Place
+from splitbrain.experiments.compare.cells import CellKey, Cells
 from splitbrain.experiments.compare.comparison import CHANGES, Comparison, JudgedRow, MetricRow
 from splitbrain.experiments.compare.measures import FAILOVER, STALE, THROUGHPUT
 from splitbrain.experiments.compare.one_sided import Counts
 from splitbrain.experiments.compare.rows import is_about_staleness
 from splitbrain.experiments.compare.seeds import values_of
 from splitbrain.experiments.compare.sides import Matched
-from splitbrain.experiments.compare.user_changes import Change
+from splitbrain.experiments.compare.user_changes import CellChange
 from splitbrain.experiments.harms.late_runs import EXPLAINS, has_lag, is_unmet_by_lag, metrics_without_lag
 from splitbrain.experiments.metrics import metric_definition
 from splitbrain.experiments.store import StoredRun
@@ -31,7 +31,7 @@ class CellLag:
     def __init__(self, cells: Cells, best: Cells) -> None:
         self._cells, self._best = cells, best
 
-    def unexplained(self, changes: Mapping[Place, Change], matched: Matched) -> dict[Place, Change]:
+    def unexplained(self, changes: Mapping[CellKey, CellChange], matched: Matched) -> dict[CellKey, CellChange]:
         """A side's changes without the confirmed ones that are due to lag. The others fail no gate anyway."""
         return {
             place: change
@@ -39,7 +39,7 @@ class CellLag:
             if not (change.mark and self._is_explained(place, change, matched))
         }
 
-    def _is_explained(self, place: Place, change: Change, matched: Matched) -> bool:
+    def _is_explained(self, place: CellKey, change: CellChange, matched: Matched) -> bool:
         ((worse, better),) = _worse_and_better(change.word, matched)
         if not _has_lag(worse):
             return False
@@ -48,7 +48,7 @@ class CellLag:
             return False
         return _explains(values, others, without_lag=[self._best_value(place, run) for run in worse])
 
-    def _best_value(self, place: Place, run: StoredRun) -> float | None:
+    def _best_value(self, place: CellKey, run: StoredRun) -> float | None:
         """None if the run has no value, or if its lag has an unknown effect on it."""
         (value,) = self._best.values(place, [run])
         if value is None or run.summary is None:

@@ -12,7 +12,7 @@ from splitbrain.experiments.compare.tables import shown_tables
 from splitbrain.experiments.harms.markdown import MEANING as MEANING
 from splitbrain.experiments.harms.markdown import escaped, markdown_lines
 from splitbrain.experiments.metric_titles import title_of
-from splitbrain.experiments.overview.cell import Cell
+from splitbrain.experiments.overview.cell import VariantCell
 
 DIFFERENCES_SHOWN = 10
 BOLD = ("worse", "better", "changed")
@@ -55,7 +55,7 @@ def _users(part: Comparison) -> Iterator[str]:
         yield f"| {' | '.join(('&emsp;' * bool(cells) + escaped(title), *texts))} |"
 
 
-def _cell(cell: Cell) -> str:
+def _cell(cell: VariantCell) -> str:
     return f"{escaped(cell.text)} **{cell.mark}**" if cell.mark else escaped(cell.text)
 
 

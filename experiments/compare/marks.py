@@ -16,7 +16,7 @@ from math import inf, sqrt
 from statistics import fmean
 from typing import NamedTuple
 
-from splitbrain.experiments.compare.cells import Cells, Crowd, Place
+from splitbrain.experiments.compare.cells import CellKey, Cells, Crowd
 from splitbrain.experiments.compare.estimate import (
     FEWEST,
     MOST_RUNS,
@@ -48,7 +48,7 @@ from splitbrain.experiments.compare.noise import Noise, gap_of
 from splitbrain.experiments.compare.one_sided import is_new_staleness
 from splitbrain.experiments.compare.seeds import BySeed
 from splitbrain.experiments.compare.sides import Matched
-from splitbrain.experiments.compare.user_changes import Certainty, Change, Undecided
+from splitbrain.experiments.compare.user_changes import CellChange, Certainty, Undecided
 from splitbrain.experiments.plan.programs import is_real_time
 
 ALPHA = 0.003  # of each of the families: a measure, in single or in joined windows. Five seeds reach 0.002
@@ -66,13 +66,13 @@ MOST_WINDOWS = 0.8  # the share of its windows that must follow a joined change,
 
 
 class _Sample(NamedTuple):
-    place: Place
+    place: CellKey
     values: Values  # for each seed
     levels: Values
     change: float  # in levels; a loss is positive
 
 
-class Marks:
+class SideTests:
     """The tests of one side against the baseline. `pairs` is the number of such pairs in the comparison.
 
     `is_table`: the pairs are the places of a table of scenarios. They are so many that some always differ by chance, so
@@ -88,9 +88,9 @@ class Marks:
         self._is_table, self._is_real_time = is_table, any(is_real_time(run.plan) for run in (*matched.a, *matched.b))
         self._samples = {place: sample for place in _places(cells) if (sample := self._sample(place))}
 
-    def changes(self) -> dict[Place, Change]:
+    def changes(self) -> dict[CellKey, CellChange]:
         """The places that changed, each with one of the smallest groups."""
-        found: dict[Place, Change] = {}
+        found: dict[CellKey, CellChange] = {}
         families: dict[tuple[Measure, bool], list[_Sample]] = {kind: [] for kind in product(MEASURES, (True, False))}
         for place, sample in self._samples.items():
             families[place.measure, place.period.is_joined].append(sample)
@@ -98,10 +98,10 @@ class Marks:
             for sample, certainty, chance in sorted(self._tested(family), key=lambda test: (-test[1], test[2])):
                 for part, is_even in self._parts(sample):
                     if part.place not in found or found[part.place].certainty < certainty:
-                        found[part.place] = Change(part.change, certainty, chance, is_even)
+                        found[part.place] = CellChange(part.change, certainty, chance, is_even)
         return {place: change for place, change in found.items() if not _is_outvoted(place, found)}
 
-    def undecided(self, changes: Mapping[Place, Change]) -> Undecided:
+    def undecided(self, changes: Mapping[CellKey, CellChange]) -> Undecided:
         """The measures that moved without such a change, and those whose interval leaves room for one."""
         moved = list(self._moved_without(changes))
         open_losses, open_gains, seeds_needed = [], [], 0
@@ -120,7 +120,7 @@ class Marks:
         worsened = [sample for sample in moved if sample.change > 0]
         return Undecided(_titles(moved + unbounded), _titles(worsened + open_losses), seeds_needed)
 
-    def _moved_without(self, changes: Mapping[Place, Change]) -> Iterator[_Sample]:
+    def _moved_without(self, changes: Mapping[CellKey, CellChange]) -> Iterator[_Sample]:
         """The whole runs whose mean moved for some users, in a measure that has none of these changes."""
         decided = {ANSWERED, FAILED, *(place.measure for place in changes)}
         if THROUGHPUT in decided:
@@ -142,7 +142,7 @@ class Marks:
             if not any(set(place.users) < set(crowd) for crowd in crowds):
                 yield self._samples[place]
 
-    def _sample(self, place: Place) -> _Sample | None:
+    def _sample(self, place: CellKey) -> _Sample | None:
         """A wait for ever has no level. The share served accounts for it."""
         a, b = (
             [None if value == inf else value for value in self._cells.values(place, runs)]
@@ -265,7 +265,7 @@ class Marks:
         measure, crowd, period = whole.place
         inside = list(filter(period.contains, self._cells.periods)) if period.is_joined else []
         for users in crowd:
-            own = self._samples.get(Place(measure, (users,), period))
+            own = self._samples.get(CellKey(measure, (users,), period))
             if own and follows(own):
                 windows = [one for window in inside if (one := self._samples.get(own.place._replace(period=window)))]
                 moved = list(filter(follows, windows))
@@ -290,7 +290,7 @@ def _seeds_needed(sample: _Sample, interval: Estimate) -> int:
     return max(needed or MOST_RUNS, min(sample.levels.counts) + 1)
 
 
-def _is_outvoted(part: Place, found: Mapping[Place, Change]) -> bool:
+def _is_outvoted(part: CellKey, found: Mapping[CellKey, CellChange]) -> bool:
     """Whether a measure moved against one that includes it.
 
     The throughput of a closed loop counts every request's wait, and the share answered counts every failure.
@@ -308,13 +308,13 @@ def _is_outvoted(part: Place, found: Mapping[Place, Change]) -> bool:
     )
 
 
-def _places(cells: Cells) -> Iterator[Place]:
+def _places(cells: Cells) -> Iterator[CellKey]:
     for measure in MEASURES:
         for crowd, period in product(_crowds(cells.finest(measure), measure), cells.periods):
             is_repeated = measure is DOWNTIME and period.is_joined and period.title  # the share served has that
             is_repeated = is_repeated or (measure is FAILOVER and period.title)
             if not is_repeated and (measure not in OUTCOMES or period.is_joined):
-                yield Place(measure, crowd, period)
+                yield CellKey(measure, crowd, period)
 
 
 def _crowds(finest: Crowd, measure: Measure) -> list[Crowd]:

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 
 import msgspec
 
-from splitbrain.experiments.compare.comparison import MetricRow, Outage
+from splitbrain.experiments.compare.comparison import MetricRow, WorstOutage
 from splitbrain.experiments.compare.words import format_value
 from splitbrain.experiments.metrics.reading import is_lower_bound, may_be_bound, worst_outage
 from splitbrain.experiments.over_seeds import OverSeeds, by_first_leader, leader_groups_text, over_seeds
@@ -40,9 +40,9 @@ def leader_note(row: MetricRow, title: str, runs: Sequence[StoredRun], values: S
     return f"on {title} {BY_LEADER}: {text}" if groups else ""
 
 
-def outage_of(runs: Sequence[StoredRun]) -> Outage | None:
+def outage_of(runs: Sequence[StoredRun]) -> WorstOutage | None:
     """The longest outage of each run's worst region, over the seeds."""
     worst = [worst_outage(run.summary.metrics) if run.summary and not run.summary.too_small else None for run in runs]
     spread = over_seeds(outage[1] if outage else None for outage in worst)
     regions = Counter(outage[0] for outage in worst if outage and outage[0] and outage[1])
-    return Outage(regions=tuple(name for name, _ in regions.most_common()), spread=spread) if spread else None
+    return WorstOutage(regions=tuple(name for name, _ in regions.most_common()), spread=spread) if spread else None

@@ -15,7 +15,7 @@ OF_USERS = "what users saw"
 Outcome = Literal["better", "worse", "trade", "different", "same", "identical", "undecided"]
 
 
-class Verdict(NamedTuple):
+class SideVerdict(NamedTuple):
     """One side against the baseline."""
 
     of: str  # the side's letter
@@ -91,7 +91,7 @@ def _title_in_json(title: str) -> str:
     return f"answered{comma}{labels}" if metric == "availability" else title
 
 
-def verdicts_of(comparison: Comparison) -> list[Verdict]:
+def verdicts_of(comparison: Comparison) -> list[SideVerdict]:
     """A verdict for each side but the first, over all the scenarios, variants and matrix points that they share."""
     if not (cache := comparison.verdict_cache):
         cache.update(
@@ -100,7 +100,7 @@ def verdicts_of(comparison: Comparison) -> list[Verdict]:
     return list(cache.values())
 
 
-def verdict_in(comparison: Comparison, among: Sequence[Comparison], of: str) -> Verdict:
+def verdict_in(comparison: Comparison, among: Sequence[Comparison], of: str) -> SideVerdict:
     """The verdict on one side in some parts of a comparison."""
     parts = [part for part in among if any(side.letter == of for side in part.sides)]
     findings = [finding for part in parts for finding in quoted_findings(comparison, part, of)]
@@ -117,7 +117,7 @@ def verdict_in(comparison: Comparison, among: Sequence[Comparison], of: str) -> 
     needed = (*(undecided.seeds_needed for undecided in of_users), *(row.needed or 0 for row, _ in unbounded))
     findings.sort(key=lambda finding: finding.rank)
     not_tested = tuple(_not_tested(parts, of))
-    return Verdict(
+    return SideVerdict(
         of,
         comparison.title(of),
         comparison.title("a"),

@@ -51,7 +51,7 @@ class Scope(NamedTuple):
     voting: Sequence[str]  # those of `shown` that vote even if users are judged
     tables: Mapping[str, Table]  # by the id of the run
     percentiles: dict[str, dict[int, float]]  # see `shift_rows`
-    is_table: bool = False  # see `Marks`
+    is_table: bool = False  # see `SideTests`
     skipped: Collection[str] = ()  # identical points, whose tables of users are not read
 
     def is_needed(self, name: str) -> bool:

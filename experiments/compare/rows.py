@@ -41,7 +41,7 @@ LEAST_SHARE = 0.05  # the smallest change that matters, for metrics whose row ha
 NO_METRIC = metric_definition("")  # a release had it
 
 
-class Measured(NamedTuple):
+class MeasuredMetric(NamedTuple):
     """A metric on two sides before it is classified; the classification depends on the number of metrics compared."""
 
     row: MetricRow
@@ -71,7 +71,7 @@ def metric_rows(
         titles: letter -> the name of that side in notes; by default its letter.
         is_needed: whether a metric that has labels, and is not shown, gets a row.
     """
-    every: list[Measured] = []
+    every: list[MeasuredMetric] = []
     wanted, titles = set(shown), titles or {}
     for letter, matched in sides.items():
         names = metric_names((*matched.a, *matched.b))
@@ -103,15 +103,15 @@ def labelled_rows(sides: Mapping[str, Matched]) -> Iterator[MetricRow]:
 
 def _all_measured(
     names: Iterable[str], letter: str, matched: Matched, *, shown: Container[str] = ()
-) -> Iterator[Measured]:
+) -> Iterator[MeasuredMetric]:
     """`measured` for each name. Many labels of a metric have the same values, and those are estimated once."""
     by_seed, runs = BySeed(matched), (*matched.a, *matched.b)
     stored = [run.summary.metrics for run in runs if run.summary]
-    known: dict[object, Measured] = {}
+    known: dict[object, MeasuredMetric] = {}
     for name in names:
         key = (MetricName.parse(name).metric, *[metrics.get(name) for metrics in stored], *bounds_of(name, runs))
         if (same := known.get(key)) and same.row.method:  # a row without a method has its name's reason in its note
-            yield Measured(msgspec.structs.replace(same.row, name=name, shown=name in shown), *same[1:])
+            yield MeasuredMetric(msgspec.structs.replace(same.row, name=name, shown=name in shown), *same[1:])
         else:
             known[key] = measured(name, letter, matched, by_seed, shown=name in shown)
             yield known[key]
@@ -148,7 +148,7 @@ def _bare(metric: Metric, letter: str, *, shown: bool) -> MetricRow:
     )  # fmt: skip
 
 
-def measured(name: str, letter: str, matched: Matched, by_seed: BySeed, *, shown: bool = False) -> Measured:
+def measured(name: str, letter: str, matched: Matched, by_seed: BySeed, *, shown: bool = False) -> MeasuredMetric:
     """A metric's values on both sides and the estimate of their difference, not yet classified."""
     a, b = (values_of(name, runs) for runs in (matched.a, matched.b))
     metric = metric_definition(name)._replace(name=name)
@@ -157,7 +157,7 @@ def measured(name: str, letter: str, matched: Matched, by_seed: BySeed, *, shown
 
 def measured_values(
     metric: Metric, letter: str, matched: Matched, by_seed: BySeed, a: Counts, b: Counts, *, shown: bool = True
-) -> Measured:
+) -> MeasuredMetric:
     """`measured` for these values of the runs of each side. The metric's name may have labels."""
     name, row = metric.name, _bare(metric, letter, shown=shown)
     is_of_staleness = is_about_staleness(metric)
@@ -166,7 +166,7 @@ def measured_values(
     spread_b = by_seed.spread(1, b, method=method, bounds=bounds_of(name, matched.b))
     values, runs_a, runs_b = by_seed.reduce(a, b, method=method)
     if not (spread_a and spread_b and values.a and values.b):
-        return Measured(_not_compared(with_medians(row, spread_a, spread_b), matched), None, 0.0)
+        return MeasuredMetric(_not_compared(with_medians(row, spread_a, spread_b), matched), None, 0.0)
     missing = len(a) + len(b) - runs_a - runs_b
     note = f"tested without {missing} of {len(a) + len(b)} runs, for lack of values" if missing else ""
     estimated = estimate(values, method=method)
@@ -175,16 +175,20 @@ def measured_values(
     least, is_controlled = _least(metric, estimated), by_seed.is_controlled
     if not estimated.change and list(values.a) == list(values.b) and is_identical(matched):
         row = msgspec.structs.replace(row, word="identical", low=1.0 if row.ratio else None, high=row.ratio, note="")
-        return Measured(row, None, 0.0)
+        return MeasuredMetric(row, None, 0.0)
     if _is_open_ended(spread_a, spread_b, estimated, least=least):
-        return Measured(msgspec.structs.replace(row, p=None, note="a lower bound leaves the change open"), None, 0.0)
+        return MeasuredMetric(
+            msgspec.structs.replace(row, p=None, note="a lower bound leaves the change open"), None, 0.0
+        )
     if (metric.is_anomaly or is_of_staleness) and estimated.p is not None and not any((*values.a, *values.b)):
-        return Measured(msgspec.structs.replace(row, word="no detectable change", p=None), None, 0.0)  # costs no power
+        return MeasuredMetric(
+            msgspec.structs.replace(row, word="no detectable change", p=None), None, 0.0
+        )  # costs no power
     if is_of_staleness:
         is_new = _is_new_staleness(name if metric.is_stale_share else "stale_reads_share", matched, a, b)
     else:
         is_new = metric.is_anomaly and is_new_anomaly(matched, a, b)
-    return Measured(
+    return MeasuredMetric(
         msgspec.structs.replace(
             row, medians_disagree=disagree(spread_b.median - spread_a.median, estimated, least=least)
         ),
@@ -267,7 +271,7 @@ def _with_estimate(row: MetricRow, estimated: Estimate, values: Values) -> Metri
     return msgspec.structs.replace(row, low=low, high=high)
 
 
-def classified_rows(family: Sequence[Measured], *, other_tests: int, stricter: int = 1) -> list[MetricRow]:
+def classified_rows(family: Sequence[MeasuredMetric], *, other_tests: int, stricter: int = 1) -> list[MetricRow]:
     """Classify the rows at the level ALPHA / `stricter`, corrected for the size of the family.
 
     A run is in the same mode for all its metrics, so the bound of `two_modes_p` counts once for each side.
@@ -289,7 +293,7 @@ def classified_rows(family: Sequence[Measured], *, other_tests: int, stricter: i
     return [_without_test(row, metric) for row, metric in zip(rows, family, strict=True)]
 
 
-def _without_test(row: MetricRow, metric: Measured) -> MetricRow:
+def _without_test(row: MetricRow, metric: MeasuredMetric) -> MetricRow:
     """Add what the runs show even if the test is not significant."""
     if metric.found is None:
         return row
@@ -356,7 +360,7 @@ def _is_noise(difference: float, shares: Values) -> bool:
     return difference < EACH_SHARE and found is not None and not found.same and (found.p or 0) > ALPHA
 
 
-def _word(metric: Measured, p_holm: float, *, family: int) -> MetricRow:
+def _word(metric: MeasuredMetric, p_holm: float, *, family: int) -> MetricRow:
     """Classify a metric, given its p-value after Holm's correction over the family."""
     row, estimated = msgspec.structs.replace(metric.row, p_holm=p_holm), metric.found
     assert estimated is not None

@@ -8,7 +8,7 @@ from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.parameters import NO_SETTINGS
 from splitbrain.experiments.compare.setups import CODE
 from splitbrain.experiments.compare.user_changes import Section
-from splitbrain.experiments.overview.cell import Cell
+from splitbrain.experiments.overview.cell import VariantCell
 
 MOST_SETTINGS = 2  # that differ; of more, only the first word of their paths is named
 LONGEST_VALUES = 40  # of a setting that differs; longer ones are left out
@@ -18,7 +18,7 @@ class Line(NamedTuple):
     """A row of the table of users. A heading has no cells."""
 
     title: str
-    cells: tuple[Cell, ...] = ()
+    cells: tuple[VariantCell, ...] = ()
 
 
 def facts(comparison: Comparison, *, full: bool = False) -> list[str]:
@@ -64,9 +64,9 @@ def lines_of(section: Section) -> Iterator[Line]:
     text = section.measure.text
     for row in section.rows:
         cells = (
-            Cell(one.median_text(text), one.short_spread_text(text), change.mark if change else "")
+            VariantCell(one.median_text(text), one.short_spread_text(text), change.mark if change else "")
             if one
-            else Cell("-")
+            else VariantCell("-")
             for one, change in zip(row.spreads, row.changes, strict=True)
         )
         yield Line(row.title, tuple(cells))

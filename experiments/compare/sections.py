@@ -6,7 +6,7 @@ from itertools import product
 from math import inf
 from typing import Literal
 
-from splitbrain.experiments.compare.cells import Cells, Crowd, Place, Users
+from splitbrain.experiments.compare.cells import CellKey, Cells, Crowd, UserGroup
 from splitbrain.experiments.compare.comparison import UNDECIDED, MetricRow
 from splitbrain.experiments.compare.measures import (
     BY_FUNCTION,
@@ -21,7 +21,7 @@ from splitbrain.experiments.compare.measures import (
 )
 from splitbrain.experiments.compare.medians import with_medians
 from splitbrain.experiments.compare.periods import Period
-from splitbrain.experiments.compare.user_changes import Certainty, Change, Section, UserRow
+from splitbrain.experiments.compare.user_changes import CellChange, Certainty, Section, UserRow
 from splitbrain.experiments.compare.words import listed
 from splitbrain.experiments.harms.user_names import requests_text
 from splitbrain.experiments.metric_name import MetricName
@@ -29,7 +29,7 @@ from splitbrain.experiments.metrics import metric_definition
 from splitbrain.experiments.over_seeds import OverSeeds, over_seeds
 from splitbrain.experiments.overview.margins import with_margin
 
-Changes = Mapping[str, Mapping[Place, Change]]  # by the letter of the side
+Changes = Mapping[str, Mapping[CellKey, CellChange]]  # by the letter of the side
 
 MOST_ROWS = 6  # of a section, unless their marks or values are too far apart
 TOLERANCES = (1.0, 2.0, 4.0)  # levels between the groups of one row
@@ -51,8 +51,8 @@ def sections_of(cells: Cells, changes: Changes) -> Iterator[Section]:
 def _rows(cells: Cells, measure: Measure, period: Period, changes: Changes) -> tuple[UserRow, ...]:
     @cache
     def row(crowd: Crowd) -> UserRow:
-        spreads = tuple(cells.spread(Place(measure, crowd, period), runs) for runs in cells.sides.values())
-        parts = [Place(measure, (users,), period) for users in crowd]
+        spreads = tuple(cells.spread(CellKey(measure, crowd, period), runs) for runs in cells.sides.values())
+        parts = [CellKey(measure, (users,), period) for users in crowd]
         found = (filter(None, map(changes.get(letter, {}).get, parts)) for letter in cells.sides)
         surest = tuple(max(side, key=lambda one: (one.certainty, abs(one.levels)), default=None) for side in found)
         return UserRow("", 0.0, spreads, surest)
@@ -64,13 +64,13 @@ def _rows(cells: Cells, measure: Measure, period: Period, changes: Changes) -> t
 
     def named(crowd: Crowd) -> UserRow:
         peers = tuple(users for users in known if users.workload == crowd[0].workload)
-        quoted = _quoted(cells, Place(measure, crowd, period)) if any(row(crowd).changes) else ()
+        quoted = _quoted(cells, CellKey(measure, crowd, period)) if any(row(crowd).changes) else ()
         return row(crowd)._replace(title=_title(crowd, peers), share=_share(crowd, cells), quoted=quoted)
 
     return tuple(map(named, _merged(known, measure, row)))
 
 
-def _quoted(cells: Cells, place: Place) -> tuple[OverSeeds | None, ...]:
+def _quoted(cells: Cells, place: CellKey) -> tuple[OverSeeds | None, ...]:
     """A latency is quoted for the answered requests, and downtime as the share served: only cells state outages."""
     if place.measure in LATENCIES:
         return tuple(cells.answered_spread(place, runs) for runs in cells.sides.values())
@@ -140,8 +140,8 @@ def _title(crowd: Crowd, peers: Crowd) -> str:
 def _share(crowd: Crowd, cells: Cells) -> float:
     """Of their workload's requests, on all sides."""
     runs = [run for side in cells.sides.values() for run in side]
-    everyone = (Users(None, crowd[0].workload, None),)
-    own, total = (cells.requests(Place(DOWNTIME, users, cells.periods[0]), runs) for users in (crowd, everyone))
+    everyone = (UserGroup(None, crowd[0].workload, None),)
+    own, total = (cells.requests(CellKey(DOWNTIME, users, cells.periods[0]), runs) for users in (crowd, everyone))
     return own / max(1, total)
 
 

@@ -19,7 +19,7 @@ from splitbrain.experiments.compare.measures import (
     TAIL,
     THROUGHPUT,
 )
-from splitbrain.experiments.compare.outcome import Verdict
+from splitbrain.experiments.compare.outcome import SideVerdict
 from splitbrain.experiments.compare.words import listed
 
 NO_VALUE = "-"
@@ -57,7 +57,7 @@ CLAIMS = {
 }
 
 
-def sentences(verdicts: Sequence[Verdict]) -> Iterator[str]:
+def sentences(verdicts: Sequence[SideVerdict]) -> Iterator[str]:
     """A sentence for each side with a finding, and one for all the other sides that have the same outcome."""
     most = MOST_CLAUSES if len(verdicts) <= MOST_DETAILED else 1
     differing = [verdict for verdict in verdicts if verdict.findings]
@@ -70,7 +70,7 @@ def sentences(verdicts: Sequence[Verdict]) -> Iterator[str]:
             yield _without_findings(alike)
 
 
-def _by_outcome(verdicts: Sequence[Verdict]) -> Iterator[str]:
+def _by_outcome(verdicts: Sequence[SideVerdict]) -> Iterator[str]:
     """All sides with each outcome, and the values of the one with the gravest finding."""
     for outcome, heading in HEADINGS.items():
         alike = [verdict for verdict in verdicts if verdict.outcome == outcome]
@@ -83,7 +83,7 @@ def _by_outcome(verdicts: Sequence[Verdict]) -> Iterator[str]:
             yield f"{heading} {first.baseline}{scope}: {sides}. For example, {first.side} {_differences(first, 1)}."
 
 
-def sentence(verdict: Verdict, *, most: int = MOST_CLAUSES) -> str:
+def sentence(verdict: SideVerdict, *, most: int = MOST_CLAUSES) -> str:
     """The verdict on one side, with at most so many clauses each way."""
     if not verdict.findings:
         return _without_findings([verdict])
@@ -91,14 +91,14 @@ def sentence(verdict: Verdict, *, most: int = MOST_CLAUSES) -> str:
     return f"{scope}{verdict.side} {CLAIMS[verdict.outcome]} {verdict.baseline}: it {_differences(verdict, most)}."
 
 
-def _differences(verdict: Verdict, most: int) -> str:
+def _differences(verdict: SideVerdict, most: int) -> str:
     first, against = (", and ".join(clause(finding, verdict.of) for finding in half) for half in halves(verdict, most))
     if against:
         return f"{first}; but it {against}"
     return f"{first}, which may be chance" if verdict.outcome == "undecided" else first
 
 
-def halves(verdict: Verdict, most: int = MOST_CLAUSES) -> tuple[list[Finding], list[Finding]]:
+def halves(verdict: SideVerdict, most: int = MOST_CLAUSES) -> tuple[list[Finding], list[Finding]]:
     """The findings of a side's sentence: those before its `but`, and those after it."""
     first = verdict.gains or verdict.losses or verdict.confirmed("changed") or verdict.possible[:1]
     against = verdict.losses if verdict.outcome == "trade" else ()
@@ -181,7 +181,7 @@ def _of_check(finding: Finding) -> str:
     return f"{'fails' if b else 'passes'} {what}"
 
 
-def _without_findings(alike: Sequence[Verdict]) -> str:
+def _without_findings(alike: Sequence[SideVerdict]) -> str:
     sides = listed([alike[0].baseline, *(verdict.side for verdict in alike)], most=len(alike))
     if alike[0].outcome == "identical":
         return f"{sides} are identical: the same runs, bit for bit."

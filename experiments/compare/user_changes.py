@@ -16,7 +16,7 @@ class Certainty(IntEnum):
     SURE = 3
 
 
-class Change(NamedTuple):
+class CellChange(NamedTuple):
     """How a cell of the table of users differs from the baseline's."""
 
     levels: float  # see `measures.py`; a loss is positive
@@ -54,7 +54,7 @@ class UserRow(NamedTuple):
     title: str  # `reads from eu-west-1`
     share: float  # of their workload's requests
     spreads: tuple[OverSeeds | None, ...]  # for each side
-    changes: tuple[Change | None, ...]
+    changes: tuple[CellChange | None, ...]
     quoted: tuple[OverSeeds | None, ...] = ()  # what a sentence has in place of `spreads`: see `sections._quoted`
 
 

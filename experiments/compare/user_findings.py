@@ -19,7 +19,7 @@ from splitbrain.experiments.compare.measures import (
 )
 from splitbrain.experiments.compare.periods import STEADY
 from splitbrain.experiments.compare.sides import is_closed_loop
-from splitbrain.experiments.compare.user_changes import Change, Section, UserRow
+from splitbrain.experiments.compare.user_changes import CellChange, Section, UserRow
 from splitbrain.experiments.compare.words import side_texts
 from splitbrain.experiments.harms.result import whole
 from splitbrain.experiments.harms.unanswered import longest_outage
@@ -35,7 +35,7 @@ class _Move(NamedTuple):
 
     section: Section
     row: UserRow
-    change: Change
+    change: CellChange
 
     @property
     def measure(self) -> Measure:
@@ -150,7 +150,7 @@ def _texts(move: _Move, letters: Sequence[str], column: int) -> dict[str, str]:
     return side_texts(dict(zip(letters, spreads, strict=True)), measure.text, as_range=as_range)
 
 
-def _medians_show(measure: Measure, a: OverSeeds | None, b: OverSeeds | None, change: Change) -> bool:
+def _medians_show(measure: Measure, a: OverSeeds | None, b: OverSeeds | None, change: CellChange) -> bool:
     """Whether two medians read differently, and lie in the direction of a change."""
     if not a or not b or measure.text(a.median) == measure.text(b.median):
         return False

@@ -10,7 +10,7 @@ from splitbrain.experiments.compare.comparison import Comparison, MetricRow
 from splitbrain.experiments.compare.faults import cut_to_equal_faults, has_unequal_times
 from splitbrain.experiments.compare.lateness import with_shared_limits
 from splitbrain.experiments.compare.machine_lag import CellLag
-from splitbrain.experiments.compare.marks import Marks
+from splitbrain.experiments.compare.marks import SideTests
 from splitbrain.experiments.compare.measures import FAILOVER
 from splitbrain.experiments.compare.sections import cell_rows, sections_of
 from splitbrain.experiments.compare.sides import Matched, by_letter
@@ -28,7 +28,7 @@ def with_users_tested(
 
     Args:
         tables: by the id of the run.
-        pairs, is_table: see `Marks`.
+        pairs, is_table: see `SideTests`.
     """
     sides = by_letter(matched)
     ids = (run.origin.run for runs in sides.values() for run in runs)
@@ -44,7 +44,7 @@ def with_users_tested(
     due_to_lag: set[str] = set()
     for batch in _batches(matched):
         cells = _cells_of(batch, tables)
-        marks = {letter: Marks(cells, pair, pairs=pairs, is_table=is_table) for letter, pair in batch.items()}
+        marks = {letter: SideTests(cells, pair, pairs=pairs, is_table=is_table) for letter, pair in batch.items()}
         found = {letter: marks[letter].changes() for letter in batch}
         changes = found
         if best_tables is not None:

@@ -23,7 +23,7 @@ STEP = 1_024  # how much finer each histogram of a percentile is than the last
 PARTS_NS = (STEP**2, STEP, 1)
 
 
-class Waits(NamedTuple):
+class SendWaits(NamedTuple):
     """The times from the intended starts of operations until they were sent."""
 
     total_ns: int
@@ -57,7 +57,7 @@ class Counted(Protocol):
         """The total time for which operations were open inside the span; without a span, of all that ended."""
 
     @property
-    def waits(self) -> Waits:
+    def waits(self) -> SendWaits:
         """How long the operations waited for a free client."""
 
     @property
@@ -107,9 +107,9 @@ class CountedColumns:
         return int((operations.ended_ns[ended] - operations.invoke_ns[ended]).sum())
 
     @property
-    def waits(self) -> Waits:
+    def waits(self) -> SendWaits:
         waits_ns = (self._operations.invoke_ns - self._operations.intended_ns).clip(0)
-        return Waits(int(waits_ns.sum()), int(waits_ns.max(initial=0)))
+        return SendWaits(int(waits_ns.sum()), int(waits_ns.max(initial=0)))
 
     @cached_property
     def _latencies_ns(self) -> "NDArray[np.int64]":
@@ -127,7 +127,7 @@ class CountedColumns:
         return percentile(self._latencies_ns, per_mille, at_least=at_least)
 
 
-class Cell(NamedTuple):
+class RegionFunction(NamedTuple):
     """Identifies the operations of one function from the clients of one region."""
 
     region: str
@@ -139,14 +139,14 @@ class Grid:
 
     def __init__(self, history: LongHistory, span: Span | None = None) -> None:
         self.history = history
-        self.ends: dict[Cell, Counter[tuple[str, str | None, bool]]] = {}  # (outcome, error, answered)
-        self._groups: dict[tuple[Cell, ...], CountedGroup] = {}  # cached by their cells
-        self._open_ns: Counter[Cell] = Counter()
-        self._latencies_ns: Counter[Cell] = Counter()  # the sum for answered operations
+        self.ends: dict[RegionFunction, Counter[tuple[str, str | None, bool]]] = {}  # (outcome, error, answered)
+        self._groups: dict[tuple[RegionFunction, ...], CountedGroup] = {}  # cached by their cells
+        self._open_ns: Counter[RegionFunction] = Counter()
+        self._latencies_ns: Counter[RegionFunction] = Counter()  # the sum for answered operations
         query = f"""SELECT region, function, outcome, error, answered, count(*), sum({_open_sql(span)}),
                            sum(return_ns - intended_ns) FROM history GROUP BY ALL"""
         for region, function, outcome, error, answered, count, open_ns, took_ns in self.history.ask(query):
-            cell = Cell(region, function)
+            cell = RegionFunction(region, function)
             self.ends.setdefault(cell, Counter())[outcome, error, answered] += count
             self._open_ns[cell] += int(open_ns or 0)
             self._latencies_ns[cell] += int(took_ns or 0) if answered else 0
@@ -172,7 +172,7 @@ def _open_sql(span: Span | None) -> str:
 class CountedGroup:
     """`Counted` for some cells of a grid: the operations that match an SQL condition."""
 
-    def __init__(self, grid: Grid, cells: tuple[Cell, ...], where: str, values: tuple[str, ...]) -> None:
+    def __init__(self, grid: Grid, cells: tuple[RegionFunction, ...], where: str, values: tuple[str, ...]) -> None:
         self._history = grid.history
         self._where = where
         self._values = values
@@ -219,11 +219,11 @@ class CountedGroup:
         return self._open_ns
 
     @cached_property
-    def waits(self) -> Waits:
+    def waits(self) -> SendWaits:
         wait = "greatest(0, invoke_ns - intended_ns)"
         query = f"SELECT sum({wait}), max({wait}) FROM history WHERE {self._where}"
         ((total_ns, longest_ns),) = self._history.ask(query, *self._values)
-        return Waits(int(total_ns or 0), int(longest_ns or 0))
+        return SendWaits(int(total_ns or 0), int(longest_ns or 0))
 
     @property
     def latency_mean_ns(self) -> float | None:

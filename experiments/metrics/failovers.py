@@ -30,7 +30,7 @@ class Disruption(NamedTuple):
     is_total: bool  # a server is down, paused or cut off from the directory, and not only impaired
 
 
-class Outage(NamedTuple):
+class RegionOutage(NamedTuple):
     """A region that the directory marked as down because of a fault."""
 
     region: str
@@ -40,7 +40,7 @@ class Outage(NamedTuple):
     end_ns: int
 
 
-def outages(run: Recording) -> Iterator[Outage]:
+def outages(run: Recording) -> Iterator[RegionOutage]:
     """Yield the outages of a run. Raises NoValue if it is unclear which fault started one of them."""
     topology = run.topology
 
@@ -58,7 +58,7 @@ def outages(run: Recording) -> Iterator[Outage]:
         disruptions = disruptions_of(mark.region, stores, observed.node)
         if (cause := _cause(disruptions, observed)) is not None:
             end_ns = _end_ns(cause, disruptions.items, observed.time_ns)
-            yield Outage(mark.region, stores, cause.begin_ns, observed.time_ns, end_ns)
+            yield RegionOutage(mark.region, stores, cause.begin_ns, observed.time_ns, end_ns)
 
 
 def _end_ns(cause: Disruption, disruptions: Sequence[Disruption], marked_ns: int) -> int:
@@ -154,7 +154,7 @@ def recoveries_ns(run: Recording) -> Iterator[int]:
 
     Raises: as `outages`.
     """
-    of_stores: dict[frozenset[str], list[Outage]] = defaultdict(list)
+    of_stores: dict[frozenset[str], list[RegionOutage]] = defaultdict(list)
     for outage in outages(run):
         of_stores[outage.stores].append(outage)
     for stores, store_outages in of_stores.items():
@@ -178,7 +178,7 @@ class _Users:
             run.faults, lambda fault: (fault.earliest_ns - NEAR_NS, fault.injected_ns + NEAR_NS)
         )
 
-    def recovery_ns(self, outage: Outage) -> int | None:
+    def recovery_ns(self, outage: RegionOutage) -> int | None:
         """From the start of an outage until the last request that it left unanswered; None if it had no users.
 
         A request that was not sent to the lost region is left out if a fault that began at another time explains it.
@@ -197,14 +197,14 @@ class _Users:
                 )
         return last_ns
 
-    def _during(self, outage: Outage) -> Iterable[Operation]:
+    def _during(self, outage: RegionOutage) -> Iterable[Operation]:
         requests, span_ns = self._requests, (outage.begin_ns, outage.end_ns)
         if isinstance(requests, LongHistory):
             return (request for _, request in requests.placed("invoke_ns >= ? AND invoke_ns < ?", *span_ns))
         first, last = (bisect_left(requests, at_ns, key=attrgetter("invoke_ns")) for at_ns in span_ns)
         return requests[first:last]
 
-    def _front_is_down(self, outage: Outage, causes: Iterable[FaultRecord]) -> bool:
+    def _front_is_down(self, outage: RegionOutage, causes: Iterable[FaultRecord]) -> bool:
         """Whether the fault behind the outage also hit the servers through which the region's users reach the store."""
         topology, services = self._run.topology, self._routes.services - outage.stores
         front = {node for node in topology.servers_in(outage.region) if topology.service_of(node) in services}

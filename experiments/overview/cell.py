@@ -10,7 +10,7 @@ Mark: TypeAlias = Literal["", "ok", "bad", "expected", "unsure", "better", "wors
 """The result of a check or an expectation, or how a side differs from the baseline."""
 
 
-class Cell(NamedTuple):
+class VariantCell(NamedTuple):
     """A result in one variant. Its value is empty if the variant lacks it."""
 
     value: str  # `> 2.3 s`, `failed in 3 of 8`
@@ -28,7 +28,7 @@ class Cell(NamedTuple):
         return " ".join(self.parts)
 
 
-NOT_CHECKED = Cell("not checked")
+NOT_CHECKED = VariantCell("not checked")
 
 
 class Row(NamedTuple):
@@ -36,13 +36,13 @@ class Row(NamedTuple):
 
     name: str  # of a check or an expectation; of a metric or a wait, with its labels; or empty
     title: str
-    cells: tuple[Cell, ...]
+    cells: tuple[VariantCell, ...]
     waits_ms: tuple[float | None, ...] = ()  # the medians that the cells of a wait show, since no metric has them
 
 
-def cell_of(metric: str, values: OverSeeds | None) -> Cell:
+def cell_of(metric: str, values: OverSeeds | None) -> VariantCell:
     """The median and the range of a metric over the seeds."""
     if values is None:
-        return Cell("")
+        return VariantCell("")
     number = partial(short_value, metric)
-    return Cell(values.median_text(number), values.short_spread_text(number))
+    return VariantCell(values.median_text(number), values.short_spread_text(number))

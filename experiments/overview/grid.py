@@ -8,7 +8,7 @@ from typing import TypeAlias
 from rich.cells import cell_len
 from rich.text import Text
 
-from splitbrain.experiments.overview.cell import Cell, Row
+from splitbrain.experiments.overview.cell import Row, VariantCell
 from splitbrain.experiments.printable import printable
 from splitbrain.experiments.text_table import GAP
 
@@ -48,7 +48,7 @@ def by_column(corner: str, heads: Sequence[str], rows: Sequence[Row], width: int
     filled = [row for row in rows if row.cells]
     cells = [[row.cells[index] for row in filled] for index in range(len(heads))]
     for longest in (max(width, NARROWEST), *range(width // 2, NARROWEST - 1, -2)):
-        titles = _column(corner, [Cell(row.title) for row in filled], longest + NARROWEST // 2)
+        titles = _column(corner, [VariantCell(row.title) for row in filled], longest + NARROWEST // 2)
         columns = [_column(head, own, longest) for head, own in zip(heads, cells, strict=True)]
         if _width([titles, *columns]) <= width:
             break
@@ -104,7 +104,7 @@ def folded_head(head: str, width: int, *, at_hyphens: bool = False) -> Sequence[
     return lines
 
 
-def _column(head: str, cells: Sequence[Cell], width: int) -> _Column:
+def _column(head: str, cells: Sequence[VariantCell], width: int) -> _Column:
     texts = [(_wrapped(cell.parts, width), STYLES.get(cell.mark, "")) for cell in cells]
     return [(_wrapped((head,), width), "bold"), *texts]
 

@@ -12,7 +12,7 @@ from splitbrain.experiments.metric_name import MetricName
 from splitbrain.experiments.metrics import own_among
 from splitbrain.experiments.over_seeds import statistic_name
 from splitbrain.experiments.overview.broken import all_broken
-from splitbrain.experiments.overview.cell import NOT_CHECKED, Cell, Mark, Row
+from splitbrain.experiments.overview.cell import NOT_CHECKED, Mark, Row, VariantCell
 from splitbrain.experiments.overview.check_results import (
     EXPECTED_FAILURE,
     FAILED,
@@ -203,7 +203,7 @@ def results_by_check(run: Summary) -> dict[str, str]:
     return {name: UNKNOWN if result == PASSED and run.state != "complete" else result for name, result, _ in results}
 
 
-def _check_cell(results: Sequence[str | None]) -> Cell:
+def _check_cell(results: Sequence[str | None]) -> VariantCell:
     """A check in the runs of a variant: `passed in 8`, `failed in 3 of 8, as expected`."""
     counts = Counter(filter(None, results))
     found = [result for result in _STATES if counts[result]]
@@ -212,7 +212,7 @@ def _check_cell(results: Sequence[str | None]) -> Cell:
         share = f" in {counts[result]}" + (f" of {len(results)}" if counts[result] < len(results) else "")
         word, remark = (FAILED, ", as expected") if result == EXPECTED_FAILURE else (result, "")
         texts.append(word + (share if len(results) > 1 else "") + remark)
-    return Cell(", ".join(texts), mark=_STATES[found[0]] if found else "")
+    return VariantCell(", ".join(texts), mark=_STATES[found[0]] if found else "")
 
 
 def named_metrics(plans: Iterable[Plan]) -> list[str]:

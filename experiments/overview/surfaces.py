@@ -12,7 +12,7 @@ from splitbrain.experiments.overview.readings import Metrics, metric_text
 from splitbrain.experiments.plan import Plan, plain_text
 from splitbrain.experiments.store import Summary
 
-Cell: TypeAlias = tuple[str, str]
+AxisValues: TypeAlias = tuple[str, str]
 """A value of the first setting, and one of the second."""
 
 
@@ -22,9 +22,9 @@ class Surface(NamedTuple):
     metric: str
     variant: str | None
     axes: tuple[str, str]
-    cells: Mapping[Cell, Sequence[float]]  # a value for each run, sorted
+    cells: Mapping[AxisValues, Sequence[float]]  # a value for each run, sorted
     figures: tuple[float, ...]  # the claimed values, sorted
-    runs: Mapping[Cell, Sequence[Metrics]] = {}  # also those without a value; by default, only those of `cells`
+    runs: Mapping[AxisValues, Sequence[Metrics]] = {}  # also those without a value; by default, only those of `cells`
 
     @property
     def title(self) -> str:
@@ -35,12 +35,12 @@ class Surface(NamedTuple):
         """The values of a setting, in the order of the file."""
         return list(dict.fromkeys(cell[axis] for cell in self.cells))
 
-    def words(self, place: Cell) -> str:
+    def words(self, place: AxisValues) -> str:
         """The median over the runs, and their range if they differ."""
         runs = self.runs.get(place) or [{self.metric: value} for value in self.cells.get(place, ())]
         return metric_text(self.metric, runs, format_metric)
 
-    def passed(self, place: Cell) -> int:
+    def passed(self, place: AxisValues) -> int:
         """How many of the claimed values the cell's median reaches."""
         values = self.cells.get(place)
         return sum(median(values) >= claimed for claimed in self.figures) if values else 0
@@ -74,8 +74,8 @@ def surfaces(runs: Sequence[tuple[Plan, Summary]]) -> Iterator[Surface]:
                 yield Surface(name, variant, (axes[0], axes[1]), cells, tuple(thresholds), by_cell)
 
 
-def _by_cell(runs: Sequence[tuple[Plan, Summary]], axes: Sequence[str]) -> dict[Cell, list[Metrics]]:
-    by_cell: dict[Cell, list[Metrics]] = {}
+def _by_cell(runs: Sequence[tuple[Plan, Summary]], axes: Sequence[str]) -> dict[AxisValues, list[Metrics]]:
+    by_cell: dict[AxisValues, list[Metrics]] = {}
     for plan, summary in runs:
         cell = (plain_text(plan.matrix[axes[0]]), plain_text(plan.matrix[axes[1]]))
         metrics = trusted(summary.metrics, too_small=summary.too_small)

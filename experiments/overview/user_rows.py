@@ -10,13 +10,13 @@ from splitbrain.experiments.metric_name import MetricName
 from splitbrain.experiments.metric_titles import short_value, title_of
 from splitbrain.experiments.metrics.reading import counts_all_losses, may_hide_losses
 from splitbrain.experiments.over_seeds import over_seeds
-from splitbrain.experiments.overview.cell import Cell, Row, cell_of
+from splitbrain.experiments.overview.cell import Row, VariantCell, cell_of
 from splitbrain.experiments.overview.margins import with_margin
 from splitbrain.experiments.overview.readings import ANSWERED, DOWNTIME, LOST, MISSING, P50, P99, THROUGHPUT, over_runs
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.store import Summary
 from splitbrain.experiments.store.summary import OTHER_ERRORS
-from splitbrain.experiments.store.timeline import PoolSteps, Users
+from splitbrain.experiments.store.timeline import PoolSteps, UserTimeline
 
 Columns: TypeAlias = Sequence[Sequence[Summary]]  # the runs of each variant
 
@@ -47,7 +47,7 @@ def user_rows(columns: Columns) -> Iterator[Row]:
             )
 
 
-def _calls(seen: Sequence[Users], *, by_workload: bool) -> list[tuple[str, str]]:
+def _calls(seen: Sequence[UserTimeline], *, by_workload: bool) -> list[tuple[str, str]]:
     """Each workload and function, or "" for one that needs no name. Runs without a history have one for all."""
     functions: dict[str, set[str]] = {}
     for users in seen:
@@ -94,8 +94,8 @@ def _throughput_row(workload: str, columns: Columns, *, is_calm: bool) -> Row:
     )
 
 
-def _users(run: Summary) -> Users:
-    return run.users or Users()
+def _users(run: Summary) -> UserTimeline:
+    return run.users or UserTimeline()
 
 
 def metric_row(name: str, columns: Columns) -> Row:
@@ -110,7 +110,7 @@ def _has_unproven_losses(run: Summary) -> bool:
     return bool(run.metrics.get(LOST)) and MISSING not in run.metrics and not counts_all_losses(run.metrics)
 
 
-def metric_cell(name: str, runs: Sequence[Summary]) -> Cell:
+def metric_cell(name: str, runs: Sequence[Summary]) -> VariantCell:
     """A metric over the runs of a variant. Downtime says whose it is, and answers say how many were refusals."""
     parsed = MetricName.parse(name)
     workload, overall = parsed.get("workload"), str(parsed.with_labels(workload=None))
@@ -119,7 +119,7 @@ def metric_cell(name: str, runs: Sequence[Summary]) -> Cell:
     if overall == parsed.metric and all(_users(run).workloads == [workload] for run in runs):
         name = overall  # the only workload of a run has no label
     if _are_none_found(name, runs):
-        return Cell("none found")
+        return VariantCell("none found")
     cell = cell_of(name, over_runs(name, [run.metrics for run in runs]))
     if name == ANSWERED and (refused := over_seeds(map(refused_share, runs))) and refused.median:
         return cell._replace(note=f"but {short_value(ANSWERED, refused.median)} refused")
@@ -144,7 +144,7 @@ def refused_share(run: Summary) -> float:
     return run.effects.refused / due if run.effects and due else 0
 
 
-def _downtime(runs: Sequence[Sequence[PoolSteps]]) -> Cell:
+def _downtime(runs: Sequence[Sequence[PoolSteps]]) -> VariantCell:
     times_ms = [max((pool.downtime_ms for pool in pools), default=None) for pools in runs]
     values = over_seeds(times_ms, (any(pool.lasts_to_end for pool in pools) for pools in runs))
     names = set()

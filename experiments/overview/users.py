@@ -13,7 +13,7 @@ from splitbrain.experiments.store.timeline import (
     STEPS,
     PoolSteps,
     UserGroup,
-    Users,
+    UserTimeline,
 )
 
 if TYPE_CHECKING:  # it imports numpy
@@ -24,9 +24,9 @@ _GAP = re.compile(re.escape(NO_REQUESTS) + "+")
 SHORT_GAP, SHORT_GAP_NS = 5, 1_000_000_000  # in steps and in time; at a low rate, many steps have no request
 
 
-def users_of(table: Table) -> Users:
+def users_of(table: Table) -> UserTimeline:
     """The pools over time, and the throughput of closed loops."""
-    return Users(
+    return UserTimeline(
         pools=tuple(_pool_steps(table, pool) for pool in table.pools),
         closed_loops=tuple(sorted(table.closed_loops)),
         fault_throughputs_ops_s=_throughputs_ops_s(table, _spans(table, ("during",))),

@@ -2,9 +2,9 @@
 
 from collections.abc import Mapping, Sequence
 
-from splitbrain.experiments.compare.design_columns import Column
+from splitbrain.experiments.compare.design_columns import DesignColumn
 from splitbrain.experiments.compare.design_table import DesignTable
-from splitbrain.experiments.compare.design_values import Point, metric_text
+from splitbrain.experiments.compare.design_values import SeedValue, metric_text
 from splitbrain.experiments.compare.settings import Setting
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.report.markup import Child, Markup, h
@@ -67,7 +67,7 @@ def _side_by_side(table: DesignTable, designs: Sequence[int], title: str = DESIG
     return Lines(Setting("", title, tuple(row.title for row in table.rows)), by_point)
 
 
-def _charts(table: DesignTable, columns: list[Column], lines: Lines, pages: Mapping[str, str]) -> Child:
+def _charts(table: DesignTable, columns: list[DesignColumn], lines: Lines, pages: Mapping[str, str]) -> Child:
     """A chart holds MOST_LINES lines. The baseline's line comes first, and further ones get collapsed charts."""
 
     def lacks_baseline(name: str) -> bool:
@@ -93,7 +93,7 @@ def _charts(table: DesignTable, columns: list[Column], lines: Lines, pages: Mapp
 
 
 def _figures(
-    table: DesignTable, columns: list[Column], lines: Lines, names: list[str], pages: Mapping[str, str]
+    table: DesignTable, columns: list[DesignColumn], lines: Lines, names: list[str], pages: Mapping[str, str]
 ) -> Child:
     """A chart for each column, with the lines of these names."""
     figures = []
@@ -106,7 +106,9 @@ def _figures(
     return keys, h("div", figures, cls="small-charts")
 
 
-def _line(table: DesignTable, column: Column, setting: Setting, designs: list[int], pages: Mapping[str, str]) -> Line:
+def _line(
+    table: DesignTable, column: DesignColumn, setting: Setting, designs: list[int], pages: Mapping[str, str]
+) -> Line:
     texts = setting.texts
     dots, through = [], {}
     for index in designs:
@@ -121,6 +123,6 @@ def _line(table: DesignTable, column: Column, setting: Setting, designs: list[in
     return Line(dots, through)
 
 
-def _text(column: Column, point: Point) -> str:
+def _text(column: DesignColumn, point: SeedValue) -> str:
     text = metric_text(column.metric, point.number)
     return f"at least {text}" if point.is_bound else text

@@ -7,7 +7,7 @@ from splitbrain.experiments.compare.sides import Runs
 from splitbrain.experiments.harms.answer import has_requests, without_users
 from splitbrain.experiments.harms.runs import Run
 from splitbrain.experiments.harms.table import HarmTable, table_by_fault
-from splitbrain.experiments.overview.cell import Cell, Row
+from splitbrain.experiments.overview.cell import Row, VariantCell
 from splitbrain.experiments.overview.metric_lines import metric_rows
 from splitbrain.experiments.overview.results import Overview, overview
 from splitbrain.experiments.overview.stored import with_users
@@ -89,7 +89,7 @@ def _table(results: Overview, rows: Sequence[Row]) -> Markup:
     return table([results.statistic or "overall", *names], body)
 
 
-def _cell(cell: Cell) -> Markup:
+def _cell(cell: VariantCell) -> Markup:
     if cell.mark:
         style = "unsure" if cell.mark == "expected" else cell.mark
         return h("span", h("span", _SIGNS[cell.mark], aria_hidden="true"), cell.text, cls=f"word {style}")

@@ -8,7 +8,7 @@ import math
 from statistics import median
 
 from splitbrain.experiments.overview.formatting import format_metric
-from splitbrain.experiments.overview.surfaces import Cell, Surface
+from splitbrain.experiments.overview.surfaces import AxisValues, Surface
 from splitbrain.experiments.plan.plan import last_word
 from splitbrain.experiments.report.markup import Markup, h
 
@@ -41,7 +41,7 @@ def drawn(surface: Surface) -> Markup:
     )
 
 
-def _shade(surface: Surface, cell: Cell) -> int:
+def _shade(surface: Surface, cell: AxisValues) -> int:
     """How dark a cell is, in percent."""
     medians = {key: median(values) for key, values in surface.cells.items()}
     if cell not in medians:

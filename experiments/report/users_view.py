@@ -8,7 +8,7 @@ from splitbrain.experiments.compare.screen import lines_of
 from splitbrain.experiments.compare.sections import sections_of
 from splitbrain.experiments.compare.stored_tables import tables_of
 from splitbrain.experiments.compare.user_changes import Section
-from splitbrain.experiments.overview.cell import Cell
+from splitbrain.experiments.overview.cell import VariantCell
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.report.markup import Markup, h
 from splitbrain.experiments.store import StoredRun
@@ -74,7 +74,7 @@ def _rows(section: Section) -> Iterator[Markup]:
         yield h("tr", h("th", line.title, scope="row", cls="inner"), [_cell(cell) for cell in line.cells])
 
 
-def _cell(cell: Cell) -> Markup:
+def _cell(cell: VariantCell) -> Markup:
     word = "better" if cell.mark in ("better", "probably better") else "worse"
     value = h("span", h("span", cell.value, cls="still"), [" ", h("small", f"({cell.range})")] if cell.range else None)
     return h("td", value, " ", h("em", cell.mark), cls=word) if cell.mark else h("td", value)

@@ -7,7 +7,7 @@ import msgspec
 
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.store.harms import Impact, exits_by_key
-from splitbrain.experiments.store.timeline import Timeline, Users
+from splitbrain.experiments.store.timeline import Timeline, UserTimeline
 
 FORMAT = 1
 OTHER_ERRORS, NEVER_SENT = "other errors", "never sent"
@@ -115,7 +115,7 @@ class Effects(msgspec.Struct, frozen=True, kw_only=True):
     # For each error that counts against availability, how many operations after the warm-up got it as their reply.
     errors: dict[str, int] | None = None  # None: stored by an earlier release
     timeline: Timeline | None = None  # None: stored by an earlier release, or ended within the warm-up
-    users: Users | None = None  # None: stored by an earlier release; see `overview.stored`
+    users: UserTimeline | None = None  # None: stored by an earlier release; see `overview.stored`
     reasons: dict[str, int] | None = None  # like `errors`, but of all requests that did not succeed
     refused: int = 0  # those of them that a service refused, which counts as an answer
     missed: int = 0  # of the injected faults, those that are known to have hit nothing
@@ -188,7 +188,7 @@ class Summary(msgspec.Struct, frozen=True, kw_only=True):
         return "failed" if self.failed is not None else "interrupted" if self.interrupted else "complete"
 
     @property
-    def users(self) -> Users | None:
+    def users(self) -> UserTimeline | None:
         """What screens need of the table of users; None if the run did not store it."""
         return self.effects.users if self.effects else None
 

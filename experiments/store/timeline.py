@@ -58,7 +58,7 @@ class Wait(msgspec.Struct, frozen=True, array_like=True):
     answered_ms: float | None = None  # then, the same percentile of only the answered requests, if there are any
 
 
-class Users(msgspec.Struct, frozen=True, kw_only=True):
+class UserTimeline(msgspec.Struct, frozen=True, kw_only=True):
     """What screens need of the table of users."""
 
     pools: tuple[PoolSteps, ...] = ()

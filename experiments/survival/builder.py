@@ -14,7 +14,7 @@ from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.scenarios import design_of, is_baseline, row_title, scenario_of, setup_of
 from splitbrain.experiments.scenario import ScenarioPlan
 from splitbrain.experiments.store import Summary
-from splitbrain.experiments.store.timeline import PoolSteps, UserGroup, Users
+from splitbrain.experiments.store.timeline import PoolSteps, UserGroup, UserTimeline
 from splitbrain.experiments.survival.names import design_names, short_places
 from splitbrain.experiments.survival.table import (
     GRAVE,
@@ -137,8 +137,8 @@ def _measured_ns(plan: Plan) -> int:
     return max(1, plan.duration_ns - plan.warm_up_ns)
 
 
-def _users(summary: Summary) -> Users:
-    return summary.users or Users()
+def _users(summary: Summary) -> UserTimeline:
+    return summary.users or UserTimeline()
 
 
 def _marks(seed: Seed, calm: Run | None) -> set[Mark]:

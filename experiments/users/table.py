@@ -14,7 +14,7 @@ from splitbrain.experiments.users.requests import Group, Groups, Requests, merge
 from splitbrain.experiments.users.windows import FaultSpan, Window, windows_of
 
 
-class Cell(NamedTuple):
+class WindowCell(NamedTuple):
     """What some users saw in some time. A value is None without requests."""
 
     requests: int  # that were due
@@ -74,11 +74,11 @@ class Table:
             if function in (None, group.function)
         )
 
-    def cell(self, groups: Collection[Group], spans: Sequence[Span]) -> Cell:
+    def cell(self, groups: Collection[Group], spans: Sequence[Span]) -> WindowCell:
         """The cell of some groups of one workload, in one or more spans that don't overlap."""
         groups = [group for group in groups if group in self.requests]
         if not groups:
-            return Cell(0, 0, None, None, None, None, 0)
+            return WindowCell(0, 0, None, None, None, None, 0)
         totals, waits_ms, sizes = np.zeros(5, np.int64), [], []
         edges_ns = np.array([at_ns for span in spans for at_ns in span]).reshape(-1, 2)
         for group in groups:
@@ -91,10 +91,10 @@ class Table:
         waited = count > refused
         p50, p99 = percentiles(np.concatenate(waits_ms), np.concatenate(sizes), 50, 99) if waited else (None, None)
         if groups[0].workload not in self.closed_loops:
-            return Cell(count, answered, served / count if count else None, p50, p99, None, stale, refused)
+            return WindowCell(count, answered, served / count if count else None, p50, p99, None, stale, refused)
         length_ns = max(1, sum(span.end_ns - span.begin_ns for span in spans))
         throughput_ops_s = answered * 1e9 / length_ns
-        return Cell(count, answered, self._served_time(groups, spans), p50, p99, throughput_ops_s, stale, refused)
+        return WindowCell(count, answered, self._served_time(groups, spans), p50, p99, throughput_ops_s, stale, refused)
 
     def downtime_ms(self, groups: Collection[Group], span: Span | None = None) -> float | None:
         """The downtime of the worst of these groups, which is that of its pool; None without groups."""

@@ -11,7 +11,7 @@ from splitbrain.experiments.users.table import Table
 
 
 class Waits(NamedTuple):
-    """The requests that were due in each of some steps. An unanswered one waits for ever, as in a `Cell`."""
+    """The requests that were due in each of some steps. An unanswered one waits for ever, as in a `WindowCell`."""
 
     lengths_ns: NDArray[np.int64]  # (steps,); 0 after clients stopped sending
     requests: NDArray[np.int64]  # (steps,)

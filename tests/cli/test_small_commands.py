@@ -10,7 +10,7 @@ from support.stores.made_store import make_run
 from splitbrain.benchmarks.run import SMALL
 from splitbrain.experiments.store.harms import VERSION, Impact
 from splitbrain.experiments.store.summary import Effects
-from splitbrain.experiments.store.timeline import Users
+from splitbrain.experiments.store.timeline import UserTimeline
 
 READS_FILES = ("splitbrain.experiments.spec.models",)
 JUDGES = ("numpy", "splitbrain.experiments.checkers.table")
@@ -45,7 +45,7 @@ def test_a_small_command_imports_no_more_than_it_needs(
     """How long commands take is measured by `splitbrain bench commands`."""
     monkeypatch.setenv("SPLITBRAIN_STORE", str(tmp_path / "runs"))
     # Without `users` and `impact`, `show` reads the history.
-    make_run(tmp_path / "runs", 1, effects=Effects(users=Users()), impact=Impact(version=VERSION))
+    make_run(tmp_path / "runs", 1, effects=Effects(users=UserTimeline()), impact=Impact(version=VERSION))
     said = subprocess.run(
         [sys.executable, "-c", SPEAKS, *command.split()], cwd=tmp_path, capture_output=True, text=True, check=True
     )

@@ -15,7 +15,7 @@ from support.releases import RELEASED
 
 from splitbrain.actors.alternatives import HALF, Concern
 from splitbrain.actors.systems import SYSTEMS
-from splitbrain.experiments.advice.changes import Change, all_changes, declared
+from splitbrain.experiments.advice.changes import SettingChange, all_changes, declared
 from splitbrain.experiments.advice.design import design_in
 from splitbrain.experiments.advice.safety import objections
 from splitbrain.experiments.debugger.document import document_of
@@ -92,7 +92,7 @@ def test_the_pasted_line_gives_the_same_fault_and_the_promised_harm_and_leaves_o
 
 
 def test_a_change_that_answers_more_but_loses_more_writes_gets_no_line_to_paste(tmp_path, monkeypatch):
-    lower_quorums = Change({"system.dynamo.r": "1", "system.dynamo.w": "1"})
+    lower_quorums = SettingChange({"system.dynamo.r": "1", "system.dynamo.w": "1"})
     monkeypatch.setattr("splitbrain.experiments.advice.trials.changes_for", lambda *_: [lower_quorums])
     answer = splitbrain("why", written(tmp_path, LAST_WRITE_WINS), "--json", "--jobs", 1, store=tmp_path).document
     (weaker,) = answer["changes"]

@@ -17,7 +17,7 @@ from typing import NamedTuple
 
 import msgspec
 
-from splitbrain.experiments.compare.by_phase.users import LATENCIES, OUTAGE, Users, judged_metrics
+from splitbrain.experiments.compare.by_phase.users import LATENCIES, OUTAGE, PhaseUsers, judged_metrics
 from splitbrain.experiments.compare.comparison import MetricRow
 from splitbrain.experiments.compare.estimate import Values, two_modes_p
 from splitbrain.experiments.compare.noise import Noise, gap_of
@@ -41,7 +41,7 @@ LEAST_AFFECTED = 10  # operations, in all runs of a side, that a change of the s
 
 class _Group(NamedTuple):
     metric: str  # without labels
-    users: Users
+    users: PhaseUsers
     levels: Values
 
 
@@ -90,7 +90,7 @@ def _groups(matched: Matched, by_seed: BySeed) -> Iterator[_Group]:
             yield _Group(metric, users, values._replace(a=_levels(name, values.a), b=_levels(name, values.b)))
 
 
-def _has_enough(metric: str, users: Users, matched: Matched, values: Values) -> bool:
+def _has_enough(metric: str, users: PhaseUsers, matched: Matched, values: Values) -> bool:
     """Whether a few operations could not have made the change. Earlier releases did not count those of phases."""
     name = users.metric("operations")
     counts = [values_of(name, runs) for runs in (matched.a, matched.b)]

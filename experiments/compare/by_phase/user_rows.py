@@ -6,20 +6,20 @@ from statistics import median
 from typing import NamedTuple, TypeAlias
 
 from splitbrain.experiments.compare.by_phase.groups import FLOORS, LEAST_LATENCY_MS
-from splitbrain.experiments.compare.by_phase.users import Users, users_text
+from splitbrain.experiments.compare.by_phase.users import PhaseUsers, users_text
 from splitbrain.experiments.compare.comparison import MetricRow
 from splitbrain.experiments.compare.words import listed
 from splitbrain.experiments.metrics import metric_definition
 from splitbrain.experiments.over_seeds import OverSeeds
 
-Values: TypeAlias = dict[Users, Mapping[str, OverSeeds]]  # group -> the letter of a side -> its value
+Values: TypeAlias = dict[PhaseUsers, Mapping[str, OverSeeds]]  # group -> the letter of a side -> its value
 Changes: TypeAlias = Mapping[tuple[str, str], MetricRow]  # by the metric's name and the side's letter
 
 TOLERANCE = 0.5  # between the values of one row, on the scale of `_level`
 RADIANS_PER_LEVEL = 0.3  # half a level is from 100% to 98%, or from 50% to 65%
 
 
-class Cell(NamedTuple):
+class PhaseCell(NamedTuple):
     """A side's value. For several regions it is the median of their medians, and its range spans all of them."""
 
     spread: OverSeeds | None
@@ -37,53 +37,55 @@ class Cell(NamedTuple):
         return bool(self.change and self.change.looks)
 
 
-class UserRow(NamedTuple):
+class PhaseRow(NamedTuple):
     """Users who are served alike."""
 
     title: str  # such as `reads from eu-west-1`
-    cells: tuple[Cell, ...]  # one for each side
+    cells: tuple[PhaseCell, ...]  # one for each side
 
 
-def user_rows(metric: str, values: Values, letters: Sequence[str], changes: Changes) -> tuple[UserRow, ...]:
+def user_rows(metric: str, values: Values, letters: Sequence[str], changes: Changes) -> tuple[PhaseRow, ...]:
     """A row for each set of users that differs from the others."""
     if not values:
         return ()
     merger = _Merger(metric, values, letters, changes)
     titles = _titles(merger.merged(), merger.finest)
-    return tuple(UserRow(title, merger.cells(groups)) for groups, title in titles)
+    return tuple(PhaseRow(title, merger.cells(groups)) for groups, title in titles)
 
 
-def _title(groups: Sequence[Users], among: Sequence[Users], where: str = "") -> str:
+def _title(groups: Sequence[PhaseUsers], among: Sequence[PhaseUsers], where: str = "") -> str:
     """A row's users. What does not set them apart from the others is not named. `where` replaces their regions."""
     regions = _narrowing_regions(groups, among)
     return users_text(where or listed(regions, most=2) if regions else "", _narrowing_functions(groups, among))
 
 
-def _narrowing_functions(groups: Sequence[Users], among: Sequence[Users]) -> list[str]:
+def _narrowing_functions(groups: Sequence[PhaseUsers], among: Sequence[PhaseUsers]) -> list[str]:
     """The functions of some groups; none if their regions have no others."""
     regions = _regions(groups)
     is_whole = len(groups) == sum(group.region in regions for group in among)
     return [] if is_whole else sorted(map(str, _functions(groups)))
 
 
-def _narrowing_regions(groups: Sequence[Users], among: Sequence[Users]) -> list[str]:
+def _narrowing_regions(groups: Sequence[PhaseUsers], among: Sequence[PhaseUsers]) -> list[str]:
     """The regions of some groups; none if no other region has their functions."""
     functions = _narrowing_functions(groups, among)
     is_whole = len(groups) == sum(not functions or group.function in functions for group in among)
     return [] if is_whole else list(map(str, _regions(groups)))
 
 
-def _regions(groups: Iterable[Users]) -> list[str | None]:
+def _regions(groups: Iterable[PhaseUsers]) -> list[str | None]:
     return list(dict.fromkeys(group.region for group in groups))
 
 
-def _functions(groups: Iterable[Users]) -> list[str | None]:
+def _functions(groups: Iterable[PhaseUsers]) -> list[str | None]:
     return list(dict.fromkeys(group.function for group in groups))
 
 
-def _titles(rows: Sequence[tuple[Users, ...]], among: Sequence[Users]) -> Iterator[tuple[tuple[Users, ...], str]]:
+def _titles(
+    rows: Sequence[tuple[PhaseUsers, ...]], among: Sequence[PhaseUsers]
+) -> Iterator[tuple[tuple[PhaseUsers, ...], str]]:
     """The rows by function, each with its title. The one with the most regions comes last, as `other regions`."""
-    by_functions: dict[tuple[str, ...], list[tuple[Users, ...]]] = {}
+    by_functions: dict[tuple[str, ...], list[tuple[PhaseUsers, ...]]] = {}
     for row in rows:
         by_functions.setdefault(tuple(_narrowing_functions(row, among)), []).append(row)
     for functions, alike in sorted(by_functions.items()):
@@ -102,17 +104,17 @@ class _Merger:
         depths = {group: (group.region is not None, group.function is not None) for group in values}
         deepest = max(depths.values())
         self.finest = [group for group in values if depths[group] == deepest]
-        self.known: dict[tuple[Users, ...], tuple[Cell, ...]] = {}
+        self.known: dict[tuple[PhaseUsers, ...], tuple[PhaseCell, ...]] = {}
 
-    def merged(self) -> list[tuple[Users, ...]]:
+    def merged(self) -> list[tuple[PhaseUsers, ...]]:
         """Merge the functions of each region, then the regions that have the same functions."""
         by_region = self._joined([(group,) for group in self.finest], _regions)
         return self._joined(by_region, lambda groups: _narrowing_functions(groups, self.finest))
 
     def _joined(
-        self, rows: Sequence[tuple[Users, ...]], key: Callable[[Sequence[Users]], object]
-    ) -> list[tuple[Users, ...]]:
-        clusters: list[list[tuple[Users, ...]]] = []
+        self, rows: Sequence[tuple[PhaseUsers, ...]], key: Callable[[Sequence[PhaseUsers]], object]
+    ) -> list[tuple[PhaseUsers, ...]]:
+        clusters: list[list[tuple[PhaseUsers, ...]]] = []
         for row in rows:
             for cluster in clusters:
                 if key(cluster[0]) == key(row) and all(self._are_alike(row, other) for other in cluster):
@@ -122,7 +124,7 @@ class _Merger:
                 clusters.append([row])
         return [tuple(group for row in cluster for group in row) for cluster in clusters]
 
-    def _are_alike(self, first: tuple[Users, ...], second: tuple[Users, ...]) -> bool:
+    def _are_alike(self, first: tuple[PhaseUsers, ...], second: tuple[PhaseUsers, ...]) -> bool:
         """Whether each side's values are close, and a mark that only one row has would suit both."""
         rows = self.cells(first), self.cells(second)
         for left, right in zip(*rows, strict=True):
@@ -148,7 +150,7 @@ class _Merger:
             return asin(sqrt(min(1.0, max(0.0, value)))) / RADIANS_PER_LEVEL
         return log2(max(value, FLOORS.get(self.metric, LEAST_LATENCY_MS)))
 
-    def _follows(self, baseline: Cell, cell: Cell, change: MetricRow) -> bool:
+    def _follows(self, baseline: PhaseCell, cell: PhaseCell, change: MetricRow) -> bool:
         """Whether a cell moved from the baseline in the direction of a change, and at least half as far."""
         if not (baseline.spread and cell.spread) or change.a is None or change.b is None:
             return False
@@ -156,26 +158,28 @@ class _Merger:
         other = self._level(change.b) - self._level(change.a)
         return 2 * own * other >= other * other > 0
 
-    def cells(self, groups: tuple[Users, ...]) -> tuple[Cell, ...]:
+    def cells(self, groups: tuple[PhaseUsers, ...]) -> tuple[PhaseCell, ...]:
         """The cells of a row. The runs' own value is used if they have one for exactly these users."""
         if groups not in self.known:
             wholes = [whole for group in groups for whole in sorted(group.wholes, key=str)]
             exact = [whole for whole in dict.fromkeys(wholes) if self._parts(whole) == set(groups)]
             sources = [whole for whole in exact if whole in self.values][:1] or groups
-            plain = [Cell(_together([self.values[group].get(side) for group in sources])) for side in self.letters]
+            plain = [PhaseCell(_together([self.values[group].get(side) for group in sources])) for side in self.letters]
             tested = (*exact, *groups), wholes
             marked = (self._marked(plain[0], *each, *tested) for each in zip(plain, self.letters, strict=True))
             self.known[groups] = tuple(marked)
         return self.known[groups]
 
-    def _parts(self, whole: Users) -> set[Users]:
+    def _parts(self, whole: PhaseUsers) -> set[PhaseUsers]:
         return {group for group in self.finest if whole in group.wholes}
 
-    def _marked(self, baseline: Cell, cell: Cell, letter: str, own: Sequence[Users], wholes: Sequence[Users]) -> Cell:
+    def _marked(
+        self, baseline: PhaseCell, cell: PhaseCell, letter: str, own: Sequence[PhaseUsers], wholes: Sequence[PhaseUsers]
+    ) -> PhaseCell:
         """Mark a cell by a test of its own users, or else by one of more users whose change it follows."""
         for groups in (own, wholes):
             tests = [row for group in groups if (row := self.changes.get((group.metric(self.metric), letter)))]
-            cells = [Cell(cell.spread, row) for row in tests if self._follows(baseline, cell, row)]
+            cells = [PhaseCell(cell.spread, row) for row in tests if self._follows(baseline, cell, row)]
             if marked := [each for each in cells if each.mark]:
                 return min(marked, key=lambda each: each.is_probable)
             if any("changed" in (row.looks, row.word) for row in tests):

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from splitbrain.experiments.compare.by_phase.groups import OBVIOUS, size
-from splitbrain.experiments.compare.by_phase.user_rows import Changes, UserRow, Values, user_rows
+from splitbrain.experiments.compare.by_phase.user_rows import Changes, PhaseRow, Values, user_rows
 from splitbrain.experiments.compare.by_phase.users import BY_TIME, LATENCIES, OUTAGE, Phase, judged_phases, users_of
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.rows import metric_names
@@ -17,12 +17,12 @@ from splitbrain.experiments.store import StoredRun
 LEAST_ANSWERED = 0.99  # a steady state with less is shown even if the sides are alike
 
 
-class Section(NamedTuple):
+class PhaseSection(NamedTuple):
     """One metric in one phase, for all users."""
 
     metric: str  # without labels
     phase: Phase | None  # None: the whole run
-    rows: tuple[UserRow, ...]
+    rows: tuple[PhaseRow, ...]
 
     @property
     def in_fault(self) -> bool:
@@ -39,7 +39,7 @@ class Section(NamedTuple):
         return {(column, cell.mark) for row in self.rows for column, cell in enumerate(row.cells) if cell.mark}
 
 
-def user_table(part: Comparison) -> Iterator[Section]:
+def user_table(part: Comparison) -> Iterator[PhaseSection]:
     """For one of `Comparison.parts`: each phase's main metric, and the others if they show a further change."""
     pairs = part.matched.values()
     runs = [*(run for pair in pairs for run in pair.a), *(run for pair in pairs for run in pair.b)]
@@ -55,7 +55,7 @@ def user_table(part: Comparison) -> Iterator[Section]:
         seen: set[tuple[int, str]] = set()
         for place, metric in enumerate(_metrics(phase, is_closed=is_closed)):
             rows = user_rows(metric, values.get((metric, phase), {}), letters, changes)
-            section = Section(metric, phase, rows)
+            section = PhaseSection(metric, phase, rows)
             is_news = bool(section.marks - seen) and (not section.in_fault or _exceeds_steady(section, changes))
             repeats_metric = len(phases) == len(rows) == 1
             if rows and (place == 0 or is_news or _is_unanswered(section)):
@@ -71,12 +71,12 @@ def _metrics(phase: Phase | None, *, is_closed: bool) -> tuple[str, ...]:
     return ("uptime", "throughput_ops_s", OUTAGE) if is_closed else ("availability", "latency_p50_ms", "latency_p99_ms")
 
 
-def _is_unanswered(section: Section) -> bool:
+def _is_unanswered(section: PhaseSection) -> bool:
     spreads = (cell.spread for row in section.rows for cell in row.cells if cell.spread)
     return section.metric == "availability" and any(spread.median < LEAST_ANSWERED for spread in spreads)
 
 
-def _exceeds_steady(section: Section, changes: Changes) -> bool:
+def _exceeds_steady(section: PhaseSection, changes: Changes) -> bool:
     """Whether a fault adds to a change, and does not merely keep it from the steady state."""
     for cell in (cell for row in section.rows for cell in row.cells):
         if cell.change and (parts := users_of(cell.change.name)):

@@ -15,7 +15,7 @@ PLAIN_FUNCTIONS = {"read", "write", "add", "append", "transfer"}  # their plural
 Phase = tuple[str, str]  # its label and the label's value: ("during", "crash")
 
 
-class Users(NamedTuple):
+class PhaseUsers(NamedTuple):
     """A group of users. A part that is None is not restricted."""
 
     region: str | None
@@ -32,9 +32,9 @@ class Users(NamedTuple):
         return str(MetricName(name).with_labels(**dict(labels)))
 
     @property
-    def wholes(self) -> set["Users"]:
+    def wholes(self) -> set["PhaseUsers"]:
         """The larger groups that this one is a part of, in the same phase."""
-        return {self._replace(region=None), self._replace(function=None), Users(None, None, self.phase)} - {self}
+        return {self._replace(region=None), self._replace(function=None), PhaseUsers(None, None, self.phase)} - {self}
 
     def __str__(self) -> str:
         """The group in words, such as `writes from eu-west-1 during crash`."""
@@ -53,13 +53,13 @@ def users_text(regions: str, functions: Sequence[str]) -> str:
     return f"{calls} from {regions}" if regions else calls
 
 
-def users_of(name: str) -> tuple[str, Users] | None:
+def users_of(name: str) -> tuple[str, PhaseUsers] | None:
     """A metric's bare name and its group; None if it has a label of another kind, such as a service."""
     if parts := phase_of(name):
-        return parts.metric, Users(parts.region, parts.function, (parts.phase, parts.fault))
+        return parts.metric, PhaseUsers(parts.region, parts.function, (parts.phase, parts.fault))
     metric, pairs = MetricName.parse(name)
     labels = dict(pairs)
-    users = Users(labels.pop("region", None), labels.pop("op", None), None)
+    users = PhaseUsers(labels.pop("region", None), labels.pop("op", None), None)
     return None if labels else (metric, users)
 
 
@@ -72,7 +72,7 @@ def judged_phases(phases: Iterable[Phase | None]) -> list[Phase | None]:
     return [STEADY if STEADY in every else None, *faults]
 
 
-def judged_metrics(names: Iterable[str], *, is_closed: bool) -> dict[str, Users]:
+def judged_metrics(names: Iterable[str], *, is_closed: bool) -> dict[str, PhaseUsers]:
     """The metrics that groups of users are judged by, among those that both sides have.
 
     Args:
@@ -95,7 +95,7 @@ def judged_metrics(names: Iterable[str], *, is_closed: bool) -> dict[str, Users]
     return judged
 
 
-def _metrics_of(users: Users, phases: Collection[Phase | None], *, is_closed: bool) -> tuple[str, ...]:
+def _metrics_of(users: PhaseUsers, phases: Collection[Phase | None], *, is_closed: bool) -> tuple[str, ...]:
     """A region's longest outage is judged over the whole run too, because it may outlast its fault."""
     outage = (OUTAGE,) if users.phase is None and users.function is None else ()
     if users.phase not in phases:

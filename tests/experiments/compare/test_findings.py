@@ -6,7 +6,7 @@ from support.stores.made_up_users import Harm, compared, table
 from splitbrain.experiments.compare.answer import result
 from splitbrain.experiments.compare.finding import Finding
 from splitbrain.experiments.compare.measures import DOWNTIME, SERVED
-from splitbrain.experiments.compare.outcome import Verdict
+from splitbrain.experiments.compare.outcome import SideVerdict
 from splitbrain.experiments.compare.sentences import sentence
 from splitbrain.experiments.compare.user_changes import Certainty
 
@@ -43,11 +43,11 @@ def downtime(word, certainty, shares=(1, 0.6)):
 )
 def test_a_possible_change_the_other_way_changes_neither_the_outcome_nor_the_sentence(sure, possible, text):
     findings = downtime(sure, Certainty.SURE), downtime(possible, Certainty.POSSIBLE)
-    judged = Verdict("b", "new", "old", findings, (), (), (), seeds=3, is_identical=False)
+    judged = SideVerdict("b", "new", "old", findings, (), (), (), seeds=3, is_identical=False)
     assert (judged.to_json()["outcome"], sentence(judged)) == (sure, f"new {text}")
 
 
 def test_equal_figures_are_not_quoted():
     findings = (downtime("worse", Certainty.SURE, shares=(0.9, 0.9)),)
-    judged = Verdict("b", "new", "old", findings, (), (), (), seeds=3, is_identical=False)
+    judged = SideVerdict("b", "new", "old", findings, (), (), (), seeds=3, is_identical=False)
     assert sentence(judged) == "new is worse than old: it is worse in share served, over the whole run."
