@@ -284,7 +284,11 @@ PARTED: dict[str, tuple[str, ...]] = {
     "experiments.metrics.transactions": ("experiments.metrics.isolation",),
     "experiments.recording.long_history": ("experiments.recording.databases",),
     "experiments.recording.recording": ("experiments.recording.recorder",),
-    "experiments.reference.documents": ("experiments.reference.file_page", "experiments.reference.metric_page"),
+    "experiments.reference.documents": (
+        "experiments.reference.file_page",
+        "experiments.reference.metric_page",
+        "experiments.reference.settings_pages",
+    ),
     "experiments.reference.file_keys": ("experiments.reference.key_sentences",),
     "experiments.reference.glossary": ("experiments.spec.catalogue",),
     "experiments.report.charts": ("experiments.report.released",),

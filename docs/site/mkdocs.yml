@@ -89,8 +89,6 @@ nav:
       - reference/api.md
       - reference/tables.md
       - reference/formats.md
-      - reference/mutants.md
-      - reference/adversaries.md
       - reference/limits.md
       - Rules and corner cases:
           - reference/results.md
@@ -104,6 +102,12 @@ nav:
           - reference/reports.md
           - reference/planning.md
           - reference/teaching.md
+      - Appendix:
+          - reference/appendix/system-settings.md
+          - reference/appendix/workload-settings.md
+          - reference/appendix/nodes.md
+          - reference/appendix/mutants.md
+          - reference/appendix/adversaries.md
   - Internals:
       - internals/architecture.md
       - internals/protocols.md

@@ -74,5 +74,5 @@ def problem_of(name: str, space: SearchSpace, clusters: Sequence[tuple[str, ...]
         return None
     return (
         f"{name} does nothing here: the file lacks its faults, or has too few servers or seconds; "
-        "see reference/adversaries.md in the manual"
+        "see reference/appendix/adversaries.md in the manual"
     )

@@ -1,4 +1,7 @@
-"""The public names, and docs/reference/api.md. Both are read from the source, which has the comments of fields too."""
+"""The public names, and their pages docs/reference/api.md and docs/reference/appendix/nodes.md.
+
+All are read from the source, which has the comments of fields too.
+"""
 
 import ast
 import re
@@ -12,6 +15,7 @@ from splitbrain.experiments.reference.markup import fill_page, link, prose
 from splitbrain.experiments.reference.protocol_notes import errors_section, protocol_notes
 
 MODULES = ("splitbrain", *(f"splitbrain.{name}" for name in ("nodes", "faults", "checks", "servers", "strategies")))
+_NODES, _NODES_PAGE = "splitbrain.nodes", "appendix/nodes.md"
 
 FIELDS = "*"
 MEMBERS: dict[str, str] = {
@@ -157,22 +161,56 @@ def _definitions(body: list[ast.stmt], module: str) -> dict[str, Definition]:
 
 
 def api_md() -> str:
-    """The whole page."""
+    """The page of all modules, which for `splitbrain.nodes` has only its docstring and a link."""
     parts = []
-    first_in: dict[ast.stmt, str] = {}  # a definition -> the module under which the page shows it
     for module in MODULES:
         parts += [f"## `{module}`\n", prose(_docstring_of(module))]
-        for title, names in topics(module).items():
-            parts += [f"### {title}\n"] if names else []
-            parts += [protocol_notes()] if title == "Protocols" else []
-            repeated = []
-            for defined in (definition(module, name) for name in names):
-                if first_in.setdefault(defined.node, module) == module:
-                    parts += [f"#### `{defined.name}`\n", "\n".join(("```python", *_stub(defined), "```"))]
-                else:
-                    repeated.append(link(defined.name))
-            parts += [f"`{module}` also has {', '.join(repeated)}."] if repeated else []
+        if module == _NODES:
+            parts.append(f"The appendix lists [its names]({_NODES_PAGE}): {_topic_links(module, _NODES_PAGE)}.")
+        else:
+            parts += _sections(module, "###")
     return fill_page("api", modules=parts, errors=errors_section())
+
+
+def nodes_md() -> str:
+    """The page of `splitbrain.nodes`."""
+    return fill_page("nodes", names=_sections(_NODES, "##"))
+
+
+def _topic_links(module: str, page: str) -> str:
+    anchors = {title: title.lower().replace("'", "").replace(" ", "-") for title in topics(module)}
+    return ", ".join(f"[{title}]({page}#{anchor})" for title, anchor in anchors.items())
+
+
+def _sections(module: str, heading: str) -> Iterator[str]:
+    """A module's topics with their names. A name that an earlier module has too gets only a link."""
+    for title, names in topics(module).items():
+        if names:
+            yield f"{heading} {title}\n"
+        if title == "Protocols":
+            yield protocol_notes()
+        repeated = []
+        for defined in (definition(module, name) for name in names):
+            home = _homes()[defined.node]
+            if home == module:
+                yield from (f"{heading}# `{defined.name}`\n", "\n".join(("```python", *_stub(defined), "```")))
+            else:
+                repeated.append(link(defined.name, _page_of(home, seen_from=module)))
+        if repeated:
+            yield f"`{module}` also has {', '.join(repeated)}."
+
+
+@cache
+def _homes() -> dict[ast.stmt, str]:
+    """A public definition -> the first module that has it, under which it is shown."""
+    return {defined.node: module for module in reversed(MODULES) for defined in public_definitions(module)}
+
+
+def _page_of(module: str, seen_from: str) -> str:
+    """The relative path to the page of a module; empty if both modules are on one page."""
+    if module == _NODES:
+        return _NODES_PAGE
+    return "../api.md" if seen_from == _NODES else ""
 
 
 def _docstring_of(module: str) -> str:

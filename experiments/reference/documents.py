@@ -15,8 +15,12 @@ SAMPLED = tuple(page for page in _PAGES if "```console" in page.read_text(encodi
 """Pages that show commands with what they print."""
 
 _WRITERS = {
-    "adversaries": "cli.manual_pages:adversaries_md",
     "api": "reference.api:api_md",
+    "appendix/adversaries": "cli.manual_pages:adversaries_md",
+    "appendix/mutants": "reference.name_pages:mutants_md",
+    "appendix/nodes": "reference.api:nodes_md",
+    "appendix/system-settings": "reference.settings_pages:system_settings_md",
+    "appendix/workload-settings": "reference.settings_pages:workload_settings_md",
     "checkers": "reference.name_pages:checkers_md",
     "commands": "cli.manual_pages:commands_md",
     "experiments": "reference.name_pages:experiments_md",
@@ -26,7 +30,6 @@ _WRITERS = {
     "glossary": "reference.name_pages:glossary_md",
     "limits": "reference.limit_table:limits_md",
     "metrics": "reference.metric_page:metrics_md",
-    "mutants": "reference.name_pages:mutants_md",
     "tables": "reference.table_page:tables_md",
 }
 """Page -> the function that returns its text. Commands and hunts are layers above this package, hence the names."""

@@ -1,4 +1,4 @@
-"""What docs/reference/api.md says beside the signatures: how the parts of a protocol fit together, and its errors."""
+"""What the API reference says beside the signatures: how the parts of a protocol fit together, and its errors."""
 
 from splitbrain.actors.errors import ERRORS, SERVICE_ERROR_KINDS
 from splitbrain.experiments.reference.markup import table
@@ -23,8 +23,8 @@ _RULES = {
     ),
     "Clients": (
         "A client sends a [`Request`](#request). Answer it with `Reply(command.process, command.serial, error, "
-        "value)`, where `error` is None or one of the [errors of operations](#errors-of-operations), or with a "
-        "[`Redirect`](#redirect) to another server. [`Reply`](#reply) lists the value of each function."
+        "value)`, where `error` is None or one of the [errors of operations](../api.md#errors-of-operations), or "
+        "with a [`Redirect`](#redirect) to another server. [`Reply`](#reply) lists the value of each function."
     ),
     "Events": (
         "`node.emit` records an [`Event`](#event) of a class listed in `events`. Checkers, metrics and the target "
@@ -41,7 +41,7 @@ _RULES = {
 def protocol_notes() -> str:
     """The rules that hold between `Actor`, `Node` and clients."""
     rules = "\n".join(f"- **{topic}.** {rule}" for topic, rule in _RULES.items())
-    return f"[Writing a protocol](../start/protocol.md) is the tutorial for these classes.\n\n{rules}"
+    return f"[Writing a protocol](../../start/protocol.md) is the tutorial for these classes.\n\n{rules}"
 
 
 def errors_section() -> str:

@@ -53,7 +53,7 @@ def test_docs_and_examples_use_only_public_names():
 
 
 def test_an_example_has_one_import_line_of_ours():
-    for page in (ROOT / "docs").glob("*/*.md"):
+    for page in (ROOT / "docs").glob("*/**/*.md"):
         for block in re.findall(r"```python\n(.*?)```", page.read_text(), flags=re.S):
             assert len(IMPORT.findall(block)) <= 1, page.name
 

@@ -9,7 +9,7 @@ from markdown import markdown
 from splitbrain.chaos.faults import FAULTS
 from splitbrain.experiments.checkers import CHECKERS
 from splitbrain.experiments.cli import COMMANDS, cli
-from splitbrain.experiments.reference import glossary, markup
+from splitbrain.experiments.reference import api, glossary, markup
 from splitbrain.experiments.reference.concepts import CONCEPTS
 from splitbrain.experiments.reference.documents import DOCS, documents
 
@@ -20,13 +20,20 @@ def pages():
 
 
 def test_the_reference_is_as_new_as_the_code(pages):
-    assert {f"reference/{page.name}" for page in DOCS.glob("reference/*")} == set(pages)
+    assert {str(page.relative_to(DOCS)) for page in DOCS.glob("reference/**/*.*")} == set(pages)
     assert [name for name, text in pages.items() if (DOCS / name).read_text() != text] == [], "run `make docs`"
 
 
 @pytest.mark.parametrize(("page", "names"), [("commands", COMMANDS), ("checkers", CHECKERS), ("faults", FAULTS)])
 def test_every_name_has_a_section(page, names, pages):
     assert set(names) <= set(re.findall(r"^## (.*)", pages[f"reference/{page}.md"], re.M))
+
+
+@pytest.mark.parametrize("module", api.MODULES)
+def test_every_public_name_has_a_section_in_the_api_or_its_appendix(module, pages):
+    text = pages["reference/api.md"] + pages["reference/appendix/nodes.md"]
+    shown = set(re.findall(r"^#+ `(\w+)`$", text, re.M))
+    assert {defined.name for defined in api.public_definitions(module)} <= shown
 
 
 def test_every_option_is_in_the_section_of_its_command(pages):
@@ -38,12 +45,11 @@ def test_every_option_is_in_the_section_of_its_command(pages):
 
 
 def test_a_section_and_the_settings_that_it_links_to_have_exactly_the_rows_of_its_class(pages):
-    workloads, _, systems = pages["reference/file.md"].partition("\n## Workloads\n")[2].partition("\n## Systems\n")
     for text, terms, of_all in (
-        (workloads, glossary.workloads(), ["settings-of-every-workload"]),
-        (systems, glossary.systems(), []),
+        (pages["reference/appendix/workload-settings.md"], glossary.workloads(), ["settings-of-every-workload"]),
+        (pages["reference/appendix/system-settings.md"], glossary.systems(), []),
     ):
-        titled = (section.split("\n", 1) for section in re.split(r"\n###+ ", text)[1:])
+        titled = (section.split("\n", 1) for section in re.split(r"\n##+ ", text)[1:])
         sections = {title.lower().replace(" ", "-").replace("'", ""): body for title, body in titled}
         for term in terms:
             linked = re.findall(r"\[settings [^]]*\]\(#(.*?)\)", sections[term.name])

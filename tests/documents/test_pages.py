@@ -28,8 +28,9 @@ from support.requirements import require
 from splitbrain.experiments.cli import cli
 from splitbrain.experiments.reference.samples import blocks_of
 
-PAGES = [ROOT / "README.md", *sorted(page for page in ROOT.glob("docs/**/*.md") if page.parent.name != "reference")]
-PAGES += [ROOT / "docs/reference/systems.md"]  # its examples are whole experiments
+REFERENCE = ROOT / "docs/reference"
+PAGES = [ROOT / "README.md", *sorted(page for page in ROOT.glob("docs/**/*.md") if REFERENCE not in page.parents)]
+PAGES += [REFERENCE / "systems.md"]  # its examples are whole experiments
 NATS_TUTORIAL = ROOT / "docs/start/real-server.md"
 APPLICATION_TUTORIAL = ROOT / "docs/start/application.md"
 ON_RAY = {"guides/ray-cluster.md", "guides/real-servers.md"}

@@ -59,6 +59,6 @@ def test_no_page_is_wider_than_a_phone(site, chromium):
         viewport={"width": 390, "height": 800}, offline=True, java_script_enabled=False
     ) as context:
         page = context.new_page()
-        for file in (site / "index.html", *site.glob("start/*.html"), *site.glob("reference/*.html")):
+        for file in (site / "index.html", *site.glob("start/*.html"), *site.glob("reference/**/*.html")):
             page.goto(file.as_uri())
             assert page.evaluate("document.documentElement.scrollWidth") <= 390, file.name
