@@ -1,7 +1,12 @@
 """Finds the users and the times at which more requests of a workload meet a criterion than without faults.
 
-The search begins with all users. Then each region, function and group is searched alone, since many unharmed users can
-hide a few. Each stretch that stands out is a *candidate*, which either becomes a fragment or gives smaller candidates.
+A *criterion* tests single requests, for example whether they failed. A *group* is the users who call one function of a
+workload from one region. A *stretch* is a series of consecutive requests of which more are harmed than usual. The
+*remainder* holds the requests that belong to no harm yet. A request is *due* when its user wants to send it.
+
+The search begins with all users of a workload. Then each region, function and group is searched alone, since many
+unharmed users can hide a few harmed ones. Each stretch is a *candidate*. It is dropped, or split into smaller
+candidates, or recorded as a *fragment*: a piece of harm with one set of users and one span of time.
 """
 
 from collections.abc import Iterable
@@ -24,62 +29,78 @@ from splitbrain.experiments.harms.stretches import Stretch
 from splitbrain.experiments.harms.total_outages import OutageSearch, TotalOutage
 from splitbrain.experiments.recording.span import Span
 
-NEAR_NS = 2_000_000_000  # around a stretch, in which its users are searched apart
+NEAR_NS = 2_000_000_000  # when a candidate is split by users, each part may grow by at least this much on both sides
 
 
 class _Candidate(NamedTuple):
+    """Some users and a span in which they may have been harmed."""
+
     users: UserSet
     span: Span
-    within: Span  # how far a search among fewer users may reach
-    is_proven: bool = False  # it is a part of a harm, so it needs no evidence of its own
+    within: Span  # the limits of a later search among fewer of these users
+    is_proven: bool = False  # it was split off a significant candidate, so it is not tested again
 
 
-def _proven(users: UserSet, spans: Iterable[Span]) -> list[_Candidate]:
-    return [_Candidate(users, span, span, is_proven=True) for span in spans]
+def _proven_candidates(users: UserSet, spans: Iterable[Span]) -> list[_Candidate]:
+    return [_Candidate(users, span, within=span, is_proven=True) for span in spans]
 
 
 def search(run: Evidence, baseline: Baseline, criteria: Iterable[Criterion], is_searched: Mask) -> list[Fragment]:
-    """What meets the criteria among some rows of the measured time. Each fragment has one span, and no row yet."""
+    """The fragments of harm among the requests that `is_searched` selects.
+
+    The criteria are applied in order, and each sees what the earlier ones have found. The fragments are not yet
+    assigned to the rows of a table.
+    """
     taken: list[Taken] = []
     for criterion in criteria:
         remainder = Remainder(run, criterion, is_searched, taken)
         if not remainder.marked.harmed.any():
             continue
         if criterion.slot in ("stale", "refused"):
+            # Only some functions can be stale or refused, so the callers of the others are left out.
             workloads = callers(run, remainder.marked.harmed)
         else:
             workloads = list(run.facts.workloads())
-        by_criterion = _Search(run, baseline, remainder)
-        for users in workloads:
-            by_criterion.search_workload(users)
+        criterion_search = _Search(run, baseline, remainder)
+        for workload_users in workloads:
+            criterion_search.search_workload(workload_users)
         taken = remainder.taken
     return [fragment for fragment, _ in taken]
 
 
 def callers(run: Evidence, counts: Column) -> list[UserSet]:
-    """The users of each workload who call a function of which some row has a count."""
+    """For each workload, its users who call a function of which `counts` counts any request."""
     groups = run.facts.users
-    functions = {groups[index].function for index in set(run.rows.users[counts > 0].tolist())}
-    of_any_workload = {index for index, group in enumerate(groups) if group.function in functions}
-    return [users & of_any_workload for users in run.facts.workloads() if users & of_any_workload]
+    counted_groups = set(run.rows.users[counts > 0].tolist())
+    functions = {groups[index].function for index in counted_groups}
+    all_callers = {index for index, group in enumerate(groups) if group.function in functions}
+    return [users & all_callers for users in run.facts.workloads() if users & all_callers]
 
 
 class _Search:
-    """The search of one run by one criterion. It moves what it finds from the remainder to its `taken`."""
+    """The search of one run by one criterion. It records each fragment that it finds in the remainder."""
 
     def __init__(self, run: Evidence, baseline: Baseline, remainder: Remainder) -> None:
-        self._run, self._facts, self._rows = run, run.facts, run.rows
-        self._baseline, self._remainder, self._criterion = baseline, remainder, remainder.criterion
+        self._run = run
+        self._facts = run.facts
+        self._rows = run.rows
+        self._baseline = baseline
+        self._remainder = remainder
+        self._criterion = remainder.criterion
         self._significance = Significance(run, baseline, self._criterion)
         self._outages = OutageSearch(run, baseline, remainder)
+        # Some requests reveal a harm without counting towards it, such as slow refusals. These two leave them out.
         self._is_counted = self._criterion.mark(run).harmed > 0
-        self._usual_counted = tallies_of(baseline.usual, self._criterion.mark(baseline.usual), slice(None))
+        self._usual_tallies = tallies_of(baseline.usual, self._criterion.mark(baseline.usual), slice(None))
 
     def search_workload(self, everyone: UserSet) -> None:
+        """Searches all users of a workload together, and then each of their regions, functions and groups."""
         marked = self._remainder.marked
-        harmed = np.flatnonzero(marked.harmed)
+        harmed_rows = np.flatnonzero(marked.harmed)
         for users in (everyone, *subsets_of(self._facts, everyone)):
-            if not tallies_of(self._run, marked, harmed).of(users).harmed:
+            # Each recorded fragment unmarks its requests, so the tallies are taken anew.
+            tallies = tallies_of(self._run, marked, harmed_rows)
+            if not tallies.of(users).harmed:
                 continue
             pending = self._candidates(users, [self._facts.span])
             while pending:
@@ -87,105 +108,169 @@ class _Search:
                 pending = self._examine(candidate) + pending
 
     def _examine(self, candidate: _Candidate) -> list[_Candidate]:
-        """Takes a candidate or a part of it, if it is a harm. Returns what is still to examine."""
-        users, span, _, is_proven = candidate
-        marked = self._remainder.marked
-        if (free := self._remainder.free_parts(users, span)) != [span]:
-            return _proven(users, free) if is_proven else self._candidates(users, free)
-        if not len(self._remainder.harmed(users, span)):
-            return []
-        if not is_proven and not self._significance.is_harm(users, span, marked):
+        """Drops, splits or records a candidate. Returns the smaller candidates that are still to examine."""
+        users, span = candidate.users, candidate.span
+
+        # Fragments that were recorded after this candidate was found may have taken some of its time.
+        free_spans = self._remainder.free_parts(users, span)
+        if free_spans != [span]:
+            return self._narrowed(candidate, free_spans)
+
+        if not self._is_harm(candidate):
             return []
 
-        seen = tallies_of(self._run, marked, self._rows.of(users, span))
-        if (hit := hit_users(self._facts, users, seen, self._significance.usual)) != users:
-            return [*self._candidates_near(candidate, hit), *self._candidates_near(candidate, users - hit)]
+        # If some regions or functions were spared, they and the others are searched separately.
+        hit = self._hit_users(candidate)
+        if hit != users:
+            return self._candidates_near(candidate, hit) + self._candidates_near(candidate, users - hit)
+
+        # If some users got no answer for longer than the others, their outage is recorded first, so it stays whole.
         if outage := self._outages.longer_of_some(users, span):
-            self._take_outage(outage)
-            return [*self._candidates(outage.users, [span]), *self._candidates(users - outage.users, [span])]
-        if outage := self._outages.of_most(users, span):
-            self._take_outage(outage)
-            rest = without(span, [outage.due])
-            return _proven(users, rest) if is_proven else self._candidates(users, rest)
-        if changes_ns := self._facts.turns.changes_ns(Span(self._felt_ns(users, span), span.end_ns)):
-            return _proven(users, map(Span._make, pairwise([span.begin_ns, *changes_ns, span.end_ns])))
+            self._record_outage(outage)
+            return self._candidates(outage.users, [span]) + self._candidates(users - outage.users, [span])
 
-        # The harm is partial, but its longest time without answers must not vanish in its share.
-        if outage := self._outages.longest_in(users, span):
-            self._take_outage(outage)
-        for part in self._remainder.free_parts(users, span):
-            self._take(users, part)
+        # If most harmed requests waited in one outage, it is recorded, and the time around it is examined again.
+        if outage := self._outages.of_most(users, span):
+            self._record_outage(outage)
+            return self._narrowed(candidate, without(span, [outage.due]))
+
+        # A later fault or heal may begin another harm, so the span is cut there.
+        felt_span = Span(self._first_felt_ns(users, span), span.end_ns)
+        if changes_ns := self._facts.turns.changes_ns(felt_span):
+            edges_ns = [span.begin_ns, *changes_ns, span.end_ns]
+            return _proven_candidates(users, [Span(begin_ns, end_ns) for begin_ns, end_ns in pairwise(edges_ns)])
+
+        self._record_partial_harm(users, span)
         return []
 
-    def _candidates(self, users: UserSet, times: Iterable[Span]) -> list[_Candidate]:
-        """The stretches that stand out within some times."""
+    def _is_harm(self, candidate: _Candidate) -> bool:
+        """Whether a candidate still has harmed requests, and more of them than chance explains."""
+        if not len(self._remainder.harmed(candidate.users, candidate.span)):
+            return False
+        if candidate.is_proven:
+            return True
+        return self._significance.is_harm(candidate.users, candidate.span, self._remainder.marked)
+
+    def _hit_users(self, candidate: _Candidate) -> UserSet:
+        """A candidate's users, without the regions or functions that were spared."""
+        due_rows = self._rows.of(candidate.users, candidate.span)
+        tallies = tallies_of(self._run, self._remainder.marked, due_rows)
+        return hit_users(self._facts, candidate.users, tallies, self._significance.usual)
+
+    # Finding candidates. These methods change nothing.
+
+    def _candidates(self, users: UserSet, searched_spans: Iterable[Span]) -> list[_Candidate]:
+        """A candidate for each stretch of these users within the searched spans."""
         candidates = []
-        span_of = self._waiting_time if self._facts.is_closed(users) else self._sending_time
-        for within in times:
-            due = self._rows.of(users, within)
-            for stretch in self._significance.stretches(users, due, self._remainder.marked):
-                candidates.append(_Candidate(users, clipped(span_of(due, stretch), within), within))
+        is_closed_loop = self._facts.is_closed(users)
+        for searched in searched_spans:
+            due_rows = self._rows.of(users, searched)
+            for stretch in self._significance.stretches(users, due_rows, self._remainder.marked):
+                if is_closed_loop:
+                    span = self._closed_loop_span(due_rows, stretch)
+                else:
+                    span = self._open_loop_span(due_rows, stretch)
+                candidates.append(_Candidate(users, clipped(span, searched), within=searched))
         return candidates
 
-    def _candidates_near(self, candidate: _Candidate, fewer_users: UserSet) -> list[_Candidate]:
-        """The stretches of some of a candidate's users that overlap it. They may be longer."""
-        span = candidate.span
-        near_ns = max(NEAR_NS, length_ns([span]))
-        near = clipped(Span(span.begin_ns - near_ns, span.end_ns + near_ns), candidate.within)
-        return [other for other in self._candidates(fewer_users, [near]) if span.cut(*other.span)]
+    def _narrowed(self, candidate: _Candidate, spans: Iterable[Span]) -> list[_Candidate]:
+        """The candidates that remain of one when only these parts of its span are left."""
+        if candidate.is_proven:
+            return _proven_candidates(candidate.users, spans)
+        return self._candidates(candidate.users, spans)
 
-    def _sending_time(self, due: Indexes, stretch: Stretch) -> Span:
-        """The span of a stretch of an open loop. It reaches halfway to the requests before and after it."""
-        due_ns, step_ns = self._rows.due_ns, self._facts.step_ns
-        begin_ns, end_ns = int(due_ns[due[stretch.first]]), int(due_ns[due[stretch.stop - 1]]) + step_ns
+    def _candidates_near(self, candidate: _Candidate, fewer_users: UserSet) -> list[_Candidate]:
+        """The candidates of fewer users that overlap a candidate in time. They may be longer than it is."""
+        span = candidate.span
+        margin_ns = max(NEAR_NS, length_ns([span]))
+        searched = clipped(Span(span.begin_ns - margin_ns, span.end_ns + margin_ns), candidate.within)
+        return [nearby for nearby in self._candidates(fewer_users, [searched]) if span.cut(*nearby.span) > 0]
+
+    def _open_loop_span(self, due_rows: Indexes, stretch: Stretch) -> Span:
+        """The span of a stretch of users who send at a fixed rate. `stretch` has indexes into `due_rows`.
+
+        The harm began and ended at some time between two requests, so the span reaches halfway to the requests before
+        and after the stretch. It is not extended back beyond the first fault.
+        """
+        step_ns = self._facts.step_ns
+
+        def due_ns(index: int) -> int:
+            return int(self._rows.due_ns[due_rows[index]])
+
+        begin_ns = due_ns(stretch.first)
+        end_ns = due_ns(stretch.stop - 1) + step_ns
         if stretch.first > 0:
-            gap_ns = begin_ns - int(due_ns[due[stretch.first - 1]]) - step_ns
-            since_fault_ns = begin_ns - (self._facts.disturbed_ns or 0)
-            begin_ns -= max(0, min(gap_ns // 2, since_fault_ns))
-        if stretch.stop < len(due):
-            end_ns += max(0, int(due_ns[due[stretch.stop]]) - end_ns) // 2
+            gap_before_ns = begin_ns - due_ns(stretch.first - 1) - step_ns
+            since_first_fault_ns = begin_ns - (self._facts.disturbed_ns or 0)
+            begin_ns -= max(0, min(gap_before_ns // 2, since_first_fault_ns))
+        if stretch.stop < len(due_rows):
+            gap_after_ns = due_ns(stretch.stop) - end_ns
+            end_ns += max(0, gap_after_ns) // 2
         return Span(begin_ns, end_ns)
 
-    def _waiting_time(self, due: Indexes, stretch: Stretch) -> Span:
-        """The span of a stretch of a closed loop. It ends with the last wait, or when the throughput is back."""
-        inside = due[stretch.first : stretch.stop]
-        harmed = self._rows.where(inside[self._remainder.marked.harmed[inside] > 0])
+    def _closed_loop_span(self, due_rows: Indexes, stretch: Stretch) -> Span:
+        """The span of a stretch of users who wait for each answer before they send again.
+
+        It ends when their throughput is back. If that was never low, it ends with the last harmed request.
+        """
+        stretch_rows = due_rows[stretch.first : stretch.stop]
+        is_harmed = self._remainder.marked.harmed[stretch_rows] > 0
+        harmed = self._rows.where(stretch_rows[is_harmed])
+        begin_ns = int(harmed.due_ns[0])
         all_sent_ns = int(harmed.due_ns[-1]) + self._facts.step_ns
-        span = Span(int(harmed.due_ns[0]), int(harmed.ended_ns.max(initial=all_sent_ns)))
-        if low := self._shortfalls.within(frozenset(self._rows.users[due].tolist()), [span]):
-            return Span(span.begin_ns, max(all_sent_ns, low[-1].end_ns))
-        return span
+        all_ended_ns = int(harmed.ended_ns.max(initial=all_sent_ns))
+
+        senders = frozenset(self._rows.users[due_rows].tolist())
+        low_throughput_spans = self._shortfalls.within(senders, [Span(begin_ns, all_ended_ns)])
+        if low_throughput_spans:
+            return Span(begin_ns, max(all_sent_ns, low_throughput_spans[-1].end_ns))
+        return Span(begin_ns, all_ended_ns)
 
     @cached_property
     def _shortfalls(self) -> Shortfalls:
         return Shortfalls(self._run, self._baseline.usual)
 
-    def _felt_ns(self, users: UserSet, span: Span) -> int:
-        """When the first harmed request of a span ended, or was overdue."""
-        first = self._rows.where(self._remainder.harmed(users, span)[:1])
-        overdue_ns = int(first.due_ns[0]) + self._baseline.usual_wait_ns(first.users) + SLACK_NS
-        return min(int(first.ended_ns[0]), overdue_ns)
+    def _first_felt_ns(self, users: UserSet, span: Span) -> int:
+        """When users first noticed a harm: its first harmed request ended, or had taken longer than usual."""
+        first_harmed = self._rows.where(self._remainder.harmed(users, span)[:1])
+        overdue_ns = int(first_harmed.due_ns[0]) + self._baseline.usual_wait_ns(first_harmed.users) + SLACK_NS
+        return min(int(first_harmed.ended_ns[0]), overdue_ns)
 
-    def _take_outage(self, outage: TotalOutage) -> None:
-        self._take(outage.users, outage.due, unanswered=outage.unanswered)
+    # Recording fragments. Only these methods change the remainder.
 
-    def _take(self, users: UserSet, due: Span, *, unanswered: Span | None = None) -> None:
-        """Makes a fragment of the requests that were due in a span."""
-        signs = self._remainder.harmed(users, due)
-        harmed = signs[self._is_counted[signs]]
-        if not len(harmed):
+    def _record_partial_harm(self, users: UserSet, span: Span) -> None:
+        """Records a span in which some requests were harmed and others were not."""
+        # Its longest time without answers gets its own fragment, since a share of the whole span would hide that.
+        if outage := self._outages.longest_in(users, span):
+            self._record_outage(outage)
+        for free_span in self._remainder.free_parts(users, span):
+            self._record(users, free_span)
+
+    def _record_outage(self, outage: TotalOutage) -> None:
+        self._record(outage.users, outage.due, unanswered=outage.unanswered)
+
+    def _record(self, users: UserSet, due: Span, *, unanswered: Span | None = None) -> None:
+        """Makes a fragment of the requests that were due in a span, and takes them out of the remainder.
+
+        Args:
+            unanswered: the time without any answer, if the fragment is a total outage.
+        """
+        marked_rows = self._remainder.harmed(users, due)
+        counted_rows = marked_rows[self._is_counted[marked_rows]]
+        if not len(counted_rows):
             self._remainder.remove(users, due)
             return
-        felt_ns = self._felt_ns(users, due)
-        if unanswered:  # the last answer comes a little before the fault
+        felt_ns = self._first_felt_ns(users, due)
+        if unanswered:
+            # The last answer comes a little before the fault, and the outage must not seem to precede its fault.
             felt_ns = max(felt_ns, unanswered.begin_ns + SLACK_NS)
         fragment = Fragment(
             self._criterion,
             users,
             spans=(unanswered or due,),
-            harmed=harmed,
+            harmed=counted_rows,
             felt_ns=felt_ns,
-            usual_share=self._usual_counted.of(users).share,
+            usual_share=self._usual_tallies.of(users).share,
             is_total=unanswered is not None,
         )
         self._remainder.take(fragment, due)
