@@ -1,7 +1,10 @@
-"""The phrases for harms, each of which SQL can check.
+"""Puts harms into words. Each phrase states figures that a query of the run's history can check.
 
-A cell has a short phrase for all harms of a topic, and a caption beside a strip is shorter still. `show` lists the
-harms one by one, with their details.
+A cell of a table has one short phrase for all harms of a *topic*, such as the failed requests. That phrase has one or
+two *clauses*: for the users who were harmed longest, and for any others. Each clause is a `Harm` that sums up theirs.
+A *caption* is a still shorter form, which stands beside a small chart. `show` lists the harms one by one, with details.
+
+A harm's `slot` is its `kind`, except that refusals, which are of the kind `failed`, have the slot `refused`.
 """
 
 from collections.abc import Collection, Sequence
@@ -16,17 +19,19 @@ from splitbrain.experiments.harms.words import (
     latency_text,
     length_text,
     lengths_text,
+    rate_text,
     some,
     spaced,
     whom,
 )
-from splitbrain.experiments.metric_titles import digits, short_value
+from splitbrain.experiments.metric_titles import short_value
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.store.harms import DELIVERY, LESS_THROUGHPUT, Harm, Ongoing, Topic
 from splitbrain.experiments.store.timeline import UserGroup
 
-NEARLY_ALL = 0.95  # of a time
-FAR_LONGER = 8  # than the median latency; then the longest alone would mislead
+NEARLY_ALL = 0.95  # a part with this share of a time is not stated apart from the whole
+FAR_LONGER = 8  # a longest latency of so many times the median would mislead alone, so the median is stated too
+# For a harm that began in an earlier row: its noun, and the verbs for going on and for ending.
 GOES_ON: dict[Topic, tuple[str, str, str]] = {
     "outage": ("outage", "goes on", "ends"),
     "failed": ("failures", "go on", "end"),
@@ -37,132 +42,183 @@ GOES_ON: dict[Topic, tuple[str, str, str]] = {
 
 
 def has_less_throughput(harm: Harm) -> bool:
+    """Whether a harm cost a closed loop so much throughput that its phrase states the rates."""
     return (harm.throughput_ops_s or 0) < LESS_THROUGHPUT * (harm.usual_throughput_ops_s or 0)
 
 
 class Wording:
-    """The phrases of one run in one cell."""
+    """Makes the phrases for the harms of one run in one cell."""
 
     def __init__(self, everyone: Collection[UserGroup], *, is_usual: bool = False, has_one_row: bool = True) -> None:
         """
         Args:
-            is_usual: the cell has what is wrong without faults, so `throughout` already means to the end.
-            has_one_row: or else `throughout` and `after the heal` would not say of which step.
+            everyone: all users of the run, from whom a phrase tells the harmed ones.
+            is_usual: the cell states what is wrong without faults, so `throughout` already means to the end.
+            has_one_row: the cell covers one step. With several, `throughout` would not say of which step.
         """
-        self._everyone, self._is_usual, self._has_one_row = everyone, is_usual, has_one_row or is_usual
+        self._everyone = everyone
+        self._is_usual = is_usual
+        self._has_one_row = has_one_row or is_usual
 
     def outages(self, clauses: Sequence[Harm]) -> str:
-        """`no answers in eu for 10 s, and for everyone for 1.6 s`."""
+        """The phrase for the time without answers: `no answers in eu for 10 s, and for everyone for 1.6 s`."""
         first, *others = clauses
-        first_users = self._whom(first).as_receivers
-        text = spaced("no answers", first_users, self._outage_time(first))
+        first_receivers = self._whom(first).as_receivers
+        text = spaced("no answers", first_receivers, self._outage_time(first))
         for other in others:
-            users = self._whom(other).as_receivers
-            if users == first_users:  # a name for all clients also stands for them together with deliveries
-                users = whom(set(other.users) - set(first.users), self._everyone).as_receivers
-            text += f", and {users or 'for everyone'} {self._outage_time(other)}"
+            receivers = self._whom(other).as_receivers
+            if receivers == first_receivers:
+                # Clients have the same name with and without their deliveries, so only the added users are named.
+                added_users = set(other.users) - set(first.users)
+                receivers = whom(added_users, self._everyone).as_receivers
+            text += f", and {receivers or 'for everyone'} {self._outage_time(other)}"
         return text
 
     def summed(self, clauses: Sequence[Harm], harms: Sequence[Harm]) -> str:
-        """`64% fail throughout (1,132 failed)`, `all slow in ap for 6 s, up to 360 ms`, for harms of one kind."""
-        first, count = clauses[0], sum(harm.count for harm in harms)
-        text = ", and ".join([self._clause(first), *map(self._clause_on_others, clauses[1:])])
-        lacks_count = not (_is_counted(first) and first.count == count)
-        if first.slot == "failed" and lacks_count:
+        """The phrase for all harms of one kind, which the clauses sum up.
+
+        Examples: `64% fail throughout (1,132 failed)`, `all slow in ap for 6 s, up to 360 ms`.
+        """
+        first, *others = clauses
+        text = self._clause(first)
+        for other in others:
+            text += f", and {self._later_clause(other)}"
+
+        total = sum(harm.count for harm in harms)
+        states_total = _is_stated_as_count(first) and first.count == total
+        if first.slot == "failed" and not states_total:
             text += f" ({failed_text(harms)})"
         elif first.slot == "refused":
-            if lacks_count:
-                text += f" ({count:,})"
-            text += f": {some(list(dict.fromkeys(harm.refusal for harm in harms)))}"
-        elif first.slot == "slow" and not all(map(has_less_throughput, clauses)):
-            longest_ms = max(harm.longest_wait_ms or 0 for harm in (*clauses, *harms))
-            if first.wait_ms and not _is_counted(first) and longest_ms >= FAR_LONGER * first.wait_ms:
-                text += f", median {latency_text(first.wait_ms)}"
-            text += f", up to {latency_text(longest_ms)}"
+            if not states_total:
+                text += f" ({total:,})"
+            reasons = list(dict.fromkeys(harm.refusal for harm in harms))
+            text += f": {some(reasons)}"
+        elif first.slot == "slow" and not all(has_less_throughput(clause) for clause in clauses):
+            text += f", {_summed_latencies_text(clauses, harms)}"
         return text
 
     def single(self, harm: Harm) -> str:
-        """`no answers in eu for 10 s (210 failed; 20 slow)`, `98% of reads stale throughout`, `24 writes lost`."""
+        """The phrase for one harm, with its details.
+
+        Examples: `no answers in eu for 10 s (210 failed; 20 slow)`, `98% of reads stale throughout`, `24 writes lost`.
+        """
         if harm.kind in GRAVE:
             return _grave_text(harm)
         if harm.is_unknown:
             return f"too few {self._whom(harm).requests or 'requests'} to tell"
-        when = self._relative_time(harm) or lengths_text(harm)
+        when = self._time_without_length(harm) or lengths_text(harm)
         if harm.is_total and harm.slot != "refused":
-            waited = f"; {harm.waited:,} slow" if harm.waited else ""
-            return spaced("no answers", self._whom(harm).as_receivers, when, f"({harm.count:,} {harm.slot}{waited})")
+            return self._single_outage(harm, when)
+
         if has_less_throughput(harm):
-            text = self._throughput(harm, when)
+            text = self._throughput_clause(harm, when)
             if harm.kind == "failed":
                 text += f" ({harm.count:,} {harm.slot})"
         else:
-            text = self._requests(harm, when)
+            text = self._requests_clause(harm, when)
             if harm.kind == "slow":
                 text += f": {_latencies_text(harm)}"
-            elif harm.kind == "failed" and not _is_counted(harm):
+            elif harm.kind == "failed" and not _is_stated_as_count(harm):
                 text += f" ({harm.count:,})"
-        return f"{text}: {harm.refusal}" if harm.slot == "refused" else text
+        if harm.slot == "refused":
+            text += f": {harm.refusal}"
+        return text
 
     def caption(self, topic: Topic, harm: Harm) -> str:
-        """`eu down 10 s`, `8% fail 9.9 s`, `98% stale`, `slow 180 ms`."""
+        """The shortest form of a topic's phrase: `eu down 10 s`, `8% fail 9.9 s`, `98% stale`, `slow 180 ms`."""
         if harm.is_unknown:
             return "too few to tell"
-        length, (requests, where) = length_text(harm.length_ms or 0), self._whom(harm)
-        name = requests.removeprefix("reads").removeprefix(" of ") if topic == "stale" else requests
-        who = spaced(where.removeprefix("in "), name.removesuffix(" requests"))
+        who = self._caption_users(topic, harm)
+        length = length_text(harm.length_ms or 0)
         if topic == "outage":
             text = spaced(who, "down", length)
         elif topic == "slow" and has_less_throughput(harm):
-            text = spaced(who, f"{digits(harm.throughput_ops_s or 0)}/s for {length}")
-        elif _is_counted(harm):
+            text = spaced(who, rate_text(harm.throughput_ops_s), "for", length)
+        elif _is_stated_as_count(harm):
             text = f"{harm.count:,} {topic}"
         elif topic == "slow":
-            text = f"slow {latency_text(harm.mean_wait_ms or harm.wait_ms or 0)}"
+            text = f"slow {_typical_latency_text(harm)}"
         elif topic == "stale":
             text = spaced(who, _share_text(harm), "stale")
         else:
             text = spaced(who, _share_text(harm), _verb(harm), length)
-        return f"{text} to the end" if harm.lasts_to_end else text
+        if harm.lasts_to_end:
+            text += " to the end"
+        return text
 
     def ongoing(self, harms: Sequence[Ongoing]) -> str:
-        """`earlier outage in eu goes on for 2 s, slowdown for 12 s`, `earlier slowdown ends after 1 s`."""
+        """The phrase for the harms that began in earlier rows and reach into this one.
+
+        Examples: `earlier outage in eu goes on for 2 s, slowdown for 12 s`, `earlier slowdown ends after 1 s`.
+        """
+        topic_order = list(GOES_ON)
+        are_all_over = all(harm.is_over for harm in harms)
+        most_prolonged = max(harms, key=lambda harm: harm.prolonged_ms, default=None)
         clauses: list[str] = []
-        is_over = all(harm.is_over for harm in harms)
-        for harm in sorted(harms, key=lambda harm: list(GOES_ON).index(harm.topic)):
+        for harm in sorted(harms, key=lambda harm: topic_order.index(harm.topic)):
             noun, goes_on, ends = GOES_ON[harm.topic]
-            verb, preposition = (ends, "after") if is_over else (goes_on, "for")
-            clause = spaced(noun, self._whose(harm), "" if clauses else verb, preposition, length_text(harm.length_ms))
+            clause = spaced(noun, self._ongoing_users(harm))
+            if not clauses:  # the later clauses share the verb of the first
+                clause += f" {ends if are_all_over else goes_on}"
+            preposition = "after" if are_all_over else "for"
+            clause += f" {preposition} {length_text(harm.length_ms)}"
             if harm.is_milder:
                 clause += " (milder)"
-            if harm.prolonged_ms and harm is max(harms, key=lambda other: other.prolonged_ms):
+            if harm.prolonged_ms and harm is most_prolonged:
                 clause += f", {_prolonged_text(harm)}"
             clauses.append(clause)
         return f"earlier {', '.join(clauses)}"
 
-    def _whose(self, harm: Ongoing) -> str:
-        """The earlier row names the users. Only an outage would be misread without them."""
+    # Who was harmed.
+
+    def _whom(self, harm: Harm) -> Whom:
+        """A harm's users in words."""
+        if harm.kind != "stale":
+            return whom(harm.users, self._everyone)
+        # Only reads can be stale, so these users need only be told from the other readers.
+        read_functions = {group.function for group in harm.users}
+        readers = [group for group in self._everyone if group.function in read_functions]
+        requests, where = whom(harm.users, readers)
+        if not requests:
+            return Whom("reads", where)
+        return Whom(f"reads of {requests.replace(' requests', '')}", where)
+
+    def _caption_users(self, topic: Topic, harm: Harm) -> str:
+        """A harm's users in the fewest words: `eu writes`."""
+        requests, where = self._whom(harm)
+        if topic == "stale":  # `stale` already says that they are reads
+            requests = requests.removeprefix("reads").removeprefix(" of ")
+        return spaced(where.removeprefix("in "), requests.removesuffix(" requests"))
+
+    def _ongoing_users(self, harm: Ongoing) -> str:
+        """The users of an outage that goes on: `of writes in eu`.
+
+        Other harms leave that to the earlier row, but a bare `outage` would be read as everyone's.
+        """
         if harm.topic != "outage":
             return ""
         if is_patchwork(harm.users, self._everyone):
             return "of some users"
-        requests, where = whom(harm.users, self._everyone)
-        return spaced(f"of {requests}" if requests else "", where)
+        return whom(harm.users, self._everyone).after_noun
 
-    def _whom(self, harm: Harm) -> Whom:
-        """Only reads can be stale, so their users are told apart from the other readers."""
-        if harm.kind != "stale":
-            return whom(harm.users, self._everyone)
-        functions = {group.function for group in harm.users}
-        requests, where = whom(harm.users, [group for group in self._everyone if group.function in functions])
-        return Whom(f"reads of {requests.replace(' requests', '')}" if requests else "reads", where)
+    # How they were harmed.
+
+    def _single_outage(self, harm: Harm, when: str) -> str:
+        """One time without answers, with its requests: `no answers in eu for 10 s (210 failed; 20 slow)`."""
+        counts = f"{harm.count:,} {harm.slot}"
+        if harm.waited:
+            counts += f"; {harm.waited:,} slow"
+        return spaced("no answers", self._whom(harm).as_receivers, when, f"({counts})")
 
     def _clause(self, harm: Harm) -> str:
-        if harm.kind == "slow" and has_less_throughput(harm):
-            return self._throughput(harm, self._time(harm))
-        return self._requests(harm, self._time(harm))
+        """One clause of a summed phrase, on the throughput or on the requests."""
+        if _is_about_throughput(harm):
+            return self._throughput_clause(harm, self._time(harm))
+        return self._requests_clause(harm, self._time(harm))
 
-    def _clause_on_others(self, harm: Harm) -> str:
-        if has_less_throughput(harm) and harm.kind == "slow":
+    def _later_clause(self, harm: Harm) -> str:
+        """A clause after the first. It only counts the requests if they are few, or if their users' name is long."""
+        if _is_about_throughput(harm):
             return self._clause(harm)
         if harm.count < FEW:
             return counted(harm.count, "other request")
@@ -170,52 +226,64 @@ class Wording:
             return f"{counted(harm.count, 'other')} {self._time(harm)}"
         return self._clause(harm)
 
-    def _throughput(self, harm: Harm, when: str) -> str:
-        """`38/s instead of 96/s in eu for 6 s`."""
-        requests, where = self._whom(harm)
-        rates = f"{digits(harm.throughput_ops_s or 0)}/s instead of {digits(harm.usual_throughput_ops_s or 0)}/s"
-        return spaced(rates, f"of {requests}" if requests else "", where, when)
+    def _throughput_clause(self, harm: Harm, when: str) -> str:
+        """The throughput beside the usual one: `38/s instead of 96/s in eu for 6 s`."""
+        rates = f"{rate_text(harm.throughput_ops_s)} instead of {rate_text(harm.usual_throughput_ops_s)}"
+        return spaced(rates, self._whom(harm).after_noun, when)
 
-    def _requests(self, harm: Harm, when: str) -> str:
-        """`23% of writes in eu fail for 9 s`, `all slow in ap throughout`, `2 reads stale`."""
+    def _requests_clause(self, harm: Harm, when: str) -> str:
+        """The harmed requests: `23% of writes in eu fail for 9 s`, `all slow in ap throughout`, `2 reads stale`."""
         requests, where = self._whom(harm)
         if harm.count == 1:
             subject = f"1 {singular(requests or 'requests')}"
-        elif _is_counted(harm):
+        elif _is_stated_as_count(harm):
             subject = f"{harm.count:,} {requests or 'requests'}"
         elif requests and harm.share != 1:
             subject = f"{_share_text(harm)} of {requests}"
         else:
             subject = spaced(_share_text(harm), requests)
-        text = spaced(subject, where, _verb(harm)) if harm.kind == "failed" else spaced(subject, _verb(harm), where)
-        return text if harm.count < FEW else f"{text} {when}"
+        verb = _verb(harm)
+        text = spaced(subject, where, verb) if harm.kind == "failed" else spaced(subject, verb, where)
+        if harm.count < FEW:
+            return text
+        return f"{text} {when}"
 
-    def _relative_time(self, harm: Harm) -> str:
-        """Empty if only a length will do. An outage has one, unless that would only be the time until a fault."""
+    # When they were harmed.
+
+    def _time_without_length(self, harm: Harm) -> str:
+        """`throughout` or `to the end`; empty if the phrase must state a length instead."""
         if harm.is_throughout and self._is_usual:
             return "throughout"
-        if harm.is_total:
+        if harm.is_total:  # the length of an outage is its main figure
             return ""
         if harm.lasts_to_end:
             return "to the end" if len(harm.spans_ms) == 1 else ""
-        return "throughout" if harm.is_throughout and self._has_one_row else ""
+        if harm.is_throughout and self._has_one_row:
+            return "throughout"
+        return ""
 
     def _time(self, harm: Harm) -> str:
-        """`for 2.2 s`, `for 4.8 s in all`, `for 2 s after the heal`, `throughout`, `to the end`."""
+        """When a harm was: `for 2.2 s`, `for 4.8 s in all`, `for 2 s after the heal`, `throughout`, `to the end`."""
+        # In the cell of one step, `the heal` is that step's. In a cell of several, it is the heal of them all.
         is_after_heal = harm.follows_heal if self._has_one_row else harm.is_after_heal
-        if not is_after_heal and (relative := self._relative_time(harm)):
-            return relative
+        without_length = self._time_without_length(harm)
+        if without_length and not is_after_heal:
+            return without_length
         text = f"for {length_text(harm.length_ms or 0)}"
         if len(harm.spans_ms) > 1:
             text += " in all"
         if is_after_heal:
             text += " after the heal"
-        return f"{text}, to the end" if harm.lasts_to_end else text
+        if harm.lasts_to_end:
+            text += ", to the end"
+        return text
 
     def _outage_time(self, harm: Harm) -> str:
-        if longest_span_ms(harm.spans_ms) >= NEARLY_ALL * (harm.length_ms or 0):
+        """When an outage was, with its longest span if answers came in between: `for 5 s in all, longest 2 s`."""
+        longest_ms = longest_span_ms(harm.spans_ms)
+        if longest_ms >= NEARLY_ALL * (harm.length_ms or 0):
             return self._time(harm)
-        return f"{self._time(harm)}, longest {length_text(longest_span_ms(harm.spans_ms))}"
+        return f"{self._time(harm)}, longest {length_text(longest_ms)}"
 
 
 def harm_text(harm: Harm, everyone: Collection[UserGroup], *, is_usual: bool = False) -> str:
@@ -224,8 +292,12 @@ def harm_text(harm: Harm, everyone: Collection[UserGroup], *, is_usual: bool = F
 
 
 def failed_text(harms: Sequence[Harm]) -> str:
-    """`74 failed`, or `74 failed: 48 requests, 26 deliveries`, since no client saw those fail."""
-    total, deliveries = sum(harm.count for harm in harms), failed_deliveries(harms)
+    """The count of failures: `74 failed`, or `74 failed: 48 requests, 26 deliveries`.
+
+    Deliveries of messages to a consumer are counted apart, since no client saw them fail.
+    """
+    total = sum(harm.count for harm in harms)
+    deliveries = failed_deliveries(harms)
     if deliveries in (0, total):
         return f"{total:,} failed"
     noun = "delivery" if deliveries == 1 else "deliveries"
@@ -233,23 +305,40 @@ def failed_text(harms: Sequence[Harm]) -> str:
 
 
 def failed_deliveries(harms: Sequence[Harm]) -> int:
-    return sum(harm.count for harm in harms if all(group.function == DELIVERY for group in harm.users))
+    """How many of these failures are deliveries of messages, and not requests of clients."""
+    return sum(harm.count for harm in harms if _is_of_deliveries(harm))
+
+
+def _is_of_deliveries(harm: Harm) -> bool:
+    return all(group.function == DELIVERY for group in harm.users)
 
 
 def _prolonged_text(harm: Ongoing) -> str:
+    """How much of an earlier harm went on under this row's fault alone, after its own fault was healed."""
     if harm.prolonged_ms >= NEARLY_ALL * harm.length_ms:
         return "now under this fault"
     return f"{length_text(harm.prolonged_ms)} of it with the earlier fault healed"
 
 
 def _grave_text(harm: Harm) -> str:
+    """The phrase for a failed check, or for doubled or lost items: `2 messages doubled`."""
     if harm.kind == "check":
-        if harm.is_unknown:
-            return f"check {harm.check} is unknown"
-        return f"check {harm.check} fails, as expected" if harm.is_expected else f"check {harm.check} fails"
-    items = counted(harm.count, harm.item)
+        return _check_text(harm)
     if harm.kind == "doubled":
-        return f"{items} doubled"
+        return f"{counted(harm.count, harm.item)} doubled"
+    return _loss_text(harm)
+
+
+def _check_text(harm: Harm) -> str:
+    if harm.is_unknown:
+        return f"check {harm.check} is unknown"
+    if harm.is_expected:
+        return f"check {harm.check} fails, as expected"
+    return f"check {harm.check} fails"
+
+
+def _loss_text(harm: Harm) -> str:
+    items = counted(harm.count, harm.item)
     if harm.is_unknown:
         return f"{items} may be lost" if harm.count else f"unknown if {harm.item}s are lost"
     if harm.lacking:
@@ -259,24 +348,52 @@ def _grave_text(harm: Harm) -> str:
     return f"{items} overwritten concurrently" if harm.is_overwritten else f"{items} lost"
 
 
-def _is_counted(harm: Harm) -> bool:
-    """A closed loop's share is of its clients' time, and would be read as one of requests."""
-    return harm.count < FEW or harm.throughput_ops_s is not None
+def _is_stated_as_count(harm: Harm) -> bool:
+    """Whether a phrase gives the number of harmed requests instead of their share.
+
+    In a closed loop, the share is one of the clients' time, and would be misread as a share of their requests.
+    """
+    is_closed_loop = harm.throughput_ops_s is not None
+    return harm.count < FEW or is_closed_loop
+
+
+def _is_about_throughput(harm: Harm) -> bool:
+    return harm.kind == "slow" and has_less_throughput(harm)
 
 
 def _share_text(harm: Harm) -> str:
+    """The share of the harmed requests: `23%`, or `all`."""
     return "all" if harm.share == 1 else short_value("availability", harm.share or 0)
 
 
 def _verb(harm: Harm) -> str:
+    """What the requests do or are: `fail`, `fails`, `refused`, `stale` or `slow`."""
     if harm.slot != "failed":
         return harm.slot
     return "fails" if harm.count == 1 else "fail"
 
 
+def _typical_latency_text(harm: Harm) -> str:
+    """The mean latency of a harm's requests, or the median for runs of earlier releases, which stored no mean."""
+    return latency_text(harm.mean_wait_ms or harm.wait_ms or 0)
+
+
 def _latencies_text(harm: Harm) -> str:
-    """`mean 180 ms, at most 360 ms`. A median, which is all that earlier releases stored, hides a rescued minority."""
-    middle, longest = latency_text(harm.mean_wait_ms or harm.wait_ms or 0), latency_text(harm.longest_wait_ms or 0)
-    if middle == longest:
+    """The latencies of a single harm: `mean 180 ms, at most 360 ms`."""
+    typical = _typical_latency_text(harm)
+    longest = latency_text(harm.longest_wait_ms or 0)
+    if typical == longest:
         return longest
-    return f"mean {middle}, at most {longest}" if harm.mean_wait_ms else f"{middle}, at most {longest}"
+    if harm.mean_wait_ms:
+        return f"mean {typical}, at most {longest}"
+    return f"{typical}, at most {longest}"
+
+
+def _summed_latencies_text(clauses: Sequence[Harm], harms: Sequence[Harm]) -> str:
+    """The latencies of all slow harms of a cell: `up to 360 ms`, or `median 40 ms, up to 2 s`."""
+    first = clauses[0]
+    longest_ms = max(harm.longest_wait_ms or 0 for harm in (*clauses, *harms))
+    up_to = f"up to {latency_text(longest_ms)}"
+    if first.wait_ms and not _is_stated_as_count(first) and longest_ms >= FAR_LONGER * first.wait_ms:
+        return f"median {latency_text(first.wait_ms)}, {up_to}"
+    return up_to

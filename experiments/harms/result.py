@@ -1,9 +1,17 @@
-"""The harms of a design over its seeds, in the part of its runs that one cell covers."""
+"""The harms of a design over all its seeds, in the part of its runs that one cell of a table covers.
+
+A *design* is a column of the table, and is run once with each seed. A `Seed` holds what the cell covers of one run, and
+a `Result` holds the `Seed` of every run. A *topic* is what one phrase of the cell is about, such as the failed requests
+or the time without answers, and a `Shown` holds the harms of one topic in one run. Failed checks, and lost or doubled
+writes, are *grave*: they are worse than any harm to requests, and have no time at which they began.
+
+The functions below `Result` each select one part of the runs, such as the time before the faults.
+"""
 
 from collections.abc import Hashable, Iterable, Sequence
 from dataclasses import dataclass
-from functools import cached_property, reduce
-from typing import Literal, TypeAlias
+from functools import cached_property
+from typing import TYPE_CHECKING, Literal, TypeAlias
 
 from msgspec.structs import replace
 
@@ -13,17 +21,21 @@ from splitbrain.experiments.harms.seed import Seed, Shown, topics_of
 from splitbrain.experiments.harms.severity import GRAVE, is_grave, severity
 from splitbrain.experiments.store.harms import NO_ROW, Exit, Harm, Impact, Kind, Outage, Topic
 
+if TYPE_CHECKING:
+    from splitbrain.experiments.harms.matching import Match, RunRow
+
 Aspect: TypeAlias = Kind | Literal["outage"]
 
+# The order of the phrases in a cell.
 ORDER: tuple[Topic, ...] = ("check", "lost", "doubled", "failed", "outage", "refused", "stale", "slow")
 
 
 @dataclass(frozen=True)
 class Result:
-    """A design under one failure at one place, or without any. It has at least one seed."""
+    """What happened to one design under one failure, or without any. It has at least one seed."""
 
     seeds: tuple[Seed, ...]
-    is_usual: bool = False
+    is_usual: bool = False  # it covers a time without faults
     lacks_step: bool = False  # the row is of a step that only other designs have
 
     @property
@@ -32,48 +44,68 @@ class Result:
 
     @cached_property
     def typical(self) -> Seed:
-        """The run with the median severity; of two, the worse."""
+        """The run with the median severity. Of the two middle runs of an even number, it is the worse."""
         ranked = sorted(self.seeds, key=lambda seed: (seed.severity, seed.outage_ms, len(seed.rows)))
         return ranked[len(ranked) // 2]
 
     @cached_property
     def shown(self) -> list[Shown]:
-        """Each topic that any run has, in a cell's order."""
-        by_topic: dict[Hashable, list[Shown]] = {}
+        """An entry for each topic that any run has, in the order of the cell's phrases. Unknown harms come last."""
+        runs_by_topic: dict[Hashable, list[Shown]] = {}
         for seed in self.seeds:
-            for key, shown in topics_of(seed).items():
-                by_topic.setdefault(key, []).append(shown)
-        chosen = map(self._representative, by_topic.values())
-        return sorted(chosen, key=lambda shown: (shown.harm.is_unknown, ORDER.index(shown.topic)))
+            for topic_key, shown in topics_of(seed).items():
+                runs_by_topic.setdefault(topic_key, []).append(shown)
+        representatives = [self._representative(in_runs) for in_runs in runs_by_topic.values()]
+        return sorted(representatives, key=lambda shown: (shown.harm.is_unknown, ORDER.index(shown.topic)))
 
-    def _representative(self, of_runs: Sequence[Shown]) -> Shown:
-        """A topic as in the typical run. For a check, a loss, or what that run lacks, the median of the others."""
-        chosen = sorted(of_runs, key=lambda shown: shown.total)[len(of_runs) // 2]
-        if chosen.topic == "outage" and len(of_runs) < len(self.seeds):  # the typical run may have it as slowness
-            chosen = sorted(of_runs, key=lambda shown: shown.harm.length_ms or 0)[len(of_runs) // 2]
-        elif chosen.topic not in GRAVE:
-            chosen = next((shown for shown in of_runs if shown.seed is self.typical), chosen)
-        return chosen if len(of_runs) == len(self.seeds) else chosen._replace(runs=len(of_runs))
+    def _representative(self, in_runs: Sequence[Shown]) -> Shown:
+        """Chooses the run whose figures the cell states for a topic. `in_runs` has the topic in each run that has it.
+
+        That is the typical run. For a grave topic, or one that the typical run lacks, it is the run with the median.
+        """
+        is_in_every_run = len(in_runs) == len(self.seeds)
+        middle = len(in_runs) // 2
+        median_by_count = sorted(in_runs, key=lambda shown: shown.total)[middle]
+        topic = median_by_count.topic
+
+        if topic == "outage" and not is_in_every_run:
+            # The typical run may show a part of its outage as slowness, so the median length is the better figure.
+            chosen = sorted(in_runs, key=lambda shown: shown.harm.length_ms or 0)[middle]
+        elif topic in GRAVE:
+            chosen = median_by_count
+        else:
+            in_typical_run = [shown for shown in in_runs if shown.seed is self.typical]
+            chosen = in_typical_run[0] if in_typical_run else median_by_count
+
+        if is_in_every_run:
+            return chosen
+        return chosen._replace(runs=len(in_runs))
 
     def on(self, topic: Topic) -> Shown | None:
-        """What is shown and known on a topic of requests."""
-        return next((shown for shown in self.shown if shown.topic == topic and not shown.harm.is_unknown), None)
+        """What the cell states on a topic; None if no run has it, or if the runs can't tell."""
+        for shown in self.shown:
+            if shown.topic == topic and not shown.harm.is_unknown:
+                return shown
+        return None
 
     @property
     def worst_first(self) -> list[Shown]:
-        """What is `shown` and known, by how much there is to mend."""
+        """The cell's topics without the unknown ones: first the grave ones, then the others by falling severity."""
         known = (shown for shown in self.shown if not shown.harm.is_unknown)
         return sorted(known, key=lambda shown: (not is_grave(shown.harm), -severity(shown.harm)))
 
     @property
     def is_broken(self) -> bool:
-        """Whether some users fail, or are slow, for all or the rest of its time."""
+        """Whether some users of the typical run fail or are slow throughout, or until the run ends."""
         return any(harm.is_throughout or harm.lasts_to_end for harm in self.typical.of_kinds("failed", "slow"))
 
     @property
     def exits(self) -> tuple[Exit, ...]:
-        """Those of the typical run, or else of the first that has any."""
-        return next((seed.exits for seed in (self.typical, *self.seeds) if seed.exits), ())
+        """The servers that ended by themselves in the typical run, or else in the first run that has any."""
+        for seed in (self.typical, *self.seeds):
+            if seed.exits:
+                return seed.exits
+        return ()
 
     @property
     def is_untested(self) -> bool:
@@ -82,106 +114,169 @@ class Result:
 
     @property
     def shows_nothing(self) -> bool:
-        """Whether it lacks its step, or has no harm under an untested one: a chart would look like a fault survived."""
+        """Whether the design lacks the row's step, or has no harm under a step that was not tested.
+
+        A chart of such a result would look as if the design had survived the fault.
+        """
         return self.lacks_step or (self.is_untested and not self.shown)
 
     @property
     def gravity(self) -> tuple[float, ...]:
         """A key by which worse results sort later."""
-        graves = sum(is_grave(shown.harm) and not shown.harm.lacking for shown in self.shown)
-        topics = len(self.shown) + bool(self.exits)
-        return graves, self.typical.severity, topics, self.typical.outage_ms, self.is_untested
+        # A write that only some servers lack is not lost, so it does not count as grave here.
+        grave_count = sum(is_grave(shown.harm) and not shown.harm.lacking for shown in self.shown)
+        topic_count = len(self.shown)
+        if self.exits:
+            topic_count += 1
+        return grave_count, self.typical.severity, topic_count, self.typical.outage_ms, self.is_untested
 
     @property
     def outages(self) -> list[Outage]:
-        """All the time of each outage that is the cause of a phrase, and of the longest."""
+        """The cluster's outages that the cell states, such as a time without a leader, in the typical run.
+
+        These are the longest one, and those that caused a shown harm. All outages with one cause are joined.
+        """
         causes = [shown.harm.cause for shown in self.shown]
         if longest := self.typical.outage:
             causes.append(longest.cause)
-        joined = []
+        joined_outages = []
         for cause in dict.fromkeys(causes):
-            if alike := [outage for outage in self.typical.outages if outage.cause == cause]:
-                joined.append(reduce(_both, alike))
-        return joined
+            with_cause = [outage for outage in self.typical.outages if outage.cause == cause]
+            if with_cause:
+                joined_outages.append(_joined(with_cause))
+        return joined_outages
 
     def wording(self, seed: Seed) -> Wording:
+        """What puts the harms of one of its runs into words."""
         return Wording(seed.impact.users, is_usual=self.is_usual, has_one_row=len(seed.rows) < 2)
 
     def in_runs(self, count: int) -> str:
-        """` in 2 of 5 runs`; empty for none or all."""
+        """The suffix ` in 2 of 5 runs`; empty if the count is none or all of the runs."""
         return f" in {count} of {len(self.seeds)} runs" if 0 < count < len(self.seeds) else ""
 
 
-def _both(first: Outage, later: Outage) -> Outage:
-    return replace(
-        later,
-        spans_ms=first.spans_ms + later.spans_ms,
-        length_ms=first.length_ms + later.length_ms,
-        is_failover=False,
-        is_of_some_keys=first.is_of_some_keys or later.is_of_some_keys,
-    )
+def _joined(outages: Sequence[Outage]) -> Outage:
+    """One outage with the spans and the total length of several, which are in order of time."""
+    joined = outages[0]
+    for later in outages[1:]:
+        joined = replace(
+            later,
+            spans_ms=joined.spans_ms + later.spans_ms,
+            length_ms=joined.length_ms + later.length_ms,
+            is_failover=False,
+            is_of_some_keys=joined.is_of_some_keys or later.is_of_some_keys,
+        )
+    return joined
 
 
 def whole(runs: Sequence[Run]) -> Result:
-    """All that the faults of some runs added."""
-    return Result(tuple(map(_under_faults, runs)))
+    """All harms that the faults of some runs added, in whichever step."""
+    return Result(tuple(_under_faults(run) for run in runs))
 
 
 def under_all_steps(runs: Sequence[Run]) -> Result:
-    """The same without checks and losses."""
-    return Result(tuple(seed._replace(harms=_to_requests(seed.harms)) for seed in whole(runs).seeds))
+    """The harms to requests that the faults added: `whole` without the grave harms."""
+    seeds = [seed._replace(harms=_without_grave(seed.harms)) for seed in whole(runs).seeds]
+    return Result(tuple(seeds))
 
 
 def periods_of(runs: Sequence[Run]) -> list[Result]:
-    """All harms to requests. Unlike the rows of a table, these don't depend on how a schedule is written as steps."""
+    """All harms to requests in three results: at the start, before the faults, and under them.
+
+    Unlike the rows of a table, these don't depend on how a schedule is written as steps.
+    """
     return [at_the_start(runs), before_faults(runs), under_all_steps(runs)]
 
 
 def in_row(run: Run, row: int) -> Seed:
-    """What began in a row of a run. Checks and losses have no such time."""
+    """What began in one row of a run's table. Grave harms are left out, since they have no beginning.
+
+    `row` counts from 1. NO_ROW selects what follows no step.
+    """
     impact = _impact(run)
-    outages = (outage for outage in impact.outages if outage.spans_ms[-1][1] > (impact.disturbed_from_ms or 0))
-    return Seed(
+    first_fault_ms = impact.disturbed_from_ms or 0
+    outages = [outage for outage in impact.outages if outage.row == row and _end_ms(outage) > first_fault_ms]
+    seed = Seed(
         run,
-        harms=_to_requests(harm for harm in impact.harms if harm.row == row),
+        harms=_without_grave(harm for harm in impact.harms if harm.row == row),
         sums=tuple(harm for harm in impact.sums.by_row if harm.row == row),
-        outages=tuple(outage for outage in outages if outage.row == row),
-        exits=tuple(ended for ended in impact.exits if ended.row == row),
+        outages=tuple(outages),
+        exits=tuple(server_exit for server_exit in impact.exits if server_exit.row == row),
         ongoing=tuple(ongoing for ongoing in impact.ongoing if ongoing.row == row),
         as_usual=sum(usual.count for usual in impact.as_usual if usual.row == row),
-        rows=() if row == NO_ROW else (row,),
-        machine_late=() if row == NO_ROW else tuple(time for time in impact.machine_late if time.row == row),
     )
+    if row == NO_ROW:
+        return seed
+    late_times = tuple(late_time for late_time in impact.machine_late if late_time.row == row)
+    return seed._replace(rows=(row,), machine_late=late_times)
+
+
+def without_step(runs: Sequence[Run]) -> Result:
+    """A design's harms that follow no step, which only a comparison with a run without faults can find."""
+    return Result(tuple(in_row(run, NO_ROW) for run in runs))
+
+
+def under_step(match: "Match", designs: Sequence[Sequence[Run]]) -> list[Result]:
+    """The result of each design under one step. `match` numbers the runs of all designs consecutively."""
+    results = []
+    first_index = 0
+    for runs in designs:
+        run_rows = [match.get(first_index + offset) for offset in range(len(runs))]
+        seeds = [_seed_of_step(run, run_row) for run, run_row in zip(runs, run_rows, strict=True)]
+        results.append(Result(tuple(seeds), lacks_step=not any(run_rows)))
+        first_index += len(runs)
+    return results
+
+
+def _seed_of_step(run: Run, run_row: "RunRow | None") -> Seed:
+    """What a step did in one run. `run_row` is None if the run's schedule has no such step."""
+    if run_row is None:
+        return Seed(run, harms=())
+    untested = tuple(run_row.untested)
+    if run_row.number == NO_ROW:  # the step was never injected
+        return Seed(run, harms=(), untested=untested)
+    return in_row(run, run_row.number)._replace(untested=untested)
 
 
 def at_the_start(runs: Sequence[Run]) -> Result:
     """What failed after the warm-up, but before the cluster's first answer."""
-    return Result(tuple(Seed(run, _impact(run).start_harms, _impact(run).sums.start) for run in runs))
+    seeds = []
+    for run in runs:
+        impact = _impact(run)
+        seeds.append(Seed(run, harms=impact.start_harms, sums=impact.sums.start))
+    return Result(tuple(seeds))
 
 
 def at_the_end(runs: Sequence[Run]) -> Result:
-    """The checks and the losses of some runs, with faults or without."""
+    """The grave harms of some runs, whether or not a fault caused them."""
     seeds = []
     for run in runs:
-        harms = _impact(run).harms + _impact(run).usual_harms
-        seeds.append(Seed(run, tuple(harm for harm in harms if harm.kind in GRAVE)))
+        impact = _impact(run)
+        grave_harms = tuple(harm for harm in impact.harms + impact.usual_harms if harm.kind in GRAVE)
+        seeds.append(Seed(run, harms=grave_harms))
     return Result(tuple(seeds))
 
 
 def before_faults(runs: Sequence[Run]) -> Result:
-    """What was wrong before the first fault, except checks and losses."""
+    """What was wrong before the first fault, without the grave harms."""
     seeds = []
     for run in runs:
         impact = _impact(run)
-        outages = impact.outages if impact.disturbed_from_ms is None else ()
-        exits = tuple(ended for ended in impact.exits if not ended.fault)
-        late = tuple(time for time in impact.machine_late if time.row == NO_ROW)
-        seeds.append(Seed(run, _to_requests(impact.usual_harms), impact.sums.usual, outages, exits, machine_late=late))
+        has_faults = impact.disturbed_from_ms is not None
+        seed = Seed(
+            run,
+            harms=_without_grave(impact.usual_harms),
+            sums=impact.sums.usual,
+            outages=() if has_faults else impact.outages,
+            exits=tuple(server_exit for server_exit in impact.exits if not server_exit.fault),
+            machine_late=tuple(late_time for late_time in impact.machine_late if late_time.row == NO_ROW),
+        )
+        seeds.append(seed)
     return Result(tuple(seeds), is_usual=True)
 
 
 def without_faults(runs: Sequence[Run]) -> Result:
-    """All that is wrong in a calm scenario."""
+    """All that is wrong in the runs of a scenario that has no faults."""
     seeds = []
     for seed in whole(runs).seeds:
         impact = seed.impact
@@ -190,13 +285,15 @@ def without_faults(runs: Sequence[Run]) -> Result:
 
 
 def _under_faults(run: Run) -> Seed:
-    (_, summary), impact = run, _impact(run)
+    """What the faults of one run added, in all its rows together."""
+    _, summary = run
+    impact = _impact(run)
     return Seed(
         run,
         harms=impact.harms,
         sums=impact.sums.whole,
         outages=impact.outages,
-        exits=tuple(ended for ended in impact.exits if ended.fault),
+        exits=tuple(server_exit for server_exit in impact.exits if server_exit.fault),
         as_usual=sum(usual.count for usual in impact.as_usual if usual.fault or not impact.rows),
         untested=tuple(summary.untested_steps),
         rows=tuple(range(1, len(impact.rows) + 1)),
@@ -205,9 +302,15 @@ def _under_faults(run: Run) -> Seed:
 
 
 def _impact(run: Run) -> Impact:
+    """All that a run's summary says about its users; empty if its harms were not measured."""
     _, summary = run
     return summary.impact or Impact()
 
 
-def _to_requests(harms: Iterable[Harm]) -> tuple[Harm, ...]:
+def _end_ms(outage: Outage) -> float:
+    _, end_ms = outage.spans_ms[-1]
+    return end_ms
+
+
+def _without_grave(harms: Iterable[Harm]) -> tuple[Harm, ...]:
     return tuple(harm for harm in harms if harm.kind not in GRAVE)

@@ -1,7 +1,12 @@
-"""What a cell says of a result: its problems, its harms, what goes on from earlier rows, and the causes."""
+"""Chooses what a cell of the table of harms says, and in which order. `phrases.py` has the words.
+
+A cell is a list of *statements*: the problems of its runs, its harms, their causes, and what goes on from earlier rows.
+A *topic* is what one phrase is about, such as the failed requests, and a `Shown` holds its harms in one run. A
+*caption* is the short form of a statement, which stands beside a small chart of the cell.
+"""
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from typing import Literal, NamedTuple
 
 from msgspec.structs import replace
@@ -12,100 +17,135 @@ from splitbrain.experiments.harms.phrases import failed_text, has_less_throughpu
 from splitbrain.experiments.harms.result import Aspect, Result
 from splitbrain.experiments.harms.seed import Seed, Shown
 from splitbrain.experiments.harms.severity import GRAVE, severity
+from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.store.harms import Harm, Outage
 from splitbrain.experiments.store.summary import Summary
 from splitbrain.experiments.store.timeline import UserGroup
 
 NOT_TESTED = "not tested"
 TIMED_OUT = "timed-out"
-LONGEST_CAUSE = 26  # characters; a longer one becomes a note
-IN_OUTAGES = 0.75  # of a cell's failures
+LONGEST_CAUSE = 26  # characters; a longer cause becomes a footnote
+IN_OUTAGES = 0.75  # if this share of a cell's failures is in its time without answers, one phrase states both
 
 
 class Statement(NamedTuple):
-    """A phrase of a cell."""
+    """A phrase of a cell. Its `aspect` says what it is about, so that views can colour or filter it."""
 
     text: str
     aspect: Aspect | Literal["cause", "exit", "ongoing", "unknown", "untested", "fine", "usual", "waits", "throughput"]
     note: str = ""  # for a footnote
-    users: tuple[UserGroup, ...] = ()  # of its harm
+    users: tuple[UserGroup, ...] = ()  # the harmed users, if it states a harm
     caption: str = ""  # the same in short, for beside a strip; checks, losses and causes have none
 
 
 class _Phrase(NamedTuple):
+    """The words for some harms, before a cause or a footnote is added."""
+
     text: str
-    harm: Harm  # whose cause is stated
+    harm: Harm  # the one that gives the statement its kind, users and cause
     caption: str = ""
 
 
 def statements_of(result: Result, *, is_whole: bool = False) -> list[Statement]:
-    """A phrase for each topic, or with `is_whole` for each harm, and then the causes."""
-    outages = result.typical.outages if is_whole else result.outages
+    """All statements of a cell, in order. There is a phrase for each topic, or with `is_whole` for each harm."""
+    if is_whole:
+        outages = list(result.typical.outages)
+        phrases = _phrases_by_harm(result)
+    else:
+        outages = result.outages
+        phrases = _phrases_by_topic(result)
+    harms, causes = _harms_and_causes(phrases, outages)
+    # A phrase on harmed requests has a length. Without one, nothing else would say how long an outage was.
+    has_harmed_requests = bool(result.typical.of_kinds("failed", "slow") or result.typical.ongoing)
+
+    statements = _problems(result)
+    statements += _machine_late(result)
+    if untested := untested_statement(result):
+        statements.append(untested)
+    statements += harms
+    statements += _worst_run(result)
+    statements += dict.fromkeys(_replies(result) + causes)  # without repetitions
+    statements += _exits(result)
+    statements += _first_start_losses(result)
+    statements += _outages(outages, has_lengths=is_whole or not has_harmed_requests)
+    statements += _prolonged(result.typical)
+    statements += _ongoing(result)
+    return statements
+
+
+def _harms_and_causes(phrases: Iterable[_Phrase], outages: Sequence[Outage]) -> tuple[list[Statement], list[Statement]]:
+    """The statements of some phrases, and those of their causes.
+
+    Each cause is stated once, whichever servers it names. `outages` are stated anyway, so they are not repeated.
+    """
     stated_causes = {outage.cause for outage in outages}
-    harms, causes = [], list(_replies(result))
-    for text, harm, caption in _each_harm(result) if is_whole else _each_topic(result):
+    harms: list[Statement] = []
+    causes: list[Statement] = []
+    for text, harm, caption in phrases:
         note = "" if harm.is_expected else harm.anomaly
-        if harm.cause and (cause := _cause_text(harm)) and replace(harm.cause, servers=()) not in stated_causes:
-            stated_causes.add(replace(harm.cause, servers=()))
-            if len(cause) > LONGEST_CAUSE:
-                note = cause
-            else:
-                causes.append(Statement(cause, "cause"))
+        cause_text = _cause_text(harm)
+        if harm.cause and cause_text:
+            cause = replace(harm.cause, servers=())
+            if cause not in stated_causes:
+                stated_causes.add(cause)
+                if len(cause_text) > LONGEST_CAUSE:
+                    note = cause_text
+                else:
+                    causes.append(Statement(cause_text, "cause"))
         harms.append(Statement(text, "unknown" if harm.is_unknown else harm.kind, note, harm.users, caption))
-    # Without a harm, nothing else says how long an outage was.
-    has_lengths = is_whole or not (result.typical.of_kinds("failed", "slow") or result.typical.ongoing)
-    return [
-        *_problems(result),
-        *_machine_late(result),
-        *filter(None, [untested_statement(result)]),
-        *harms,
-        *_spread(result),
-        *dict.fromkeys(causes),
-        *_exits(result),
-        *_first_start_losses(result),
-        *_outages(outages, has_lengths=has_lengths),
-        *_prolonged(result.typical),
-        *_ongoing(result),
-    ]
+    return harms, causes
 
 
 def untested_statement(result: Result) -> Statement | None:
-    """The phrase if a run did not test some step. Its note has the reasons and remedies of the first such run."""
-    by_run = [seed.untested for seed in result.seeds if seed.untested]
-    if not by_run:
+    """`not tested`, if some run did not test a step. Its note has the reasons and remedies of the first such run."""
+    steps_by_run = [seed.untested for seed in result.seeds if seed.untested]
+    if not steps_by_run:
         return None
-    return Statement(NOT_TESTED + result.in_runs(len(by_run)), "untested", words.untested_note(by_run[0]))
+    text = NOT_TESTED + result.in_runs(len(steps_by_run))
+    return Statement(text, "untested", note=words.untested_note(steps_by_run[0]))
 
 
 def topic_text(result: Result, shown: Shown) -> str:
-    """The phrase on one topic of requests."""
+    """The phrase on one topic of requests: `no answers in eu for 10 s in 2 of 5 runs`."""
     wording = result.wording(shown.seed)
     if shown.harm.is_unknown:
         text = wording.single(shown.harm)
     elif shown.topic == "outage":
-        has_share = result.on("failed") and not _failures_of_outage(result)
-        text = wording.outages(_beside_share(shown.clauses) if has_share else shown.clauses)
+        text = wording.outages(_stated_outages(result, shown.clauses))
     else:
         text = wording.summed(shown.clauses, shown.harms)
     return text + result.in_runs(shown.runs)
 
 
-def _beside_share(outages: Sequence[Harm]) -> Sequence[Harm]:
-    """After a share of failures, a second outage adds something only if it has more users or the longest span."""
-    first, last = outages[0], outages[-1]
-    if set(first.users) < set(last.users) or longest_span_ms(last.spans_ms) > longest_span_ms(first.spans_ms):
+def _stated_outages(result: Result, outages: Sequence[Harm]) -> Sequence[Harm]:
+    """Which of a cell's one or two times without answers its phrase states.
+
+    If the failures have their own phrase, the second time adds something only if it has more users or a longer span.
+    """
+    failures_have_phrase = result.on("failed") is not None and _failures_in_outage(result) is None
+    if not failures_have_phrase:
         return outages
-    return [first]
+    first, last = outages[0], outages[-1]
+    has_more_users = set(first.users) < set(last.users)
+    has_longer_span = longest_span_ms(last.spans_ms) > longest_span_ms(first.spans_ms)
+    return outages if has_more_users or has_longer_span else [first]
 
 
 def captioned(result: Result) -> list[Shown]:
-    """What captions state: the time without answers, other failures, and lost throughput; or else each run's worst."""
-    counted = _failures_of_outage(result)
-    topics = [shown for shown in result.shown if shown.topic not in GRAVE and shown is not counted]
+    """The topics that get a caption: the time without answers, other failures, and lost throughput.
+
+    A run that stands only for other topics gets a caption for the worst of them.
+    """
+    failures_in_outage = _failures_in_outage(result)
+    topics = [shown for shown in result.shown if shown.topic not in GRAVE and shown is not failures_in_outage]
     chosen: list[Shown] = []
     for seed in result.seeds:
-        if of_seed := [shown for shown in topics if shown.seed is seed]:
-            chosen += list(filter(_needs_caption, of_seed)) or [max(of_seed, key=lambda shown: severity(shown.harm))]
+        run_topics = [shown for shown in topics if shown.seed is seed]
+        main_topics = [shown for shown in run_topics if _needs_caption(shown)]
+        if main_topics:
+            chosen += main_topics
+        elif run_topics:
+            chosen.append(max(run_topics, key=lambda shown: severity(shown.harm)))
     return chosen
 
 
@@ -116,15 +156,25 @@ def _needs_caption(shown: Shown) -> bool:
 
 
 def uncaptioned_failures(result: Result, shown: Shown) -> int:
-    """All failed and refused requests of a run, if its last caption must count them: its captions miss some."""
-    of_seed = [other for other in captioned(result) if other.seed is shown.seed]
-    stated = {other.harm.slot: other.harm.count for other in reversed(of_seed) if other.harm.kind == "failed"}
+    """The number to append to a topic's caption, or 0 for none.
+
+    If the captions of a run miss some of its failed or refused requests, the last caption gets the total of these.
+    """
+    run_topics = [topic for topic in captioned(result) if topic.seed is shown.seed]
+    if shown is not run_topics[-1]:
+        return 0
+    # An outage and the phrase on failures cover the same requests, so only the first count of a slot is taken.
+    captioned_by_slot: dict[str, int] = {}
+    for topic in run_topics:
+        if topic.harm.kind == "failed":
+            captioned_by_slot.setdefault(topic.harm.slot, topic.harm.count)
     total = sum(harm.count for harm in shown.seed.of_kinds("failed"))
-    return total if shown is of_seed[-1] and total > sum(stated.values()) else 0
+    return total if total > sum(captioned_by_slot.values()) else 0
 
 
 def _caption(result: Result, shown: Shown) -> str:
-    if all(shown is not other for other in captioned(result)):
+    """The caption of a topic; empty if it gets none."""
+    if not any(topic is shown for topic in captioned(result)):
         return ""
     text = result.wording(shown.seed).caption(shown.topic, shown.harm)
     if total := uncaptioned_failures(result, shown):
@@ -132,121 +182,181 @@ def _caption(result: Result, shown: Shown) -> str:
     return text + result.in_runs(shown.runs)
 
 
-def _failures_of_outage(result: Result) -> Shown | None:
-    """The failures, if they are mostly in the stated time without answers, whose phrase then counts them."""
-    outage, failures = result.on("outage"), result.on("failed")
+def _failures_in_outage(result: Result) -> Shown | None:
+    """The cell's failures, if most are in its time without answers. Then that phrase counts them, and they get none."""
+    outage = result.on("outage")
+    failures = result.on("failed")
     if outage is None or failures is None:
         return None
-    if outage.runs and outage.runs != failures.runs and outage.seed is not failures.seed:
+    # `runs` is 0 if every run has the topic. An outage of only some runs must not count the failures of other runs.
+    are_of_different_runs = outage.runs != failures.runs and outage.seed is not failures.seed
+    if outage.runs and are_of_different_runs:
         return None
-    stated_users = {group for clause in outage.clauses for group in clause.users}
-    in_outages = sum(harm.count for harm in failures.harms if harm.is_total and stated_users.issuperset(harm.users))
-    return failures if in_outages >= IN_OUTAGES * failures.total else None
+    outage_users = {group for clause in outage.clauses for group in clause.users}
+    failed_in_outage = 0
+    for harm in failures.harms:
+        if harm.is_total and outage_users.issuperset(harm.users):
+            failed_in_outage += harm.count
+    return failures if failed_in_outage >= IN_OUTAGES * failures.total else None
 
 
-def _each_topic(result: Result) -> Iterator[_Phrase]:
-    counted = _failures_of_outage(result)
+def _phrases_by_topic(result: Result) -> Iterator[_Phrase]:
+    """A phrase for each topic of requests, and one for each failed check or loss."""
+    failures_in_outage = _failures_in_outage(result)
     for shown in result.shown:
         if shown.topic in GRAVE:
-            yield from _listed(result, shown, shown.harms)
-        elif shown.topic == "outage" and counted:
-            runs = "" if counted.runs == shown.runs else result.in_runs(counted.runs) or ", some in each run"
-            text = f"{topic_text(result, shown)} ({failed_text(counted.harms)}{runs})"
-            yield _Phrase(text, replace(shown.harm, kind="failed"), _caption(result, shown))
-        elif shown is not counted:
+            yield from _single_phrases(result, shown, shown.harms)
+        elif shown.topic == "outage" and failures_in_outage:
+            yield _outage_with_failures(result, shown, failures_in_outage)
+        elif shown is not failures_in_outage:
             yield _Phrase(topic_text(result, shown), shown.harm, _caption(result, shown))
 
 
-def _each_harm(result: Result) -> Iterator[_Phrase]:
+def _outage_with_failures(result: Result, outage: Shown, failures: Shown) -> _Phrase:
+    """One phrase for both topics: `no answers for 2 s (74 failed in 2 of 5 runs)`."""
+    count_text = failed_text(failures.harms)
+    if failures.runs != outage.runs:
+        count_text += result.in_runs(failures.runs) or ", some in each run"
+    text = f"{topic_text(result, outage)} ({count_text})"
+    return _Phrase(text, replace(outage.harm, kind="failed"), _caption(result, outage))
+
+
+def _phrases_by_harm(result: Result) -> Iterator[_Phrase]:
+    """A phrase for each single harm. A harm that belongs to two topics is listed once."""
     listed: set[Harm] = set()
     for shown in result.shown:
-        yield from _listed(result, shown, [harm for harm in shown.harms if harm not in listed])
+        new_harms = [harm for harm in shown.harms if harm not in listed]
+        yield from _single_phrases(result, shown, new_harms)
         listed.update(shown.harms)
-    if (outage := result.on("outage")) and any(harm.is_total for harm in outage.seed.sums):
+
+    # A time without answers that spans several harms is stored among the sums, and no single harm shows it.
+    outage = result.on("outage")
+    if outage and any(harm.is_total for harm in outage.seed.sums):
         yield _Phrase(f"together, {topic_text(result, outage)}", outage.harm)
+
+    # Some slow harms belong to no topic, such as those that only cost throughput.
     for harm in result.typical.of_kinds("slow"):
         if harm not in listed:
             yield _Phrase(result.wording(result.typical).single(harm), harm)
 
 
-def _listed(result: Result, shown: Shown, harms: Sequence[Harm]) -> Iterator[_Phrase]:
+def _single_phrases(result: Result, shown: Shown, harms: Sequence[Harm]) -> Iterator[_Phrase]:
     for harm in harms:
         yield _Phrase(result.wording(shown.seed).single(harm) + result.in_runs(shown.runs), harm)
 
 
-def _spread(result: Result) -> Iterator[Statement]:
-    """The count of one run would hide a seed that fails far more requests."""
-    counts = [sum(harm.count for harm in seed.harms if harm.slot == "failed") for seed in result.seeds]
-    if (shown := result.on("failed")) and max(counts) >= 2 * shown.total + words.FEW:
-        yield Statement(f"{max(counts):,} failed in the worst run", "cause")
+def _worst_run(result: Result) -> list[Statement]:
+    """`900 failed in the worst run`, if that is far more than the cell states, which is the count of one run."""
+    failures = result.on("failed")
+    if failures is None:
+        return []
+    most_failed = max(_failed_count(seed) for seed in result.seeds)
+    if most_failed < 2 * failures.total + words.FEW:
+        return []
+    return [Statement(f"{most_failed:,} failed in the worst run", "cause")]
 
 
-def _prolonged(seed: Seed) -> Iterator[Statement]:
-    """A short fault would else seem to have caused all of a long outage."""
-    later = (harm for harm in seed.impact.ongoing if harm.topic == "outage" and harm.row not in seed.rows)
-    if length_ms := sum(harm.prolonged_ms for harm in later if harm.from_rows == seed.rows):
-        yield Statement(f"{words.length_text(length_ms)} of the outage under later faults only", "cause")
+def _failed_count(seed: Seed) -> int:
+    return sum(harm.count for harm in seed.harms if harm.slot == "failed")
 
 
-def _ongoing(result: Result) -> Iterator[Statement]:
-    """As in the typical run, or else in the first in which a harm goes on."""
+def _prolonged(seed: Seed) -> list[Statement]:
+    """How long the cell's outage went on under later faults. Without that, a short fault would seem to cause it all."""
+    prolonged_ms = sum(
+        ongoing.prolonged_ms
+        for ongoing in seed.impact.ongoing
+        if ongoing.topic == "outage" and ongoing.from_rows == seed.rows and ongoing.row not in seed.rows
+    )
+    if not prolonged_ms:
+        return []
+    return [Statement(f"{words.length_text(prolonged_ms)} of the outage under later faults only", "cause")]
+
+
+def _ongoing(result: Result) -> list[Statement]:
+    """The harms that go on from earlier rows, in the typical run or else in the first run that has any."""
     seeds = [seed for seed in result.seeds if seed.ongoing]
     if not seeds:
-        return
-    seed, runs = result.typical if result.typical.ongoing else seeds[0], result.in_runs(len(seeds))
-    yield Statement(result.wording(seed).ongoing(seed.ongoing) + runs, "ongoing", caption=f"earlier harm goes on{runs}")
+        return []
+    seed = result.typical if result.typical.ongoing else seeds[0]
+    in_runs = result.in_runs(len(seeds))
+    text = result.wording(seed).ongoing(seed.ongoing)
+    return [Statement(text + in_runs, "ongoing", caption=f"earlier harm goes on{in_runs}")]
 
 
 def _cause_text(harm: Harm) -> str:
-    """Empty for an error that says no more than `fail`, or than the status of the reply."""
+    """A harm's cause in words; empty for an error that says no more than `fail`, or than the stated HTTP status."""
     if harm.cause is None or harm.cause.error == TIMED_OUT:
         return ""
-    is_status = harm.reply is not None and harm.reply.status // 100 != 2 and 2 * harm.replied > harm.count
-    if harm.cause.error and is_status:
+    if harm.cause.error and _most_got_error_status(harm):
         return ""
     return cause_words.cause_text(harm.cause)
 
 
-def _replies(result: Result) -> Iterator[Statement]:
+def _most_got_error_status(harm: Harm) -> bool:
+    """Whether most of a harm's requests got the same HTTP status, and that is no success."""
+    if harm.reply is None or 200 <= harm.reply.status < 300:
+        return False
+    return 2 * harm.replied > harm.count
+
+
+def _replies(result: Result) -> list[Statement]:
+    """What HTTP servers replied to the harmed requests of each topic."""
+    statements = []
     for shown in result.shown:
-        if shown.topic != "outage" and (reply := shown.harm.reply):
-            yield Statement(cause_words.reply_text(shown.harm, reply), "cause", cause_words.reply_note(reply))
+        reply = shown.harm.reply
+        if reply and shown.topic != "outage":
+            text = cause_words.reply_text(shown.harm, reply)
+            statements.append(Statement(text, "cause", note=cause_words.reply_note(reply)))
+    return statements
 
 
-def _exits(result: Result) -> Iterator[Statement]:
-    if runs := sum(bool(seed.exits) for seed in result.seeds):
-        text = cause_words.exits_text(result.exits) + result.in_runs(runs)
-        yield Statement(text, "exit", cause_words.exits_note(result.exits), caption=text)
+def _exits(result: Result) -> list[Statement]:
+    """The real servers that ended by themselves."""
+    seeds = [seed for seed in result.seeds if seed.exits]
+    if not seeds:
+        return []
+    text = cause_words.exits_text(result.exits) + result.in_runs(len(seeds))
+    return [Statement(text, "exit", note=cause_words.exits_note(result.exits), caption=text)]
 
 
-def _first_start_losses(result: Result) -> Iterator[Statement]:
-    """As in the first run that has any. Like an exit, it befalls servers, and may harm no user."""
-    if by_run := [seed.first_start_losses for seed in result.seeds if seed.first_start_losses]:
-        text = f"{cause_words.first_start_text(by_run[0])}{result.in_runs(len(by_run))} (no sync_at_start)"
-        yield Statement(text, "exit", cause_words.first_start_note(by_run[0]))
+def _first_start_losses(result: Result) -> list[Statement]:
+    """The files from a server's first start that a loss of power dropped, in the first run that has any.
+
+    Its aspect is that of an exit, since both happen to servers and may harm no user.
+    """
+    losses_by_run = [seed.first_start_losses for seed in result.seeds if seed.first_start_losses]
+    if not losses_by_run:
+        return []
+    losses = losses_by_run[0]
+    text = f"{cause_words.first_start_text(losses)}{result.in_runs(len(losses_by_run))} (no sync_at_start)"
+    return [Statement(text, "exit", note=cause_words.first_start_note(losses))]
 
 
-def _outages(outages: Sequence[Outage], *, has_lengths: bool) -> Iterator[Statement]:
-    for outage in outages:
-        yield Statement(cause_words.outage_text(outage, has_length=has_lengths), "outage")
+def _outages(outages: Sequence[Outage], *, has_lengths: bool) -> list[Statement]:
+    """What the cluster lacked, such as a leader."""
+    return [Statement(cause_words.outage_text(outage, has_length=has_lengths), "outage") for outage in outages]
 
 
-def _problems(result: Result) -> Iterator[Statement]:
-    problems = Counter(_problem(seed.summary) for seed in result.seeds)
-    for problem, runs in problems.items():
+def _problems(result: Result) -> list[Statement]:
+    """Each reason for which the harms of some runs can't be trusted."""
+    statements = []
+    runs_by_problem = Counter(_problem(seed.summary) for seed in result.seeds)
+    for problem, run_count in runs_by_problem.items():
         if problem:
-            text = problem + result.in_runs(runs)
-            yield Statement(text, "unknown", caption=text)
+            text = problem + result.in_runs(run_count)
+            statements.append(Statement(text, "unknown", caption=text))
+    return statements
 
 
-def _machine_late(result: Result) -> Iterator[Statement]:
-    """As in the run with the most failures that the machine's lag explains."""
-    by_run = [seed.machine_late for seed in result.seeds if seed.machine_late]
-    if not by_run:
-        return
-    times = max(by_run, key=lambda of_run: sum(time.failed for time in of_run))
-    runs = result.in_runs(len(by_run))
-    yield Statement(cause_words.machine_late_text(times) + runs, "unknown", caption=f"machine late{runs}")
+def _machine_late(result: Result) -> list[Statement]:
+    """When the machine that ran the cluster lagged, in the run where that explains the most failures."""
+    late_times_by_run = [seed.machine_late for seed in result.seeds if seed.machine_late]
+    if not late_times_by_run:
+        return []
+    worst_times = max(late_times_by_run, key=lambda late_times: sum(late_time.failed for late_time in late_times))
+    in_runs = result.in_runs(len(late_times_by_run))
+    text = cause_words.machine_late_text(worst_times)
+    return [Statement(text + in_runs, "unknown", caption=f"machine late{in_runs}")]
 
 
 def _problem(summary: Summary) -> str:
@@ -258,3 +368,21 @@ def _problem(summary: Summary) -> str:
     if summary.state != "complete":
         return summary.state
     return "" if summary.impact else "no history"
+
+
+def passed_checks(summaries: Sequence[Summary]) -> list[Statement]:
+    """The checks that pass in every run: `check linearizable passes`, or `4 checks pass` if they are many."""
+    checks = dict.fromkeys(name for summary in summaries for name in summary.verdicts)
+    passed = [name for name in checks if _passes_in_all(name, summaries)]
+    if len(passed) < words.MOST_NAMED:
+        return [Statement(f"check {name} passes", "fine") for name in passed]
+    noun = "check" if len(passed) == len(checks) else "other check"
+    return [Statement(f"{counted(len(passed), noun)} pass", "fine")]
+
+
+def _passes_in_all(check: str, summaries: Sequence[Summary]) -> bool:
+    for summary in summaries:
+        verdict = summary.verdicts.get(check)
+        if summary.state != "complete" or verdict is None or verdict.valid is not True:
+            return False
+    return True

@@ -1,4 +1,7 @@
-"""The parts of phrases that all views share: users, lengths and latencies in words."""
+"""The parts of phrases that all views share: users, lengths of time and latencies in words.
+
+A `UserGroup` is the users who call one function of a workload from one region. `everyone` is all groups of a run.
+"""
 
 from collections.abc import Collection, Iterator, Sequence
 from typing import NamedTuple
@@ -11,64 +14,89 @@ from splitbrain.experiments.store.harms import DELIVERY, Harm, Impact, Outage
 from splitbrain.experiments.store.summary import StepRecord
 from splitbrain.experiments.store.timeline import UserGroup
 
-FEW = 5  # fewer requests are only counted, since they show no share or length
-APART = 1.5  # the factor from which two usual latencies are both given
-MOST_NAMED = 3
+FEW = 5  # a phrase only counts fewer requests than this, since their share or length would mean little
+APART = 1.5  # if one latency is so many times another, a phrase gives both
+MOST_NAMED = 3  # a longer list of names is cut short
 
 
 class Whom(NamedTuple):
-    """Some users in words. A part is empty if it leaves nobody out."""
+    """Some users in words: which requests they send, and where. A field is empty if it would exclude nobody."""
 
     requests: str  # `reads`, `reports requests`, `reads of reports`
     where: str  # `in eu`, `in all but eu`
 
     @property
     def as_receivers(self) -> str:
-        """`to writes in eu`."""
-        return spaced(f"to {self.requests}" if self.requests else "", self.where)
+        """The words that follow `no answers`, such as `to writes in eu`."""
+        if not self.requests:
+            return self.where
+        return spaced(f"to {self.requests}", self.where)
+
+    @property
+    def after_noun(self) -> str:
+        """The words that follow a noun like `outage`, such as `of writes in eu`."""
+        if not self.requests:
+            return self.where
+        return spaced(f"of {self.requests}", self.where)
 
 
 def spaced(*parts: str) -> str:
-    return " ".join(filter(None, parts))
+    """Joins the parts that are not empty with spaces."""
+    return " ".join([part for part in parts if part])
 
 
 def some(names: Sequence[str], joint: str = "and") -> str:
-    """`a, b and c`, or `a, b and 4 more`."""
-    if len(names) < 2:
-        return "".join(names)
+    """Lists names as in a sentence: `a, b and c`, or `a, b and 4 more` if they are too many."""
+    if not names:
+        return ""
+    if len(names) == 1:
+        return names[0]
     if len(names) > MOST_NAMED:
-        named = names[: MOST_NAMED - 1]
-        names = [*named, f"{len(names) - len(named)} more"]
-    return f"{', '.join(names[:-1])} {joint} {names[-1]}"
+        listed = names[: MOST_NAMED - 1]
+        last = f"{len(names) - len(listed)} more"
+    else:
+        listed = names[:-1]
+        last = names[-1]
+    return f"{', '.join(listed)} {joint} {last}"
 
 
 def length_text(length_ms: float) -> str:
-    """`60 ms`, `0.3 s`, `2 s`, `11 s`."""
-    if length_ms < 95:
+    """A rounded length of time: `60 ms`, `0.3 s`, `2 s`, `11 s`."""
+    if length_ms < 95:  # from here on, it rounds to 0.1 s
         return f"{max(1, length_ms):.0f} ms"
-    if length_ms < 9_950:
-        return f"{length_ms / 1e3:.1f}".removesuffix(".0") + " s"
-    return f"{length_ms / 1e3:,.0f} s"
+    length_s = length_ms / 1e3
+    if length_ms < 9_950:  # from here on, it rounds to 10 s
+        return f"{length_s:.1f}".removesuffix(".0") + " s"
+    return f"{length_s:,.0f} s"
 
 
 def lengths_text(times: Harm | Outage) -> str:
-    """`for 2 s`, `in 3 bursts, 4.8 s together, to the end`."""
-    length, bursts = length_text(times.length_ms or 0), len(times.spans_ms)
-    text = f"in {bursts:,} bursts, {length} together" if bursts > 1 else f"for {length}"
-    return f"{text}, to the end" if times.lasts_to_end else text
+    """How long a harm or an outage lasted: `for 2 s`, or `in 3 bursts, 4.8 s together, to the end`."""
+    length = length_text(times.length_ms or 0)
+    burst_count = len(times.spans_ms)
+    text = f"in {burst_count:,} bursts, {length} together" if burst_count > 1 else f"for {length}"
+    if times.lasts_to_end:
+        text += ", to the end"
+    return text
 
 
 def latency_text(latency_ms: float) -> str:
+    """A latency as the tables of metrics print it: `180 ms`, `1.4 s`."""
     return short_value("latency_p50_ms", latency_ms)
 
 
+def rate_text(rate_ops_s: float | None) -> str:
+    return f"{digits(rate_ops_s or 0)}/s"
+
+
 def range_text(latencies_ms: Sequence[float]) -> str:
-    """`1.4 s`, or `180 to 400 ms` if they are apart."""
-    low, high = latency_text(min(latencies_ms)), latency_text(max(latencies_ms))
+    """The range of some latencies, `180 to 400 ms`; or only the highest, `1.4 s`, if they are close."""
+    highest = latency_text(max(latencies_ms))
     if not _are_apart(latencies_ms):
-        return high
-    unit = high.split()[-1]
-    return f"{low.removesuffix(f' {unit}')} to {high}"
+        return highest
+    unit = highest.split()[-1]
+    lowest = latency_text(min(latencies_ms)).removesuffix(f" {unit}")
+    return f"{lowest} to {highest}"
 
 
 def _are_apart(latencies_ms: Sequence[float]) -> bool:
@@ -76,83 +104,127 @@ def _are_apart(latencies_ms: Sequence[float]) -> bool:
 
 
 def is_patchwork(users: Collection[UserGroup], everyone: Collection[UserGroup]) -> bool:
-    """Whether the regions of some users differ by function or workload, which makes their name long."""
+    """Whether some users can't be named as "these requests in those regions", which makes their name long.
+
+    An example is the writers in eu together with the readers everywhere.
+    """
     regions = {group.region for group in users}
     return any(group.region in regions and group not in users for group in _callers(users, everyone))
 
 
 def _callers(users: Collection[UserGroup], everyone: Collection[UserGroup]) -> list[UserGroup]:
-    """Those in any region who have the workloads and the functions of some users."""
-    workloads, functions = {group.workload for group in users}, {group.function for group in users}
+    """The groups, in any region, that have one of the workloads and one of the functions of these users."""
+    workloads = {group.workload for group in users}
+    functions = {group.function for group in users}
     return [group for group in everyone if group.workload in workloads and group.function in functions]
 
 
 def whom(users: Collection[UserGroup], everyone: Collection[UserGroup]) -> Whom:
-    """What sets exactly these users apart from all."""
+    """The words that tell exactly these users from everyone else, such as `writes` and `in eu`."""
     if is_patchwork(users, everyone):
-        return _whom_in_parts(users, everyone)
+        return _whom_of_patchwork(users, everyone)
     regions = {group.region for group in users}
+    all_regions = {group.region for group in _callers(users, everyone)}
+    return Whom(_which_requests(users, everyone), _where(regions, all_regions))
+
+
+def _which_requests(users: Collection[UserGroup], everyone: Collection[UserGroup]) -> str:
+    """Names the functions and the workloads of some users, each only if the run has others: `reads of reports`."""
     workloads = sorted({group.workload for group in users})
     functions = sorted({group.function for group in users})
-    of_workloads = [group for group in everyone if group.workload in workloads]
-    requests = ""
-    if any(group.function not in (*functions, DELIVERY) for group in of_workloads):
-        requests = "/".join(map(requests_text, functions))
-    if 0 < len(of_workloads) < len(everyone):
-        requests = f"{requests} of {some(workloads)}" if requests else f"{some(workloads)} requests"
-    return Whom(requests, _where(regions, {group.region for group in _callers(users, everyone)}))
+    workload_groups = [group for group in everyone if group.workload in workloads]
+    # No client sends deliveries, so the functions need no names if only the deliveries are left out.
+    has_other_functions = any(group.function not in (*functions, DELIVERY) for group in workload_groups)
+    has_other_workloads = 0 < len(workload_groups) < len(everyone)
+
+    function_names = ""
+    if has_other_functions:
+        function_names = "/".join(requests_text(function) for function in functions)
+    if not has_other_workloads:
+        return function_names
+    if function_names:
+        return f"{function_names} of {some(workloads)}"
+    return f"{some(workloads)} requests"
 
 
-def _whom_in_parts(users: Collection[UserGroup], everyone: Collection[UserGroup]) -> Whom:
-    """`writes in eu and reads`."""
-    by_call: dict[tuple[str, str], list[UserGroup]] = {}
+def _whom_of_patchwork(users: Collection[UserGroup], everyone: Collection[UserGroup]) -> Whom:
+    """Splits some users into parts that each have a simple name, and joins the names: `writes in eu and reads`."""
+    groups_by_function: dict[tuple[str, str], list[UserGroup]] = {}
     for group in sorted(users):
-        by_call.setdefault((group.workload, group.function), []).append(group)
+        groups_by_function.setdefault((group.workload, group.function), []).append(group)
+
+    # The functions of a workload that have the same regions make one part.
     parts: dict[tuple[str, frozenset[str]], list[UserGroup]] = {}
-    for (workload, _), groups in by_call.items():
-        parts.setdefault((workload, frozenset(group.region for group in groups)), []).extend(groups)
-    # Places come first, since `reads and writes in b` would put the reads there too.
-    names = sorted((whom(part, everyone) for part in parts.values()), key=lambda name: not name.where)
-    return Whom(" and ".join(spaced(*name) for name in names), "")
+    for (workload, _), groups in groups_by_function.items():
+        regions = frozenset(group.region for group in groups)
+        parts.setdefault((workload, regions), []).extend(groups)
+
+    names = [whom(groups, everyone) for groups in parts.values()]
+    # Names with a region come first, since `reads and writes in eu` would put the reads in eu too.
+    names.sort(key=lambda name: not name.where)
+    requests = " and ".join(spaced(name.requests, name.where) for name in names)
+    return Whom(requests, where="")
 
 
 def _where(regions: set[str], all_regions: set[str]) -> str:
-    spared = all_regions - regions
-    if not spared:
+    """The shorter of `in eu, us` and `in all but ap`; empty for all regions."""
+    other_regions = all_regions - regions
+    if not other_regions:
         return ""
-    return min(f"in {short_regions(regions, all_regions)}", f"in all but {short_regions(spared, all_regions)}", key=len)
+    by_inclusion = f"in {short_regions(regions, all_regions)}"
+    by_exclusion = f"in all but {short_regions(other_regions, all_regions)}"
+    return min(by_inclusion, by_exclusion, key=len)
 
 
 def untested_note(steps: Sequence[StepRecord]) -> str:
-    """Why some steps were not tested, and what to add. Of those with one remedy, the first stands for the others."""
-    alike: dict[tuple[str, str], list[StepRecord]] = {}
+    """A footnote on why some steps of a schedule were not tested, and what to add to the file.
+
+    Of the steps with the same outcome and remedy, it describes the first and counts the others.
+    """
+    steps_by_reason: dict[tuple[str, str], list[StepRecord]] = {}
     for step in steps:
-        alike.setdefault((step.outcome, step.remedy), []).append(step)
+        steps_by_reason.setdefault((step.outcome, step.remedy), []).append(step)
     texts = []
-    for first, *others in alike.values():
-        texts.append(f"{first.text} (and {counted(len(others), 'more step')})" if others else first.text)
+    for first, *others in steps_by_reason.values():
+        text = first.text
+        if others:
+            text += f" (and {counted(len(others), 'more step')})"
+        texts.append(text)
     return short_lists(". Also, ".join(texts))
 
 
 def usual_wait_texts(impact: Impact) -> list[str]:
-    """The median latencies without faults, from the nearest region to the farthest."""
-    by_name: dict[str, list[float]] = {}
-    for (_, workload, function), wait_ms in impact.usual_waits_ms:
-        name = workload if _has_several_workloads(impact) and function != DELIVERY else requests_text(function)
-        by_name.setdefault(name, []).append(wait_ms)
-    if not by_name:
+    """The median latencies without faults, from the fastest region to the slowest: `answers in 2 to 180 ms`.
+
+    If a few kinds of requests differ much, each gets its own text: `reads 2 ms`, `writes 70 to 180 ms`.
+    """
+    waits_ms_by_name = _usual_waits_ms_by_name(impact)
+    if not waits_ms_by_name:
         return []
-    nearest_ms = [min(waits_ms) for waits_ms in by_name.values()]
-    farthest_ms = [max(waits_ms) for waits_ms in by_name.values()]
-    if len(by_name) <= MOST_NAMED and (_are_apart(nearest_ms) or _are_apart(farthest_ms)):
-        return [f"{name} {range_text(waits_ms)}" for name, waits_ms in by_name.items()]
-    return [f"answers in {range_text([*nearest_ms, *farthest_ms])}"]
+    fastest_ms = [min(waits_ms) for waits_ms in waits_ms_by_name.values()]
+    slowest_ms = [max(waits_ms) for waits_ms in waits_ms_by_name.values()]
+    kinds_differ = _are_apart(fastest_ms) or _are_apart(slowest_ms)
+    if kinds_differ and len(waits_ms_by_name) <= MOST_NAMED:
+        return [f"{name} {range_text(waits_ms)}" for name, waits_ms in waits_ms_by_name.items()]
+    return [f"answers in {range_text(fastest_ms + slowest_ms)}"]
+
+
+def _usual_waits_ms_by_name(impact: Impact) -> dict[str, list[float]]:
+    """The median latency of each group, by its workload if the run has several, or else by its function."""
+    has_several_workloads = _has_several_workloads(impact)
+    waits_ms_by_name: dict[str, list[float]] = {}
+    for group, wait_ms in impact.usual_waits_ms:
+        is_named_by_workload = has_several_workloads and group.function != DELIVERY
+        name = group.workload if is_named_by_workload else requests_text(group.function)
+        waits_ms_by_name.setdefault(name, []).append(wait_ms)
+    return waits_ms_by_name
 
 
 def usual_throughput_texts(impact: Impact) -> Iterator[str]:
-    for workload, rate in impact.usual_throughputs_ops_s.items():
+    """The throughput without faults of each workload that is a closed loop: `throughput 96/s`."""
+    for workload, rate_ops_s in impact.usual_throughputs_ops_s.items():
         subject = f"throughput of {workload}" if _has_several_workloads(impact) else "throughput"
-        yield f"{subject} {digits(rate)}/s"
+        yield f"{subject} {rate_text(rate_ops_s)}"
 
 
 def _has_several_workloads(impact: Impact) -> bool:
