@@ -3,6 +3,8 @@
 from bisect import bisect_left, bisect_right
 from typing import NamedTuple
 
+import numpy as np
+
 from splitbrain.experiments.harms.criteria import Criterion, Marked
 from splitbrain.experiments.harms.evidence import Evidence, Indexes, Mask, UserSet
 from splitbrain.experiments.harms.fragment import Fragment
@@ -11,22 +13,30 @@ from splitbrain.experiments.recording.span import Span
 
 
 class Taken(NamedTuple):
+    """A fragment of harm that the search has found."""
+
     fragment: Fragment
-    due: Span  # of its requests
+    due: Span  # when its requests were due
 
 
 class Remainder:
-    """A harm takes its users' time, with all requests of its kind that were due in it. So none is in two harms."""
+    """The requests that no harm has taken yet.
+
+    A harm takes a span of its users' time, with all requests of its kind that were due in it. So none is in two harms.
+    """
 
     def __init__(self, run: Evidence, criterion: Criterion, is_searched: Mask, taken: list[Taken]) -> None:
-        """`taken` has the harms by earlier criteria."""
-        self.criterion, self.taken, self._rows = criterion, list(taken), run.rows
+        """`taken` has the fragments that earlier criteria have found."""
+        self.criterion = criterion
+        self.taken = list(taken)
+        self._rows = run.rows
         harmed, judged = criterion.signs(run)
-        self.marked = Marked(harmed * is_searched, judged.copy())
+        self.marked = Marked(np.where(is_searched, harmed, 0), judged.copy())
         if criterion.slot == "slow":  # against a calm run, the time before the faults is searched only for its counts
             self.marked.harmed[run.rows.ended_ns < (run.facts.disturbed_ns or 0)] = 0
         self._measured = run.facts.span
-        self._taken_times: list[list[Span]] = [[] for _ in run.facts.users]  # in order, and apart from each other
+        # For each group of users, the spans that harms have taken: in order, and apart from each other.
+        self._taken_times: list[list[Span]] = [[] for _ in run.facts.users]
         for fragment, due in taken:
             if fragment.excludes(criterion, fragment.users):
                 self._occupy(fragment.users, due)
@@ -61,11 +71,13 @@ class Remainder:
         self._occupy(fragment.users, due)
 
     def remove(self, users: UserSet, span: Span) -> None:
+        """Leaves the requests that were due in a span out of the further search."""
         due = self._rows.of(users, span)
         self.marked.harmed[due] = 0
         self.marked.judged[due] = 0
 
     def _occupy(self, users: UserSet, span: Span) -> None:
+        """Removes the requests of a span, and keeps later harms of these users out of that time."""
         self.remove(users, span)
         for group in users:
             times = self._taken_times[group]
@@ -74,5 +86,6 @@ class Remainder:
 
 
 def _overlapping(times: list[Span], span: Span) -> slice:
+    """The indexes of those of some ordered spans that overlap a span."""
     first = bisect_right(times, span.begin_ns, key=lambda time: time.end_ns)
     return slice(first, bisect_left(times, span.end_ns, key=lambda time: time.begin_ns))

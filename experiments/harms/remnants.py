@@ -1,6 +1,7 @@
-"""Values that a last read shows although a write had removed them. A replica that only lags returns those too.
+"""Counts *remnants*: values that a final read shows although a write had removed them.
 
-So if the final reads of a run differ, only the values that every server returns are proven.
+A replica that only lags returns such values too. So if the final reads of a run differ, a remnant is proven only if
+every server returns it.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
@@ -16,7 +17,7 @@ from splitbrain.experiments.recording import Recording
 
 
 def proven_remnants(run: Recording, metrics: Metrics) -> dict[str, int]:
-    """For each metric that counts some: the removals whose effect all final reads of their key lack."""
+    """For each metric that counts remnants: how many removals are missing from all final reads of their key."""
     counts = {}
     for name, (model, lacked) in _REMOVALS.items():
         if metrics.get(name):
@@ -37,9 +38,8 @@ def _lacked_overwrites(writes: Sequence[Operation], read: Operation) -> Iterator
 def _lacked_cart_removals(writes: Sequence[Operation], read: Operation) -> Iterator[Operation]:
     outcomes = cart_outcomes([*writes, read])
     returned = {item for _, item in outcomes.returned} if outcomes else set()
-    return (
-        write for write in writes if write.function == "remove" and write.result is True and write.value in returned
-    )
+    removals = (write for write in writes if write.function == "remove" and write.result is True)
+    return (removal for removal in removals if removal.value in returned)
 
 
 _REMOVALS: Mapping[str, tuple[str, Lacked]] = {

@@ -12,38 +12,55 @@ from splitbrain.cluster.topology import Topology
 from splitbrain.experiments.harms.conditions import Condition, Nodes
 from splitbrain.experiments.plan import Plan
 
-_READS, _WRITES = {"read", "get", "scan"}, {"write", "put", "delete"}
+_READS = {"read", "get", "scan"}
+_WRITES = {"write", "put", "delete"}
 
 
 class Replicas:
-    """A store's first ring, and the levels of its callers."""
+    """The ring with which a store started, and the consistency levels that its workloads ask for."""
 
     def __init__(self, plan: Plan, topology: Topology, service: str, settings: DynamoSettings) -> None:
-        self._servers, self._regions, self._settings = topology.services[service], topology.whole_regions, settings
+        self._servers = topology.services[service]
+        self._regions = topology.whole_regions
+        self._settings = settings
         self._ring = ring_of(first_members(settings, self._servers, self._regions), settings.layout())
-        callers = [one.settings for one in plan.workloads if (one.service or plan.parts[0].name) == service]
-        self._levels = {level for caller in callers or [{}] for level in _levels(caller, settings)} - {"any"}
+        workloads = [workload for workload in plan.workloads if (workload.service or plan.parts[0].name) == service]
+        # A store that no workload calls directly is asked at its default levels.
+        callers_settings = [workload.settings for workload in workloads] or [{}]
+        self._levels = {level for caller in callers_settings for level in _levels(caller, settings)} - {"any"}
 
     def under(self, condition: Condition) -> tuple[set[tuple[int, Level]], Nodes]:
         """The partitions and levels that no running coordinator can serve, and the coordinators that serve all."""
-        alike: dict[tuple[object, ...], list[NodeId]] = {}
-        for server in frozenset(self._servers) - condition.silent:
-            sides = (server in side for cut in condition.cuts for side in cut)
-            is_apart_from_alike = any(server in a and server in b for a, b in condition.cuts)
-            alike.setdefault((server,) if is_apart_from_alike else (self._regions[server], *sides), []).append(server)
-        short: set[tuple[int, Level]] | None = None
+        unserved: set[tuple[int, Level]] | None = None  # by any coordinator so far; None before the first
         serving: list[NodeId] = []
-        for servers in alike.values():
-            reached, region = condition.reached_by(servers[0], self._servers), self._regions[servers[0]]
+        for coordinators in self._alike_coordinators(condition):
+            reached = condition.reached_by(coordinators[0], self._servers)
+            region = self._regions[coordinators[0]]
             missing = self._missing(self._affected(reached), reached, region)
-            if (first := next(missing, None)) is None:
-                short = set()
-                serving += servers
-            elif short is None:
-                short = {first, *missing}
+            first_missing = next(missing, None)
+            if first_missing is None:
+                unserved = set()
+                serving += coordinators
+            elif unserved is None:
+                unserved = {first_missing, *missing}
             else:
-                short.intersection_update(self._missing({partition for partition, _ in short}, reached, region))
-        return short or set(), frozenset(serving)
+                # Only the partitions that are still unserved need a look, which saves time on a large ring.
+                partitions = {partition for partition, _ in unserved}
+                unserved.intersection_update(self._missing(partitions, reached, region))
+        return unserved or set(), frozenset(serving)
+
+    def _alike_coordinators(self, condition: Condition) -> Iterable[list[NodeId]]:
+        """The running servers, in groups that serve the same: they share a region and their side of every cut."""
+        groups: dict[tuple[object, ...], list[NodeId]] = {}
+        for server in frozenset(self._servers) - condition.silent:
+            key: tuple[object, ...]
+            if any(server in side and server in other_side for side, other_side in condition.cuts):
+                key = (server,)  # it is cut off even from the servers on its sides
+            else:
+                is_on_sides = [server in side for cut in condition.cuts for side in cut]
+                key = (self._regions[server], *is_on_sides)
+            groups.setdefault(key, []).append(server)
+        return groups.values()
 
     def are_all_keys(self, short: set[tuple[int, Level]]) -> bool:
         return len({partition for partition, _ in short}) == self._ring.layout.partitions
@@ -62,31 +79,37 @@ class Replicas:
             owners = self._ring.owners(partition)
             if reached.issuperset(owners):
                 continue
-            if (levels := unmet.get(pattern := tuple(map(states.get, owners)))) is None:
-                levels = unmet[pattern] = self._unmet(owners, reached, region)
+            owner_states = tuple(map(states.get, owners))
+            if owner_states not in unmet:
+                unmet[owner_states] = self._unmet(owners, reached, region)
+            levels = unmet[owner_states]
             if levels and self._settings.quorum == "sloppy":
                 levels = self._unmet(owners, frozenset(self._covered(partition, reached)), region)
             for level in levels:
                 yield partition, level
 
     def _unmet(self, owners: tuple[NodeId, ...], answered: Nodes, region: str) -> list[Level]:
+        """The levels that the answers of these servers don't meet, for a coordinator in this region."""
         return [
             level for level in self._levels if not met(requirements(level, owners, self._regions, region), answered)
         ]
 
     def _covered(self, partition: int, reached: Nodes) -> Iterator[NodeId]:
         """The owners that answer, or for which a fallback node of a sloppy quorum does."""
-        settings, regions = self._settings, self._regions
+        regions = self._regions
         free = [node for node in self._ring.stand_ins(partition) if node in reached]
         for owner in self._ring.owners(partition):
             if owner in reached:
                 yield owner
-            elif fitting := [node for node in free if not settings.by_region or regions[node] == regions[owner]]:
+                continue
+            fitting = [node for node in free if not self._settings.by_region or regions[node] == regions[owner]]
+            if fitting:
                 free.remove(fitting[0])
                 yield owner
 
 
 def _levels(workload: Mapping[str, Any], settings: DynamoSettings) -> Iterator[Level]:
+    """The read level and the write level of a workload, as far as its mix has such functions."""
     mix = workload.get("mix")
     functions = {name for name, share in mix.items() if share} if isinstance(mix, dict) else _READS | _WRITES
     if functions - _WRITES:

@@ -13,11 +13,11 @@ NOT_FOUND = 404
 
 
 def first_replies(plan: Plan, run: Recording) -> Iterator[FirstReply]:
-    """All of a run, in order of time."""
+    """The first HTTP reply with each status that each client got in a run, in order of time."""
     for seen in of_kinds(run.events, HttpReplied):
         event = seen.event
         assert isinstance(event, HttpReplied)
-        for workload in dict.fromkeys(part.called for part in plan.workloads):
+        for workload in dict.fromkeys(workload_plan.called for workload_plan in plan.workloads):
             if run.topology.service_of(seen.node) in called_services(plan, workload):
                 users = UserGroup(run.topology.regions[seen.node], workload, event.function)
                 yield FirstReply(users, event.error, Reply(status=event.status, body=event.body))
@@ -25,8 +25,9 @@ def first_replies(plan: Plan, run: Recording) -> Iterator[FirstReply]:
 
 def nothing_found(replies: Iterable[FirstReply], users: Collection[UserGroup]) -> Reply | None:
     """The first 404, if the reads of these users' workloads got no other answer. A wrong path looks like that."""
-    workloads = {one.workload for one in users}
-    answers = [one for one in replies if one.error is None and one.users.workload in workloads]
-    reads = {one.users.function for one in answers if one.reply.status == NOT_FOUND}
-    own = [one.reply for one in answers if one.users.function in reads]
-    return own[0] if {reply.status for reply in own} == {NOT_FOUND} else None
+    workloads = {group.workload for group in users}
+    answers = [first for first in replies if first.error is None and first.users.workload in workloads]
+    read_functions = {answer.users.function for answer in answers if answer.reply.status == NOT_FOUND}
+    read_replies = [answer.reply for answer in answers if answer.users.function in read_functions]
+    statuses = {reply.status for reply in read_replies}
+    return read_replies[0] if statuses == {NOT_FOUND} else None

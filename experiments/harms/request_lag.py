@@ -40,7 +40,7 @@ def with_lag(run: Evidence, recording: Recording, services: Iterable[Sequence[Se
     has_failed = (rows.answered < rows.sizes) | (run.refusals() > 0)
     lag_ns[has_failed & (lag_ns < STALL_NS // 2)] = 0
     lag_ns = np.maximum(lag_ns, _time_in(stalls, rows))
-    # What a fault did is the better explanation.
+    # If a fault explains a request's wait, the lag is not blamed for it.
     is_of_fault = np.array([cause is not None and cause.kind != "saturated" for cause in facts.causes])
     lag_ns[is_of_fault[rows.causes]] = 0
     lag_ns = np.where(_time_in(elections, rows) > 0, rows.waits_ns, lag_ns)
@@ -55,7 +55,7 @@ def _samples_by_host(recording: Recording) -> list[Samples]:
         assert isinstance(observed.event, HostLag)
         for begin_ns, end_ns, lag_ns in observed.event.samples:
             samples[observed.event.host].append((observed.time_ns + begin_ns, observed.time_ns + end_ns, lag_ns))
-    return [np.array(sorted(of_host), np.int64) for of_host in samples.values()]
+    return [np.array(sorted(host_samples), np.int64) for host_samples in samples.values()]
 
 
 def _lag_during(samples: Samples, rows: RequestRows) -> Column:
@@ -74,7 +74,8 @@ def _lag_during(samples: Samples, rows: RequestRows) -> Column:
 
 def _stalls(samples: Samples) -> Iterator[Span]:
     """The times in which a host hardly ran, each with as long again to catch up."""
-    for begin_ns, end_ns, lag_ns in samples[samples[:, 2] >= STALL_NS].tolist():
+    _, _, lags_ns = samples.T
+    for begin_ns, end_ns, lag_ns in samples[lags_ns >= STALL_NS].tolist():
         if 2 * lag_ns >= end_ns - begin_ns:
             yield Span(begin_ns, end_ns + lag_ns)
 
@@ -98,7 +99,8 @@ def _time_in(spans: Sequence[Span], rows: RequestRows) -> Column:
     if not spans:
         return np.zeros(len(rows.sizes), np.int64)
     edges_ns = np.ravel(spans)
-    totals_ns, total_ns = [], 0  # of the spans' time before each edge
+    totals_ns = []  # for each edge, the spans' total time before it
+    total_ns = 0
     for span in spans:
         totals_ns.append(total_ns)
         total_ns += span.end_ns - span.begin_ns
@@ -108,5 +110,6 @@ def _time_in(spans: Sequence[Span], rows: RequestRows) -> Column:
 
 
 def _begins_in(spans: Sequence[Span], outage: Outage) -> bool:
-    begin_ns = round(outage.spans_ms[0][0] * 1e6)
+    begin_ms, _ = outage.spans_ms[0]
+    begin_ns = round(begin_ms * 1e6)
     return any(span.begin_ns <= begin_ns < span.end_ns for span in spans)

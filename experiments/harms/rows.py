@@ -1,4 +1,8 @@
-"""The rows of a table of scenarios: which places of each failure are shown, and which rows are joined."""
+"""Builds the table of harms for scenarios: which places of each failure are shown, and which rows are joined.
+
+A *failure* is a scenario with faults. It is tried at several *places*, such as the leader or each region, and the
+designs may have different places. Places whose cells read the same share a row, and so do consecutive failures.
+"""
 
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import groupby
@@ -6,6 +10,7 @@ from typing import NamedTuple, TypeAlias
 
 from splitbrain.experiments.harms import words
 from splitbrain.experiments.harms.result import Result, at_the_start
+from splitbrain.experiments.harms.runs import Run
 from splitbrain.experiments.harms.statements import untested_statement
 from splitbrain.experiments.harms.table import (
     CALM,
@@ -32,7 +37,7 @@ class FaultScenario(NamedTuple):
     name: str
     title: str
     places: Sequence[Places]  # for each design; empty if it lacks the scenario
-    why_not: Sequence[str]  # and then the reason
+    why_not: Sequence[str]  # for each design, why it lacks the scenario
     is_sampled: bool = False  # some of its places were not tried
 
 
@@ -46,91 +51,126 @@ def table_by_failure(
         place_names: the short name of each place.
         has_calm: whether `usual` is from a scenario of its own, and so has checks.
     """
-    rows: list[HarmRow] = []
-    by_failure = (list(_rows(failure, list(usual.values()), place_names)) for failure in failures)
-    for _, alike in groupby(
-        by_failure, lambda places: [(row.where, row.is_sampled, _phrases(row.cells)) for row in places]
-    ):
-        for same in zip(*alike, strict=True):
-            titles, names = zip(*((*row.titles, *row.names) for row in same), strict=True)
-            rows.append(same[0]._replace(titles=titles, names=names))
-    columns = [
-        [calm.runs, *(result.runs for failure in failures for result in failure.places[column].values())]
-        for column, calm in enumerate(usual.values())
-    ]
-    runs = [run for column in columns for seeds in column for run in seeds]
+    usual_results = list(usual.values())
+    rows_by_failure = [list(_rows(failure, usual_results, place_names)) for failure in failures]
+    all_runs: list[Run] = []
+    worst_starts = []
+    for column, usual_result in enumerate(usual_results):
+        results = [usual_result]
+        for failure in failures:
+            results += failure.places[column].values()
+        all_runs += [run for result in results for run in result.runs]
+        starts = [at_the_start(result.runs) for result in results]
+        worst_starts.append(max(starts, key=lambda start: start.gravity))
     return HarmTable(
         designs=tuple(usual),
-        usual=HarmRow((CALM,), tuple(usual_cell(one, with_checks=has_calm) for one in usual.values())),
-        rows=tuple(rows),
-        has_all_writes=has_all_writes(runs),
-        start=start_row([max(map(at_the_start, column), key=lambda start: start.gravity) for column in columns]),
-        checks_losses=checks_losses(runs),
-        misses_final_reads=misses_final_reads(runs),
-        may_hide_losses=any(map(hides_losses, runs)),
+        usual=HarmRow((CALM,), tuple(usual_cell(result, with_checks=has_calm) for result in usual_results)),
+        rows=tuple(_joined_rows(rows_by_failure)),
+        has_all_writes=has_all_writes(all_runs),
+        start=start_row(worst_starts),
+        checks_losses=checks_losses(all_runs),
+        misses_final_reads=misses_final_reads(all_runs),
+        may_hide_losses=any(hides_losses(run) for run in all_runs),
     )
 
 
-def _phrases(cells: Sequence[HarmCell]) -> object:
+def _joined_rows(rows_by_failure: Sequence[Sequence[HarmRow]]) -> Iterator[HarmRow]:
+    """The rows of all failures. Consecutive failures whose rows all read the same get one set, with all titles."""
+
+    def wording(rows: Sequence[HarmRow]) -> object:
+        return [(row.where, row.is_sampled, _statements(row.cells)) for row in rows]
+
+    for _, alike_failures in groupby(rows_by_failure, key=wording):
+        for same_rows in zip(*alike_failures, strict=True):
+            titles = tuple(title for row in same_rows for title in row.titles)
+            names = tuple(name for row in same_rows for name in row.names)
+            yield same_rows[0]._replace(titles=titles, names=names)
+
+
+def _statements(cells: Sequence[HarmCell]) -> object:
+    """A key that is equal for cells that read the same."""
     return tuple(cell.statements for cell in cells)
 
 
 def _rows(failure: FaultScenario, usual: Sequence[Result], place_names: Mapping[str, str]) -> Iterator[HarmRow]:
-    """A row for each set of places whose cells read the same."""
-    every = _shared_places(failure)
-    alike: dict[object, dict[str, tuple[HarmCell, ...]]] = {}
-    for place in every:
-        designs = zip(failure.places, usual, failure.why_not, strict=True)
-        cells = tuple(cell_of(_at(place, places, failure, every), calm, why_not=why) for places, calm, why in designs)
-        alike.setdefault(_phrases(cells), {})[place] = cells
-    for by_place in alike.values():
-        names = tuple(by_place) * (len(alike) > 1 or failure.is_sampled)
-        short = tuple(sorted(place_names.get(name, name) for name in names))
-        where = f"at {words.some(short, 'or')}" * bool(short)
-        yield HarmRow(
-            (failure.title,), next(iter(by_place.values())), (failure.name,), names, where, short, failure.is_sampled
-        )
+    """The rows of one failure: one for each set of places whose cells read the same."""
+    shown_places = _shown_places(failure)
+    cells_at: dict[str, tuple[HarmCell, ...]] = {}
+    places_by_statements: dict[object, list[str]] = {}
+    for place in shown_places:
+        cells = []
+        for places, usual_result, why_not in zip(failure.places, usual, failure.why_not, strict=True):
+            result = _result_at(place, places, failure, shown_places)
+            cells.append(cell_of(result, usual_result, why_not=why_not))
+        cells_at[place] = tuple(cells)
+        places_by_statements.setdefault(_statements(cells), []).append(place)
+
+    is_same_everywhere = len(places_by_statements) == 1 and not failure.is_sampled
+    for alike_places in places_by_statements.values():
+        row = HarmRow((failure.title,), cells_at[alike_places[0]], names=(failure.name,), is_sampled=failure.is_sampled)
+        if is_same_everywhere:
+            yield row
+        else:
+            short_names = tuple(sorted(place_names.get(place, place) for place in alike_places))
+            where = f"at {words.some(short_names, 'or')}"
+            yield row._replace(places=tuple(alike_places), where=where, place_names=short_names)
 
 
-def _shared_places(failure: FaultScenario) -> list[str]:
+def _shown_places(failure: FaultScenario) -> list[str]:
     """The places of all designs, in the file's order.
 
     A place is left out if it has the same runs as one that more designs have: `leader` may be a server of a region.
     """
+
+    def designs_with(name: str) -> list[Places]:
+        return [places for places in failure.places if name in places]
+
+    def repeats(name: str, other: str) -> bool:
+        return all(other in places and _are_same(places[name], places[other]) for places in designs_with(name))
+
     names = dict.fromkeys(name for places in failure.places for name in places)
+    commonest_first = sorted(names, key=lambda name: (-len(designs_with(name)), name != LEADER))
     kept: list[str] = []
-    for name in sorted(names, key=lambda name: (-sum(name in places for places in failure.places), name != LEADER)):
-        owners = [places for places in failure.places if name in places]
-        if not any(all(other in own and _are_same(own[name], own[other]) for own in owners) for other in kept):
+    for name in commonest_first:
+        if not any(repeats(name, other) for other in kept):
             kept.append(name)
-    # A design whose servers are all alike has one place without a name, which stands for any.
-    return [name for name in names if name and name in kept] or kept
+    # A design whose servers are all alike has one place without a name. That is shown only if there is no other.
+    named = [name for name in names if name and name in kept]
+    return named or kept
 
 
-def _at(name: str, places: Places, failure: FaultScenario, kept: Sequence[str]) -> Result | None:
-    """A design at a place. If it lacks the place, the worst of those stands in that the place's designs lack.
+def _result_at(name: str, places: Places, failure: FaultScenario, shown_places: Sequence[str]) -> Result | None:
+    """The result of the design with these `places` at one place; None if nothing can stand for that place.
 
-    So `follower` meets the regions that have only followers. Any server may stand in for the leader.
+    If the design lacks the place, the worst of its places stands in that the designs with the place don't have. So one
+    design's `follower` meets another's regions that have only followers. Any place may stand in for the leader.
     """
     if name in places:
         return places[name]
-    shared = {other for own in failure.places if name in own for other in own}
-    others = [one for other, one in places.items() if name == LEADER or (other not in shared and other in ("", *kept))]
-    return max(others, key=lambda one: one.gravity, default=None)
+    if name == LEADER:
+        stand_ins = list(places.values())
+    else:
+        already_compared: set[str] = set()
+        for other_design in failure.places:
+            if name in other_design:
+                already_compared.update(other_design)
+        eligible = {"", *shown_places} - already_compared
+        stand_ins = [result for place, result in places.items() if place in eligible]
+    return max(stand_ins, key=lambda result: result.gravity, default=None)
 
 
-def _are_same(one: Result, other: Result) -> bool:
+def _are_same(result: Result, other: Result) -> bool:
     """Whether two results have the same runs, or at least the same harms, exits and lost first files."""
-    if untested_statement(one) != untested_statement(other):
+    if untested_statement(result) != untested_statement(other):
         return False
-    if _digests(one) == _digests(other):
+    if _digests(result) == _digests(other):
         return True
-    effects = _effects_by_run(one)
+    effects = _effects_by_run(result)
     return any(effects) and effects == _effects_by_run(other)
 
 
 def _digests(result: Result) -> list[str]:
-    """A run without a digest has its id instead."""
+    """What tells each run of a result from a different run: its digest, or its id if it has none."""
     return [seed.summary.digest or seed.summary.run for seed in result.seeds]
 
 

@@ -1,4 +1,8 @@
-"""Gives runs their harms. A summary has them against the time before the faults, since a run knows no other run."""
+"""Gives runs their harms.
+
+A summary stores the harms as measured against the time before the run's faults, since a run knows no other run. Views
+measure them again against a *calm* run, which is one of the same design and seed without faults.
+"""
 
 from __future__ import annotations
 
@@ -70,8 +74,8 @@ def against_calm(runs: Iterable[Run]) -> list[Run]:
     That is the calm scenario, or else a variant that differs only by having no schedule. Of several, the first counts.
     """
     runs = list(runs)
-    calm = {_design(plan): run for plan, run in reversed(runs) if _is_calm(plan) and run.state == "complete"}
-    if not any(_design(plan) in calm for plan, _ in runs if not _is_calm(plan)):
+    calm_by_design = _calm_by_design(runs)
+    if not any(_design(plan) in calm_by_design for plan, _ in runs if not _is_calm(plan)):
         return runs
     from splitbrain.experiments.store.derived import remembered  # lazy: a single run has no calm one
 
@@ -92,7 +96,7 @@ def against_calm(runs: Iterable[Run]) -> list[Run]:
     def measured(plan: Plan, summary: Summary) -> Summary:
         if _is_calm(plan) or (summary.impact and summary.impact.is_against_calm):
             return summary
-        if (calm_run := calm.get(_design(plan))) is None:
+        if (calm_run := calm_by_design.get(_design(plan))) is None:
             return summary
         folders = Path(summary.dir), Path(calm_run.dir)
         impact = remembered(folders, "harms against the calm run", Impact | None, partial(measure, *folders))
@@ -101,7 +105,17 @@ def against_calm(runs: Iterable[Run]) -> list[Run]:
     return [(plan, measured(plan, summary)) for plan, summary in runs]
 
 
+def _calm_by_design(runs: Iterable[Run]) -> dict[tuple[str, str, str, int], Summary]:
+    """The first complete run without faults of each design."""
+    calm_by_design: dict[tuple[str, str, str, int], Summary] = {}
+    for plan, summary in runs:
+        if _is_calm(plan) and summary.state == "complete":
+            calm_by_design.setdefault(_design(plan), summary)
+    return calm_by_design
+
+
 def _design(plan: Plan) -> tuple[str, str, str, int]:
+    """A key that is equal for runs that differ only in their faults."""
     if scenario := scenario_of(plan):
         return plan.experiment, plan.fabric, str((design_of(plan), scenario.setup)), plan.seed
     settings = sorted((path, str(value)) for path, value in plan.params.items() if not is_under_chaos(path))
@@ -116,7 +130,7 @@ def _is_calm(plan: Plan) -> bool:
 
 
 def stored_evidence(folder: Path) -> Evidence | None:
-    """That of a run of any release; None if its folder can't be read."""
+    """The evidence of a stored run of any release; None if its folder can't be read."""
     from splitbrain.experiments.harms.evidence_file import read_evidence, unpacked
 
     if evidence := read_evidence(folder):
@@ -131,7 +145,7 @@ def stored_evidence(folder: Path) -> Evidence | None:
 
 @lru_cache(maxsize=512)
 def _evidence_from_record(folder: Path, _changed_ns: int) -> bytes | None:
-    """It is kept, compressed, until the folder changes: a view needs each run's evidence several times."""
+    """The compressed evidence of a run that stored none. It is cached, since a view needs it several times."""
     from splitbrain.experiments.store.derived import remembered
 
     return remembered([folder], "evidence", bytes | None, partial(_packed_record, folder))

@@ -19,10 +19,11 @@ def saturation_of(run: Recording) -> dict[str, list[tuple[Span, tuple[NodeId, ..
     for node, spans in _spans_by_server(run).items():
         for begin_ns, end_ns in spans:
             changes[run.topology.service_of(node)] += [(begin_ns, node), (end_ns, node)]
-    return {service: list(_periods(sorted(own))) for service, own in changes.items()}
+    return {service: list(_periods(sorted(service_changes))) for service, service_changes in changes.items()}
 
 
 def _periods(changes: list[tuple[int, NodeId]]) -> Iterator[tuple[Span, tuple[NodeId, ...]]]:
+    """The times with the same saturated servers. At each change, its server begins or ceases to be saturated."""
     saturated: set[NodeId] = set()
     since_ns = 0
     for at_ns, together in groupby(changes, key=itemgetter(0)):
@@ -33,7 +34,7 @@ def _periods(changes: list[tuple[int, NodeId]]) -> Iterator[tuple[Span, tuple[No
 
 
 def _spans_by_server(run: Recording) -> dict[NodeId, list[Span]]:
-    """Spans that neither overlap nor touch, and are not only bursts."""
+    """When each server was saturated. Busy spans that touch are joined, and short bursts are left out."""
     joined: dict[NodeId, list[Span]] = defaultdict(list)
     for node, (begin_ns, end_ns) in _busy_spans(run):
         spans = joined[node]
@@ -43,7 +44,9 @@ def _spans_by_server(run: Recording) -> dict[NodeId, list[Span]]:
         if spans and _is_burst(spans[-1]):
             spans.pop()
         spans.append(Span(begin_ns, end_ns))
-    return {node: [span for span in spans if not _is_burst(span)] for node, spans in joined.items()}
+    for spans in joined.values():
+        spans[:] = [span for span in spans if not _is_burst(span)]
+    return dict(joined)
 
 
 def _is_burst(span: Span) -> bool:
@@ -51,11 +54,16 @@ def _is_burst(span: Span) -> bool:
 
 
 def _busy_spans(run: Recording) -> Iterator[tuple[NodeId, Span]]:
-    """`ServerLoad` covers a second on Ray, and a whole phase on the simulator. Earlier releases have no `Saturated`."""
+    """Each time in which an event shows that a server was busy.
+
+    `ServerLoad` covers a second on Ray, and a whole phase on the simulator. Earlier releases have no `Saturated`.
+    """
     reported_ns: dict[NodeId, int] = defaultdict(int)
     for observed in of_kinds(run.events, Saturated, ServerLoad, Worked):
         now_ns, node = observed.time_ns, observed.node
-        match observed.event if node in run.topology.servers else None:
+        if node not in run.topology.servers:
+            continue
+        match observed.event:
             case Saturated(for_ns=for_ns):
                 yield node, Span(now_ns - for_ns, now_ns)
             case ServerLoad(busy_ns=busy_ns):

@@ -1,4 +1,7 @@
-"""What a cell covers of one run, sorted into the topics that each get a phrase."""
+"""What a cell of the table of harms covers of one run, sorted into topics.
+
+A *topic* is what one phrase of the cell is about, such as the failed requests or the time without answers.
+"""
 
 from collections.abc import Hashable, Sequence
 from typing import NamedTuple
@@ -19,7 +22,7 @@ from splitbrain.experiments.store.harms import (
 )
 from splitbrain.experiments.store.summary import StepRecord, Summary
 
-MOST_CLAUSES = 2
+MOST_CLAUSES = 2  # of a phrase
 
 
 class Seed(NamedTuple):
@@ -27,13 +30,13 @@ class Seed(NamedTuple):
 
     run: Run
     harms: tuple[Harm, ...]
-    sums: tuple[Harm, ...] = ()
-    outages: tuple[Outage, ...] = ()
+    sums: tuple[Harm, ...] = ()  # the harms of each kind, measured together
+    outages: tuple[Outage, ...] = ()  # what the cluster lacked, such as a leader
     exits: tuple[Exit, ...] = ()
     ongoing: tuple[Ongoing, ...] = ()
     as_usual: int = 0  # failed, refused or stale requests that are in no harm
     untested: tuple[StepRecord, ...] = ()
-    rows: tuple[int, ...] = ()  # of its run
+    rows: tuple[int, ...] = ()  # the numbers of the run's rows that the cell covers
     machine_late: tuple[LateTime, ...] = ()
 
     @property
@@ -62,7 +65,7 @@ class Seed(NamedTuple):
 
     @property
     def outage(self) -> Outage | None:
-        """The longest. Where two are as long, it is the later kind: without a server there is no leader either."""
+        """The longest outage. Of two as long, a lack of a leader yields, since it follows from a lack of servers."""
         return max(self.outages, key=lambda outage: (round(outage.length_ms), outage.kind != "no_leader"), default=None)
 
     @property
@@ -75,9 +78,9 @@ class Shown(NamedTuple):
 
     topic: Topic
     harms: tuple[Harm, ...]  # the largest first
-    clauses: tuple[Harm, ...]  # those measured together: for the users who were harmed longest, and for any others
+    clauses: tuple[Harm, ...]  # their sums: for the users who were harmed longest, and for any others
     seed: Seed
-    runs: int = 0  # that have this topic, unless all do
+    runs: int = 0  # how many runs have this topic; 0 if all do
 
     @property
     def harm(self) -> Harm:
@@ -94,20 +97,32 @@ def identity(harm: Harm) -> Hashable:
 
 
 def topics_of(seed: Seed) -> dict[Hashable, Shown]:
-    """A run's phrases, by a key that those of other runs share."""
-    ranked = sorted(seed.harms, key=lambda harm: (-severity(harm), -harm.count))
+    """The topics of a run, each by a key that the same topic has in other runs."""
+    worst_first = sorted(seed.harms, key=lambda harm: (-severity(harm), -harm.count))
     topics: dict[Hashable, Shown] = {}
-    outages = tuple(harm for harm in ranked if harm.is_total and harm.slot != "refused")
-    pauses, sums = [harm for harm in seed.sums if harm.is_total], [harm for harm in seed.sums if not harm.is_total]
+
+    outages = tuple(harm for harm in worst_first if harm.is_total and harm.slot != "refused")
+    pauses = [harm for harm in seed.sums if harm.is_total]  # times without answers that span several harms
     if outages or pauses:
         topics["outage"] = Shown("outage", outages, joined_outages([*outages, *pauses]), seed)
-    # A closed loop's lost throughput is stated by its sum, and requests that waited an outage out by that outage.
-    counted = [harm for harm in ranked if harm.kind != "slow" or (harm.count and not harm.is_total)]
-    for key in dict.fromkeys(map(identity, (*counted, *sums))):
+
+    counted = [harm for harm in worst_first if _is_counted(harm)]
+    sums = [harm for harm in seed.sums if not harm.is_total]
+    for key in dict.fromkeys(identity(harm) for harm in counted + sums):
         harms = _with_identity(counted, key)
         clauses = _with_identity(sums, key) or harms[:MOST_CLAUSES]
         topics[key] = Shown(clauses[0].slot, harms, clauses, seed)
     return topics
+
+
+def _is_counted(harm: Harm) -> bool:
+    """Whether a harm counts towards the topic of its kind.
+
+    Two sorts of slowness don't: a sum states a closed loop's lost throughput, and an outage those who waited it out.
+    """
+    if harm.kind != "slow":
+        return True
+    return harm.count > 0 and not harm.is_total
 
 
 def _with_identity(harms: Sequence[Harm], key: Hashable) -> tuple[Harm, ...]:

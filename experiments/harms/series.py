@@ -30,16 +30,19 @@ def series_of(summary: Summary, steps: int, span: Span | None = None) -> ClassCo
 
 
 def series_in(evidence: Evidence, impact: Impact, steps: int, span: Span | None = None) -> ClassCounts:
-    """`series_of` a run whose evidence has been read. The run need not have finished."""
+    """The same as `series_of`, for a run whose evidence has been read. The run need not have finished."""
     facts, rows = evidence
-    begin_ns, end_ns = span = span or facts.span
+    span = span or facts.span
+    begin_ns, end_ns = span
     usual_harms = () if impact.is_against_calm else impact.usual_harms
     classes = classify(evidence, (*impact.start_harms, *usual_harms, *impact.harms))
 
     def binned(counts: Column, at_ns: Column) -> Column:
         is_inside = (max(begin_ns, facts.span.begin_ns) <= at_ns) & (at_ns < min(end_ns, facts.span.end_ns))
-        cells = rows.users[is_inside] * steps + (at_ns[is_inside] - begin_ns) * steps // max(1, end_ns - begin_ns)
-        return np.bincount(cells, counts[is_inside], len(facts.users) * steps).astype(np.int64).reshape(-1, steps)
+        step_indexes = (at_ns[is_inside] - begin_ns) * steps // max(1, end_ns - begin_ns)
+        flat_indexes = rows.users[is_inside] * steps + step_indexes
+        totals = np.bincount(flat_indexes, weights=counts[is_inside], minlength=len(facts.users) * steps)
+        return totals.astype(np.int64).reshape(-1, steps)
 
     due = Classes._make(binned(counts, rows.due_ns) for counts in classes)
     return ClassCounts(facts, span, due, binned(classes.answered, rows.ended_ns))

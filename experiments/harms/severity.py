@@ -3,11 +3,12 @@
 from collections.abc import Iterable, Sequence
 from math import sqrt
 
-from splitbrain.experiments.store.harms import Harm
+from splitbrain.experiments.store.harms import Harm, SpanMs
 
 GRAVE = ("check", "lost", "doubled")  # worse than any harm to requests
 STALE_WEIGHT = 0.3  # of a stale read, beside a failed request
-SLOW_WEIGHT, AS_FAILED_MS = 0.8, 2_000  # of a request that waits so much longer
+SLOW_WEIGHT = 0.8  # of a very slow request, beside a failed one
+AS_FAILED_MS = 2_000  # a request that waits so much longer than usual has the full SLOW_WEIGHT
 
 
 def is_grave(harm: Harm) -> bool:
@@ -23,24 +24,40 @@ def severity(harm: Harm) -> float:
     if harm.kind == "stale":
         weight *= STALE_WEIGHT
     elif harm.throughput_ops_s is not None and harm.usual_throughput_ops_s:
-        lost = max(0.0, 1 - harm.throughput_ops_s / harm.usual_throughput_ops_s)
-        weight = max(SLOW_WEIGHT * lost, weight * (harm.kind == "failed"))
+        lost_share = max(0.0, 1 - harm.throughput_ops_s / harm.usual_throughput_ops_s)
+        failed_weight = weight if harm.kind == "failed" else 0.0
+        weight = max(SLOW_WEIGHT * lost_share, failed_weight)
     elif harm.kind == "slow":
-        weight *= SLOW_WEIGHT * min(1.0, ((harm.wait_ms or 0) - (harm.usual_wait_ms or 0)) / AS_FAILED_MS)
+        added_wait_ms = (harm.wait_ms or 0) - (harm.usual_wait_ms or 0)
+        weight *= SLOW_WEIGHT * min(1.0, added_wait_ms / AS_FAILED_MS)
     return weight * harm.length_ms / 1e3 * harm.traffic_share
 
 
 def total_severity(harms: Sequence[Harm]) -> float:
-    """That of several harms. A closed loop loses its throughput only once, even if requests both fail and are slow."""
-    closed = [harm for harm in harms if harm.throughput_ops_s is not None and harm.kind == "failed"]
-    return sum(severity(harm) * (1 - _covered(harm, closed) * (harm.kind == "slow")) for harm in harms)
+    """The severity of several harms together."""
+    closed_loop_failures = [harm for harm in harms if harm.throughput_ops_s is not None and harm.kind == "failed"]
+    severities = []
+    for harm in harms:
+        # A closed loop loses its throughput only once, even if its requests both fail and are slow.
+        counted_share = 1 - _covered_share(harm, closed_loop_failures) if harm.kind == "slow" else 1
+        severities.append(severity(harm) * counted_share)
+    return sum(severities)
 
 
-def _covered(harm: Harm, others: Sequence[Harm]) -> float:
-    """The share of a harm's time in which its users have one of the others too."""
-    spans_ms = [span for other in others if set(harm.users) <= set(other.users) for span in other.spans_ms]
-    shared_ms = sum(max(0, min(a[1], b[1]) - max(a[0], b[0])) for a in harm.spans_ms for b in spans_ms)
+def _covered_share(harm: Harm, others: Sequence[Harm]) -> float:
+    """The share of a harm's time in which its users have one of the other harms too."""
+    others_spans_ms: list[SpanMs] = []
+    for other in others:
+        if set(harm.users) <= set(other.users):
+            others_spans_ms += other.spans_ms
+    shared_ms = sum(_overlap_ms(span, other_span) for span in harm.spans_ms for other_span in others_spans_ms)
     return min(1, shared_ms / (harm.length_ms or 1))
+
+
+def _overlap_ms(span: SpanMs, other: SpanMs) -> float:
+    begin_ms, end_ms = span
+    other_begin_ms, other_end_ms = other
+    return max(0, min(end_ms, other_end_ms) - max(begin_ms, other_begin_ms))
 
 
 def is_about_as_many(count: int, usual_count: int) -> bool:

@@ -1,6 +1,7 @@
 """Decides whether more of some users' requests meet a criterion than without faults, beyond chance.
 
-No threshold depends on what comes after a stretch, so a longer run finds the same.
+*Evidence* is the logarithm of a likelihood ratio, and a *stretch* is a series of consecutive requests of which more are
+harmed than usual. No threshold depends on what comes after a stretch, so a longer run finds the same.
 """
 
 from math import log
@@ -32,7 +33,8 @@ class Significance:
 
     def __init__(self, run: Evidence, baseline: Baseline, criterion: Criterion) -> None:
         self._facts, self._rows = run
-        self._baseline, self._criterion = baseline, criterion
+        self._baseline = baseline
+        self._criterion = criterion
         self._marked_usual = criterion.signs(baseline.usual)
         self._marked_calm = criterion.signs(baseline.calm) if baseline.calm else None
         self.usual = tallies_of(baseline.usual, self._marked_usual, slice(None))
@@ -43,16 +45,19 @@ class Significance:
         """The stretches among some rows of these users that stand out, the clearest first."""
         series = self._series(self._rows, marked, due)
         if not self._is_certain(users):
-            found = stretches(series, BEYOND_CHANCE)
-            return [stretch for stretch in found if stretch.evidence >= BEYOND_BURSTS * self._usual_burst(users)]
-        # Other kinds of harm come in short bursts by nature, and so do the requests of a closed loop.
+            beyond_chance = stretches(series, BEYOND_CHANCE)
+            return [
+                stretch for stretch in beyond_chance if stretch.evidence >= BEYOND_BURSTS * self._usual_burst(users)
+            ]
+        # Any recovery ends a stretch of failures. Other harms, and a closed loop's requests, come in bursts by nature.
         ends_at_any_gap = self._criterion.slot == "failed" and not self._facts.is_closed(users)
-        return stretches(series, 0, 0 if ends_at_any_gap else GAP_NS)
+        return stretches(series, least_evidence=0, least_gap_ns=0 if ends_at_any_gap else GAP_NS)
 
     def is_harm(self, users: UserSet, span: Span, marked: Marked) -> bool:
         """Whether the requests of a span, of which some are marked, are worse than without faults."""
         due = self._rows.of(users, span)
-        seen, harmed = marked.tally(due), due[marked.harmed[due] > 0]
+        seen = marked.tally(due)
+        harmed = due[marked.harmed[due] > 0]
         is_clear = self._is_beyond_chance(users, span, seen) and not self._is_one_queue(harmed, span)
         if not (is_clear or self._is_certain(users)):
             return False
@@ -69,7 +74,7 @@ class Significance:
         return not others.harmed or evidence_of_more(others, usual) >= CLEAR
 
     def _is_one_queue(self, harmed: Indexes, span: Span) -> bool:
-        """Slow requests that wait in one short queue are a single event."""
+        """Whether some slow requests all waited in one short queue, which makes them a single event of chance."""
         if self._criterion.slot != "slow":
             return False
         slow = self._rows.where(harmed)
@@ -78,6 +83,7 @@ class Significance:
     def _is_beyond_chance(self, users: UserSet, span: Span, seen: HarmTally) -> bool:
         harmed, judged = self.usual.of(users)
         usual = HarmTally(harmed, max(judged, ASSUMED_REQUESTS))
+        # Chance had a try in each earlier span of this length since the first fault, so a late span needs more.
         earlier_spans = max(0, span.begin_ns - (self._facts.disturbed_ns or 0)) / length_ns([span])
         return evidence_of_more(seen, usual) >= BEYOND_CHANCE + log(1 + earlier_spans)
 

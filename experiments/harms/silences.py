@@ -27,7 +27,8 @@ from splitbrain.experiments.store.harms import Cause
 LEAST_NS = 50 * MS  # a shorter wait may be a round trip
 MOST_ANSWERS = 20  # of a key, that are searched for one by another server
 MOST_WAITS = 200_000  # that are kept in memory; the later ones of a longer run get no cause
-_END_NS, _STATE_END_NS = attrgetter("end_ns"), attrgetter("span.end_ns")
+_END_NS = attrgetter("end_ns")
+_STATE_END_NS = attrgetter("span.end_ns")
 
 
 class Silence(NamedTuple):
@@ -53,22 +54,35 @@ class Silences:
     """Finds the silences of a run in which some node was down, stalled or cut off."""
 
     def __init__(self, plan: Plan, run: Recording, states: Mapping[str, Sequence[ServiceState]]) -> None:
-        self._run, self._states = run, states
-        self._workloads = {part.called: one for part, one in zip(plan.workloads, workloads_of(plan), strict=True)}
+        self._run = run
+        self._states = states
+        names = [workload.called for workload in plan.workloads]
+        self._workloads = dict(zip(names, workloads_of(plan), strict=True))
         self._silent_states = cache(self._find_silent_states)
 
     def __iter__(self) -> Iterator[Silence]:
-        impaired = [state.span for own in self._states.values() for state in own if any(state.condition)]
-        in_vain: dict[int, list[_Wait]] = defaultdict(list)
+        waits_by_process: dict[int, list[_Wait]] = defaultdict(list)
         for process, wait in islice(self._waits_in_vain(), MOST_WAITS):
-            in_vain[process].append(wait)
+            waits_by_process[process].append(wait)
         cause_of = cache(self._cause)
-        for operation in self._slow_operations(Span(min(impaired).begin_ns, max(end_ns for _, end_ns in impaired))):
-            waits = self._waits(operation, in_vain.get(operation.process, ()))
-            lost = [(lost_ns, wait) for wait in waits if (lost_ns := self._lost_ns(wait, operation))]
-            if lost and (total_ns := sum(lost_ns for lost_ns, _ in lost)) >= LEAST_NS:
-                (_, main), servers = max(lost), frozenset(wait.server for _, wait in lost)
-                yield Silence(operation, total_ns, cause_of(main.server, servers, main.timeout_ns, main.has_retry))
+        for operation in self._slow_operations(self._impaired_span()):
+            losses = []
+            for wait in self._waits(operation, waits_by_process.get(operation.process, ())):
+                if lost_ns := self._lost_ns(wait, operation):
+                    losses.append((lost_ns, wait))
+            total_ns = sum(lost_ns for lost_ns, _ in losses)
+            if total_ns >= LEAST_NS:
+                _, longest = max(losses)
+                servers = frozenset(wait.server for _, wait in losses)
+                cause = cause_of(longest.server, servers, longest.timeout_ns, longest.has_retry)
+                yield Silence(operation, total_ns, cause)
+
+    def _impaired_span(self) -> Span:
+        """From the first time at which a node was down, starting, stalled or cut off, to the last."""
+        spans: list[Span] = []
+        for states in self._states.values():
+            spans += [state.span for state in states if any(state.condition)]
+        return Span(min(span.begin_ns for span in spans), max(span.end_ns for span in spans))
 
     def _cause(self, main: NodeId, servers: Nodes, timeout_ns: int, has_retry: bool) -> Cause:
         topology = self._run.topology
@@ -81,22 +95,25 @@ class Silences:
         )
 
     def _slow_operations(self, span: Span) -> Iterable[Operation]:
-        history, end_ns = self._run.history, self._run.end_ns
+        """The operations that overlap a span, and took at least LEAST_NS."""
+        history = self._run.history
+        end_ns = self._run.end_ns
         if isinstance(history, LongHistory):
             where = "invoke_ns < ? AND coalesce(ended_ns, ?) >= greatest(invoke_ns + ?, ?)"
-            return (one for _, one in history.placed(where, span.end_ns, end_ns, LEAST_NS, span.begin_ns))
+            return (operation for _, operation in history.placed(where, span.end_ns, end_ns, LEAST_NS, span.begin_ns))
         return (
-            one
-            for one in history
-            if one.invoke_ns < span.end_ns and (one.ended_ns or end_ns) >= max(one.invoke_ns + LEAST_NS, span.begin_ns)
+            operation
+            for operation in history
+            if operation.invoke_ns < span.end_ns
+            and (operation.ended_ns or end_ns) >= max(operation.invoke_ns + LEAST_NS, span.begin_ns)
         )
 
     def _waits_in_vain(self) -> Iterator[tuple[int, _Wait]]:
-        """Each with the client's process on whose behalf its caller waited, in order of their ends."""
+        """Each wait that got no answer, with the client process on whose behalf it was, in order of their ends."""
         events = self._run.events
         if next(of_kinds(events, Unanswered), None) is None:
             return
-        origins: dict[int, int] = {}  # of the processes of calls
+        origins: dict[int, int] = {}  # for the process of each call between services, the client process that caused it
         resent_ns: dict[int, int] = {}
         for observed in of_kinds(events, Unanswered, CallBegan):
             event, now_ns = observed.event, observed.time_ns
@@ -111,14 +128,18 @@ class Silences:
 
     def _waits(self, operation: Operation, in_vain: Sequence[_Wait]) -> Iterator[_Wait]:
         """The waits of an operation and of its calls, given all on behalf of its process."""
-        sent_ns, end_ns = operation.invoke_ns, operation.ended_ns or self._run.end_ns
+        sent_ns = operation.invoke_ns
+        end_ns = operation.ended_ns or self._run.end_ns
         for index in range(bisect_right(in_vain, sent_ns, key=_END_NS), len(in_vain)):
-            if (wait := in_vain[index]).begin_ns >= end_ns:
+            wait = in_vain[index]
+            if wait.begin_ns >= end_ns:
                 break
             yield wait
             if wait.caller == operation.node:
                 sent_ns = wait.end_ns
-        server, workload = operation.server, self._workloads.get(operation.workload)
+        # What remains is the client's wait for its last attempt.
+        server = operation.server
+        workload = self._workloads.get(operation.workload)
         if not workload or server is None:
             return
         states = self._silent_states(operation.node, server)
@@ -130,10 +151,13 @@ class Silences:
 
     def _lost_ns(self, wait: _Wait, operation: Operation) -> int:
         """The part of an operation in which a caller waited for a silent server, and another could answer."""
-        begin_ns, end_ns = max(wait.begin_ns, operation.invoke_ns), min(wait.end_ns, operation.ended_ns or wait.end_ns)
-        states, lost_ns = self._silent_states(wait.caller, wait.server), 0
+        begin_ns = max(wait.begin_ns, operation.invoke_ns)
+        end_ns = min(wait.end_ns, operation.ended_ns or wait.end_ns)
+        states = self._silent_states(wait.caller, wait.server)
+        lost_ns = 0
         for index in range(bisect_right(states, begin_ns, key=_STATE_END_NS), len(states)):
-            if (state := states[index]).span.begin_ns >= end_ns:
+            state = states[index]
+            if state.span.begin_ns >= end_ns:
                 break
             if state.answering is not None or self._has_other_answer(wait, state, operation.key):
                 lost_ns += state.span.cut(begin_ns, end_ns)
@@ -142,26 +166,33 @@ class Silences:
     def _find_silent_states(self, caller: NodeId, server: NodeId) -> list[ServiceState]:
         """The states in which a server is silent, unless they show that no other can answer the caller."""
         topology = self._run.topology
-        return [
-            state
-            for state in (self._states[topology.service_of(server)] if server in topology.servers else ())
-            if _is_silent(state, caller, server)
-            if state.answering is None or state.condition.reached_by(caller, state.answering) - {server}
-        ]
+        if server not in topology.servers:
+            return []
+        silent_states = []
+        for state in self._states[topology.service_of(server)]:
+            if not _is_silent(state, caller, server):
+                continue
+            if state.answering is None or state.condition.reached_by(caller, state.answering) - {server}:
+                silent_states.append(state)
+        return silent_states
 
     def _has_other_answer(self, wait: _Wait, state: ServiceState, key: str) -> bool:
         """Whether another server in the caller's reach did answer a request for a key, within a state's time."""
         answers = self._answers.get(key, ())
         first = bisect_right(answers, state.span.begin_ns, key=attrgetter("invoke_ns"))
-        in_time = (one for one in answers[first : first + MOST_ANSWERS] if (one.return_ns or 0) <= state.span.end_ns)
-        servers = {one.server for one in in_time if one.server is not None}
+        servers = set()
+        for answer in answers[first : first + MOST_ANSWERS]:
+            if answer.server is not None and (answer.return_ns or 0) <= state.span.end_ns:
+                servers.add(answer.server)
         return bool(state.condition.reached_by(wait.caller, servers) - {wait.server})
 
     @cached_property
     def _answers(self) -> dict[str, list[Operation]]:
-        """By key; none of a history that is too long for memory."""
+        """The successful operations of each key; empty if the history is too long for memory."""
+        if isinstance(self._run.history, LongHistory):
+            return {}
         answers = defaultdict(list)
-        for operation in () if isinstance(self._run.history, LongHistory) else self._run.history:
+        for operation in self._run.history:
             if operation.outcome == "ok":
                 answers[operation.key].append(operation)
         return answers
@@ -172,4 +203,6 @@ def _is_silent(state: ServiceState, caller: NodeId, server: NodeId) -> bool:
     condition = state.condition
     if server in condition.down or server in condition.stalled or condition.are_apart(caller, server):
         return True
-    return bool(state.answering) and not condition.reached_by(server, state.answering or ())
+    if not state.answering:
+        return False
+    return not condition.reached_by(server, state.answering)

@@ -10,7 +10,7 @@ def length_ns(spans: Iterable[Span]) -> int:
 
 
 def clipped(span: Span, within: Span) -> Span:
-    """It ends before it begins if the two are apart."""
+    """The part of a span within another. It ends before it begins if the two are apart."""
     return Span(max(span.begin_ns, within.begin_ns), min(span.end_ns, within.end_ns))
 
 

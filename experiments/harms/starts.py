@@ -19,9 +19,11 @@ def starts_of(plan: Plan, run: Recording) -> Iterator[tuple[NodeId, Span]]:
     """A model starts for as long as its settings and its events say, and a real server until it answers its probe."""
     lengths_ns = _planned_lengths_ns(plan, run)
     lengths_ns |= {observed.node: run.end_ns for observed in of_kinds(run.events, Answering)}
+    if not lengths_ns:
+        return
     starts: dict[NodeId, Span] = {}
     kinds = NodeStarted, ProcessRestarted, StartProlonged, Answering, NodeStopped, ProcessExited
-    for observed in of_kinds(run.events, *kinds) if lengths_ns else ():
+    for observed in of_kinds(run.events, *kinds):
         now_ns, node = observed.time_ns, observed.node
         match observed.event:
             case NodeStarted(incarnation=0):
@@ -37,16 +39,18 @@ def starts_of(plan: Plan, run: Recording) -> Iterator[tuple[NodeId, Span]]:
 
 
 def _planned_lengths_ns(plan: Plan, run: Recording) -> dict[NodeId, int]:
+    """How long each server of a store with quorums takes to start, by its settings."""
     lengths_ns: dict[NodeId, int] = {}
     for part in plan.parts:
-        if (known := run.known_of.get(part.name)) and known.quorums:
+        known = run.known_of.get(part.name)
+        if known and known.quorums:
             length_ns = sum(part.system.settings.get(wait) or 0 for wait in _WAITS)
             lengths_ns |= dict.fromkeys(run.topology.services[part.name], length_ns)
     return lengths_ns
 
 
 def failed_at_starts(plan: Plan, run: Recording) -> Iterator[tuple[Operation, NodeId, int]]:
-    """The operations to which a starting server replied with an error, with that server and their ns in its start."""
+    """Each operation that failed at a starting server, with that server and how long it overlapped the start."""
     starts: dict[NodeId, list[Span]] = {}
     for server, span in starts_of(plan, run):
         if span.begin_ns < span.end_ns:

@@ -1,13 +1,15 @@
 """What each service lacked at each time of a run, and which of its servers could answer. No client's view enters."""
 
 from collections import defaultdict
-from collections.abc import Callable, Iterator, Sequence, Set
+from collections.abc import Callable, Iterable, Iterator, Sequence, Set
 from functools import cache
+from itertools import pairwise
 from typing import NamedTuple
 
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.groups import InGroup
 from splitbrain.actors.events.members import PlaceChanged
+from splitbrain.actors.message import NodeId
 from splitbrain.actors.settings import settings_from
 from splitbrain.actors.state.consistency import Level, majority
 from splitbrain.experiments.harms.conditions import Condition, Nodes, conditions
@@ -35,7 +37,7 @@ class ServiceState(NamedTuple):
 
 
 class _Ability(NamedTuple):
-    """As in `ServiceState`."""
+    """What a service can do under one condition. The fields are those of `ServiceState`."""
 
     lacks: Set[OutageKind] = frozenset()
     answering: Nodes | None = None
@@ -60,44 +62,72 @@ def states_of(plan: Plan, run: Recording) -> dict[str, list[ServiceState]]:
 def _states(
     plan: Plan, run: Recording, part: ServicePlan, timeline: dict[int, Condition], changes: Sequence[LeaderChange]
 ) -> Iterator[ServiceState]:
-    servers, known = run.topology.services[part.name], run.known_of.get(part.name)
+    """The states of one service. A new one begins with each condition, each change of a role, and a changed ring."""
+    servers = run.topology.services[part.name]
     # A run that records only roles does not show the members and merges of Raft groups.
     is_hidden = InGroup in run.unrecorded and InGroup in system_in_plan(plan, part.system).events
     has_roles = not is_hidden and any(isinstance(change.event, RoleChanged) for change in changes)
     leaders = Leaders(run, part, changes) if has_roles else None
-    ability = _without_leader(plan, run, part)
-    places = of_kinds(run.events, PlaceChanged) if known and known.quorums else ()
-    ring_changes_ns = min((one.time_ns for one in places if one.node in servers), default=run.end_ns)
-    by_time = defaultdict(list)
-    for change in changes if leaders else ():
-        by_time[max(0, change.time_ns)].append(change)
-    moments_ns = sorted(at_ns for at_ns in {*timeline, *by_time, ring_changes_ns} if at_ns < run.end_ns)
+    ability_without_leader = _without_leader(plan, run, part)
+    ring_changed_ns = _first_ring_change_ns(run, part)
+    changes_by_time = defaultdict(list)
+    if leaders:
+        for change in changes:
+            changes_by_time[max(0, change.time_ns)].append(change)
+
+    moments_ns = sorted(at_ns for at_ns in {*timeline, *changes_by_time, ring_changed_ns} if at_ns < run.end_ns)
     condition = Condition()
-    for begin_ns, end_ns in zip(moments_ns, [*moments_ns[1:], run.end_ns], strict=False):
+    for begin_ns, end_ns in pairwise([*moments_ns, run.end_ns]):
         condition = timeline.get(begin_ns, condition)
+        stalled_leaders: Nodes = frozenset()
         if leaders:
-            for change in by_time.get(begin_ns, ()):
+            for change in changes_by_time.get(begin_ns, ()):
                 leaders.take(change)
-            lacks, answering, short_keys = _Ability(*leaders.under(condition))
+            ability = _Ability(*leaders.under(condition))
+            stalled_leaders = leaders.stalled()
+        elif is_hidden:
+            ability = _Ability()
         else:
-            lacks, answering, short_keys = _Ability() if is_hidden else ability(condition, begin_ns < ring_changes_ns)
-        if answering:
-            answering -= condition.starting
-        if (condition.down | condition.starting).issuperset(servers):
-            lacks = {"no_server", *lacks} - {"too_few_replicas"}
-        in_order = tuple(kind for kind in _GRAVEST_FIRST if kind in lacks)
-        span, stalled = Span(begin_ns, end_ns), leaders.stalled() if leaders else frozenset()
-        yield ServiceState(span, condition, in_order, frozenset() if lacks else answering, short_keys, stalled)
+            ability = ability_without_leader(condition, begin_ns < ring_changed_ns)
+        lacks, answering = _lacks_and_answering(ability, condition, servers)
+        yield ServiceState(Span(begin_ns, end_ns), condition, lacks, answering, ability.short_keys, stalled_leaders)
+
+
+def _first_ring_change_ns(run: Recording, part: ServicePlan) -> int:
+    """When a server first changed its place in a store with quorums; the end of the run if none did."""
+    known = run.known_of.get(part.name)
+    if not (known and known.quorums):
+        return run.end_ns
+    servers = run.topology.services[part.name]
+    changes = of_kinds(run.events, PlaceChanged)
+    return min((change.time_ns for change in changes if change.node in servers), default=run.end_ns)
+
+
+def _lacks_and_answering(
+    ability: _Ability, condition: Condition, servers: Iterable[NodeId]
+) -> tuple[tuple[OutageKind, ...], Nodes | None]:
+    """What a service lacks and which servers can answer, given that a server takes no clients while it starts."""
+    lacks = ability.lacks
+    if (condition.down | condition.starting).issuperset(servers):
+        lacks = {"no_server", *lacks} - {"too_few_replicas"}
+    if lacks:
+        return tuple(kind for kind in _GRAVEST_FIRST if kind in lacks), frozenset()
+    if ability.answering is None:
+        return (), None
+    return (), ability.answering - condition.starting
 
 
 def _without_leader(plan: Plan, run: Recording, part: ServicePlan) -> Callable[[Condition, bool], _Ability]:
-    """A function of a condition, and of whether the service still has its first ring."""
-    servers, known = run.topology.services[part.name], run.known_of.get(part.name)
+    """For a service without a leader: its ability, given a condition and whether it still has its first ring."""
+    servers = run.topology.services[part.name]
+    known = run.known_of.get(part.name)
     kind = system_in_plan(plan, part.system)
+    needed = 0  # servers that must reach each other
     if known and known.has_voters:
-        servers, needed = known.deciders, majority(len(known.deciders))
-    else:
-        needed = max((min(one.r, one.w) for one in known.quorums.values()), default=0) if known else 0
+        servers = known.deciders
+        needed = majority(len(servers))
+    elif known:
+        needed = max((min(quorum.r, quorum.w) for quorum in known.quorums.values()), default=0)
 
     @cache
     def ability(condition: Condition, has_first_ring: bool) -> _Ability:

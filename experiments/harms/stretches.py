@@ -13,13 +13,14 @@ import numpy as np
 from numpy.typing import NDArray
 
 CLEAR = 5.0  # the evidence for a difference that was looked for in one place
-EXCESSES = np.array([0.003, 0.01, 0.03, 0.1, 0.3, 0.6, 0.95])[:, None]  # tried shares of the otherwise unharmed
+# The *levels* of harm that are tried: each is a share of the requests that would be unharmed without faults.
+EXCESSES = np.array([0.003, 0.01, 0.03, 0.1, 0.3, 0.6, 0.95])[:, None]
 GAP_NS = 1_000_000_000  # a shorter recovery does not end a stretch of harm that comes in bursts
-GAP_EXCESS = 1 / 8  # of the stretch's
+GAP_EXCESS = 1 / 8  # a gap in a stretch is tested for having only this part of the stretch's excess over the usual
 
 
 class HarmTally(NamedTuple):
-    """Some requests."""
+    """How many of some requests were harmed, and how many could have been."""
 
     harmed: float
     judged: float
@@ -50,11 +51,8 @@ def evidence_of_more(some: HarmTally, others: HarmTally) -> float:
     """The evidence that a larger share of some requests is harmed than of others; 0 if it is not larger."""
     if some.share <= others.share or not others.judged:
         return 0.0
-    return (
-        _likelihood(some)
-        + _likelihood(others)
-        - _likelihood(HarmTally(some.harmed + others.harmed, some.judged + others.judged))
-    )
+    together = HarmTally(some.harmed + others.harmed, some.judged + others.judged)
+    return _likelihood(some) + _likelihood(others) - _likelihood(together)
 
 
 def is_gap_by_chance(tally: HarmTally, unharmed: int) -> bool:
@@ -63,6 +61,7 @@ def is_gap_by_chance(tally: HarmTally, unharmed: int) -> bool:
 
 
 def _likelihood(tally: HarmTally) -> float:
+    """The log-likelihood of a tally, if each request is harmed with the tally's own share."""
     return sum(count * log(count / tally.judged) for count in (tally.harmed, tally.judged - tally.harmed) if count > 0)
 
 
@@ -77,13 +76,16 @@ def stretches(series: MarkedRows, least_evidence: float, least_gap_ns: int = GAP
 
 
 def _stretches(series: MarkedRows, least_evidence: float, least_gap_ns: int) -> Iterator[Stretch]:
+    """Takes the best stretch of the series, and goes on with the rows on both sides. One with a gap is split."""
     edges, totals = _scored_blocks(series)
     parts = [(0, len(series.due_ns))]
     while parts:
         first, stop = parts.pop()
-        if not len(harmed := first + np.flatnonzero(series.harmed[first:stop])):
+        harmed = first + np.flatnonzero(series.harmed[first:stop])
+        if not len(harmed):
             continue
-        blocks = _best(totals, *edges.searchsorted([harmed[0], harmed[-1] + 1]).tolist())
+        first_block, stop_block = edges.searchsorted([harmed[0], harmed[-1] + 1]).tolist()
+        blocks = _best(totals, first_block, stop_block)
         best = Stretch(blocks.evidence, int(edges[blocks.first]), int(edges[blocks.stop]))
         if best.evidence < least_evidence:
             continue
@@ -106,9 +108,13 @@ def _scored_blocks(series: MarkedRows) -> tuple[NDArray[np.intp], NDArray[np.flo
     is_joined = (is_spared[:-1] & is_spared[1:]) | (is_hit[:-1] & is_hit[1:])
     edges = np.flatnonzero(np.r_[True, ~is_joined, True])
     harmed = np.flatnonzero(series.harmed)
-    of_harmed = _totals(np.multiply(series.harmed[harmed], np.log1p(EXCESSES * (1 / series.usual[harmed] - 1))))
-    others = np.r_[0, (series.judged - series.harmed).cumsum()]
-    totals: NDArray[np.float64] = of_harmed[:, harmed.searchsorted(edges)] + others[edges] * np.log1p(-EXCESSES)
+    # A request's score is the logarithm of how much likelier its outcome is at a level of harm than without faults.
+    harmed_scores = np.log1p(EXCESSES * (1 / series.usual[harmed] - 1))
+    unharmed_scores = np.log1p(-EXCESSES)
+    harmed_totals = _totals(np.multiply(series.harmed[harmed], harmed_scores))
+    unharmed_before = np.r_[0, (series.judged - series.harmed).cumsum()]
+    unharmed_totals = unharmed_before[edges] * unharmed_scores
+    totals: NDArray[np.float64] = harmed_totals[:, harmed.searchsorted(edges)] + unharmed_totals
     return edges, totals
 
 
@@ -121,22 +127,24 @@ def _totals(scores: NDArray[np.float64]) -> NDArray[np.float64]:
 
 def _best(totals: NDArray[np.float64], first: int, stop: int) -> Stretch:
     """The shortest stretch with the highest sum at any level."""
-    own = totals[:, first : stop + 1]
-    gains = own - np.minimum.accumulate(own, axis=1)
+    searched = totals[:, first : stop + 1]
+    gains = searched - np.minimum.accumulate(searched, axis=1)  # of the best stretch that ends at each place
     level, end = divmod(int(gains.argmax()), gains.shape[1])
-    return Stretch(float(gains[level, end]), first + end - int(own[level, end::-1].argmin()), first + end)
+    length = int(searched[level, end::-1].argmin())  # back to the nearest lowest total
+    return Stretch(float(gains[level, end]), first + end - length, first + end)
 
 
 def _gap(series: MarkedRows, stretch: Stretch, least_ns: int) -> Stretch | None:
     """The clearest part of a stretch in which far fewer were harmed."""
     due_ns, harmed, judged, usual = MarkedRows._make(column[stretch.first : stretch.stop] for column in series)
-    share, usual_share = HarmTally(harmed.sum(), judged.sum()).share, usual.mean()
+    share = HarmTally(harmed.sum(), judged.sum()).share
+    usual_share = usual.mean()
     if not usual_share < share < 1 or due_ns[-1] - due_ns[0] < least_ns:
         return None
     if not least_ns:
         share = _share_in_bursts(harmed, judged)
-    low = usual_share + GAP_EXCESS * (share - usual_share)
-    scores = harmed * log(low / share) + (judged - harmed) * log((1 - low) / (1 - share))
+    gap_share = usual_share + GAP_EXCESS * (share - usual_share)
+    scores = harmed * log(gap_share / share) + (judged - harmed) * log((1 - gap_share) / (1 - share))
     evidence, first, stop = _best(_totals(scores[None]), 0, len(scores))
     if evidence < CLEAR + log(harmed.sum()) or due_ns[stop - 1] - due_ns[first] < least_ns:
         return None
@@ -145,7 +153,9 @@ def _gap(series: MarkedRows, stretch: Stretch, least_ns: int) -> Stretch | None:
 
 def _share_in_bursts(harmed: NDArray[np.int64], judged: NDArray[np.int64]) -> float:
     """The share right after a harmed row, if that is clearly higher. Several gaps would hide each other in the mean."""
-    follows = np.r_[False, harmed[:-1] > 0]
-    inside, outside = (HarmTally(harmed[rows].sum(), judged[rows].sum()) for rows in (follows, ~follows))
-    is_bursty = inside.share < 1 and evidence_of_more(inside, outside) >= CLEAR
-    return (inside if is_bursty else HarmTally(harmed.sum(), judged.sum())).share
+    follows_harm = np.r_[False, harmed[:-1] > 0]
+    after_harm = HarmTally(harmed[follows_harm].sum(), judged[follows_harm].sum())
+    elsewhere = HarmTally(harmed[~follows_harm].sum(), judged[~follows_harm].sum())
+    if after_harm.share < 1 and evidence_of_more(after_harm, elsewhere) >= CLEAR:
+        return after_harm.share
+    return HarmTally(harmed.sum(), judged.sum()).share

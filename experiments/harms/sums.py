@@ -25,31 +25,40 @@ SLOTS: tuple[Slot, ...] = ("failed", "refused", "stale", "slow")
 
 
 def sums_of(measure: HarmMeasure, fragments: Sequence[Fragment]) -> Iterator[Harm]:
-    """The sums of a cell. A kind has none if a single fragment says it all. Each pause is one of its own."""
-    run = measure.run
+    """The sums of a cell. Each pause, a time without answers that spans several fragments, is a sum of its own."""
     yield from (measure.harm(fragment) for fragment in fragments if fragment.is_pause)
     for slot in SLOTS:
-        parts = [fragment for fragment in fragments if _belongs(run.facts, fragment, slot)]
-        is_of_throughput = slot == "slow" and any(run.facts.is_closed(part.users) for part in parts)
-        if len(parts) < 2 and not is_of_throughput:
-            continue
-        for users in _by_length(run.facts, parts):
-            theirs = [part for part in parts if part.users & users]
-            if slot == "slow" and run.facts.is_closed(users) and (lost := _lost_throughput(measure, users, theirs)):
-                yield measure.harm(lost)
-            elif counted := [part for part in theirs if _is_counted(part, slot)]:
-                summed = _summed(run, slot, users, counted)
-                if len(summed.harmed):
-                    yield measure.harm(summed)
+        slot_fragments = [fragment for fragment in fragments if _belongs(measure.run.facts, fragment, slot)]
+        yield from _sums_of_slot(measure, slot, slot_fragments)
+
+
+def _sums_of_slot(measure: HarmMeasure, slot: Slot, fragments: Sequence[Fragment]) -> Iterator[Harm]:
+    """The sums of one kind. There are none if a single fragment says it all."""
+    facts = measure.run.facts
+    is_of_throughput = slot == "slow" and any(facts.is_closed(fragment.users) for fragment in fragments)
+    if len(fragments) < 2 and not is_of_throughput:
+        return
+    for users in _by_length(facts, fragments):
+        their_fragments = [fragment for fragment in fragments if fragment.users & users]
+        if slot == "slow" and facts.is_closed(users):
+            lost_throughput = _lost_throughput(measure, users, their_fragments)
+            if lost_throughput:
+                yield measure.harm(lost_throughput)
+                continue
+        counted = [fragment for fragment in their_fragments if _is_counted(fragment, slot)]
+        if counted:
+            summed = _summed(measure.run, slot, users, counted)
+            if len(summed.harmed):
+                yield measure.harm(summed)
 
 
 def _is_counted(fragment: Fragment, slot: Slot) -> bool:
-    """Requests that waited out a total outage get no phrase of their own."""
+    """Whether a fragment's requests count in a slot's sum. Those that waited out a total outage don't."""
     return fragment.slot == slot and not fragment.is_pause and not (slot == "slow" and fragment.is_total)
 
 
 def _belongs(facts: Facts, fragment: Fragment, slot: Slot) -> bool:
-    """A closed loop loses its throughput once, whether requests fail, are refused or are slow."""
+    """Whether a slot's sum covers a fragment. A closed loop's `slow` sum covers all that cost it throughput."""
     if slot == "slow" and facts.is_closed(fragment.users):
         return fragment.slot != "stale"
     return _is_counted(fragment, slot)
@@ -61,9 +70,10 @@ def _by_length(facts: Facts, fragments: Sequence[Fragment]) -> list[UserSet]:
     lengths_ns = {group: length_ns(_time_of(group, fragments)) for group in sorted(everyone)}
     longest = max(lengths_ns, key=lengths_ns.__getitem__)
     peers = [group for group in range(len(facts.users)) if _sender(facts, group) == _sender(facts, longest)]
-    long = [facts.users[group] for group in peers if lengths_ns.get(group, 0) >= AS_LONG * lengths_ns[longest]]
+    least_ns = AS_LONG * lengths_ns[longest]
+    harmed_long = [facts.users[group] for group in peers if lengths_ns.get(group, 0) >= least_ns]
     # Whole regions, workloads and functions have short names, which a patchwork of groups lacks.
-    regions, workloads, functions = map(set, zip(*long, strict=True))
+    regions, workloads, functions = map(set, zip(*harmed_long, strict=True))
     nameable = set(product(regions, workloads, functions))
     main = frozenset(group for group in peers if facts.users[group] in nameable)
     return [users for users in (main, everyone - main) if users]
@@ -75,29 +85,38 @@ def _time_of(group: int, fragments: Sequence[Fragment]) -> list[Span]:
 
 
 def _sender(facts: Facts, group: int) -> tuple[str, bool]:
-    """Open loops can share a phrase. A closed loop has its own throughput, and no client sends deliveries."""
+    """A key that is equal for groups that can share a clause.
+
+    All open loops can. A closed loop has its own throughput, and deliveries are apart since no client sends them.
+    """
     _, workload, function = facts.users[group]
-    return workload if facts.is_closed(frozenset([group])) else "", function == DELIVERY
+    closed_loop = workload if facts.is_closed(frozenset([group])) else ""
+    return closed_loop, function == DELIVERY
 
 
 def _lost_throughput(measure: HarmMeasure, users: UserSet, fragments: Sequence[Fragment]) -> Fragment | None:
     """The times at which a closed loop had less throughput; None if there are none beside its total outages."""
     summed = _summed(measure.run, "slow", users, fragments)
     low = measure.shortfalls.within(users, summed.spans)
-    outages = (_time_of(group, [part for part in fragments if part.is_total]) for group in users)
-    if length_ns(low) < LEAST_NS or min(map(length_ns, outages)) >= WITHIN_OUTAGES * length_ns(low):
+    if length_ns(low) < LEAST_NS:
+        return None
+    outages = [fragment for fragment in fragments if fragment.is_total]
+    least_unanswered_ns = min(length_ns(_time_of(group, outages)) for group in users)
+    if least_unanswered_ns >= WITHIN_OUTAGES * length_ns(low):
         return None
     return summed._replace(spans=tuple(low))
 
 
 def _summed(run: Evidence, slot: Slot, users: UserSet, fragments: Sequence[Fragment]) -> Fragment:
+    """One fragment with the spans of several, and with those of their requests that are of these users."""
     classes = classify(run)
     counts = classes.slow + classes.fine if slot == "slow" else getattr(classes, slot)
     is_harmed = np.zeros(len(counts), bool)
     for fragment in fragments:
-        is_harmed[fragment.harmed] |= _is_counted(fragment, slot)
+        if _is_counted(fragment, slot):
+            is_harmed[fragment.harmed] = True
     is_harmed &= np.isin(run.rows.users, list(users))
-    marked = Marked(counts * is_harmed, run.rows.sizes)
+    marked = Marked(np.where(is_harmed, counts, 0), run.rows.sizes)
     first = min(fragments, key=lambda fragment: fragment.felt_ns)
     return first._replace(
         criterion=Criterion(slot, lambda _: marked),

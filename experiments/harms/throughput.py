@@ -10,42 +10,45 @@ from splitbrain.experiments.recording.span import Span
 
 
 class Throughput:
-    """Of one run. A refusal does not count as an answer here."""
+    """Measures the throughput of some users in one run. A refusal does not count as an answer here."""
 
     def __init__(self, evidence: Evidence) -> None:
-        self._rows, self._step_ns = evidence.rows, evidence.facts.step_ns
+        self._rows = evidence.rows
+        self._step_ns = evidence.facts.step_ns
         self._served = evidence.rows.answered - evidence.refusals()
         self._all_ended_ns = np.maximum.accumulate(evidence.rows.ended_ns)  # for each row, with those before it
         self._overall_ops_s: dict[UserSet, float | None] = {}
 
     def overall_ops_s(self, users: UserSet) -> float | None:
-        """From when their first request was due until the last ended; None without an answer."""
+        """The throughput from their first request until their last one ended; None without an answer."""
         if users not in self._overall_ops_s:
-            rows, own = self._rows, self._rows.of(users)
+            rows = self._rows
+            sent = rows.of(users)
             self._overall_ops_s[users] = None
-            if rows.answered[own].any():
-                length_ns = max(1, rows.ended_ns[own].max() + self._step_ns - rows.due_ns[own[0]])
-                self._overall_ops_s[users] = float(self._served[own].sum() * 1e9 / length_ns)
+            if rows.answered[sent].any():
+                length_ns = max(1, rows.ended_ns[sent].max() + self._step_ns - rows.due_ns[sent[0]])
+                self._overall_ops_s[users] = float(self._served[sent].sum() * 1e9 / length_ns)
         return self._overall_ops_s[users]
 
     def ops_s(self, users: UserSet, spans: Sequence[Span]) -> float:
-        """Of the answers that came in some spans."""
+        """The throughput within some spans."""
         answers = 0
         for span in spans:
-            own = self._open_in(users, span)
-            ended_ns = self._rows.ended_ns[own]
-            answers += int(self._served[own][(span.begin_ns <= ended_ns) & (ended_ns < span.end_ns)].sum())
+            open_rows = self._open_in(users, span)
+            ended_ns = self._rows.ended_ns[open_rows]
+            ended_in_span = (span.begin_ns <= ended_ns) & (ended_ns < span.end_ns)
+            answers += int(self._served[open_rows][ended_in_span].sum())
         return answers * 1e9 / max(1, sum(end_ns - begin_ns for begin_ns, end_ns in spans))
 
     def share_of_time(self, users: UserSet, spans: Sequence[Span], counts: Column) -> float:
         """The share of the users' time in some spans in which they waited for so many of each row's requests."""
-        some_ns = all_ns = 0.0
+        counted_ns = all_ns = 0.0
         for span in spans:
-            own = self._open_in(users, span)
-            waited_ns = _waited_ns(self._rows.where(own), span)
-            some_ns += float(waited_ns @ counts[own])
-            all_ns += float(waited_ns @ self._rows.sizes[own])
-        return some_ns / max(1.0, all_ns)
+            open_rows = self._open_in(users, span)
+            waited_ns = _waited_ns(self._rows.where(open_rows), span)
+            counted_ns += float(waited_ns @ counts[open_rows])
+            all_ns += float(waited_ns @ self._rows.sizes[open_rows])
+        return counted_ns / max(1.0, all_ns)
 
     def _open_in(self, users: UserSet, span: Span) -> Indexes:
         """The rows that were open at some time in a span, and a few more."""

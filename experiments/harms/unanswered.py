@@ -13,7 +13,7 @@ class Unanswered(NamedTuple):
     """A cell's phrase `no answers`."""
 
     harm: Harm
-    shown: Shown  # which has it
+    shown: Shown  # the topic of that phrase
 
     @property
     def length_ms(self) -> float:
@@ -33,5 +33,8 @@ def longest_outage(result: Result) -> Unanswered | None:
 
 def longest_outage_of_run(run: Run) -> Unanswered | None:
     """The time without answers under all steps of a single run, or that before them if it is longer."""
-    outages = filter(None, map(longest_outage, periods_of([run])))
+    outages = []
+    for period in periods_of([run]):
+        if outage := longest_outage(period):
+            outages.append(outage)
     return max(outages, key=lambda outage: outage.length_ms, default=None)

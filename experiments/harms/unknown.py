@@ -5,12 +5,13 @@ from typing import NamedTuple
 
 from splitbrain.experiments.harms.baseline import Baseline
 from splitbrain.experiments.harms.evidence import SLACK_NS, Evidence, Facts, UserSet
-from splitbrain.experiments.harms.spans import length_ns, union
+from splitbrain.experiments.harms.spans import clipped, length_ns, union
 from splitbrain.experiments.recording.span import Span
 from splitbrain.experiments.store.harms import DELIVERY, Harm
 
 LEAST_NS = 500_000_000  # a shorter outage or fault may well harm nobody
-LEAST_IN_OUTAGE, LEAST_IN_FAULTS = 3, 5  # requests
+LEAST_IN_OUTAGE = 3  # the requests that show users to be unharmed during an outage of the cluster
+LEAST_IN_FAULTS = 5  # and during the faults
 MOST_DISTURBED = 0.75  # of a run; otherwise its lower quartile shows the usual wait
 
 
@@ -23,38 +24,48 @@ class _Time(NamedTuple):
 
 
 def unknown_harms(run: Evidence, baseline: Baseline, harms: Sequence[Harm]) -> Iterator[Harm]:
-    """One for each unharmed workload that sent too little in an outage, during the faults, or without them."""
+    """An unknown harm for each unharmed workload that sent too little in an outage, under faults, or without."""
     facts = run.facts
-    times = [one for one in _times(facts) if length_ns(one.spans) >= LEAST_NS]
-    harmed = {group.workload for harm in harms if harm.kind != "stale" for group in harm.users}
+    times = [time for time in _times(facts) if length_ns(time.spans) >= LEAST_NS]
+    harmed_workloads: set[str] = set()
+    for harm in harms:
+        if harm.kind != "stale":
+            harmed_workloads.update(group.workload for group in harm.users)
     for users in facts.workloads():
         _, workload, function = facts.users[min(users)]
-        if workload in harmed or function == DELIVERY:
+        if workload in harmed_workloads or function == DELIVERY:
             continue
-        asked = [time for time in times if not _leaves_to_others(facts, workload, time)]
-        if time := next((one for one in asked if _is_unknown(run, baseline, users, one)), None):
-            yield Harm(
-                kind="failed",
-                users=facts.groups(users),
-                share=None,
-                length_ms=length_ns(time.spans) / 1e6,
-                spans_ms=tuple((begin_ns / 1e6, end_ns / 1e6) for begin_ns, end_ns in time.spans),
-                cause=None,
-                fault=time.fault,
-                row=facts.turns.at(time.spans[0].begin_ns + SLACK_NS).row,
-                is_unknown=True,
-            )
+        for time in times:
+            if not _leaves_to_others(facts, workload, time) and _is_unknown(run, baseline, users, time):
+                yield _unknown_harm(facts, users, time)
+                break
+
+
+def _unknown_harm(facts: Facts, users: UserSet, time: _Time) -> Harm:
+    return Harm(
+        kind="failed",
+        users=facts.groups(users),
+        share=None,
+        length_ms=length_ns(time.spans) / 1e6,
+        spans_ms=tuple((begin_ns / 1e6, end_ns / 1e6) for begin_ns, end_ns in time.spans),
+        cause=None,
+        fault=time.fault,
+        row=facts.turns.at(time.spans[0].begin_ns + SLACK_NS).row,
+        is_unknown=True,
+    )
 
 
 def _times(facts: Facts) -> Iterator[_Time]:
+    """Each outage of the cluster, and then the time of all faults together, within the measured time."""
+
     def measured(spans: Sequence[Span]) -> list[Span]:
-        return union(Span(max(one[0], facts.span[0]), min(one[1], facts.span[1])) for one in spans)
+        return union(clipped(span, facts.span) for span in spans)
 
     for outage in facts.outages:
         spans = [Span(round(begin_ms * 1e6), round(end_ms * 1e6)) for begin_ms, end_ms in outage.spans_ms]
         yield _Time(outage.fault, measured(spans), LEAST_IN_OUTAGE)
-    if lasting := [one for one in facts.faults if facts.span.cut(*one.span)]:
-        yield _Time(lasting[0].step, measured([one.span for one in lasting]), LEAST_IN_FAULTS)
+    if lasting := [fault for fault in facts.faults if facts.span.cut(*fault.span)]:
+        yield _Time(lasting[0].step, measured([fault.span for fault in lasting]), LEAST_IN_FAULTS)
 
 
 def _leaves_to_others(facts: Facts, workload: str, time: _Time) -> bool:
@@ -68,6 +79,7 @@ def _leaves_to_others(facts: Facts, workload: str, time: _Time) -> bool:
 
 
 def _is_unknown(run: Evidence, baseline: Baseline, users: UserSet, time: _Time) -> bool:
+    """Whether some users sent too little in a time, or sent nothing without faults to compare it with."""
     usual = baseline.usual.rows
     if not len(usual.of(users)) and length_ns(time.spans) > MOST_DISTURBED * length_ns([run.facts.span]):
         return True

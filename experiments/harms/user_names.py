@@ -7,7 +7,8 @@ from splitbrain.experiments.store.harms import DELIVERY
 from splitbrain.experiments.store.timeline import UserGroup
 
 LONGEST_LIST = 26  # characters
-PLAIN_FUNCTIONS = {"read", "write", "get", "put", "delete", "add", "append", "transfer", "send"}  # nouns too
+# These names are nouns too, and so have a plural.
+PLAIN_FUNCTIONS = {"read", "write", "get", "put", "delete", "add", "append", "transfer", "send"}
 
 
 def requests_text(function: str, noun: str = "") -> str:
@@ -24,30 +25,40 @@ def singular(requests: str) -> str:
 
 
 def users_text(some: Collection[UserGroup], everyone: Collection[UserGroup]) -> str:
-    """`eu-west-1`, `writes`, `writes in eu, us`; empty for everyone."""
-    regions: dict[str, list[str]] = {}
+    """Names some users of a workload: `eu-west-1`, `writes`, `writes in eu, us`; empty for everyone."""
+    regions_by_requests: dict[str, list[str]] = {}
     for region in sorted({group.region for group in some}):
-        own, every = ({one.function for one in groups if one.region == region} for groups in (some, everyone))
-        regions.setdefault("" if own == every else "/".join(map(requests_text, sorted(own))), []).append(region)
+        functions = {group.function for group in some if group.region == region}
+        all_functions = {group.function for group in everyone if group.region == region}
+        requests = "" if functions == all_functions else "/".join(map(requests_text, sorted(functions)))
+        regions_by_requests.setdefault(requests, []).append(region)
+
     all_regions = {group.region for group in everyone}
-    parts = ((functions, _regions_text(names, all_regions)) for functions, names in sorted(regions.items()))
-    return "; ".join(" in ".join(filter(None, part)) for part in parts)
+    texts = []
+    for requests, regions in sorted(regions_by_requests.items()):
+        where = _regions_text(regions, all_regions)
+        if requests and where:
+            texts.append(f"{requests} in {where}")
+        else:
+            texts.append(requests or where)
+    return "; ".join(texts)
 
 
 def _regions_text(some: list[str], every: set[str]) -> str:
+    """`eu, us`, `all but ap`, or `eu-west-1 and 4 more` if both are too long; empty for all regions."""
     rest = sorted(every.difference(some))
     if not rest:
         return ""
     if len(some) == 1:
         return some[0]
-    named, others = (short_regions(part, every) for part in (some, rest))
-    text = min(named, f"all but {others}", key=len)
+    text = min(short_regions(some, every), f"all but {short_regions(rest, every)}", key=len)
     return text if len(text) <= LONGEST_LIST else f"{some[0]} and {len(some) - 1} more"
 
 
 def short_regions(places: Collection[str], every: set[str]) -> str:
     """`eu, us`. All the zones of a region go by its name."""
-    regions, partly_named = set(map(without_zone, every)), set(map(without_zone, every.difference(places)))
+    regions = {without_zone(place) for place in every}
+    partly_named = {without_zone(place) for place in every.difference(places)}
     names = []
     for place in sorted(places):
         region = without_zone(place)
@@ -61,5 +72,9 @@ def short_region(region: str, regions: Collection[str]) -> str:
     are_zones_of_one = len(set(map(without_zone, regions))) == 1
     if are_zones_of_one and without_zone(region) != region and len(words[-1]) > 1:
         return words[-1]
-    starts = ("-".join(words[:length]) for length in range(1, len(words)))
-    return next((start for start in starts if sum(other.startswith(start) for other in set(regions)) == 1), region)
+    for length in range(1, len(words)):
+        start = "-".join(words[:length])
+        regions_with_start = {other for other in regions if other.startswith(start)}
+        if len(regions_with_start) == 1:
+            return start
+    return region
