@@ -1,12 +1,17 @@
-"""Chooses the columns of the table of designs, and marks the best value in each."""
+"""Chooses the columns of the table of designs, and marks the best value in each.
+
+A row is one design. It has a *case* for each failure that it ran under (`design_rows.py`), and shows the value of its
+worst case. A *calm* case has no fault. Clients in a *closed loop* wait for each answer before they send again; those
+in an *open loop* send at a fixed rate.
+"""
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import partial
 from statistics import median
 from typing import Literal, NamedTuple
 
-from splitbrain.experiments.compare import design_values as read
-from splitbrain.experiments.compare.anomalies import anomalies_in, anomaly_of_metric
+from splitbrain.experiments.compare import design_values
+from splitbrain.experiments.compare.anomalies import Stated, anomalies_in, anomaly_of_metric
 from splitbrain.experiments.compare.design_rows import Case, DesignRow, lacks_cells
 from splitbrain.experiments.compare.design_values import Value
 from splitbrain.experiments.compare.shown_metrics import judged_metrics
@@ -20,13 +25,14 @@ from splitbrain.experiments.overview.margins import with_margin
 from splitbrain.experiments.overview.readings import ANSWERED, LOST, OUTAGE, P50, P99, STALE, THROUGHPUT
 from splitbrain.experiments.overview.user_rows import refused_share
 from splitbrain.experiments.plan.actors import workloads_of
-from splitbrain.experiments.store import Summary
+from splitbrain.experiments.store import StoredRun, Summary
 
-NO_ANSWERS, SLOW = "no_answers_ms", "slow_share"
+NO_ANSWERS = "no_answers_ms"
+SLOW = "slow_share"
 SHORT_TITLES = {ANSWERED: "available", P50: "p50", P99: "p99"}
 OF_CALM_RUN = (P50, THROUGHPUT)  # under scenarios, they say what a design costs when nothing fails
 FEWER_SHARE = 0.01  # of all requests; a side that answers so many fewer has a p99 without its slowest ones
-APART = 1.1  # the factor from which two throughputs or latencies differ
+CLEAR_FACTOR = 1.1  # two throughputs or latencies clearly differ if one is more than this many times the other
 
 
 class DesignColumn(NamedTuple):
@@ -36,7 +42,7 @@ class DesignColumn(NamedTuple):
     title: str
     values: tuple[Value, ...]
     better: Literal["higher", "lower", ""] = ""
-    metric: str = ""  # whose unit its numbers have; empty if they can't be drawn
+    metric: str = ""  # the metric whose unit its numbers have; empty if they can't be drawn in a chart
     has_excluded: bool = False  # a side has a lower latency than the best, but answers fewer requests
     is_calm: bool = False  # under scenarios: whether it has the values of the runs without a fault
 
@@ -46,82 +52,117 @@ class DesignColumn(NamedTuple):
 
     @property
     def differs(self) -> bool:
+        """Whether the rows that have a value don't all show the same text."""
         return len({value.whole_text for value in self.values if value.text}) > 1
 
 
 def columns_of(rows: Sequence[DesignRow], requested: Sequence[str]) -> list[DesignColumn]:
-    """The columns with a value, for the metrics that the user `requested` or else the usual ones.
+    """The columns for the metrics that the user `requested`, or else the usual ones that have a value.
 
     Checks count in every verdict, so one that fails always has a column.
     """
-    columns = [_metric_column(name, rows) for name in requested] or list(_usual_columns(rows))
-    columns = [_with_best(column, rows) for column in columns]
+    requested_columns = [_metric_column(name, rows) for name in requested]
+    columns = [_with_best(column, rows) for column in requested_columns or _usual_columns(rows)]
     if len({row.seeds for row in rows}) > 1:
-        columns.insert(0, DesignColumn("seeds", "seeds", tuple(Value(f"{row.seeds:,}", row.seeds) for row in rows)))
+        seed_counts = tuple(Value(f"{row.seeds:,}", row.seeds) for row in rows)
+        columns.insert(0, DesignColumn("seeds", "seeds", seed_counts))
     columns += _verdict_columns(rows)
-    return [column for column in columns if column.name in requested or any(value.text for value in column.values)]
+    return [column for column in columns if column.name in requested or _has_text(column.values)]
+
+
+def _has_text(values: Sequence[Value]) -> bool:
+    return any(value.text for value in values)
 
 
 def passed_checks(rows: Sequence[DesignRow]) -> list[str]:
-    """The checks that every run passes."""
-    runs = _summaries(rows)
-    return [name for name in runs[0].verdicts if all(_is_valid(run, name) for run in runs)]
+    """The names of the checks that every run passes."""
+    summaries = _summaries_in(rows)
+    return [check for check in summaries[0].verdicts if _passes_in_all(check, summaries)]
 
 
-def _is_valid(run: Summary, check: str) -> bool:
-    return check in run.verdicts and run.verdicts[check].valid is True
+def _passes_in_all(check: str, summaries: Sequence[Summary]) -> bool:
+    return all(check in summary.verdicts and summary.verdicts[check].valid is True for summary in summaries)
 
 
-def _summaries(rows: Sequence[DesignRow]) -> list[Summary]:
-    return [run.summary for row in rows for run in row.runs if run.summary]
+def _runs_in(rows: Sequence[DesignRow]) -> list[StoredRun]:
+    return [run for row in rows for run in row.runs]
 
 
-def _usual_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
-    named = {name: _metric_column(name, rows) for name in judged_metrics([run for row in rows for run in row.runs])}
-    yield from named.values()
-    others = [_metric_column(ANSWERED, rows)]
-    refused = _column("refused_share", "refused", rows, read.refused_value, metric=ANSWERED)
-    if any(value.number for value in refused.values):
-        others.append(refused)
-    others.append(_column(NO_ANSWERS, "no answers", rows, read.outage_value, metric=OUTAGE))
-    others += (_metric_column(P50, rows), _metric_column(P99, rows))
+def _summaries_in(rows: Sequence[DesignRow]) -> list[Summary]:
+    return [run.summary for run in _runs_in(rows) if run.summary]
+
+
+def _usual_columns(rows: Sequence[DesignRow]) -> list[DesignColumn]:
+    """The metrics that the experiment's file names, then what the users got, then the anomalies. None comes twice."""
+    named_metrics = judged_metrics(_runs_in(rows))
+    named_columns = [_metric_column(name, rows) for name in named_metrics]
+    columns = list(named_columns)
+    columns += [column for column in _service_columns(rows) if column.name not in named_metrics]
+    # A metric and a loss may count the same anomaly under different names, so their numbers are compared.
+    shown_counts = [column.numbers for column in named_columns if anomaly_of_metric(column.name)]
+    columns += [column for column in _anomaly_columns(rows) if column.numbers not in shown_counts]
+    return columns
+
+
+def _service_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
+    """What the users got: availability, outages and latency, and further columns where they tell something."""
+    yield _metric_column(ANSWERED, rows)
+    refused = _worst_case_column("refused_share", "refused", rows, design_values.refused_value, metric=ANSWERED)
+    if any(refused.numbers):
+        yield refused
+    yield _worst_case_column(NO_ANSWERS, "no answers", rows, design_values.outage_value, metric=OUTAGE)
+    yield _metric_column(P50, rows)
+    yield _metric_column(P99, rows)
     if _throughputs_differ(rows):
-        others.append(_metric_column(THROUGHPUT, rows))
+        yield _metric_column(THROUGHPUT, rows)
     if lacks_cells(rows):
-        others += _slowness_columns(rows)
-    if (stale := _metric_column(STALE, rows)).differs:
-        others.append(stale)
-    yield from (column for column in others if column.name not in named)
-    named_anomalies = [column.numbers for name, column in named.items() if anomaly_of_metric(name)]
-    yield from (column for column in _anomaly_columns(rows) if column.numbers not in named_anomalies)
+        yield from _slowness_columns(rows)
+    stale = _metric_column(STALE, rows)
+    if stale.differs:
+        yield stale
 
 
 def _slowness_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
-    """What the cells would say of slowness under faults. A whole run's percentiles can hide it."""
-    slow = _column(SLOW, "slow", rows, read.slow_value, metric=ANSWERED)
+    """Slowness under faults, for views that omit the table of harms. A whole run's percentiles can hide it."""
+    slow = _worst_case_column(SLOW, "slow", rows, design_values.slow_value, metric=ANSWERED)
     if any(slow.numbers):
         yield slow
-    harms = (harm for run in _summaries(rows) if run.impact for harm in run.impact.harms)
-    if any(harm.throughput_ops_s is not None for harm in harms):
-        value_of = read.lowest_rate_value
-        yield _column("lowest_ops_s", "lowest throughput", rows, value_of, better="higher", metric=THROUGHPUT)
+    if any(_has_harmed_throughput(summary) for summary in _summaries_in(rows)):
+        value_of = design_values.lowest_rate_value
+        yield _worst_case_column(
+            "lowest_ops_s", "lowest throughput", rows, value_of, better="higher", metric=THROUGHPUT
+        )
+
+
+def _has_harmed_throughput(summary: Summary) -> bool:
+    if not summary.impact:
+        return False
+    return any(harm.throughput_ops_s is not None for harm in summary.impact.harms)
 
 
 def _metric_column(name: str, rows: Sequence[DesignRow]) -> DesignColumn:
-    """Under scenarios it has the calm run's value, unless it measures a harm."""
-    plans = [run.plan for row in rows for run in row.runs]
+    """A metric in each row's worst case; or in its calm case, if it measures a design's cost and not a harm."""
+    plans = [run.plan for run in _runs_in(rows)]
     title = SHORT_TITLES.get(name) or with_margin(title_of(name), name, plans)
-    better, value_of = metric_definition(name).better, partial(read.metric_value, name)
+    better = metric_definition(name).better
+    value_of = partial(design_values.metric_value, name)
+    # A metric that is better in neither direction has no worst case.
     if not better or MetricName.parse(name).metric in OF_CALM_RUN:
-        calm = [[case for case in row.cases if case.is_calm] for row in rows]
-        if all(calm) and any(row.has_failures for row in rows):
-            values = tuple(value_of(cases[0]) for cases in calm)
-            if any(value.text for value in values):
-                return DesignColumn(name, f"{title} without a fault", values, better, name, is_calm=True)
-    return _column(name, title, rows, value_of, better=better, metric=name)
+        calm_values = _calm_values(rows, value_of)
+        if _has_text(calm_values):
+            return DesignColumn(name, f"{title} without a fault", calm_values, better, metric=name, is_calm=True)
+    return _worst_case_column(name, title, rows, value_of, better=better, metric=name)
 
 
-def _column(
+def _calm_values(rows: Sequence[DesignRow], value_of: Callable[[Case], Value]) -> tuple[Value, ...]:
+    """The value of each row's calm case; empty if a row has none, or if no row ran under several scenarios."""
+    cases = [_calm_or_first_case(row) for row in rows]
+    if all(case.is_calm for case in cases) and any(row.has_failures for row in rows):
+        return tuple(value_of(case) for case in cases)
+    return ()
+
+
+def _worst_case_column(
     name: str,
     title: str,
     rows: Sequence[DesignRow],
@@ -130,136 +171,217 @@ def _column(
     better: Literal["higher", "lower", ""] = "lower",
     metric: str = "",
 ) -> DesignColumn:
-    return DesignColumn(name, title, tuple(_worst(row, value_of, better) for row in rows), better, metric)
+    values = tuple(_worst_value(row, value_of, better) for row in rows)
+    return DesignColumn(name, title, values, better, metric)
 
 
-def _worst(row: DesignRow, value_of: Callable[[Case], Value], better: str) -> Value:
+def _worst_value(row: DesignRow, value_of: Callable[[Case], Value], better: str) -> Value:
     """The value of a row's worst case, with the name of its failure unless all cases are alike.
 
-    A loss or a failed check also names the one other failure under which it occurs, or counts several.
+    A loss or a failed check also tells where else it occurs: `3 (machine down; also 2 others)`.
     """
-    values = [(value, case) for case in row.cases if (value := value_of(case)).text]
-    if not values:
+    measured: list[tuple[Value, Case]] = []
+    for case in row.cases:
+        value = value_of(case)
+        if value.text:
+            measured.append((value, case))
+    if not measured:
         return Value()
 
-    def gravity(pair: tuple[Value, Case]) -> tuple[float, ...]:
-        """Among equal numbers, an unknown result is worse, then a rare one; and no failure is blamed for the usual."""
-        value, case = pair
-        number = -(value.number or 0) if better == "higher" else value.number or 0
-        return value.is_bad, number, value.number is None, bool(value.note), case.is_calm
-
-    worst, case = max(values, key=gravity)
-    if len({value.whole_text for value, _ in values}) == 1 and len(values) == len(row.cases):
+    worst, worst_case = max(measured, key=lambda value_and_case: _badness(*value_and_case, better))
+    distinct_texts = {value.whole_text for value, _ in measured}
+    if len(distinct_texts) == 1 and len(measured) == len(row.cases):
         return worst
-    others = [other.failure for value, other in values if value.is_bad and other is not case]
-    if not others:
-        return worst.noted(case.failure)
-    also = others[0] if len(others) == 1 else f"{len(others)} others"
-    return worst.noted(f"{case.failure}; also {also}")
+    also_bad = [case.failure for value, case in measured if value.is_bad and case is not worst_case]
+    if not also_bad:
+        return worst.noted(worst_case.failure)
+    others = also_bad[0] if len(also_bad) == 1 else f"{len(also_bad)} others"
+    return worst.noted(f"{worst_case.failure}; also {others}")
+
+
+def _badness(value: Value, case: Case, better: str) -> tuple[float, ...]:
+    """A key that sorts the worst case last.
+
+    Among equal numbers, an unknown result is the worse one, and then one with a note such as `2 of 5 runs`. The calm
+    case wins a tie, so that no failure is blamed for what also happens without one.
+    """
+    number = value.number or 0
+    if better == "higher":
+        number = -number
+    is_unknown = value.number is None
+    return value.is_bad, number, is_unknown, bool(value.note), case.is_calm
 
 
 def _throughputs_differ(rows: Sequence[DesignRow]) -> bool:
-    """In open loops with the same load, the throughput only repeats the availability, with the noise of arrivals."""
-    plans = [row.runs[0].plan for row in rows]
-    loads = {
-        repr([(part.settings.get("rate"), part.settings.get("phases")) for part in plan.workloads]) for plan in plans
-    }
-    if len(loads) == 1 and not any(is_closed_loop(row.runs[0]) for row in rows):
-        return False
-    numbers = (read.metric_value(THROUGHPUT, _plainest_case(row)).number for row in rows)
-    rates = [number for number in numbers if number is not None]
-    return bool(rates) and max(rates) > APART * min(rates)
+    """Whether the rows' throughputs differ enough to deserve a column."""
+    first_runs = [row.runs[0] for row in rows]
+    has_one_load = len({_load_of(run) for run in first_runs}) == 1
+    if has_one_load and not any(is_closed_loop(run) for run in first_runs):
+        return False  # the throughput would only repeat the availability, with the noise of arrivals
+    values = [design_values.metric_value(THROUGHPUT, _calm_or_first_case(row)) for row in rows]
+    rates_ops_s = [value.number for value in values if value.number is not None]
+    return bool(rates_ops_s) and max(rates_ops_s) > CLEAR_FACTOR * min(rates_ops_s)
 
 
-def _plainest_case(row: DesignRow) -> Case:
-    return max(row.cases, key=lambda case: case.is_calm)
+def _load_of(run: StoredRun) -> str:
+    """The rates that a run's workloads ask for, as a text that a set can hold."""
+    return repr([(workload.settings.get("rate"), workload.settings.get("phases")) for workload in run.plan.workloads])
+
+
+def _calm_or_first_case(row: DesignRow) -> Case:
+    for case in row.cases:
+        if case.is_calm:
+            return case
+    return row.cases[0]
 
 
 def _anomaly_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
-    for loss in dict.fromkeys(loss for row in rows for case in row.cases for loss in read.losses_in(case)):
+    """A column for each kind of loss or doubling, such as `writes lost`, and then for each other anomaly."""
+    losses: list[Stated] = []
+    for row in rows:
+        for case in row.cases:
+            losses += design_values.losses_in(case).keys()
+    for loss in dict.fromkeys(losses):
         title = f"{loss.item}s {loss.fate}"
-        yield _column(title, title, rows, partial(read.loss_value, loss), metric=LOST)
-    for anomaly in anomalies_in(run for row in rows for run in row.runs):
+        yield _worst_case_column(title, title, rows, partial(design_values.loss_value, loss), metric=LOST)
+    for anomaly in anomalies_in(_runs_in(rows)):
         if not anomaly.stated:
             yield _metric_column(anomaly.name, rows)
 
 
 def _verdict_columns(rows: Sequence[DesignRow]) -> Iterator[DesignColumn]:
     """The checks that don't pass in all runs, the expectations that fail in some, and the untested steps."""
-    runs, passed = _summaries(rows), passed_checks(rows)
-    for name in dict.fromkeys(name for run in runs for name in run.verdicts if name not in passed):
-        yield _column(f"check {name}", f"check {name}", rows, partial(read.check_value, name))
-    lines = (line for run in runs for line in other_expectations(run.verdicts, run.expect))
-    for text in dict.fromkeys(line.text for line in lines if line.holds is False):
-        yield _column(f"expect {text}", expectation_words(text), rows, partial(read.expectation_value, text))
-    if any(run.untested_steps for run in runs):
-        yield _column("not tested", "not tested", rows, read.untested_value)
+    summaries = _summaries_in(rows)
+    passed = passed_checks(rows)
+    checks = dict.fromkeys(check for summary in summaries for check in summary.verdicts)
+    for check in checks:
+        if check not in passed:
+            title = f"check {check}"
+            yield _worst_case_column(title, title, rows, partial(design_values.check_value, check))
+    for text in _failed_expectations(summaries):
+        value_of = partial(design_values.expectation_value, text)
+        yield _worst_case_column(f"expect {text}", expectation_words(text), rows, value_of)
+    if any(summary.untested_steps for summary in summaries):
+        yield _worst_case_column("not tested", "not tested", rows, design_values.untested_value)
+
+
+def _failed_expectations(summaries: Sequence[Summary]) -> list[str]:
+    """The text of each expectation that fails in some run."""
+    texts = []
+    for summary in summaries:
+        for expectation in other_expectations(summary.verdicts, summary.expect):
+            if expectation.holds is False and expectation.text not in texts:
+                texts.append(expectation.text)
+    return texts
 
 
 def _with_best(column: DesignColumn, rows: Sequence[DesignRow]) -> DesignColumn:
-    """Marks the best value of each variant's rows, and those that read the same, unless all do."""
+    """The column with its best values marked. Only rows of the same variant or matrix point compete."""
     if not column.better:
         return column
-    values, has_excluded = list(column.values), False
+    indexes_by_point: dict[str, list[int]] = {}
+    for index, row in enumerate(rows):
+        if column.values[index].number is not None:
+            indexes_by_point.setdefault(row.point, []).append(index)
+    for indexes in indexes_by_point.values():
+        distinct_texts = {column.values[index].whole_text for index in indexes}
+        if len(distinct_texts) > 1:
+            column = _with_best_among(indexes, column, rows)
+    return column
+
+
+def _with_best_among(indexes: Sequence[int], column: DesignColumn, rows: Sequence[DesignRow]) -> DesignColumn:
+    """The column with a mark on the best value of the rows at `indexes`, and on those that read the same."""
+    # A lower bound can't win, since the true value may be any larger.
+    rivals = {index: column.values[index] for index in indexes if not column.values[index].is_bound}
+    # A latency covers only the answered requests, so a row that answers fewer may merely look fast.
     is_latency = column.name == SLOW or MetricName.parse(column.name).metric.startswith("latency_")
-    choose = max if column.better == "higher" else min
-    for point in dict.fromkeys(row.point for row in rows):
-        known = {
-            index: value
-            for index, value in enumerate(values)
-            if rows[index].point == point and value.number is not None
-        }
-        rivals = {index: value for index, value in known.items() if not value.is_bound}
-        eligible = {index: rivals[index] for index in _answering_most(rivals, rows)} if is_latency else rivals
-        if not eligible or len({value.whole_text for value in known.values()}) == 1:
-            continue
-        # A median of 0 with a note has runs above 0, so it loses to a plain 0.
-        best = choose(eligible.values(), key=lambda value: (value.number, bool(value.note) and not value.number))
-        for index, value in rivals.items():
-            if index in eligible and value.text == best.text and (value.number or value.note == best.note):
-                values[index] = value._replace(is_best=_is_tested(rows[index], column))
-            elif is_latency and (value.text == best.text or (value.number or 0) < (best.number or 0)):
-                has_excluded = True
-                if APART * (value.number or 0) < (best.number or 0):
-                    values[index] = value.noted("answers fewer")
+    eligible = _answering_most(rivals, rows) if is_latency else list(rivals)
+    if not eligible:
+        return column
+    best_of = max if column.better == "higher" else min
+    best = best_of((rivals[index] for index in eligible), key=_size)
+    best_number = best.number or 0
+
+    values = list(column.values)
+    has_excluded = column.has_excluded
+    for index, value in rivals.items():
+        number = value.number or 0
+        if index in eligible and _reads_the_same(value, best):
+            values[index] = value._replace(is_best=_may_win(rows[index], column))
+        elif is_latency and (value.text == best.text or number < best_number):
+            has_excluded = True
+            if CLEAR_FACTOR * number < best_number:
+                values[index] = value.noted("answers fewer")
     return column._replace(values=tuple(values), has_excluded=has_excluded)
 
 
-def _is_tested(row: DesignRow, column: DesignColumn) -> bool:
-    """A side wins nothing by a fault that did not happen to it. Nor does a worse value win in its place."""
+def _size(value: Value) -> tuple[float | None, bool]:
+    """A key that sorts values by number. A median of 0 with a note has runs above 0, so it exceeds a plain 0."""
+    is_zero_with_note = not value.number and bool(value.note)
+    return value.number, is_zero_with_note
+
+
+def _reads_the_same(value: Value, best: Value) -> bool:
+    """Whether a value ties with the best. Notes count only beside a 0, for the reason that `_size` gives."""
+    if value.text != best.text:
+        return False
+    return bool(value.number) or value.note == best.note
+
+
+def _may_win(row: DesignRow, column: DesignColumn) -> bool:
+    """False if the row may owe its value to a fault that did not happen to it. No worse value wins in its place."""
     if row.not_run and not column.is_calm:
         return False
-    return row.verdict is None or not any(finding.word == "better" for finding in row.verdict.unearned)
+    if row.verdict is None:
+        return True
+    return not any(finding.word == "better" for finding in row.verdict.unearned)
 
 
-def _answering_most(values: dict[int, Value], rows: Sequence[DesignRow]) -> list[int]:
-    """The rows that don't answer clearly fewer requests than another, in the runs that their latency is of."""
-    runs = {index: {point.run.seed: point.run for point in value.points} for index, value in values.items()}
-    clients = {index: _clients_of_closed_loops(rows[index]) for index in values}
+def _answering_most(latencies: Mapping[int, Value], rows: Sequence[DesignRow]) -> list[int]:
+    """The indexes of the rows that don't answer clearly fewer requests than another.
 
-    def answers_fewer(index: int, other: int) -> bool:
-        """Fewer clients send fewer requests, so rates count only between closed loops of one size."""
-        by_rate = clients[index] is not None and clients[index] == clients[other]
-        return _answers_fewer(runs[index], runs[other], by_rate=by_rate)
+    `latencies` has a value by the index of its row. Only the runs behind those values count.
+    """
+    runs_by_seed: dict[int, dict[int, Summary]] = {}
+    for index, latency in latencies.items():
+        runs_by_seed[index] = {point.run.seed: point.run for point in latency.points}
+    clients = {index: _clients_of_closed_loops(rows[index]) for index in latencies}
 
-    return [index for index in values if not any(answers_fewer(index, other) for other in values)]
+    def is_outdone(index: int) -> bool:
+        for other in latencies:
+            # Fewer clients send fewer requests, so rates count only between closed loops of one size.
+            by_rate = clients[index] is not None and clients[index] == clients[other]
+            if _answers_fewer(runs_by_seed[index], runs_by_seed[other], by_rate=by_rate):
+                return True
+        return False
+
+    return [index for index in latencies if not is_outdone(index)]
 
 
 def _clients_of_closed_loops(row: DesignRow) -> int | None:
-    """None if all its loops are open."""
+    """The number of a row's clients that are in closed loops; None if all its loops are open."""
     counts = [workload.clients for workload in workloads_of(row.runs[0].plan) if not workload.is_open]
     return sum(counts) if counts else None
 
 
-def _answers_fewer(runs: Mapping[int, Summary], others: Mapping[int, Summary], *, by_rate: bool) -> bool:
-    """Given the runs of two rows by their seeds. If they share some, only those count."""
-    shared = runs.keys() & others.keys()
-    here, there = ([side[seed] for seed in shared or side] for side in (runs, others))
-    if median(map(_share_answered, here)) <= median(map(_share_answered, there)) - FEWER_SHARE:
+def _answers_fewer(by_seed: Mapping[int, Summary], other_by_seed: Mapping[int, Summary], *, by_rate: bool) -> bool:
+    """Whether one row's runs answer a clearly smaller share than another's, or with `by_rate` fewer in a second.
+
+    If the rows share some seeds, only those count.
+    """
+    shared_seeds = by_seed.keys() & other_by_seed.keys()
+    runs = [by_seed[seed] for seed in shared_seeds or by_seed]
+    other_runs = [other_by_seed[seed] for seed in shared_seeds or other_by_seed]
+    if _median_share_answered(runs) <= _median_share_answered(other_runs) - FEWER_SHARE:
         return True
-    rate, other_rate = (median(run.metrics.get(THROUGHPUT, 0) for run in side) for side in (here, there))
-    return by_rate and APART * rate < other_rate
+    return by_rate and CLEAR_FACTOR * _median_rate_ops_s(runs) < _median_rate_ops_s(other_runs)
 
 
-def _share_answered(run: Summary) -> float:
-    return run.metrics.get(ANSWERED, 1) - refused_share(run)
+def _median_share_answered(runs: Sequence[Summary]) -> float:
+    """A refusal does not count as an answer here."""
+    return median(run.metrics.get(ANSWERED, 1) - refused_share(run) for run in runs)
+
+
+def _median_rate_ops_s(runs: Sequence[Summary]) -> float:
+    return median(run.metrics.get(THROUGHPUT, 0) for run in runs)

@@ -1,6 +1,11 @@
-"""The rows of the table of designs: each side with its runs, its cells and its outcome."""
+"""The rows of the table of designs: each side with its runs, its cells in the table of harms, and its outcome.
 
-from collections.abc import Iterator, Mapping, Sequence
+Sides are known by their letters, and side `a` is the baseline. A *failure* is a scenario with faults, such as
+`machine down`. A *point* is a variant or a point of the matrix; if the sides share several, each side has a row for
+each of them.
+"""
+
+from collections.abc import Mapping, Sequence
 from typing import NamedTuple
 
 from splitbrain.experiments.compare.comparison import Comparison
@@ -14,21 +19,26 @@ from splitbrain.experiments.spec.amounts import size_order
 from splitbrain.experiments.store import StoredRun
 
 BASELINE = "baseline"
-MOST_WITH_CELLS = 4  # sides; the cells of more are in `show` and `--full`
+MOST_WITH_CELLS = 4  # with more sides, only `show` and `--full` print the table of harms too
 
 
 class Case(NamedTuple):
-    """The seeds of a side under one failure at one place. Without scenarios, a side has one case."""
+    """The runs of a side under one failure at one place, one for each seed. Without scenarios, a side has one case."""
 
-    failure: str  # its title; without scenarios, those of all steps
-    is_calm: bool
+    failure: str  # its title; without scenarios, the titles of all steps
+    is_calm: bool  # whether it is the case without a fault
     runs: Sequence[Run]
-    cells: Sequence[Result]  # in the table of harms, with the checks and losses
-    is_by_step: bool = False
+    cells: Sequence[Result]  # in the table of harms: those of the requests, and then `at_the_end`
+    is_by_step: bool = False  # whether each step of the schedule has a cell of its own
+
+    @property
+    def at_the_end(self) -> Result:
+        """The cell with the checks and the losses."""
+        return self.cells[-1]
 
     @property
     def periods(self) -> Sequence[Result]:
-        """Its cells, with those of a schedule's steps together."""
+        """Its cells, with one cell for all steps of a schedule together."""
         return periods_of(self.runs) if self.is_by_step else self.cells
 
 
@@ -39,16 +49,16 @@ class DesignRow(NamedTuple):
     title: str
     label: str  # the part of the title that is no setting
     words: Sequence[str]  # the settings in the title, none left out
-    point: str  # that variant
+    point: str  # the variant or matrix point of this row; empty if each side has one row
     runs: Sequence[StoredRun]
     cases: Sequence[Case]
     verdict: SideVerdict | None  # None for the baseline
     not_run: Sequence[str]  # the titles of the failures that only other rows ran under
-    is_spared: bool  # whether the baseline ran under one of those
+    is_spared: bool  # whether the baseline ran under a failure that this row did not
 
     @property
     def outcome(self) -> str:
-        """Against the baseline, in a word. A side may be better only because it was spared a failure."""
+        """How it compares with the baseline, in a word. One that was spared a failure is never called better."""
         if self.verdict is None:
             return BASELINE
         if self.verdict.outcome == "better" and self.is_spared:
@@ -57,6 +67,7 @@ class DesignRow(NamedTuple):
 
     @property
     def seeds(self) -> int:
+        """The number of its seeds."""
         return len({run.plan.seed for run in self.runs})
 
     @property
@@ -66,125 +77,185 @@ class DesignRow(NamedTuple):
 
 
 class _Block(NamedTuple):
-    """Rows that have the same baseline."""
+    """The rows of one point, which have the same baseline."""
 
-    point: str
-    parts: Sequence[Comparison]
-    runs: Mapping[str, Sequence[StoredRun]]  # by letter
+    point: str  # empty if this is the only block
+    parts: Sequence[Comparison]  # one for each scenario of the point
+    runs_by_letter: Mapping[str, Sequence[StoredRun]]
 
 
 def rows_of(comparison: Comparison) -> list[DesignRow]:
-    """The rows, by their labels as given and then by the size of their values."""
-    names = comparison.names
-    assert names is not None  # only a point has none
-    letters = [side.letter for side in comparison.sides]
-    ordered = [letters[index] for index in names.order]
+    """The rows, point by point. Within a point they are sorted by label, and then by the size of their settings."""
     rows = []
     for block in _blocks(comparison):
-        cases, verdicts = _cases(block.runs), _verdicts(comparison, block)
-        failures = {letter: _failures(runs) for letter, runs in block.runs.items()}
-        every_failure = {name: title for of_side in failures.values() for name, title in of_side.items()}
-        for letter in sorted(block.runs, key=ordered.index):
-            index = letters.index(letter)
-            row = DesignRow(
-                letter=letter,
-                title=names.titles[index],
-                label=names.labels[index],
-                words=names.words[index],
-                point=block.point,
-                runs=block.runs[letter],
-                cases=cases[letter],
-                verdict=verdicts.get(letter),
-                not_run=[title for name, title in every_failure.items() if name not in failures[letter]],
-                is_spared=any(name not in failures[letter] for name in failures["a"]),
-            )
-            rows.append(row)
+        rows += _rows_of_block(comparison, block)
+    return rows
+
+
+def _rows_of_block(comparison: Comparison, block: _Block) -> list[DesignRow]:
+    names = comparison.names
+    assert names is not None  # only the parts of a comparison have none
+    cases = _cases_by_letter(block.runs_by_letter)
+    verdicts = _verdicts_by_letter(comparison, block)
+    failures = {letter: _failure_titles(runs) for letter, runs in block.runs_by_letter.items()}
+    all_failures: dict[str, str] = {}
+    for side_failures in failures.values():
+        all_failures |= side_failures
+
+    rows = []
+    for index in names.order:
+        letter = comparison.sides[index].letter
+        if letter not in block.runs_by_letter:
+            continue
+        row = DesignRow(
+            letter=letter,
+            title=names.titles[index],
+            label=names.labels[index],
+            words=names.words[index],
+            point=block.point,
+            runs=block.runs_by_letter[letter],
+            cases=cases[letter],
+            verdict=verdicts.get(letter),
+            not_run=[title for name, title in all_failures.items() if name not in failures[letter]],
+            is_spared=any(name not in failures[letter] for name in failures["a"]),
+        )
+        rows.append(row)
     return rows
 
 
 def lacks_cells(rows: Sequence[DesignRow]) -> bool:
-    """Whether the sides are so many that views show this table alone."""
+    """Whether the sides are so many that views show this table alone, without the cells of the table of harms."""
     return len({row.letter for row in rows}) > MOST_WITH_CELLS
 
 
-def _blocks(comparison: Comparison) -> Iterator[_Block]:
+def _blocks(comparison: Comparison) -> list[_Block]:
     """All sides in one block, or a block for each variant or matrix point that they share."""
-    stored = {run.origin.run: run for runs in comparison.runs.values() for run in runs}
-    points: dict[str, list[Comparison]] = {}
+    plan_by_id: dict[str, Plan] = {}
+    for runs in comparison.runs.values():
+        plan_by_id |= {run.origin.run: run.plan for run in runs}
+
+    parts_by_point: dict[str, list[Comparison]] = {}
+    plan_by_point: dict[str, Plan] = {}
     for part in comparison.points:
-        point = design_of(stored[part.sides[0].runs[0]].plan) if part.scenario else part.point_title
-        points.setdefault(point, []).append(part)
-    if len(points) < 2 or has_fault_variants([run.plan for run in stored.values()]):
-        yield _Block("", comparison.parts, comparison.runs)
-        return
-    plans = {point: stored[parts[0].sides[0].runs[0]].plan for point, parts in points.items()}
-    variants = [plan.variant for plan in plans.values()]
+        baseline = part.sides[0]
+        plan = plan_by_id[baseline.runs[0]]
+        point = design_of(plan) if part.scenario else part.point_title
+        parts_by_point.setdefault(point, []).append(part)
+        plan_by_point.setdefault(point, plan)
+
+    # Variants that differ only in their faults are the cases of one row, like scenarios.
+    if len(parts_by_point) < 2 or has_fault_variants(list(plan_by_id.values())):
+        return [_Block("", comparison.parts, comparison.runs)]
+    blocks = []
+    for point in _sorted_points(plan_by_point):
+        parts = parts_by_point[point]
+        blocks.append(_Block(point, parts, _runs_by_letter(comparison, parts)))
+    return blocks
+
+
+def _sorted_points(plan_by_point: Mapping[str, Plan]) -> list[str]:
+    """The points by their variants as given, and then by the size of their values in the matrix."""
+    variants = [plan.variant for plan in plan_by_point.values()]
 
     def rank(point: str) -> tuple[int, list[tuple[float, ...]]]:
-        sizes = (size_order(plain_text(value)) for value in design_point(plans[point]).values())
-        return variants.index(plans[point].variant), list(sizes)
+        plan = plan_by_point[point]
+        sizes = [size_order(plain_text(value)) for value in design_point(plan).values()]
+        return variants.index(plan.variant), sizes
 
-    for point in sorted(points, key=rank):
-        parts = points[point]
-        ids: dict[str, dict[str, None]] = {}
-        for side in (side for part in parts for side in part.sides):
-            ids.setdefault(side.letter, {}).update(dict.fromkeys(side.runs))
-        runs = {letter: [run for run in comparison.runs[letter] if run.origin.run in ids[letter]] for letter in ids}
-        yield _Block(point, parts, runs)
+    return sorted(plan_by_point, key=rank)
 
 
-def _verdicts(comparison: Comparison, block: _Block) -> dict[str, SideVerdict]:
+def _runs_by_letter(comparison: Comparison, parts: Sequence[Comparison]) -> dict[str, list[StoredRun]]:
+    """The runs that each side has in some parts of a comparison."""
+    ids_by_letter: dict[str, set[str]] = {}
+    for part in parts:
+        for side in part.sides:
+            ids_by_letter.setdefault(side.letter, set()).update(side.runs)
+    runs_by_letter = {}
+    for letter, ids in ids_by_letter.items():
+        runs_by_letter[letter] = [run for run in comparison.runs[letter] if run.origin.run in ids]
+    return runs_by_letter
+
+
+def _verdicts_by_letter(comparison: Comparison, block: _Block) -> dict[str, SideVerdict]:
+    """The verdict on each side of a block, except the baseline."""
     if not block.point:
         return {verdict.of: verdict for verdict in verdicts_of(comparison)}
-    return {letter: verdict_in(comparison, block.parts, letter) for letter in block.runs if letter != "a"}
+    return {letter: verdict_in(comparison, block.parts, letter) for letter in block.runs_by_letter if letter != "a"}
 
 
-def _failures(runs: Sequence[StoredRun]) -> dict[str, str]:
+def _failure_titles(runs: Sequence[StoredRun]) -> dict[str, str]:
     """The title of each scenario with faults, by its name."""
-    plans: dict[str, list[Plan]] = {}
+    plans_by_scenario: dict[str, list[Plan]] = {}
     for run in runs:
-        if run.plan.chaos and (scenario := scenario_of(run.plan)):
-            plans.setdefault(scenario.name, []).append(run.plan)
-    return {name: row_title(of_scenario) for name, of_scenario in plans.items()}
+        if not run.plan.chaos:
+            continue
+        if scenario := scenario_of(run.plan):
+            plans_by_scenario.setdefault(scenario.name, []).append(run.plan)
+    return {name: row_title(plans) for name, plans in plans_by_scenario.items()}
 
 
-def _cases(sides: Mapping[str, Sequence[StoredRun]]) -> dict[str, list[Case]]:
-    """By letter. The sides without scenarios share one table of harms, whose rows depend on all their schedules."""
-    has_variants = has_fault_variants([run.plan for runs in sides.values() for run in runs])
+def _cases_by_letter(runs_by_letter: Mapping[str, Sequence[StoredRun]]) -> dict[str, list[Case]]:
+    """Each side's cases: one for each failure, or a single one if all its runs have the same schedule."""
+    all_plans = [run.plan for runs in runs_by_letter.values() for run in runs]
+    variants_are_failures = has_fault_variants(all_plans)
     cases: dict[str, list[Case]] = {}
-    plain: dict[str, list[Run]] = {}
-    for letter, stored in sides.items():
-        by_failure: dict[str, list[Run]] = {}
-        for run in stored:
-            if run.summary:
-                by_failure.setdefault(_failure_key(run.plan, has_variants), []).append((run.plan, run.summary))
-        if len(by_failure) == 1:
-            (plain[letter],) = by_failure.values()
+    sides_with_one_schedule: dict[str, list[Run]] = {}
+    for letter, stored_runs in runs_by_letter.items():
+        runs_of_failures = _split_by_failure(stored_runs, variants_are_failures=variants_are_failures)
+        if len(runs_of_failures) == 1:
+            sides_with_one_schedule[letter] = runs_of_failures[0]
         else:
-            cases[letter] = [_case_of_failure(runs) for runs in by_failure.values()]
-    if plain:
-        table = table_by_fault(plain)
-        steps = ", ".join(row.title for row in table.rows if row.title not in (FAULTS, BEYOND_CALM))
-        for column, (letter, runs) in enumerate(plain.items()):
-            results = (row.cells[column].result for row in table.all_rows if row is not table.checks)
-            cases[letter] = [
-                Case(steps, not runs[0][0].chaos, runs, [*filter(None, results), at_the_end(runs)], is_by_step=True)
-            ]
+            cases[letter] = [_case_of_failure(runs) for runs in runs_of_failures]
+    if sides_with_one_schedule:
+        cases |= _cases_by_step(sides_with_one_schedule)
     return cases
 
 
-def _failure_key(plan: Plan, has_variants: bool) -> str:
-    """`has_variants`: the variants differ only in their faults."""
-    if scenario := scenario_of(plan):
-        return f"{scenario.selector} {scenario.setup}"
-    return str(plan.variant) if has_variants else ""
+def _split_by_failure(runs: Sequence[StoredRun], *, variants_are_failures: bool) -> list[list[Run]]:
+    """The runs that have a summary, in one list for each scenario and place, or for each variant that is a failure."""
+    runs_by_failure: dict[str, list[Run]] = {}
+    for run in runs:
+        if not run.summary:
+            continue
+        if scenario := scenario_of(run.plan):
+            failure = f"{scenario.selector} {scenario.setup}"
+        elif variants_are_failures:
+            failure = str(run.plan.variant)
+        else:
+            failure = ""
+        runs_by_failure.setdefault(failure, []).append((run.plan, run.summary))
+    return list(runs_by_failure.values())
+
+
+def _cases_by_step(runs_by_letter: Mapping[str, list[Run]]) -> dict[str, list[Case]]:
+    """The single case of each of these sides, with a cell for each step of its schedule.
+
+    The sides share one table of harms, because its rows depend on all their schedules.
+    """
+    table = table_by_fault(runs_by_letter)
+    step_titles = ", ".join(row.title for row in table.rows if row.title not in (FAULTS, BEYOND_CALM))
+    request_rows = [row for row in table.all_rows if row is not table.checks]
+    cases = {}
+    for column, (letter, runs) in enumerate(runs_by_letter.items()):
+        results = [row.cells[column].result for row in request_rows]
+        cells = [result for result in results if result]
+        cells.append(at_the_end(runs))
+        first_plan, _ = runs[0]
+        cases[letter] = [Case(step_titles, is_calm=not first_plan.chaos, runs=runs, cells=cells, is_by_step=True)]
+    return cases
 
 
 def _case_of_failure(runs: Sequence[Run]) -> Case:
+    """The case of the runs of one scenario, or of one variant that is a failure."""
     plans = [plan for plan, _ in runs]
-    if scenario := scenario_of(plans[0]):
-        title, is_calm = row_title(plans), scenario.is_calm or (scenario.is_baseline and not scenario.setup)
+    first_plan = plans[0]
+    if scenario := scenario_of(first_plan):
+        title = row_title(plans)
+        # A baseline with a setup has other settings than the design, so it can't stand for the design.
+        is_calm = scenario.is_calm or (scenario.is_baseline and not scenario.setup)
     else:
-        title, is_calm = str(plans[0].variant), not plans[0].chaos
-    requests = whole(runs) if plans[0].chaos else before_faults(runs)
-    return Case(title, is_calm, runs, [requests, at_the_end(runs)])
+        title = str(first_plan.variant)
+        is_calm = not first_plan.chaos
+    requests_cell = whole(runs) if first_plan.chaos else before_faults(runs)
+    return Case(title, is_calm, runs, cells=[requests_cell, at_the_end(runs)])

@@ -1,6 +1,10 @@
-"""Reads one value of the table of designs from the runs of a case."""
+"""Reads one value of the table of designs from a case: the runs of one design under one failure, one for each seed.
 
-from collections.abc import Callable, Iterator, Sequence
+A case also has *cells*, those of the table of harms (`harms/result.py`), which state such things as `no answers 2 s`.
+Outages, slowness and losses are read from the cells, so that both tables show the same figures.
+"""
+
+from collections.abc import Iterable, Sequence
 from math import inf
 from typing import NamedTuple
 
@@ -8,9 +12,9 @@ from splitbrain.experiments.compare.anomalies import Stated, stated_by
 from splitbrain.experiments.compare.design_rows import Case
 from splitbrain.experiments.harms import words
 from splitbrain.experiments.harms.result import Result
-from splitbrain.experiments.harms.seed import Shown, topics_of
+from splitbrain.experiments.harms.seed import Seed, Shown, topics_of
 from splitbrain.experiments.harms.table import checks_losses
-from splitbrain.experiments.harms.unanswered import longest_outage
+from splitbrain.experiments.harms.unanswered import Unanswered, longest_outage
 from splitbrain.experiments.metric_titles import short_value
 from splitbrain.experiments.metrics import metric_definition
 from splitbrain.experiments.metrics.reading import counts_all_losses, is_lower_bound
@@ -27,9 +31,14 @@ from splitbrain.experiments.overview.results import results_by_check
 from splitbrain.experiments.overview.user_rows import refused_share
 from splitbrain.experiments.store import Summary
 
-NONE_FOUND = "none found"  # a lower bound of 0
-RESULTS = {FAILED: "fails", EXPECTED_FAILURE: "fails, as expected", UNEXPECTED_PASS: UNEXPECTED_PASS, UNKNOWN: UNKNOWN}
-"""The text for each result of a check or an expectation but a pass, the worst first."""
+NONE_FOUND = "none found"  # the text of a count of 0 that is only a lower bound
+RESULT_TEXTS = {
+    FAILED: "fails",
+    EXPECTED_FAILURE: "fails, as expected",
+    UNEXPECTED_PASS: UNEXPECTED_PASS,
+    UNKNOWN: UNKNOWN,
+}
+"""The text for each result of a check or an expectation, except a pass. The worst comes first."""
 
 
 class SeedValue(NamedTuple):
@@ -41,12 +50,12 @@ class SeedValue(NamedTuple):
 
 
 class Value(NamedTuple):
-    """A cell of the table of designs."""
+    """What the table of designs shows for one row in one column."""
 
     text: str = ""  # `131 ms`; empty if the side has no value
     number: float | None = None  # in the unit of its column
     note: str = ""  # `in eu`, `2 of 5 runs`, `machine down`
-    points: tuple[SeedValue, ...] = ()
+    points: tuple[SeedValue, ...] = ()  # the values of the single seeds
     is_bound: bool = False  # the true value may be larger
     is_bad: bool = False  # a loss, or a check that fails
     is_best: bool = False
@@ -56,156 +65,209 @@ class Value(NamedTuple):
         return f"{self.text} ({self.note})" if self.note else self.text
 
     def noted(self, note: str) -> "Value":
-        """A copy with a further note."""
-        return self._replace(note=", ".join(filter(None, (self.note, note))))
+        """A copy with a further note, which may be empty."""
+        if self.note and note:
+            return self._replace(note=f"{self.note}, {note}")
+        return self._replace(note=self.note or note)
 
 
 def metric_text(name: str, number: float) -> str:
-    """Availabilities often differ by less than a point, so they get a decimal."""
+    """A metric's value with its unit. Availabilities often differ by less than a point, so they get a decimal."""
     if name == ANSWERED and 0.01 < number < 0.99:
         return f"{number:.1%}"
     return short_value(name, number)
 
 
 def metric_value(name: str, case: Case) -> Value:
-    """The median over the seeds. A machine that was too small gives no value of performance."""
-    of_performance = metric_definition(name).of_performance
+    """The median of a metric over the seeds. A run on too small a machine gives no value of performance."""
+    measures_performance = metric_definition(name).of_performance
     points = []
-    for _, run in case.runs:
-        if name in run.metrics and not (run.too_small and of_performance):
-            points.append(SeedValue(run, run.metrics[name], is_lower_bound(name, run.metrics)))
-    value = _median(name, points)
+    for _, summary in case.runs:
+        is_distorted = summary.too_small and measures_performance
+        if name in summary.metrics and not is_distorted:
+            points.append(SeedValue(summary, summary.metrics[name], is_lower_bound(name, summary.metrics)))
+    value = _median_value(name, points)
+
     if name == LOST and not all(counts_all_losses(point.run.metrics) for point in points):
-        value = value._replace(text=f"at least {value.text}" if value.number else NONE_FOUND, is_bound=True)
+        text = f"at least {value.text}" if value.number else NONE_FOUND
+        value = value._replace(text=text, is_bound=True)
     if 0 < len(points) < len(case.runs):
-        return value.noted(_some_runs(len(points), case))
-    if name == STALE and value.number == 0 and (highest := max(point.number for point in points)):
-        return value.noted(f"up to {short_value(name, highest)}")
+        return value.noted(_runs_note(len(points), case))
+    if name == STALE and value.number == 0:
+        # A median of 0 would hide that some seeds have stale reads.
+        highest = max(point.number for point in points)
+        if highest:
+            return value.noted(f"up to {short_value(name, highest)}")
     return value
 
 
 def refused_value(case: Case) -> Value:
     """The share of requests that a service refused."""
-    return _median(ANSWERED, [SeedValue(run, refused_share(run)) for _, run in case.runs])
+    points = [SeedValue(summary, refused_share(summary)) for _, summary in case.runs]
+    return _median_value(ANSWERED, points)  # it is written like an availability
 
 
 def slow_value(case: Case) -> Value:
     """The share of all requests that the case's cells call slow, in open loops."""
     points = []
-    for index, (_, run) in enumerate(case.runs):
-        harms = (harm for cell in case.cells for harm in cell.seeds[index].of_kinds("slow"))
-        count = sum(harm.count for harm in harms if harm.throughput_ops_s is None)
-        points.append(SeedValue(run, count / max(1, count, run.metrics.get("operations", 0))))
-    return _median(STALE, points)
+    for index, (_, summary) in enumerate(case.runs):
+        slow_requests = sum(_slow_requests(cell.seeds[index]) for cell in case.cells)
+        all_requests = max(1, slow_requests, summary.metrics.get("operations", 0))
+        points.append(SeedValue(summary, slow_requests / all_requests))
+    return _median_value(STALE, points)  # it is written like the share of stale reads
+
+
+def _slow_requests(seed: Seed) -> int:
+    """A harm with a throughput is that of a closed loop, and `lowest_rate_value` shows it."""
+    return sum(harm.count for harm in seed.of_kinds("slow") if harm.throughput_ops_s is None)
 
 
 def lowest_rate_value(case: Case) -> Value:
     """The lowest throughput of a closed loop that the case's cells state, or else that of the whole run."""
     points = []
-    for index, (_, run) in enumerate(case.runs):
-        seeds = [cell.seeds[index] for cell in case.cells]
-        stated = (shown for seed in seeds for shown in topics_of(seed).values() if shown.topic in ("outage", "slow"))
-        harmed = (shown.harm.throughput_ops_s for shown in stated)
-        rates = [*(rate for rate in harmed if rate is not None), *seeds[0].impact.usual_throughputs_ops_s.values()]
-        if rates:
-            points.append(SeedValue(run, min(*rates, run.metrics.get(THROUGHPUT, inf))))
-    return _median(THROUGHPUT, points)
+    for index, (_, summary) in enumerate(case.runs):
+        seed_in_cells = [cell.seeds[index] for cell in case.cells]
+        rates_ops_s: list[float] = []
+        for seed in seed_in_cells:
+            rates_ops_s += _harmed_rates_ops_s(seed)
+        rates_ops_s += seed_in_cells[0].impact.usual_throughputs_ops_s.values()
+        if rates_ops_s:
+            whole_run_ops_s = summary.metrics.get(THROUGHPUT, inf)
+            points.append(SeedValue(summary, min(*rates_ops_s, whole_run_ops_s)))
+    return _median_value(THROUGHPUT, points)
 
 
-def _median(name: str, points: Sequence[SeedValue]) -> Value:
+def _harmed_rates_ops_s(seed: Seed) -> list[float]:
+    """The throughputs that a cell states for one seed, during its outage or its slowness."""
+    rates_ops_s = []
+    for phrase in topics_of(seed).values():
+        if phrase.topic in ("outage", "slow") and phrase.harm.throughput_ops_s is not None:
+            rates_ops_s.append(phrase.harm.throughput_ops_s)
+    return rates_ops_s
+
+
+def _median_value(metric: str, points: Sequence[SeedValue]) -> Value:
+    """The median of some seeds' values, written in the unit of `metric`; an empty value if there are none."""
     spread = over_seeds((point.number for point in points), (point.is_bound for point in points))
     if spread is None:
         return Value()
-    text = bounded(metric_text(name, spread.median), is_bound=spread.median_is_bound)
+    text = bounded(metric_text(metric, spread.median), is_bound=spread.median_is_bound)
     return Value(text, spread.median, points=tuple(points), is_bound=spread.median_is_bound)
 
 
 def outage_value(case: Case) -> Value:
-    """The time without answers of the users who had the most, under all steps together."""
-    if not any(run.impact and run.impact.users for _, run in case.runs):
+    """The time without answers, under all steps together, of the users who had the most: `2.1 s (in eu, 3 bursts)`."""
+    has_users = any(summary.impact and summary.impact.users for _, summary in case.runs)
+    if not has_users:
         return Value()
-    points = tuple(_outage_points(case))
-    outages = filter(None, map(longest_outage, case.periods))
-    outage = max(outages, key=lambda stated: stated.length_ms, default=None)
+    points = _outage_of_each_seed(case)
+    outage = _longest_outage_in(case.periods)
     if outage is None:
         return Value("0 s", 0, points=points)
     is_bound = outage.harm.lasts_to_end
     text = bounded(words.length_text(outage.length_ms), is_bound=is_bound)
-    value = Value(text, outage.length_ms, outage.whom, points, is_bound)
-    if len(outage.harm.spans_ms) > 1:
-        value = value.noted(f"{len(outage.harm.spans_ms):,} bursts")
-    return value.noted(_some_runs(outage.shown.runs, case))
+    value = Value(text, outage.length_ms, note=outage.whom, points=points, is_bound=is_bound)
+    bursts = len(outage.harm.spans_ms)
+    if bursts > 1:
+        value = value.noted(f"{bursts:,} bursts")
+    return value.noted(_runs_note(outage.shown.runs, case))
 
 
-def _outage_points(case: Case) -> Iterator[SeedValue]:
+def _outage_of_each_seed(case: Case) -> tuple[SeedValue, ...]:
     periods = case.periods
-    for index, (_, run) in enumerate(case.runs):
-        outages = filter(None, (longest_outage(Result((cell.seeds[index],))) for cell in periods))
-        outage = max(outages, key=lambda stated: stated.length_ms, default=None)
-        yield SeedValue(run, outage.length_ms, outage.harm.lasts_to_end) if outage else SeedValue(run, 0)
+    points = []
+    for index, (_, summary) in enumerate(case.runs):
+        cells_of_seed = [Result((cell.seeds[index],)) for cell in periods]
+        outage = _longest_outage_in(cells_of_seed)
+        if outage:
+            points.append(SeedValue(summary, outage.length_ms, is_bound=outage.harm.lasts_to_end))
+        else:
+            points.append(SeedValue(summary, 0))
+    return tuple(points)
+
+
+def _longest_outage_in(cells: Iterable[Result]) -> Unanswered | None:
+    outages = [outage for outage in map(longest_outage, cells) if outage]
+    return max(outages, key=lambda outage: outage.length_ms, default=None)
 
 
 def losses_in(case: Case) -> dict[Stated, list[Shown]]:
-    """The phrases on losses and doubles at the end of a case, the known ones first."""
-    losses: dict[Stated, list[Shown]] = {}
-    for shown in case.cells[-1].shown:
-        if stated := stated_by(shown.harm):
-            losses.setdefault(stated, []).append(shown)
-    return losses
+    """For each kind of loss or doubling, the phrases that state it at the end of a case. Proven ones come first."""
+    phrases_by_loss: dict[Stated, list[Shown]] = {}
+    for phrase in case.at_the_end.shown:
+        if loss := stated_by(phrase.harm):
+            phrases_by_loss.setdefault(loss, []).append(phrase)
+    return phrases_by_loss
 
 
 def loss_value(loss: Stated, case: Case) -> Value:
-    """The count that the case's cell states, if any run has this loss or doubling."""
-    points = []
-    for seed in case.cells[-1].seeds:
-        harms = (harm for harm in seed.of_kinds(loss.kind) if stated_by(harm) == loss)
-        points.append(SeedValue(seed.run[1], sum(harm.count for harm in harms)))
+    """The count of one kind of loss or doubling: `0`, `12`, `at least 12`, `12 may be` or `not checked`."""
+    points = tuple(_loss_of_seed(loss, seed) for seed in case.at_the_end.seeds)
     phrases = losses_in(case).get(loss)
     if not phrases:
         is_checked = loss.kind == "doubled" or checks_losses(case.runs)
-        return Value("0", 0, points=tuple(points)) if is_checked else Value("not checked")
-    shown = phrases[0]
-    count = shown.total
-    if shown.harm.is_unknown:
+        return Value("0", 0, points=points) if is_checked else Value("not checked")
+    phrase = phrases[0]
+    count = phrase.total
+    if phrase.harm.is_unknown:
         value = Value(f"{count:,} may be" if count else UNKNOWN)
     else:
-        text = f"at least {count:,}" if shown.harm.is_lower_bound else f"{count:,}"
-        value = Value(text, count, points=tuple(points), is_bound=shown.harm.is_lower_bound, is_bad=True)
-    return value.noted(_some_runs(shown.runs, case))
+        is_bound = phrase.harm.is_lower_bound
+        text = f"at least {count:,}" if is_bound else f"{count:,}"
+        value = Value(text, count, points=points, is_bound=is_bound, is_bad=True)
+    return value.noted(_runs_note(phrase.runs, case))
+
+
+def _loss_of_seed(loss: Stated, seed: Seed) -> SeedValue:
+    _, summary = seed.run
+    count = sum(harm.count for harm in seed.of_kinds(loss.kind) if stated_by(harm) == loss)
+    return SeedValue(summary, count)
 
 
 def check_value(name: str, case: Case) -> Value:
     """The worst result of a check in any run."""
-    return _result_value(case, lambda run: results_by_check(run).get(name))
+    results = [results_by_check(summary).get(name) for _, summary in case.runs]
+    return _worst_result_value(results, case)
 
 
 def expectation_value(text: str, case: Case) -> Value:
     """The worst result of an expectation in any run."""
-    return _result_value(
-        case, lambda run: next((result_word(line.holds) for line in run.expect if line.text == text), None)
-    )
+    results = [_result_of_expectation(text, summary) for _, summary in case.runs]
+    return _worst_result_value(results, case)
 
 
-def _result_value(case: Case, result_of: Callable[[Summary], str | None]) -> Value:
-    results = [result for _, run in case.runs if (result := result_of(run))]
+def _result_of_expectation(text: str, summary: Summary) -> str | None:
+    for expectation in summary.expect:
+        if expectation.text == text:
+            return result_word(expectation.holds)
+    return None
+
+
+def _worst_result_value(result_of_each_run: Sequence[str | None], case: Case) -> Value:
+    """The worst result, such as `fails (2 of 5 runs)`. Its number is the share of results that fail."""
+    results = [result for result in result_of_each_run if result]
     if not results:
         return Value()
-    failed = (results.count(FAILED) + results.count(EXPECTED_FAILURE)) / len(results)
-    for result, text in RESULTS.items():
+    failed_share = (results.count(FAILED) + results.count(EXPECTED_FAILURE)) / len(results)
+    for result, text in RESULT_TEXTS.items():
         if result in results:
-            note = _some_runs(results.count(result), case)
-            return Value(text, None if result == UNKNOWN else failed, note, is_bad=result != UNKNOWN)
+            note = _runs_note(results.count(result), case)
+            if result == UNKNOWN:
+                return Value(text, None, note)
+            return Value(text, failed_share, note, is_bad=True)
     return Value("passes", 0)
 
 
 def untested_value(case: Case) -> Value:
     """The faults of the steps that some run did not test."""
-    by_run = [run.untested_steps for _, run in case.runs if run.untested_steps]
-    if not by_run:
+    incomplete_runs = [summary for _, summary in case.runs if summary.untested_steps]
+    if not incomplete_runs:
         return Value("none", 0)
-    faults = list(dict.fromkeys(step.fault for steps in by_run for step in steps))
-    return Value(words.some(faults), len(faults), _some_runs(len(by_run), case), is_bad=True)
+    steps = [step for summary in incomplete_runs for step in summary.untested_steps]
+    faults = list(dict.fromkeys(step.fault for step in steps))
+    return Value(words.some(faults), len(faults), _runs_note(len(incomplete_runs), case), is_bad=True)
 
 
-def _some_runs(count: int, case: Case) -> str:
+def _runs_note(count: int, case: Case) -> str:
+    """A note such as `2 of 5 runs`; empty for none of the runs, and for all."""
     return f"{count} of {len(case.runs)} runs" if 0 < count < len(case.runs) else ""

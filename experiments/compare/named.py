@@ -1,5 +1,11 @@
-"""Finds the sides of a comparison in a store, by the names or the filters that the user gave."""
+"""Finds the sides of a comparison in a store, by the names or the filters that the user gave.
 
+A *group* is the runs of one command. A name stands for a run, a group, an experiment or a tag. Several names are one
+side each. The runs of a single name are *split* into sides: by design (variant and matrix point), or by `--group-by`.
+The first side is the baseline.
+"""
+
+from collections import defaultdict
 from collections.abc import Collection, Sequence
 from pathlib import Path
 from typing import NamedTuple
@@ -22,12 +28,14 @@ from splitbrain.experiments.store.index import entries
 from splitbrain.experiments.store.lost import lost_runs
 from splitbrain.experiments.store.naming import name_of_previous
 
+LAST_GROUP = "@last-group"  # what is compared if the user names nothing
+
 
 class Selected(NamedTuple):
     """What a command compares."""
 
     sides: list[Runs]  # the baseline first
-    lost: list[str]  # a line for each run that they lack
+    lost: list[str]  # a line for each run that was planned for them, but did not complete
 
 
 def select_sides(
@@ -47,161 +55,232 @@ def select_sides(
     if filters == NO_FILTER:
         sides = sides_named(store, names, group_by=group_by, baseline=baseline)
         return Selected(sides, lost_among(store, names, sides))
-    found = [name if isinstance(name, Runs) else Runs(name, select_runs(store, filters, name)) for name in names]
-    runs = [run for side in found for run in side.runs] if found else select_runs(store, filters)
+
+    filtered = [name if isinstance(name, Runs) else Runs(name, select_runs(store, filters, name)) for name in names]
+    runs = _runs_in(filtered) if names else select_runs(store, filters)
     if group_by is not None:
-        sides = _grouped(store, runs, dotted_path(group_by), baseline)
-    elif len(found) > 1:
-        sides = sides_named(store, found, group_by=None, baseline=baseline)
+        sides = _grouped_by_setting(store, runs, dotted_path(group_by), baseline)
+    elif len(filtered) > 1:
+        sides = sides_named(store, filtered, group_by=None, baseline=baseline)
     else:
         sides = sides_of_runs(store, runs, baseline=baseline)
-    return Selected(_with_filtered_seeds(store, sides, runs), lost_runs(runs))
+    return Selected(_with_notes_on_dropped_seeds(store, sides, runs), lost_runs(runs))
 
 
-def _grouped(store: Path, runs: Sequence[StoredRun], path: str, baseline: str | None) -> list[Runs]:
-    """A side for each value of a setting. A design counts only beside one that has the same other settings."""
+def _runs_in(sides: Sequence[Runs]) -> list[StoredRun]:
+    return [run for side in sides for run in side.runs]
+
+
+def _paths_in(sides: Sequence[Runs]) -> set[Path]:
+    return {run.path for run in _runs_in(sides)}
+
+
+def _grouped_by_setting(store: Path, runs: Sequence[StoredRun], path: str, baseline: str | None) -> list[Runs]:
+    """A side for each value of the setting at `path`.
+
+    A design counts only if another differs from it in that setting alone, so that no second difference is blamed on
+    the setting. If no design has such a partner, all count.
+    """
     designs = sides_of_runs(store, runs)
-    is_setting = path != "seed" and any(path in parameters(side.runs[0]) for side in designs)
-    paired = with_partners(designs, path) if is_setting else []
-    selection = with_settings_as_axes(paired) if paired else runs
+    is_setting = path != "seed" and any(path in parameters(design.runs[0]) for design in designs)
+    partnered = with_partners(designs, path) if is_setting else []
+    selection = with_settings_as_axes(partnered) if partnered else runs
     first, *others = sides_named(store, [Runs("", selection)], group_by=path, baseline=baseline)
-    if 0 < len(paired) < len(designs):
-        left_out = f"{counted(len(designs) - len(paired), 'design')} from which no other differs in {path} alone"
-        first = first._replace(runs=NewestRuns(first.runs, [left_out]))
+    if 0 < len(partnered) < len(designs):
+        note = f"{counted(len(designs) - len(partnered), 'design')} from which no other differs in {path} alone"
+        first = first._replace(runs=NewestRuns(first.runs, left_out=[note]))
     return [first, *others]
 
 
-def _with_filtered_seeds(store: Path, sides: Sequence[Runs], selected: Sequence[StoredRun]) -> list[Runs]:
-    """Says which sides lack seeds. A filter on a result, such as a metric, keeps only the seeds that went one way."""
-    folders = {run.path.name for run in selected}
-    points: dict[str, tuple[str, ...]] = {}
-    dropped: dict[tuple[str, ...], set[int]] = {}
-    for entry in entries(store):
-        points[entry.folder] = entry.group, entry.settings
-        if entry.state == "complete" and entry.folder not in folders:
-            dropped.setdefault(points[entry.folder], set()).add(entry.seed)
-    noted = []
+def _with_notes_on_dropped_seeds(store: Path, sides: Sequence[Runs], selected: Sequence[StoredRun]) -> list[Runs]:
+    """The sides, each with a note on the seeds that the filters took from it.
+
+    A filter on a result, such as a metric, keeps only the seeds that went one way, which biases the side's values.
+    """
+    dropped_by_folder = _dropped_seeds_by_folder(store, selected)
+    noted_sides = []
     for name, runs in sides:
-        seeds = {seed for run in runs for seed in dropped.get(points.get(run.path.name, ()), ())}
-        seeds -= {run.plan.seed for run in runs}
+        dropped_seeds: set[int] = set()
+        for run in runs:
+            dropped_seeds |= dropped_by_folder.get(run.path.name, set())
+        dropped_seeds -= {run.plan.seed for run in runs}
         left_out = list(runs.left_out) if isinstance(runs, NewestRuns) else []
-        if seeds:
-            left_out.append(f"{seeds_text(sorted(seeds))}, by the filters; its values are those of the other seeds")
-        noted.append(Runs(name, NewestRuns(runs, left_out)))
-    return noted
+        if dropped_seeds:
+            seeds = seeds_text(sorted(dropped_seeds))
+            left_out.append(f"{seeds}, by the filters; its values are those of the other seeds")
+        noted_sides.append(Runs(name, NewestRuns(runs, left_out)))
+    return noted_sides
+
+
+def _dropped_seeds_by_folder(store: Path, selected: Sequence[StoredRun]) -> dict[str, set[int]]:
+    """By a run's folder, the seeds of the complete runs with the same group and settings that are not selected."""
+    selected_folders = {run.path.name for run in selected}
+    stored = list(entries(store))
+    dropped: defaultdict[tuple[str, str], set[int]] = defaultdict(set)
+    for entry in stored:
+        if entry.state == "complete" and entry.folder not in selected_folders:
+            dropped[entry.group, entry.settings].add(entry.seed)
+    return {entry.folder: dropped[entry.group, entry.settings] for entry in stored}
 
 
 def sides_of_runs(store: Path, runs: Sequence[StoredRun], *, baseline: str | None = None) -> list[Runs]:
     """A side for each design among some runs; the baseline is by default the oldest. Raises as `select_sides`."""
-    if not (sides := split_runs(runs)):
+    sides = split_runs(runs)
+    if not sides:
         raise BadRequest("no run that matches is complete")
     if baseline is None:
         return sides
-    if (index := _index_of(sides, baseline)) is None:
+    index = _index_by_name(sides, baseline)
+    if index is None:
         try:
-            named = {run.path for run in find_runs(store, baseline)}
+            baseline_paths = {run.path for run in find_runs(store, baseline)}
         except StoreError:
             raise _no_such_side(baseline, sides) from None
-        index = _index_with(sides, runs, named)
-    if index is None:
-        return _with_baseline(store, sides, baseline, split=False)
+        index = _index_by_runs(sides, runs, baseline_paths)
+    if index is None:  # the baseline is in the store, but outside the selection
+        return _with_baseline(store, sides, baseline, is_split=False)
     return [sides[index], *sides[:index], *sides[index + 1 :]]
 
 
-def _index_of(sides: Sequence[Runs], name: str) -> int | None:
-    """The first side with this title, or else with these settings, such as `fsync=1ms nodes=3`."""
+def _index_by_name(sides: Sequence[Runs], name: str) -> int | None:
+    """The index of the first side with this title, or else with these settings, such as `fsync=1ms nodes=3`."""
     names = name_sides(sides)
     if name in names.titles:
         return names.titles.index(name)
+    wanted_words = set(name.split())
+    if not wanted_words:
+        return None
     for index, label in enumerate(names.labels):
         words = {label}
         for setting in names.settings:
-            words |= {f"{key}={setting.values[index]}" for key in (setting.title, setting.path)}
-        if name.strip() and set(name.split()) <= words:
+            value = setting.values[index]
+            words |= {f"{setting.title}={value}", f"{setting.path}={value}"}
+        if wanted_words <= words:
             return index
     return None
 
 
-def _index_with(sides: Sequence[Runs], runs: Sequence[StoredRun], named: Collection[Path]) -> int | None:
-    """The first side that has one of the named runs, or an identical one in its place."""
-    digests = {run.summary.digest for run in runs if run.path in named and run.summary and run.summary.digest}
-    having = [index for index, side in enumerate(sides) if any(run.path in named for run in side.runs)]
+def _index_by_runs(sides: Sequence[Runs], selected: Sequence[StoredRun], paths: Collection[Path]) -> int | None:
+    """The index of the first side that has one of the runs at `paths`, or else a run that is identical to one."""
+    for index, side in enumerate(sides):
+        if any(run.path in paths for run in side.runs):
+            return index
+    # A side keeps only one of several identical runs, and that may not be the one that was named.
+    digests = {run.summary.digest for run in selected if run.path in paths and run.summary and run.summary.digest}
     for index, side in enumerate(sides):
         if any(run.summary and run.summary.digest in digests for run in side.runs):
-            having.append(index)
-    return having[0] if having else None
+            return index
+    return None
 
 
 def _no_such_side(baseline: str, sides: Sequence[Runs]) -> BadRequest:
-    return BadRequest(
-        f"--baseline {baseline}: no side is called so; {did_you_mean(baseline, name_sides(sides).titles)}"
-    )
+    hint = did_you_mean(baseline, name_sides(sides).titles)
+    return BadRequest(f"--baseline {baseline}: no side is called so; {hint}")
 
 
 def lost_among(store: Path, names: Sequence[str | Runs], sides: Sequence[Runs]) -> list[str]:
-    """The lost runs of the named groups, and of a baseline that was not among them. Superseded runs don't count."""
-    is_open = [side.name for side in sides] == list(names)  # opening the runs again takes time
-    named = list(sides) if is_open else [_found(store, name) for name in names or ["@last-group"]]
-    taken = {run.path for side in named for run in side.runs}
-    named += [side for side in sides if side.runs[0].path not in taken]
-    kept = {run.path for side in sides for run in side.runs}
-    current = ((name, [run for run in runs if run.path in kept or not has_tag(run, name)]) for name, runs in named)
-    return [line for name, runs in current for line in lost_runs(runs, name)]
+    """A line for each run that did not complete, in the named groups and in a baseline that was not among them."""
+    if [side.name for side in sides] == list(names):
+        named = list(sides)  # opening the runs again would take time
+    else:
+        named = [_side_named(store, name) for name in names or [LAST_GROUP]]
+    named_paths = _paths_in(named)
+    named += [side for side in sides if side.runs[0].path not in named_paths]
+
+    compared_paths = _paths_in(sides)
+    lines: list[str] = []
+    for name, runs in named:
+        # A run that has the tag and is not compared was superseded by a newer one, so nobody misses it.
+        current_runs = [run for run in runs if run.path in compared_paths or not has_tag(run, name)]
+        lines += lost_runs(current_runs, name)
+    return lines
 
 
 def sides_named(store: Path, names: Sequence[str | Runs], *, group_by: str | None, baseline: str | None) -> list[Runs]:
     """The sides to compare, with the baseline first. A tag stands for its newest runs on each side."""
-    named = [_found(store, name) for name in names]
+    sides = [_side_named(store, name) for name in names]
+    is_split = False
     if group_by is not None:
-        named = named or [Runs("@last-group", find_runs(store, "@last-group"))]
-        by_path = {run.path: run for side in named for run in side.runs}
-        named, split = grouped(by_path.values(), dotted_path(group_by)), True
-    elif baseline is None and (previous := _previous(store, names, named)):
-        named, split = [_found(store, previous), *named], False
-    else:
-        points = by_point(named[0].runs) if len(named) == 1 else []
-        if points and baseline not in {point.name for point in points}:
-            points = by_design(named[0].runs)
-        if baseline is not None and len(points) > 1 and baseline not in {point.name for point in points}:
-            baseline = baseline if (index := _index_of(points, baseline)) is None else points[index].name
-        split = len(points) > 1 and (baseline is None or baseline in {point.name for point in points})
-        named = points if split else named
-    if not named:
+        sides = sides or [_side_named(store, LAST_GROUP)]
+        distinct_runs = {run.path: run for run in _runs_in(sides)}
+        sides = grouped(distinct_runs.values(), dotted_path(group_by))
+        is_split = True
+    elif baseline is None and (previous := _previous_group(store, names, sides)):
+        sides.insert(0, _side_named(store, previous))
+    elif len(sides) == 1:
+        designs, baseline = _split_by_design(sides[0].runs, baseline)
+        is_split = len(designs) > 1 and (baseline is None or _has_side(designs, baseline))
+        if is_split:
+            sides = designs
+    if not sides:
         raise BadRequest("name two runs or groups, such as @last~1 @last, or one group with variants: @last-group")
-    sides = named if baseline is None else _with_baseline(store, named, baseline, split=split)
-    written = [name for name in names if isinstance(name, str)]
-    return [Runs(name, newest(runs, written if split else [name])) for name, runs in sides]
+    if baseline is not None:
+        sides = _with_baseline(store, sides, baseline, is_split=is_split)
+
+    # Sides that were split are no longer named as the user wrote, and each may stem from any of the names.
+    written_names = [name for name in names if isinstance(name, str)]
+    newest_sides = []
+    for name, runs in sides:
+        possible_tags = written_names if is_split else [name]
+        newest_sides.append(Runs(name, newest(runs, possible_tags)))
+    return newest_sides
 
 
-def _previous(store: Path, names: Sequence[str | Runs], named: Sequence[Runs]) -> str | None:
-    """The name of the previous group, if only an experiment is named, and its group has nothing to compare."""
+def _split_by_design(runs: Sequence[StoredRun], baseline: str | None) -> tuple[list[Runs], str | None]:
+    """The sides among the runs of one name, and `baseline` under the name of its side if it means one of them."""
+    points = by_point(runs)
+    if not points or _has_side(points, baseline):
+        return points, baseline  # the baseline names a single scenario, so each scenario is a side
+    designs = by_design(runs)
+    if baseline is not None and len(designs) > 1 and not _has_side(designs, baseline):
+        index = _index_by_name(designs, baseline)
+        if index is not None:
+            return designs, designs[index].name
+    return designs, baseline
+
+
+def _has_side(sides: Sequence[Runs], name: str | None) -> bool:
+    return any(side.name == name for side in sides)
+
+
+def _previous_group(store: Path, names: Sequence[str | Runs], sides: Sequence[Runs]) -> str | None:
+    """The name of the previous group, if only an experiment is named, and its newest group has a single design."""
     if len(names) != 1 or not isinstance(names[0], str):
         return None
-    designs = {design_of(run.plan) if run.plan.scenario else point_name(run.plan) for run in named[0].runs}
+    designs = {design_of(run.plan) if run.plan.scenario else point_name(run.plan) for run in sides[0].runs}
     return name_of_previous(store, names[0]) if len(designs) == 1 else None
 
 
-def _found(store: Path, name: str | Runs) -> Runs:
+def _side_named(store: Path, name: str | Runs) -> Runs:
     return name if isinstance(name, Runs) else Runs(name, find_runs(store, name))
 
 
-def _with_baseline(store: Path, named: Sequence[Runs], baseline: str, *, split: bool) -> list[Runs]:
-    """The baseline, then the other sides. Of a tag, only runs of the same experiment and fabric are used."""
-    first = [side for side in named if baseline in (side.name, side.name.partition("=")[2])]
-    if first:
-        return [*first, *(side for side in named if side not in first)]
-    if split:
-        raise _no_such_side(baseline, named)
-    kinds = {(run.plan.experiment, run.plan.fabric) for side in named for run in side.runs}
-    taken = {run.path for side in named for run in side.runs}
-    candidates = [run for run in find_runs(store, baseline) if run.path not in taken]
-    alike = [run for run in candidates if (run.plan.experiment, run.plan.fabric) in kinds]
-    if not alike:
+def _with_baseline(store: Path, sides: Sequence[Runs], baseline: str, *, is_split: bool) -> list[Runs]:
+    """The baseline, then the other sides. Unless the sides were split, the baseline may be other runs of the store."""
+    matching = [side for side in sides if _is_called(side, baseline)]
+    if matching:
+        others = [side for side in sides if side not in matching]
+        return matching + others
+    if is_split:
+        raise _no_such_side(baseline, sides)
+    return [_baseline_from_store(store, baseline, sides), *sides]
+
+
+def _is_called(side: Runs, name: str) -> bool:
+    """A side such as `fsync=1ms` can also be named by its value alone."""
+    _, _, value = side.name.partition("=")
+    return name in (side.name, value)
+
+
+def _baseline_from_store(store: Path, baseline: str, sides: Sequence[Runs]) -> Runs:
+    """The runs that `baseline` names. A tag may hold many experiments and fabrics; only those of the sides count."""
+    compared_paths = _paths_in(sides)
+    candidates = [run for run in find_runs(store, baseline) if run.path not in compared_paths]
+    if not candidates:
+        raise BadRequest(f"--baseline {baseline}: it names the same runs; name others too")
+    experiments_and_fabrics = {(run.plan.experiment, run.plan.fabric) for run in _runs_in(sides)}
+    comparable = [run for run in candidates if (run.plan.experiment, run.plan.fabric) in experiments_and_fabrics]
+    if not comparable:
         experiments = ", ".join(sorted({run.plan.experiment for run in candidates}))
-        reason = (
-            f"it holds {experiments}, and no run to hold these against"
-            if experiments
-            else "it names the same runs; name others too"
-        )
-        raise BadRequest(f"--baseline {baseline}: {reason}")
-    return [Runs(baseline, alike), *named]
+        raise BadRequest(f"--baseline {baseline}: it holds {experiments}, and no run to hold these against")
+    return Runs(baseline, comparable)

@@ -1,15 +1,24 @@
 """Names the sides of a comparison, and the designs in a list or a chart, however they were selected.
 
-A side is named by its tag or variant, and by the settings, faults or code in which it differs from the sides that
-have the same one. A reference such as `@last~1`, `NAME~1` or an id says nothing to a reader, and moves with the next
-run. It only names sides that differ in nothing.
+A side's *title*, such as `raft nodes=5`, has two parts. Its *label* (`raft`) is its tag, variant, experiment or fabric.
+Its *words* (`nodes=5`) are the settings, faults or code in which it differs from the sides that have the same label.
+
+A *reference* such as `@last~1`, `NAME~1` or an id says nothing to a reader, and moves with the next run. It only names
+sides that differ in nothing.
 """
 
 from collections import Counter
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from splitbrain.experiments.compare.settings import LACKING, Designs, Setting, differing_details, differing_settings
+from splitbrain.experiments.compare.settings import (
+    LACKING,
+    Designs,
+    Setting,
+    differing_details,
+    differing_settings,
+    first_setup,
+)
 from splitbrain.experiments.compare.setups import setups_of
 from splitbrain.experiments.compare.sides import Runs, without_seed_axis
 from splitbrain.experiments.compare.words import seeds_text
@@ -19,13 +28,14 @@ from splitbrain.experiments.store import StoredRun
 from splitbrain.experiments.store.marks import read_marks
 from splitbrain.experiments.store.naming import steps_back
 
-MOST_IN_ALL = 2  # settings that every title has; of more, a title has those in which its side is unusual
-MOST_IN_TITLE = 3
+MOST_IN_ALL = 2  # if more settings differ, a title has only those in which its side is unusual
+MOST_IN_TITLE = 3  # further settings become `and 2 more`
+SHORTEST_ID_PREFIX = 4  # characters
 USUAL = "usual settings"  # the title of the side that is unusual in nothing
 
 
 class Names(NamedTuple):
-    """What views call some sides."""
+    """The names of some sides. `titles`, `labels` and `words` have an entry for each side."""
 
     titles: tuple[str, ...]  # each stands alone: `dynamo`, `fsync=10ms`, `raft nodes=5`
     labels: tuple[str, ...]  # the part of each title that is no setting, such as its variant; it may be empty
@@ -35,12 +45,14 @@ class Names(NamedTuple):
 
     @property
     def order(self) -> list[int]:
-        """The indexes of the sides, by their labels as given and then by the size of their values."""
-        orders = [setting.order for setting in self.settings]
+        """The indexes of the sides, sorted by their labels as given and then by the size of their values."""
+        sorted_values = [setting.order for setting in self.settings]
 
         def rank(index: int) -> list[int]:
-            places = (order.index(setting.values[index]) for setting, order in zip(self.settings, orders, strict=True))
-            return [self.labels.index(self.labels[index]), *places]
+            places = [self.labels.index(self.labels[index])]
+            for setting, values in zip(self.settings, sorted_values, strict=True):
+                places.append(values.index(setting.values[index]))
+            return places
 
         return sorted(range(len(self.titles)), key=rank)
 
@@ -50,11 +62,15 @@ def name_sides(sides: Sequence[Runs]) -> Names:
     designs = [setups_of(side.runs) for side in sides]
     chosen = ["" if _is_reference(side) else side.name for side in sides]
     if not any(_labels(designs)):
-        chosen = [name or tag for name, tag in zip(chosen, _own_tags(sides), strict=True)]
-    seeds = [seeds_text([run.plan.seed for run in side.runs]) for side in sides]
-    references = ["" if name else _short_reference(side) for name, side in zip(chosen, sides, strict=True)]
-    numbers = [f"{reference} ({number})".strip() for number, reference in enumerate(references, 1)]
-    return name_designs(designs, chosen=chosen, last_resorts=(seeds, references, numbers))
+        chosen = [name or tag for name, tag in zip(chosen, _distinctive_tags(sides), strict=True)]
+
+    seeds = []
+    references = []
+    for side, name in zip(sides, chosen, strict=True):
+        seeds.append(seeds_text([run.plan.seed for run in side.runs]))
+        references.append("" if name else _short_reference(side))
+    numbered = [f"{reference} ({number})".strip() for number, reference in enumerate(references, 1)]
+    return name_designs(designs, chosen=chosen, last_resorts=(seeds, references, numbered))
 
 
 def name_designs(
@@ -66,31 +82,39 @@ def name_designs(
         chosen: for each side the name that the user gave it, or "".
         last_resorts: texts for each side, which are tried in turn for the sides that nothing else tells apart.
     """
-    settings, labels = differing_settings(sides), _labels(sides)
-    words, usual = _words(labels, settings)
-    in_titles = [list(of_side) for of_side in words]
-    for index, name in enumerate(chosen):
-        if name:
-            labels[index], in_titles[index] = name, []
-            words[index] = [word for word in words[index] if word != name]
+    settings = differing_settings(sides)
+    labels = _labels(sides)
+    words, usual = _words_and_usual_values(labels, settings)
     untitled = USUAL if usual else ""
 
-    def telling(texts: Sequence[str]) -> list[str]:
-        return _telling([title or untitled for title in _joined(labels, in_titles)], texts)
+    # A name that the user chose is the whole title. The side keeps its other words, for views that have room.
+    title_words = [list(side_words) for side_words in words]
+    for index, name in enumerate(chosen):
+        if name:
+            labels[index] = name
+            title_words[index] = []
+            words[index] = [word for word in words[index] if word != name]
 
+    def titles_so_far() -> list[str]:
+        return [title or untitled for title in _joined(labels, title_words)]
+
+    # Sides that still have equal titles are told apart by details, such as the commit, and then by the last resorts.
     for detail in differing_details(sides):
-        if any(added := telling(detail.words)):
+        added_words = _where_needed(titles_so_far(), detail.words)
+        if any(added_words):
             settings.append(detail)
-        for index, word in enumerate(added):
+        for index, word in enumerate(added_words):
             if word:
                 words[index].append(word)
-                in_titles[index].append(word)
+                title_words[index].append(word)
     for texts in last_resorts:
-        labels = [f"{label} {text}".strip() for label, text in zip(labels, telling(texts), strict=True)]
-    experiments = [next(iter(side.values())).experiment for side in sides]
-    titles = zip(_titles(labels, in_titles), experiments, strict=True)
+        labels = _appended(labels, _where_needed(titles_so_far(), texts))
+
+    titles = []
+    for side, title in zip(sides, _titles(labels, title_words), strict=True):
+        titles.append(title or untitled or first_setup(side).experiment)
     return Names(
-        titles=tuple(title or untitled or experiment for title, experiment in titles),
+        titles=tuple(titles),
         labels=tuple(_without_repeated(labels, settings)),
         settings=tuple(settings),
         words=tuple(map(tuple, words)),
@@ -100,24 +124,35 @@ def name_designs(
 
 def is_id(name: str, run: StoredRun) -> bool:
     """Whether a run was named by @last, an id, the prefix of an id or a folder."""
-    is_prefix = len(name) > 3 and any(full_id.startswith(name) for full_id in (run.origin.run, run.origin.group))
-    return name.startswith("@") or is_prefix or run.path.name in name
+    if name.startswith("@") or run.path.name in name:
+        return True
+    return len(name) >= SHORTEST_ID_PREFIX and (run.origin.run.startswith(name) or run.origin.group.startswith(name))
 
 
 def _is_reference(side: Runs) -> bool:
-    """Whether a side's name only says where to find its runs."""
+    """Whether a side's name only says where to find its runs, and is not one that the user chose."""
     run = side.runs[0]
-    points = design_of(without_seed_axis(run.plan)), design_of(run.plan), point_name(run.plan)
-    if side.name in points or steps_back(side.name)[0] == run.plan.experiment:
-        return side.name not in read_marks(run.path).tags
+    generated_names = (design_of(without_seed_axis(run.plan)), design_of(run.plan), point_name(run.plan))
+    name_without_steps, _ = steps_back(side.name)  # `NAME` of `NAME~1`
+    if side.name in generated_names or name_without_steps == run.plan.experiment:
+        is_also_tag = side.name in read_marks(run.path).tags
+        return not is_also_tag
     return is_id(side.name, run)
 
 
-def _own_tags(sides: Sequence[Runs]) -> list[str]:
+def _distinctive_tags(sides: Sequence[Runs]) -> list[str]:
     """For each side a tag that some of its runs have, and no run of another side; else ""."""
-    tags = [{tag for run in side.runs for tag in read_marks(run.path).tags} for side in sides]
-    counts = Counter(tag for of_side in tags for tag in of_side)
-    return [min((tag for tag in of_side if counts[tag] == 1), default="") for of_side in tags]
+    tags_by_side = [_tags_of(side) for side in sides]
+    sides_with_tag = Counter(tag for tags in tags_by_side for tag in tags)
+    distinctive = []
+    for tags in tags_by_side:
+        unshared = [tag for tag in tags if sides_with_tag[tag] == 1]
+        distinctive.append(min(unshared, default=""))
+    return distinctive
+
+
+def _tags_of(side: Runs) -> set[str]:
+    return {tag for run in side.runs for tag in read_marks(run.path).tags}
 
 
 def _short_reference(side: Runs) -> str:
@@ -128,68 +163,92 @@ def _short_reference(side: Runs) -> str:
 
 def _labels(sides: Sequence[Designs]) -> list[str]:
     """Each side's variant; and its experiment and fabric, unless the variants are enough."""
-    variants, experiments, fabrics = (_shared(sides, field) for field in ("variant", "experiment", "fabric"))
-    labels = _told_apart([""] * len(sides), variants)
-    if len(set(experiments)) > 1 and not (all(labels) and len(set(labels)) == len(labels)):
-        labels = [f"{experiment} {label}".strip() for experiment, label in zip(experiments, labels, strict=True)]
-    return _told_apart(labels, fabrics)
+    variants = _field_of_each(sides, "variant")
+    labels = [""] * len(sides)
+    if len(set(variants)) > 1:
+        labels = _appended(labels, variants)
+
+    experiments = _field_of_each(sides, "experiment")
+    are_variants_enough = all(labels) and len(set(labels)) == len(labels)
+    if len(set(experiments)) > 1 and not are_variants_enough:
+        labels = _appended(experiments, labels)
+
+    fabrics = _field_of_each(sides, "fabric")
+    return _appended(labels, _where_needed(labels, fabrics))
 
 
-def _shared(sides: Sequence[Designs], field: str) -> list[str]:
-    """For each side, the value that all its designs have in a field of `Setup`; else ""."""
-    values = ({getattr(setup, field) for setup in side.values()} for side in sides)
-    return [min(of_side) if len(of_side) == 1 else "" for of_side in values]
+def _field_of_each(sides: Sequence[Designs], field: str) -> list[str]:
+    """For each side, the value that all its designs have in a field of `Setup`; "" if they differ in it."""
+    common_values = []
+    for side in sides:
+        values = {getattr(setup, field) for setup in side.values()}
+        common_values.append(values.pop() if len(values) == 1 else "")
+    return common_values
 
 
-def _words(labels: Sequence[str], settings: Sequence[Setting]) -> tuple[list[list[str]], list[str]]:
-    """For each side the settings that belong in its title, and the usual values that some titles leave out."""
-    peers: dict[str, list[int]] = {"": list(range(len(labels)))}
-    for index, label in enumerate(labels):
-        if label:
-            peers.setdefault(label, []).append(index)
-    open_paths = {
-        label: {setting.path for setting in settings if len({setting.values[index] for index in indexes}) > 1}
-        for label, indexes in peers.items()
-    }
+def _words_and_usual_values(labels: Sequence[str], settings: Sequence[Setting]) -> tuple[list[list[str]], list[str]]:
+    """For each side the words of its title, such as `fsync=10ms`; and the usual values that some titles leave out."""
+    differing_paths = {label: _paths_differing_within(label, labels, settings) for label in set(labels)}
     words: list[list[str]] = [[] for _ in labels]
-    usual: dict[str, None] = {}
+    usual: list[str] = []
     for setting in settings:
-        concerned = [index for index, label in enumerate(labels) if setting.path in open_paths[label]]
-        commonest = Counter(setting.values[index] for index in concerned).most_common(1)
-        of_sides = setting.words
-        for index in concerned:
-            is_brief = len(open_paths[labels[index]]) > MOST_IN_ALL and not setting.is_axis
-            if not is_brief or setting.values[index] not in (commonest[0][0], LACKING):
-                words[index].append(of_sides[index])
-            elif setting.values[index] != LACKING:
-                usual[of_sides[index]] = None
-    return words, list(usual)
+        concerned_sides = [index for index, label in enumerate(labels) if setting.path in differing_paths[label]]
+        if not concerned_sides:
+            continue
+        value_counts = Counter(setting.values[index] for index in concerned_sides)
+        usual_value, _ = value_counts.most_common(1)[0]
+        word_of_side = setting.words
+        for index in concerned_sides:
+            value = setting.values[index]
+            is_always_named = setting.is_axis or len(differing_paths[labels[index]]) <= MOST_IN_ALL
+            if is_always_named or value not in (usual_value, LACKING):
+                words[index].append(word_of_side[index])
+            elif value != LACKING and word_of_side[index] not in usual:
+                usual.append(word_of_side[index])
+    return words, usual
+
+
+def _paths_differing_within(label: str, labels: Sequence[str], settings: Sequence[Setting]) -> set[str]:
+    """The settings that differ among the sides with this label. A side without a label is compared with all sides."""
+    peers = [index for index, other in enumerate(labels) if other == label or not label]
+    paths = set()
+    for setting in settings:
+        if len({setting.values[index] for index in peers}) > 1:
+            paths.add(setting.path)
+    return paths
 
 
 def _titles(labels: Sequence[str], words: Sequence[Sequence[str]]) -> list[str]:
-    """A long list of settings is cut short, unless that gives two sides one title."""
-    kept = []
-    for of_side in words:
-        rest = len(of_side) - MOST_IN_TITLE
-        kept.append([*of_side[:MOST_IN_TITLE], f"and {rest} more"] if rest > 1 else of_side)
-    short, whole = _joined(labels, kept), _joined(labels, words)
-    return short if len(set(short)) == len(set(whole)) else whole
+    """Each label with its words. A long list of words is cut short, unless that gives two sides one title."""
+    short_titles = _joined(labels, [_cut_short(side_words) for side_words in words])
+    whole_titles = _joined(labels, words)
+    return short_titles if len(set(short_titles)) == len(set(whole_titles)) else whole_titles
+
+
+def _cut_short(words: Sequence[str]) -> Sequence[str]:
+    surplus = len(words) - MOST_IN_TITLE
+    if surplus <= 1:  # `and 1 more` would be no shorter than the word itself
+        return words
+    return [*words[:MOST_IN_TITLE], f"and {surplus} more"]
 
 
 def _joined(labels: Sequence[str], words: Sequence[Sequence[str]]) -> list[str]:
-    return [" ".join((label, *of_side)).strip() for label, of_side in zip(labels, words, strict=True)]
+    return [" ".join((label, *side_words)).strip() for label, side_words in zip(labels, words, strict=True)]
 
 
-def _telling(titles: Sequence[str], texts: Sequence[str]) -> list[str]:
-    """Each text if it differs among the sides that have the same title, or among all if it has none; else ""."""
-    by_title: dict[str, set[str]] = {"": set(texts)}
+def _appended(titles: Sequence[str], texts: Sequence[str]) -> list[str]:
+    return [f"{title} {text}".strip() for title, text in zip(titles, texts, strict=True)]
+
+
+def _where_needed(titles: Sequence[str], texts: Sequence[str]) -> list[str]:
+    """For each side its text, if the texts differ among the sides that have its title; else "".
+
+    A side with an empty title is compared with all sides.
+    """
+    texts_by_title: dict[str, set[str]] = {"": set(texts)}
     for title, text in zip(titles, texts, strict=True):
-        by_title.setdefault(title, set()).add(text)
-    return [text if len(by_title[title]) > 1 else "" for title, text in zip(titles, texts, strict=True)]
-
-
-def _told_apart(titles: Sequence[str], texts: Sequence[str]) -> list[str]:
-    return [f"{title} {text}".strip() for title, text in zip(titles, _telling(titles, texts), strict=True)]
+        texts_by_title.setdefault(title, set()).add(text)
+    return [text if len(texts_by_title[title]) > 1 else "" for title, text in zip(titles, texts, strict=True)]
 
 
 def _without_repeated(labels: Sequence[str], settings: Sequence[Setting]) -> Sequence[str]:
