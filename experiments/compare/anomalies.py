@@ -4,7 +4,7 @@ A metric of losses may also count a copy that only lags. So wherever a run looke
 harms, which need a proof.
 """
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator
 from typing import Literal, NamedTuple
 
 from splitbrain.experiments.compare.sides import Matched
@@ -14,7 +14,7 @@ from splitbrain.experiments.metrics.reading import counts_all_losses
 from splitbrain.experiments.store import StoredRun, Summary
 from splitbrain.experiments.store.harms import Harm
 
-_DECLARED = [metric for metric in METRICS.values() if metric.is_anomaly]
+_ANOMALY_METRICS = [metric for metric in METRICS.values() if metric.is_anomaly]
 
 
 class Stated(NamedTuple):
@@ -30,7 +30,7 @@ class Stated(NamedTuple):
 
 
 class AnomalyKind(NamedTuple):
-    """One kind of them."""
+    """A kind of anomaly, such as lost writes."""
 
     name: str  # that of its metric, if it has one; overwritten writes have that of lost ones
     title: str  # `lost writes`
@@ -38,7 +38,7 @@ class AnomalyKind(NamedTuple):
 
 
 def stated_by(harm: Harm) -> Stated | None:
-    """None unless it is a loss or a doubling."""
+    """The kind of loss or doubling that a harm is; None for any other harm."""
     match harm.kind:
         case "lost" | "doubled":
             return Stated(harm.kind, harm.item, harm.is_overwritten)
@@ -46,26 +46,30 @@ def stated_by(harm: Harm) -> Stated | None:
 
 
 def anomaly_of_metric(name: str) -> AnomalyKind | None:
-    """What a metric declares that it counts."""
+    """The anomaly that a metric counts; None if it counts none."""
     metric = METRICS.get(name)
     if metric is None or not metric.is_anomaly:
         return None
-    return _of_cells(Stated(*metric.harm)) if metric.harm else AnomalyKind(name, title_of(name))
+    return _kind_of_stated(Stated(*metric.harm)) if metric.harm else AnomalyKind(name, title_of(name))
 
 
 def anomalies_in(runs: Iterable[StoredRun]) -> list[AnomalyKind]:
-    """Those that some run has, or may have."""
-    return list(dict.fromkeys(anomaly for run in runs if run.summary for anomaly in _anomalies_of(run.summary)))
+    """The kinds of anomaly that some run has, or may have."""
+    anomalies: list[AnomalyKind] = []
+    for run in runs:
+        if run.summary:
+            anomalies += _anomalies_of(run.summary)
+    return list(dict.fromkeys(anomalies))
 
 
 def counts_of(anomaly: AnomalyKind, matched: Matched) -> tuple[list[float | None], list[float | None]]:
-    """The count of each run of both sides; None for a run that can't show it."""
-    all_look_alike = len(set(map(_way_to_look, (*matched.a, *matched.b)))) == 1
+    """The count of each run of both sides; None for a run that can't show the anomaly."""
+    all_looked_alike = len({_search_for_losses(run) for run in (*matched.a, *matched.b)}) == 1
 
-    def counts(runs: Sequence[StoredRun]) -> list[float | None]:
-        return [_count(anomaly, run.summary, all_look_alike=all_look_alike) if run.summary else None for run in runs]
+    def count_in(run: StoredRun) -> float | None:
+        return _count(anomaly, run.summary, all_looked_alike=all_looked_alike) if run.summary else None
 
-    return counts(matched.a), counts(matched.b)
+    return [count_in(run) for run in matched.a], [count_in(run) for run in matched.b]
 
 
 def unproven_count(anomaly: AnomalyKind, run: StoredRun) -> int:
@@ -81,43 +85,52 @@ def is_proven(anomaly: AnomalyKind, run: Summary) -> bool:
     return run.impact.checks_losses or anomaly.stated.kind != "lost"
 
 
-def _of_cells(stated: Stated) -> AnomalyKind:
-    names = [metric.name for metric in _DECLARED if metric.harm == (stated.kind, stated.item)]
+def _kind_of_stated(stated: Stated) -> AnomalyKind:
+    names = [metric.name for metric in _ANOMALY_METRICS if metric.harm == (stated.kind, stated.item)]
     name = names[0] if len(names) == 1 else f"{stated.item}s_{stated.kind}"
     return AnomalyKind(name, f"{stated.fate} {stated.item}s", stated)
 
 
 def _anomalies_of(run: Summary) -> Iterator[AnomalyKind]:
-    for name in (metric.name for metric in _DECLARED if run.metrics.get(metric.name)):
-        if (anomaly := anomaly_of_metric(name)) and not is_proven(anomaly, run):
-            yield anomaly
-    for harm in (*run.impact.harms, *run.impact.usual_harms) if run.impact else ():
+    for metric in _ANOMALY_METRICS:
+        if run.metrics.get(metric.name):
+            anomaly = anomaly_of_metric(metric.name)
+            if anomaly and not is_proven(anomaly, run):
+                yield anomaly
+    for harm in _all_harms(run):
         if stated := stated_by(harm):
-            yield _of_cells(stated)
+            yield _kind_of_stated(stated)
 
 
-def _way_to_look(run: StoredRun) -> tuple[object, ...]:
-    """Runs that agree in this would show a loss equally well."""
+def _all_harms(run: Summary) -> tuple[Harm, ...]:
+    return (*run.impact.harms, *run.impact.usual_harms) if run.impact else ()
+
+
+def _search_for_losses(run: StoredRun) -> tuple[object, ...]:
+    """How a run looked for losses. Runs that agree in this would show a loss equally well."""
     is_bound = run.summary is not None and bool(run.summary.metrics.get("writes_lost_is_bound"))
     return run.plan.final is None, frozenset(run.plan.check), is_bound
 
 
 def _harms(anomaly: AnomalyKind, run: Summary) -> list[Harm]:
-    harms = (*run.impact.harms, *run.impact.usual_harms) if run.impact and anomaly.stated else ()
-    return [harm for harm in harms if stated_by(harm) == anomaly.stated]
+    if not anomaly.stated:
+        return []
+    return [harm for harm in _all_harms(run) if stated_by(harm) == anomaly.stated]
 
 
-def _count(anomaly: AnomalyKind, run: Summary, *, all_look_alike: bool) -> float | None:
-    """That none was found means none only if the run would have shown all, or if no other run looked harder."""
-    harms = _harms(anomaly, run)
-    if harms:
+def _count(anomaly: AnomalyKind, run: Summary, *, all_looked_alike: bool) -> float | None:
+    """How often a run has an anomaly; None if it can't tell."""
+    if harms := _harms(anomaly, run):
         return sum(harm.count for harm in harms if not harm.is_unknown) or None
-    names = (metric.name for metric in _DECLARED if anomaly_of_metric(metric.name) == anomaly)
-    measured = max((run.metrics[name] for name in names if name in run.metrics), default=None)
     if run.impact and anomaly.name in run.impact.proven_remnants:
         return run.impact.proven_remnants[anomaly.name] or None
+    names = [metric.name for metric in _ANOMALY_METRICS if anomaly_of_metric(metric.name) == anomaly]
+    measured = max((run.metrics[name] for name in names if name in run.metrics), default=None)
     if run.impact is None or anomaly.stated is None or anomaly.stated.kind != "lost":
         return measured
     if measured and not is_proven(anomaly, run):
         return measured
-    return 0 if all_look_alike or run.impact.has_all_writes or counts_all_losses(run.metrics) else None
+    # That no loss was found means 0 only if the run would have shown all, or if no other run looked harder.
+    if all_looked_alike or run.impact.has_all_writes or counts_all_losses(run.metrics):
+        return 0
+    return None

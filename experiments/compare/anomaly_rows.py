@@ -1,4 +1,4 @@
-"""Compares the counts of anomalies. On one side alone they count as a failed check does."""
+"""Compares the counts of anomalies. One that occurs on a single side counts like a failed check."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from statistics import fmean
@@ -12,10 +12,11 @@ from splitbrain.experiments.compare.anomalies import (
     counts_of,
     unproven_count,
 )
+from splitbrain.experiments.compare.classification import MeasuredMetric, classified_rows
 from splitbrain.experiments.compare.comparison import AnomalyRow, Comparison, MetricRow
 from splitbrain.experiments.compare.one_sided import is_in_most
 from splitbrain.experiments.compare.points import split_by_point
-from splitbrain.experiments.compare.rows import MeasuredMetric, classified_rows, is_identical, measured_values
+from splitbrain.experiments.compare.rows import is_identical, measured_values
 from splitbrain.experiments.compare.seeds import BySeed
 from splitbrain.experiments.compare.sides import Matched
 from splitbrain.experiments.metrics import Metric
@@ -29,11 +30,17 @@ def anomaly_rows(sides: Mapping[str, Matched], *, other_tests: int) -> Iterator[
         sides: letter -> its runs matched with those of side a.
         other_tests: the number of metrics and verdicts that are tested in the same family.
     """
-    differing = {letter: matched for letter, matched in sides.items() if not is_identical(matched)}
-    found = [(anomaly, of) for of, matched in differing.items() for anomaly in anomalies_in((*matched.a, *matched.b))]
-    rows = classified_rows([_gravest(anomaly, of, sides[of]) for anomaly, of in found], other_tests=other_tests)
-    for (anomaly, of), row in zip(found, rows, strict=True):
-        if (row.looks or row.word) != "worse" and _is_in_doubt(anomaly, sides[of]):
+    anomalies: list[AnomalyKind] = []
+    family: list[MeasuredMetric] = []
+    for letter, matched in sides.items():
+        if is_identical(matched):
+            continue
+        for anomaly in anomalies_in((*matched.a, *matched.b)):
+            anomalies.append(anomaly)
+            family.append(_gravest(anomaly, letter, matched))
+    for anomaly, row in zip(anomalies, classified_rows(family, other_tests=other_tests), strict=True):
+        is_worse = (row.looks or row.word) == "worse"
+        if not is_worse and _is_in_doubt(anomaly, sides[row.of]):
             yield AnomalyRow(anomaly, replace(row, word="unknown", looks=None, note="some runs can't show it"))
         else:
             yield AnomalyRow(anomaly, row)
@@ -49,8 +56,9 @@ def with_anomalies(part: Comparison, anomalies: Iterable[AnomalyRow]) -> Compari
             return row
         if same := rows.get((row.name, row.of, row.spread_a, row.spread_b)):
             return same
-        is_zero = not any(spread.high for spread in (row.spread_a, row.spread_b) if spread)
-        return replace(row, votes=is_zero, note=row.note * is_zero)
+        if any(spread.high for spread in (row.spread_a, row.spread_b) if spread):
+            return replace(row, votes=False, note="")
+        return replace(row, votes=True)  # it is 0 in every run, so it can't contradict its anomaly
 
     return replace(part, anomalies=anomalies, metrics=tuple(map(in_place_of, part.metrics)))
 
@@ -59,8 +67,8 @@ def _gravest(anomaly: AnomalyKind, letter: str, matched: Matched) -> MeasuredMet
     """If several variants are pooled, one in which the anomaly is new stands for all, since a mean could hide it."""
     points = split_by_point(matched.a, matched)
     if len(points) > 1:
-        for of_point in points.values():
-            measured = _measured(anomaly, letter, of_point)
+        for point_runs in points.values():
+            measured = _measured(anomaly, letter, point_runs)
             if measured.is_counterexample and measured.found and measured.found.change > 0:
                 return measured
     return _measured(anomaly, letter, matched)
@@ -77,5 +85,7 @@ def _is_in_doubt(anomaly: AnomalyKind, matched: Matched) -> bool:
     def unproven(runs: Sequence[StoredRun]) -> float:
         return fmean(unproven_count(anomaly, run) for run in runs)
 
-    is_unknown = (is_in_most([count is None for count in counts]) for counts in counts_of(anomaly, matched))
-    return any(is_unknown) or unproven(matched.b) > unproven(matched.a)
+    for side_counts in counts_of(anomaly, matched):
+        if is_in_most([count is None for count in side_counts]):
+            return True
+    return unproven(matched.b) > unproven(matched.a)

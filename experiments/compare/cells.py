@@ -1,4 +1,8 @@
-"""The tables of users of all sides, with the same groups and the same periods."""
+"""The tables of users of all sides, with the same groups and the same periods.
+
+A *cell* is one measure (`measures.py`) of a crowd of users in one period (`periods.py`); `CellKey` names it. A *crowd*
+is one or more groups of users. A *delivery* is a message that reaches a consumer; no client waits for it.
+"""
 
 from collections import Counter
 from collections.abc import Mapping, Sequence
@@ -26,11 +30,11 @@ from splitbrain.experiments.store.harms import DELIVERY
 from splitbrain.experiments.users.requests import Group
 from splitbrain.experiments.users.table import Table, WindowCell
 
-TAIL_REQUESTS = 100  # that a p99 needs
+TAIL_REQUESTS = 100  # a p99 needs at least this many requests
 
 
 class UserGroup(NamedTuple):
-    """A group of users. None stands for all."""
+    """A group of users. A field that is None stands for all regions, workloads or functions."""
 
     region: str | None
     workload: str | None
@@ -40,12 +44,17 @@ class UserGroup(NamedTuple):
     def is_delivery(self) -> bool:
         return self.function == DELIVERY
 
+    @property
+    def activity(self) -> tuple[str | None, str | None]:
+        """What they do, wherever they are: their workload and function."""
+        return self.workload, self.function
+
 
 Crowd: TypeAlias = tuple[UserGroup, ...]  # of one workload: its requests or its deliveries
 
 
 class CellKey(NamedTuple):
-    """What has one value in each run."""
+    """Names a cell, which has one value in each run."""
 
     measure: Measure
     users: Crowd
@@ -57,38 +66,44 @@ class Cells:
 
     def __init__(self, sides: Mapping[str, Sequence[StoredRun]], tables: Mapping[str, Table]) -> None:
         self.sides = sides
-        ids = [[run.origin.run for run in runs if run.origin.run in tables] for runs in sides.values()]
-        self.periods = periods_of([[tables[run] for run in side] for side in ids])
-        self._runs = {run: (index, tables[run]) for index, run in enumerate(run for side in ids for run in side)}
-        groups = [{group for run in side for group in tables[run].groups()} for side in ids]
-        # Users who are elsewhere on each side, or whose only workload has another name, are still the same users.
-        by_region = bool(set.intersection(*({group.region for group in side} for side in groups)))
-        by_workload = any(len({group.workload for group in side}) > 1 for side in groups)
-        self._users = {
-            group: UserGroup(
-                group.region if by_region else None, group.workload if by_workload else None, group.function
-            )
-            for group in sorted(set.union(*groups))
+        self._tables: dict[str, Table] = {}  # by run id, like the next three
+        self._indexes: dict[str, int] = {}  # of the run in `Period.spans`
+        self._request_tables: dict[str, Table] = {}
+        self._delivery_tables: dict[str, Table] = {}
+        tables_by_side = []
+        run_count = 0
+        for runs in sides.values():
+            run_ids = [run.origin.run for run in runs if run.origin.run in tables]
+            tables_by_side.append([tables[run_id] for run_id in run_ids])
+            for run_id in run_ids:
+                self._tables[run_id] = tables[run_id]
+                self._indexes[run_id] = run_count
+                self._request_tables[run_id] = _only(tables[run_id], deliveries=False)
+                self._delivery_tables[run_id] = _only(tables[run_id], deliveries=True)
+                run_count += 1
+        self.periods = periods_of(tables_by_side)
+        self._users_by_group = _common_users(tables_by_side)
+        closed = {workload for table in self._tables.values() for workload in table.closed_loops}
+        self._closed_loops = {
+            users.workload for group, users in self._users_by_group.items() if group.workload in closed
         }
-        closed = {workload for _, table in self._runs.values() for workload in table.closed_loops}
-        self._tables = {
-            (run, kind): _part(tables[run], deliveries=kind) for run in self._runs for kind in (False, True)
-        }
-        self._closed_loops = {users.workload for group, users in self._users.items() if group.workload in closed}
         self._cells: dict[tuple[str, Crowd, Period], WindowCell] = {}
         self._groups: dict[tuple[str, Crowd], tuple[Group, ...]] = {}
 
     def finest(self, measure: Measure) -> Crowd:
-        """The smallest groups. In a closed loop, a client that waits for a write sends no read either."""
+        """The smallest groups that a measure is judged for; none if it can't be compared."""
         if measure is FAILOVER:
-            return (UserGroup(None, None, None),) * (len(set(map(_source_of_outages, self.sides.values()))) == 1)
-        if measure in (REFUSED, FAILED) and not any(table.refused for _, table in self._runs.values()):
+            are_comparable = len({_source_of_outages(runs) for runs in self.sides.values()}) == 1
+            return (UserGroup(None, None, None),) if are_comparable else ()
+        if measure in (REFUSED, FAILED) and not any(table.refused for table in self._tables.values()):
             return ()
-        every = (
-            users._replace(function=None) if self.is_closed(users) and measure not in BY_FUNCTION else users
-            for users in self._users.values()
-        )
-        return tuple(dict.fromkeys(every))
+        groups = []
+        for users in self._users_by_group.values():
+            if self.is_closed(users) and measure not in BY_FUNCTION:
+                groups.append(users._replace(function=None))  # a client that waits for a write sends no read either
+            else:
+                groups.append(users)
+        return tuple(dict.fromkeys(groups))
 
     def is_closed(self, users: UserGroup) -> bool:
         """Whether they wait for each answer before they send again."""
@@ -101,8 +116,10 @@ class Cells:
         return [self._value(place, run.origin.run) if self._has(place, run) else None for run in runs]
 
     def spread(self, place: CellKey, runs: Sequence[StoredRun]) -> OverSeeds | None:
-        is_total = place.measure is DOWNTIME and not place.period.title
-        bounds = (self._has(place, run) and self._is_lower_bound(place, run.origin.run) for run in runs if is_total)
+        """The median and the range of the runs' values. Only a whole run's downtime can be a lower bound."""
+        bounds = []
+        if place.measure is DOWNTIME and not place.period.title:
+            bounds = [self._has(place, run) and self._is_lower_bound(place, run.origin.run) for run in runs]
         return over_seeds(self.values(place, runs), bounds)
 
     def answered_spread(self, place: CellKey, runs: Sequence[StoredRun]) -> OverSeeds | None:
@@ -119,78 +136,127 @@ class Cells:
 
     def waited_ms(self, place: CellKey, run: StoredRun) -> float:
         """How long the requests of a run that has the place waited, all together; never 0."""
-        index, table = self._runs[run.origin.run]
+        run_id = run.origin.run
         total_ns = 1
-        for group, span in product(self._groups_of(place.users, run.origin.run), place.period.spans[index]):
-            due = table.requests[group].due_in(span)
+        for group, span in product(self._groups_of(place.users, run_id), self._spans(place.period, run_id)):
+            due = self._tables[run_id].requests[group].due_in(span)
             total_ns += int((due.ended_ns - due.due_ns) @ due.sizes)
         return total_ns / 1e6
 
     def seconds(self, period: Period) -> float:
-        """The usual length of a period."""
-        return median(sum(end - begin for begin, end in spans) for spans in period.spans if spans) / 1e9
+        """The median length of a period, in the runs that have it."""
+        lengths_ns = []
+        for spans in period.spans:
+            if spans:
+                lengths_ns.append(sum(end_ns - begin_ns for begin_ns, end_ns in spans))
+        return median(lengths_ns) / 1e9
 
     def _has(self, place: CellKey, run: StoredRun) -> bool:
-        return run.origin.run in self._runs and bool(place.period.spans[self._runs[run.origin.run][0]])
+        """Whether a run has a table of users, and the cell's period."""
+        return run.origin.run in self._tables and bool(self._spans(place.period, run.origin.run))
 
-    def _table(self, crowd: Crowd, run: str) -> Table:
-        return self._tables[run, crowd[0].is_delivery]
+    def _spans(self, period: Period, run_id: str) -> tuple[Span, ...]:
+        return period.spans[self._indexes[run_id]]
 
-    def _groups_of(self, crowd: Crowd, run: str) -> tuple[Group, ...]:
-        if (run, crowd) not in self._groups:
-            self._groups[run, crowd] = tuple(
-                group for users in crowd for group in self._table(crowd, run).groups(*users)
-            )
-        return self._groups[run, crowd]
+    def _table(self, crowd: Crowd, run_id: str) -> Table:
+        return self._delivery_tables[run_id] if crowd[0].is_delivery else self._request_tables[run_id]
 
-    def _cell(self, place: CellKey, run: str) -> WindowCell:
-        if (key := (run, place.users, place.period)) not in self._cells:
-            index, table = self._runs[run][0], self._table(place.users, run)
-            self._cells[key] = table.cell(self._groups_of(place.users, run), place.period.spans[index])
+    def _groups_of(self, crowd: Crowd, run_id: str) -> tuple[Group, ...]:
+        """The groups of a run's table that belong to a crowd."""
+        if (run_id, crowd) not in self._groups:
+            table = self._table(crowd, run_id)
+            self._groups[run_id, crowd] = tuple(group for users in crowd for group in table.groups(*users))
+        return self._groups[run_id, crowd]
+
+    def _cell(self, place: CellKey, run_id: str) -> WindowCell:
+        key = (run_id, place.users, place.period)
+        if key not in self._cells:
+            groups = self._groups_of(place.users, run_id)
+            self._cells[key] = self._table(place.users, run_id).cell(groups, self._spans(place.period, run_id))
         return self._cells[key]
 
-    def _value(self, place: CellKey, run: str) -> float | None:
-        if place.measure is DOWNTIME:
-            index, table, groups = self._runs[run][0], self._table(place.users, run), self._groups_of(place.users, run)
-            return sum(table.downtime_ms(groups, span) or 0 for span in place.period.spans[index]) if groups else None
-        cell = self._cell(place, run)
-        if place.measure is ANSWERED:  # in a closed loop, the throughput has that
-            is_open = not self.is_closed(place.users[0])
-            return cell.answered / cell.requests if cell.requests and is_open else None
-        if place.measure is REFUSED or place.measure is FAILED:
-            count = cell.refused if place.measure is REFUSED else cell.requests - cell.answered - cell.refused
-            return count / cell.requests if cell.requests else None
-        if place.measure is STALE:
-            return cell.stale_reads / cell.answered if cell.answered else None
-        return None if place.measure is TAIL and cell.requests < TAIL_REQUESTS else getattr(cell, place.measure.name)
+    def _value(self, place: CellKey, run_id: str) -> float | None:
+        measure = place.measure
+        if measure is DOWNTIME:
+            return self._downtime_ms(place, run_id)
+        cell = self._cell(place, run_id)
+        if measure is ANSWERED:
+            if self.is_closed(place.users[0]):
+                return None  # in a closed loop, the throughput shows the lack of answers
+            return _share(cell.answered, cell.requests)
+        if measure is REFUSED:
+            return _share(cell.refused, cell.requests)
+        if measure is FAILED:
+            return _share(cell.requests - cell.answered - cell.refused, cell.requests)
+        if measure is STALE:
+            return _share(cell.stale_reads, cell.answered)
+        if measure is TAIL and cell.requests < TAIL_REQUESTS:
+            return None
+        value: float | None = getattr(cell, measure.name)
+        return value
 
-    def _answered_ms(self, place: CellKey, run: str) -> float | None:
-        cell = self._cell(place, run)
+    def _downtime_ms(self, place: CellKey, run_id: str) -> float | None:
+        groups = self._groups_of(place.users, run_id)
+        if not groups:
+            return None
+        table = self._table(place.users, run_id)
+        return sum(table.downtime_ms(groups, span) or 0 for span in self._spans(place.period, run_id))
+
+    def _answered_ms(self, place: CellKey, run_id: str) -> float | None:
+        cell = self._cell(place, run_id)
         if cell.answered + cell.refused < cell.requests:
-            (index, table), groups = self._runs[run], self._groups_of(place.users, run)
-            requests = {group: table.requests[group].where(table.requests[group].answered) for group in groups}
-            cell = Table(table.span, (), requests, ()).cell(groups, place.period.spans[index])
+            table = self._tables[run_id]
+            groups = self._groups_of(place.users, run_id)
+            answered = {group: table.requests[group].where(table.requests[group].answered) for group in groups}
+            cell = Table(table.span, (), answered, ()).cell(groups, self._spans(place.period, run_id))
         return cell.wait_p99_ms if place.measure is TAIL else cell.wait_p50_ms
 
     def _outage_ms(self, period: Period, run: StoredRun) -> float | None:
         """The time from the first fault on in which the cluster could not work, for the commonest reason."""
-        if not (run.summary and (impact := run.summary.impact)) or impact.disturbed_from_ms is None:
+        impact = run.summary.impact if run.summary else None
+        if not impact or impact.disturbed_from_ms is None:
             return None
-        index, table = self._runs[run.origin.run]
-        delay_ns = table.span.begin_ns - run.plan.warm_up_ns  # see `cut_to_equal_faults`
-        compared = Span(round(impact.disturbed_from_ms * 1e6), period.spans[index][-1].end_ns - delay_ns)
+        run_id = run.origin.run
+        # `cut_to_equal_faults` may have moved the table to a later time, but not the summary's outages.
+        delay_ns = self._tables[run_id].span.begin_ns - run.plan.warm_up_ns
+        compared = Span(round(impact.disturbed_from_ms * 1e6), self._spans(period, run_id)[-1].end_ns - delay_ns)
         times_ns: Counter[tuple[str, str]] = Counter()
         for outage in impact.outages:
             for begin_ms, end_ms in outage.spans_ms:
                 times_ns[outage.kind, outage.service] += compared.cut(round(begin_ms * 1e6), round(end_ms * 1e6))
         return max(times_ns.values(), default=0) / 1e6
 
-    def _is_lower_bound(self, place: CellKey, run: str) -> bool:
-        groups = self._groups_of(place.users, run)
-        return self._table(place.users, run).is_lower_bound(groups) and bool(self._value(place, run))
+    def _is_lower_bound(self, place: CellKey, run_id: str) -> bool:
+        groups = self._groups_of(place.users, run_id)
+        return self._table(place.users, run_id).is_lower_bound(groups) and bool(self._value(place, run_id))
 
 
-def _part(table: Table, *, deliveries: bool) -> Table:
+def _common_users(tables_by_side: Sequence[Sequence[Table]]) -> dict[Group, UserGroup]:
+    """For each group in some table, the users that it is compared as.
+
+    Users who are elsewhere on each side, or whose only workload has another name, are still the same users.
+    """
+    groups_by_side = []
+    regions_by_side = []
+    for tables in tables_by_side:
+        groups = {group for table in tables for group in table.groups()}
+        groups_by_side.append(groups)
+        regions_by_side.append({group.region for group in groups})
+    share_a_region = bool(set.intersection(*regions_by_side))
+    has_several_workloads = any(len({group.workload for group in groups}) > 1 for groups in groups_by_side)
+    users_by_group = {}
+    for group in sorted(set.union(*groups_by_side)):
+        region = group.region if share_a_region else None
+        workload = group.workload if has_several_workloads else None
+        users_by_group[group] = UserGroup(region, workload, group.function)
+    return users_by_group
+
+
+def _share(count: int, total: int) -> float | None:
+    return count / total if total else None
+
+
+def _only(table: Table, *, deliveries: bool) -> Table:
     """A table's deliveries, for which no client waits, or else its requests."""
     requests = {group: rows for group, rows in table.requests.items() if (group.function == DELIVERY) == deliveries}
     return replace(table, requests=requests, closed_loops=() if deliveries else table.closed_loops)

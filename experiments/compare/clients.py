@@ -14,29 +14,42 @@ LEAST_SHIFT = 0.02  # of a region's share of the users; less may come from round
 
 def client_warnings(sides: Sequence[ComparableSide], differs: Sequence[Difference]) -> Iterator[str]:
     """A warning each if a side's clients ran out, and if the sides' clients are placed or routed differently."""
-    metrics = {side.title: [run.summary.metrics for run in runs if run.summary] for side, runs in sides}
-    if shortage := clients_ran_out_in(metrics):
+    metrics_by_title = {}
+    for side, runs in sides:
+        metrics_by_title[side.title] = [run.summary.metrics for run in runs if run.summary]
+    if shortage := clients_ran_out_in(metrics_by_title):
         yield shortage
     if moved := _moved_users(sides, differs):
         yield moved
-    settings = [difference for difference in differs if _workload_key(difference.path) == "routing"]
-    if not settings:
-        return
-    paths = listed([difference.path for difference in settings])
+    routings = [difference for difference in differs if _workload_key(difference.path) == "routing"]
+    if routings:
+        yield _routing_warning(sides, routings)
+
+
+def _routing_warning(sides: Sequence[ComparableSide], routings: Sequence[Difference]) -> str:
+    paths = listed([routing.path for routing in routings])
     warning = f"the sides' clients differ in {paths}, so a change need not come from the system"
-    routings = [difference.values for difference in settings]
-    if old := [side.title for side, _ in sides if any(values[side.letter] is None for values in routings)]:
-        warning += f". {listed(old)} had the clients of releases up to 0.9.5; run the file again for equal ones"
-    yield warning
+    old_sides = []
+    for side, _ in sides:
+        if any(routing.values[side.letter] is None for routing in routings):  # their release had no such setting
+            old_sides.append(side.title)
+    if old_sides:
+        warning += f". {listed(old_sides)} had the clients of releases up to 0.9.5; run the file again for equal ones"
+    return warning
 
 
 def _moved_users(sides: Sequence[ComparableSide], differs: Sequence[Difference]) -> str:
     """A warning if some side's users are not in the regions of the baseline's, in the same shares."""
-    (first, baseline), *others = ((side.title, _layouts(runs)) for side, runs in sides)
-    moved = [(title, layouts) for title, layouts in others if not all(_is_among(one, baseline) for one in layouts)]
+    baseline, *others = sides
+    baseline_layouts = _layouts(baseline.runs)
+    moved = []
+    for side, runs in others:
+        layouts = _layouts(runs)
+        if not all(_is_among(layout, baseline_layouts) for layout in layouts):
+            moved.append(f"{side.title} has {_text(layouts)}")
     if not moved:
         return ""
-    places = "; ".join(f"{title} has {_text(layouts)}" for title, layouts in ((first, baseline), *moved))
+    places = "; ".join([f"{baseline.side.title} has {_text(baseline_layouts)}", *moved])
     if paths := [difference.path for difference in differs if _workload_key(difference.path) == "client_regions"]:
         return f"the sides' clients differ in {listed(paths)}, so a change need not come from the system: {places}"
     if any(difference.path.startswith("cluster.") for difference in differs):
@@ -50,17 +63,23 @@ def _layouts(runs: Sequence[StoredRun]) -> list[dict[str, float]]:
 
 
 def _is_among(layout: dict[str, float], layouts: Sequence[dict[str, float]]) -> bool:
-    return any(
-        all(abs(layout.get(region, 0) - other.get(region, 0)) < LEAST_SHIFT for region in layout | other)
-        for other in layouts
-    )
+    return any(_are_alike(layout, other) for other in layouts)
+
+
+def _are_alike(layout: dict[str, float], other: dict[str, float]) -> bool:
+    return all(abs(layout.get(region, 0) - other.get(region, 0)) < LEAST_SHIFT for region in layout | other)
 
 
 def _text(layouts: Sequence[dict[str, float]]) -> str:
-    texts = (listed([f"{share:.0%} in {region}" for region, share in shares.items()] or ["none"]) for shares in layouts)
+    """Such as `60% in eu and 40% in us or 100% in eu`."""
+    texts = []
+    for layout in layouts:
+        shares = [f"{share:.0%} in {region}" for region, share in layout.items()]
+        texts.append(listed(shares or ["none"]))
     return " or ".join(dict.fromkeys(texts))
 
 
 def _workload_key(path: str) -> str:
+    """`routing` for `workload.kv.routing`; empty for a path that is no setting of a workload."""
     parts = path.split(".")
     return parts[2] if parts[0] == "workload" and len(parts) > 2 else ""

@@ -188,7 +188,7 @@ def _worst_value(row: DesignRow, value_of: Callable[[Case], Value], better: str)
     if not measured:
         return Value()
 
-    worst, worst_case = max(measured, key=lambda value_and_case: _badness(*value_and_case, better))
+    worst, worst_case = max(measured, key=lambda value_and_case: _badness(*value_and_case, better=better))
     distinct_texts = {value.whole_text for value, _ in measured}
     if len(distinct_texts) == 1 and len(measured) == len(row.cases):
         return worst
@@ -199,7 +199,7 @@ def _worst_value(row: DesignRow, value_of: Callable[[Case], Value], better: str)
     return worst.noted(f"{worst_case.failure}; also {others}")
 
 
-def _badness(value: Value, case: Case, better: str) -> tuple[float, ...]:
+def _badness(value: Value, case: Case, *, better: str) -> tuple[float, ...]:
     """A key that sorts the worst case last.
 
     Among equal numbers, an unknown result is the worse one, and then one with a note such as `2 of 5 runs`. The calm

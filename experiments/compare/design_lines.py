@@ -21,19 +21,36 @@ MARKS: Mapping[str, Mark] = {"better": "ok", "worse": "bad", "trade": "unsure", 
 
 
 def design_lines(table: DesignTable, width: int) -> list[Text]:
-    """The table with its notes. The settings fold into the names of the rows if that takes fewer lines."""
+    """The table with its notes, in the layout that fits the width with the fewest lines; or else in the last one."""
+    layouts = _layouts(table, width)
+    fitting = [lines for lines in layouts if _fits(lines, width)]
+    chosen = min(fitting, key=len) if fitting else layouts[-1]
+    return [*chosen, *_notes(table.notes, width)]
+
+
+def _fits(lines: Sequence[Text], width: int) -> bool:
+    return all(line.cell_len <= width for line in lines)
+
+
+def _layouts(table: DesignTable, width: int) -> list[list[Text]]:
+    """The ways to print the table: with a column for each setting, then with the settings folded into the names."""
     results = [Row(column.name, column.title, tuple(map(_cell, column.values))) for column in table.columns]
     outcomes = (VariantCell(row.outcome, mark=MARKS.get(row.outcome, "")) for row in table.rows)
     results.append(Row(OUTCOME, OUTCOME, tuple(outcomes)))
-    usual = _notes([f"unless a row says otherwise: {' '.join(table.usual)}"] if table.usual else [], width)
     cell_widths = (width, NARROW_CELL)
-    layouts = [by_row(name_columns(table), results, width, cell_width=size) for size in cell_widths]
-    if _may_fold(table, width):
-        for name_width, size in product(range(width // 2, NARROWEST_NAME, -4), cell_widths):
-            folded = by_row({"": _folded_names(table)}, results, width, label_width=name_width, cell_width=size)
-            layouts.append([*folded, *usual])
-    fitting = [lines for lines in layouts if all(line.cell_len <= width for line in lines)]
-    return [*min(fitting or layouts[-1:], key=len), *_notes(table.notes, width)]
+    layouts = [by_row(name_columns(table), results, width, cell_width=cell_width) for cell_width in cell_widths]
+    if not _may_fold(table, width):
+        return layouts
+
+    usual_lines = []
+    if table.usual:
+        usual_lines = _notes([f"unless a row says otherwise: {' '.join(table.usual)}"], width)
+    names = {"": _folded_names(table)}
+    name_widths = range(width // 2, NARROWEST_NAME, -4)
+    for name_width, cell_width in product(name_widths, cell_widths):
+        folded = by_row(names, results, width, label_width=name_width, cell_width=cell_width)
+        layouts.append([*folded, *usual_lines])
+    return layouts
 
 
 def markdown_table(table: DesignTable) -> Iterator[str]:
@@ -50,11 +67,20 @@ def markdown_table(table: DesignTable) -> Iterator[str]:
 
 def name_columns(table: DesignTable) -> dict[str, Sequence[str]]:
     """By title, the columns that say what each row is: its label if any has one, and each setting."""
+    if not table.settings:
+        return {"": [_with_point(row.point, row.title) for row in table.rows]}
     columns: dict[str, Sequence[str]] = {}
-    labels = [_label(row.point, row.label) for row in table.rows]
-    if any(labels) or not table.settings:
-        columns[""] = labels if table.settings else [_label(row.point, row.title) for row in table.rows]
-    return columns | {setting.title: setting.texts for setting in table.settings}
+    labels = [_with_point(row.point, row.label) for row in table.rows]
+    if any(labels):
+        columns[""] = labels
+    for setting in table.settings:
+        columns[setting.title] = setting.texts
+    return columns
+
+
+def _with_point(point: str, name: str) -> str:
+    """Such as `three nodes: raft`. Either part may be empty."""
+    return f"{point}: {name}" if point and name else point or name
 
 
 def _may_fold(table: DesignTable, width: int) -> bool:
@@ -65,18 +91,23 @@ def _may_fold(table: DesignTable, width: int) -> bool:
     return sum(widths) > width // 2
 
 
-def _label(point: str, name: str) -> str:
-    return ": ".join(filter(None, (point, name)))
-
-
 def _folded_names(table: DesignTable) -> list[str]:
-    names = (" ".join((row.label, *row.words)).strip() if row.words else row.title for row in table.rows)
-    return [_label(row.point, name) for row, name in zip(table.rows, names, strict=True)]
+    """Each row's name with all its settings in it, such as `raft fsync=1ms`."""
+    names = []
+    for row in table.rows:
+        name = " ".join((row.label, *row.words)).strip() if row.words else row.title
+        names.append(_with_point(row.point, name))
+    return names
 
 
 def _cell(value: Value) -> VariantCell:
-    text = f"{value.text} {BEST}" if value.is_best else value.text or NO_VALUE
-    mark: Mark = "bad" if value.is_bad else "ok" if value.is_best else ""
+    text = value.text or NO_VALUE
+    mark: Mark = ""
+    if value.is_best:
+        text = f"{value.text} {BEST}"
+        mark = "ok"
+    if value.is_bad:
+        mark = "bad"
     return VariantCell(text, mark=mark, note=f"({value.note})" if value.note else "")
 
 

@@ -38,7 +38,10 @@ def no_verdict(error: Exception) -> dict[str, list[Any]]:
 
 
 def designs_of(runs: Sequence[StoredRun]) -> list[Runs]:
-    """Variants that differ only in their faults are the rows of their table, and the matrix has its designs."""
+    """A side for each design of a group.
+
+    Variants that differ only in their faults are no designs. Then each point of the matrix is one, with all variants.
+    """
     if not has_fault_variants([run.plan for run in runs]):
         return by_design(runs)
     designs: dict[str, list[StoredRun]] = {}

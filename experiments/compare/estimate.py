@@ -60,22 +60,36 @@ class Estimate(NamedTuple):
 
 def estimate(values: Values, *, method: Method) -> Estimate:
     """The change from a to b. Needs at least one value per side; for "logs" all must be positive."""
-    a, b = (list(map(log, side)) if method == "logs" else list(side) for side in (values.a, values.b))
+    a, b = list(values.a), list(values.b)
+    if method == "logs":
+        a, b = list(map(log, a)), list(map(log, b))
     rounding = ROUNDING * max(1.0, *map(abs, a), *map(abs, b))
     change = _mean(b) - _mean(a)
-    change = change if abs(change) > rounding else 0.0
-    untested = Estimate(method, _mean(a), _mean(b), change, -inf, inf, None, None, 2 - values.paired, values.paired)
+    result = Estimate(
+        method=method,
+        a=_mean(a),
+        b=_mean(b),
+        change=change if abs(change) > rounding else 0.0,
+        low=-inf,
+        high=inf,
+        p=None,
+        spread=None,
+        df_a_run=1 if values.paired else 2,
+        paired=values.paired,
+    )
     if min(values.counts) >= FEWEST:
         noise = _paired(a, b, values.counts) if values.paired else _unpaired(a, b, values.counts)
-        untested = _tested(untested, noise) if noise.spread > rounding else _constant(untested, values.counts)
-    return untested._replace(a=exp(untested.a), b=exp(untested.b)) if method == "logs" else untested
+        result = _tested(result, noise) if noise.spread > rounding else _constant(result, values.counts)
+    if method == "logs":
+        return result._replace(a=exp(result.a), b=exp(result.b))
+    return result
 
 
 class _Noise(NamedTuple):
+    """How much a change varies between seeds. Of several `errors`, the most conservative is used."""
+
     spread: float  # see Estimate
-    errors: list[
-        tuple[float, float]
-    ]  # (standard error of the change, degrees of freedom); the most conservative is used
+    errors: list[tuple[float, float]]  # the standard error of the change, and its degrees of freedom
 
 
 def _paired(a: list[float], b: list[float], counts: tuple[int, int]) -> _Noise:
@@ -89,14 +103,17 @@ def _unpaired(a: list[float], b: list[float], counts: tuple[int, int]) -> _Noise
     Welch's interval alone is too narrow if those few seeds happen to agree, as they often do for a count or a skewed
     metric.
     """
-    variances, dfs = (_variance(a), _variance(b)), (counts[0] - 1, counts[1] - 1)
-    parts = (variances[0] / len(a), variances[1] / len(b))
-    if not sum(parts):
+    variance_a, variance_b = _variance(a), _variance(b)
+    df_a, df_b = (count - 1 for count in counts)
+    of_mean_a, of_mean_b = variance_a / len(a), variance_b / len(b)  # the variances of the two means
+    of_change = of_mean_a + of_mean_b
+    if not of_change:
         return _Noise(0.0, [])
-    welch_df = 1 / sum((part / sum(parts)) ** 2 / df for part, df in zip(parts, dfs, strict=True))
-    pooled = (variances[0] * dfs[0] + variances[1] * dfs[1]) / sum(dfs)
-    errors = [(sqrt(sum(parts)), welch_df), (sqrt(pooled / len(a) + pooled / len(b)), sum(dfs))]
-    return _Noise(sqrt(sum(variances)), errors)
+    welch_df = 1 / ((of_mean_a / of_change) ** 2 / df_a + (of_mean_b / of_change) ** 2 / df_b)
+    welch = (sqrt(of_change), welch_df)
+    pooled_variance = (variance_a * df_a + variance_b * df_b) / (df_a + df_b)
+    student = (sqrt(pooled_variance / len(a) + pooled_variance / len(b)), df_a + df_b)
+    return _Noise(sqrt(variance_a + variance_b), [welch, student])
 
 
 def _tested(untested: Estimate, noise: _Noise) -> Estimate:
@@ -124,12 +141,14 @@ def ratio_bounds(values: Values, found: Estimate) -> tuple[float, float] | None:
     if found.a <= 0 or not isfinite(found.low):
         return None
     ends = [1 + found.low / found.a, 1 + found.high / found.a]
+    # The variances of the two means, and of their difference.
     of_a, of_b = (_variance(side) / len(side) for side in (values.a, values.b))
     of_change = (found.spread or 0) ** 2 / len(values.a) if values.paired else of_a + of_b
     if not found.same:
         half = (found.high - found.change) / found.a
         scale = half * half / of_change  # t squared over a squared
-        ratio, lead = found.b / found.a, 1 - scale * of_a
+        ratio = found.b / found.a
+        lead = 1 - scale * of_a  # the leading coefficient of the quadratic whose roots are Fieller's ends
         if not lead > 0:
             return None
         middle = ratio - scale * (of_a + of_b - of_change) / 2
@@ -182,7 +201,10 @@ def runs_needed(found: Estimate, least: float, *, alpha: float = ALPHA) -> int |
             return None
     while high - low > 1:
         middle = (low + high) // 2
-        low, high = (low, middle) if _enough(middle, found, least, alpha) else (middle, high)
+        if _enough(middle, found, least, alpha):
+            high = middle
+        else:
+            low = middle
     return high
 
 

@@ -1,6 +1,7 @@
 """Finds partners that ran under unequal faults, and cuts their tables of users to the time in which those agree.
 
-The faults of a scenario grow with the timeouts of its designs, so a change of a setting may change the faults too.
+*Partners* are two runs, one of each side, that are compared with each other. An *edge* is the begin or the end of a
+fault. The faults of a scenario grow with the timeouts of its designs, so a change of a setting may change them too.
 """
 
 from collections import Counter
@@ -35,13 +36,19 @@ def has_equal_faults(matched: Matched) -> bool:
 
 
 def spared_steps(runs: Sequence[StoredRun], others: Sequence[StoredRun]) -> list[StepRecord]:
-    """The untested steps of some runs, of the faults that fell short more often in them than in the others."""
-    here, there = _shortfalls(runs), _shortfalls(others)
-    return [step for step in _untested(runs) if here[step.fault] * len(others) > there[step.fault] * len(runs)]
+    """The untested steps of some runs, of the faults that fell short more often per run in them than in the others."""
+    shortfalls, other_shortfalls = _shortfalls(runs), _shortfalls(others)
+    spared = []
+    for step in _untested(runs):
+        if shortfalls[step.fault] * len(others) > other_shortfalls[step.fault] * len(runs):
+            spared.append(step)
+    return spared
 
 
 def _untested(runs: Sequence[StoredRun]) -> Iterator[StepRecord]:
-    return (step for run in runs if run.summary for step in run.summary.untested_steps)
+    for run in runs:
+        if run.summary:
+            yield from run.summary.untested_steps
 
 
 def _shortfalls(runs: Sequence[StoredRun]) -> Counter[str]:
@@ -54,23 +61,35 @@ def _shortfalls(runs: Sequence[StoredRun]) -> Counter[str]:
 
 def has_unequal_times(matched: Matched) -> bool:
     """Whether a scenario's faults have other times on each side. Without scenarios, that is what the user compares."""
-    return any(
-        a.scenario and b.scenario and a.scenario.name == b.scenario.name and _times(a) != _times(b)
-        for a, b in ((a.plan, b.plan) for a, b in _partners(matched))
-    )
+    for run, partner in _partners(matched):
+        scenario, other = run.plan.scenario, partner.plan.scenario
+        if scenario and other and scenario.name == other.name and _times(run.plan) != _times(partner.plan):
+            return True
+    return False
 
 
 def cut_to_equal_faults(sides: Iterable[Matched], tables: Mapping[str, Table]) -> dict[str, Table]:
     """The tables, by run id, with their first faults at one time, and ending where the faults of partners diverge."""
-    edges = {run: _edges_ns(table) for run, table in tables.items() if table.faults}
-    pairs = [(a.origin.run, b.origin.run) for matched in sides for a, b in _partners(matched)]
-    shared_ns = (_agree_for_ns(edges[a], edges[b]) for a, b in pairs if a in edges and b in edges)
-    length_ns = min((one for one in shared_ns if one is not None), default=None)
-    begin_ns = max((own[0] for own in edges.values()), default=0)
-    moved = {run: _delayed(tables[run], begin_ns - own[0]) for run, own in edges.items()}
-    if length_ns is not None:
-        moved = {run: _cut(table, Span(begin_ns, begin_ns + length_ns)) for run, table in moved.items()}
-    return {**tables, **moved}
+    edges_ns = {run_id: _edges_ns(table) for run_id, table in tables.items() if table.faults}
+    length_ns = _shortest_agreement_ns(sides, edges_ns)
+    begin_ns = max((run_edges_ns[0] for run_edges_ns in edges_ns.values()), default=0)
+    equal_tables = dict(tables)
+    for run_id, run_edges_ns in edges_ns.items():
+        table = _delayed(tables[run_id], begin_ns - run_edges_ns[0])
+        if length_ns is not None:
+            table = _cut(table, Span(begin_ns, begin_ns + length_ns))
+        equal_tables[run_id] = table
+    return equal_tables
+
+
+def _shortest_agreement_ns(sides: Iterable[Matched], edges_ns: Mapping[str, Sequence[int]]) -> int | None:
+    """For how long the faults of all partners agree; None if they never diverge. `edges_ns` is by run id."""
+    lengths_ns = []
+    for matched in sides:
+        for run, partner in _partners(matched):
+            if run.origin.run in edges_ns and partner.origin.run in edges_ns:
+                lengths_ns.append(_agree_for_ns(edges_ns[run.origin.run], edges_ns[partner.origin.run]))
+    return min((length_ns for length_ns in lengths_ns if length_ns is not None), default=None)
 
 
 def without_whole_runs(part: Comparison, letters: Collection[str]) -> Comparison:
@@ -97,13 +116,18 @@ def without_whole_runs(part: Comparison, letters: Collection[str]) -> Comparison
 
 
 def _partners(matched: Matched) -> Iterator[tuple[StoredRun, StoredRun]]:
+    """Each run of the baseline with each run of the other side at its matrix point, and of its seed if paired."""
+
     def key(run: StoredRun) -> object:
-        return matrix_point_of(run, matched.shared).shared, matched.paired and run.plan.seed
+        seed = run.plan.seed if matched.paired else None
+        return matrix_point_of(run, matched.shared).shared, seed
 
     baseline: dict[object, list[StoredRun]] = {}
     for run in matched.a:
         baseline.setdefault(key(run), []).append(run)
-    return ((a, b) for b in matched.b for a in baseline.get(key(b), ()))
+    for run in matched.b:
+        for baseline_run in baseline.get(key(run), ()):
+            yield baseline_run, run
 
 
 def _times(plan: Plan) -> list[list[int | None]]:
@@ -112,17 +136,21 @@ def _times(plan: Plan) -> list[list[int | None]]:
 
 def _schedule(plan: Plan, partner: Plan) -> list[tuple[Step, int, int, int]]:
     """Each step without its name, and with the sizes of its blocks in place of their steps."""
-    ignored = TARGETS if any(one.scenario and one.scenario.place for one in (plan, partner)) else ()
+    ignored = TARGETS if _has_place(plan) or _has_place(partner) else ()
     servers = min(len(plan.cluster.regions), len(partner.cluster.regions))  # `max_affected: all` is stored as a number
 
     def bare(step: Step) -> Step:
         settings = {name: value for name, value in _settings(step).items() if name not in ignored}
-        most = step.max_affected and min(step.max_affected, servers)
+        most = min(step.max_affected, servers) if step.max_affected else step.max_affected
         return msgspec.structs.replace(
             step, settings=settings, max_affected=most, label="", key="", sequence=(), together=(), one_of=()
         )
 
     return [(bare(step), len(step.sequence), len(step.together), len(step.one_of)) for step in every_step(plan.chaos)]
+
+
+def _has_place(plan: Plan) -> bool:
+    return bool(plan.scenario and plan.scenario.place)
 
 
 def _settings(step: Step) -> Mapping[str, Any]:
@@ -152,8 +180,8 @@ def _delayed(table: Table, by_ns: int) -> Table:
         return Span(span.begin_ns + by_ns, span.end_ns + by_ns)
 
     requests = {
-        group: each._replace(due_ns=each.due_ns + by_ns, ended_ns=each.ended_ns + by_ns)
-        for group, each in table.requests.items()
+        group: rows._replace(due_ns=rows.due_ns + by_ns, ended_ns=rows.ended_ns + by_ns)
+        for group, rows in table.requests.items()
     }
     faults = [fault._replace(span=later(fault.span)) for fault in table.faults]
     return replace(table, span=later(table.span), faults=faults, requests=requests)
@@ -168,9 +196,9 @@ def _cut(table: Table, equal: Span) -> Table:
     if end_ns <= table.span.begin_ns:  # the faults diverged in the warm-up
         return table
     requests = {}
-    for group, each in table.requests.items():
-        counts = (each.ended_ns <= equal.end_ns) | (each.due_ns >= end_ns)
-        requests[group] = each._replace(answered=each.answered & counts, served=each.served & counts)
+    for group, rows in table.requests.items():
+        is_kept = (rows.ended_ns <= equal.end_ns) | (rows.due_ns >= end_ns)
+        requests[group] = rows._replace(answered=rows.answered & is_kept, served=rows.served & is_kept)
     faults = [
         fault._replace(span=Span(fault.span.begin_ns, min(fault.span.end_ns, end_ns)))
         for fault in table.faults

@@ -31,20 +31,22 @@ def gaps_by_side(
     Args:
         metrics: those to which the user limited the comparison, if any.
     """
+    judged = [row for part in parts for row in part.judged]
     gaps = {}
     for other in sides[1:]:
-        letter, both = other.side.letter, (sides[0].side, other.side)
+        letter = other.side.letter
+        both = (sides[0].side, other.side)
         pair = {letter: matched[letter]}
-        of_pair = {point: {letter: points[point][letter]} for point in points if letter in points[point]}
+        points_of_pair = {point: {letter: points[point][letter]} for point in points if letter in points[point]}
         gaps[letter] = (
             *missing_cells((sides[0], other), pair, in_cells),
             *lost_clients((sides[0], other)),
             *late_machine((sides[0], other), explains_change=any(letter in part.due_to_lag for part in parts)),
-            *unequal_faults(of_pair),
-            *missing_checks(both, [row for part in parts for row in part.judged if row.of == letter]),
+            *unequal_faults(points_of_pair),
+            *missing_checks(both, [row for row in judged if row.of == letter]),
             *missing_deliveries(both, pair, tables),
-            *unmeasured_faults(both, of_pair, tables),
-            *unjudged_anomalies(other.side, [runs[letter] for runs in of_pair.values()], metrics),
+            *unmeasured_faults(both, points_of_pair, tables),
+            *unjudged_anomalies(other.side, [runs[letter] for runs in points_of_pair.values()], metrics),
         )
     return {letter: lines for letter, lines in gaps.items() if lines}
 
@@ -53,10 +55,12 @@ def missing_cells(
     sides: Sequence[ComparableSide], matched: Mapping[str, Matched], in_cells: Collection[str]
 ) -> Iterator[str]:
     """A line with the remedy for each side that lacks a cell of another. The runs `in_cells` need no partner."""
-    for b in sides[1:]:
-        pair = matched[b.side.letter]
-        for this, other, kept in ((sides[0], b, pair.a), (b, sides[0], pair.b)):
-            if names := unmatched([run for run in this.runs if run.origin.run not in in_cells], kept):
+    baseline = sides[0]
+    for compared in sides[1:]:
+        pair = matched[compared.side.letter]
+        for this, other, partnered in ((baseline, compared, pair.a), (compared, baseline, pair.b)):
+            needing_partner = [run for run in this.runs if run.origin.run not in in_cells]
+            if names := unmatched(needing_partner, partnered):
                 yield (
                     f"{other.side.title} has no run to compare with {listed(names, most=2)}; "
                     "run both sides with the same variants, scenarios and matrix"
@@ -72,7 +76,10 @@ def lost_clients(sides: Sequence[ComparableSide]) -> Iterator[str]:
 
 def late_machine(sides: Sequence[ComparableSide], *, explains_change: bool) -> Iterator[str]:
     """A line with the remedy, if the machine's lag can have made or hidden a change between two sides."""
-    late = [side.title for side, runs in sides if any(run.summary.was_late for run in runs if run.summary)]
+    late = []
+    for side, runs in sides:
+        if any(run.summary and run.summary.was_late for run in runs):
+            late.append(side.title)
     if late:
         yield f"the machine was late for {listed(late)}; repeat that on an idle one"
     elif explains_change:
@@ -103,7 +110,7 @@ def unequal_faults(points: Mapping[str, Mapping[str, Matched]]) -> Iterator[str]
         )
     elif pairs:
         has_places = any(run.plan.scenario and run.plan.scenario.place for pair in pairs for run in pair.a)
-        hint = " (`$delay` follows the workloads' `timeout`, and `defaults`)" * has_places
+        hint = " (`$delay` follows the workloads' `timeout`, and `defaults`)" if has_places else ""
         yield f"the faults differ{where}; give both sides the same steps{hint}"
 
 
@@ -111,11 +118,16 @@ def missing_checks(sides: Sequence[Side], judged: Sequence[JudgedRow]) -> Iterat
     """A line with the remedy for each of two sides that lacks a check of the other."""
     rows = [row for row in judged if row.kind == "check" and row.word == "not comparable"]
     for side, other in zip(sides, reversed(sides), strict=True):
-        lacking = {row.name for row in rows if side.letter == (row.of if row.counts_a else "a")}
+        lacking = {row.name for row in rows if _letter_without(row) == side.letter}
         if names := sorted(lacking - ONLY_ON_TROUBLE):
             yield f"{side.title} was not checked for {listed(names, most=2)}; give both sides the same `check`"
         if names := sorted(lacking & ONLY_ON_TROUBLE):
             yield f"only {other.title} has a problem with {listed(names, most=2)}; `splitbrain show` has the reason"
+
+
+def _letter_without(check: JudgedRow) -> str:
+    """The side that lacks a check which only one of two sides has."""
+    return check.of if check.counts_a else "a"
 
 
 def missing_deliveries(
@@ -123,8 +135,8 @@ def missing_deliveries(
 ) -> Iterator[str]:
     """A line for each side that shows no deliveries, although its counterpart does."""
 
-    def has_deliveries(of_side: Sequence[Table]) -> bool:
-        return any(table.groups(function=DELIVERY) for table in of_side)
+    def has_deliveries(side_tables: Sequence[Table]) -> bool:
+        return any(table.groups(function=DELIVERY) for table in side_tables)
 
     pairs = _both_ways(matched, tables)
     lacking = {letter for letter, this, other in pairs if has_deliveries(other) and not has_deliveries(this)}
@@ -139,19 +151,24 @@ def unmeasured_faults(
     for matched in points.values():
         uncut = {letter: pair for letter, pair in matched.items() if not has_unequal_times(pair)}
         short |= {letter for letter, this, other in _both_ways(uncut, tables) if _misses_fault(this, other)}
-    for side in (side for side in sides if side.letter in short):
-        yield f"{side.title} is too short for the other side's faults; give both the same `duration` and `warm_up`"
+    for side in sides:
+        if side.letter in short:
+            yield f"{side.title} is too short for the other side's faults; give both the same `duration` and `warm_up`"
 
 
 def _misses_fault(side: Sequence[Table], other: Sequence[Table]) -> bool:
+    """Whether the other side measured some time of a fault that lies outside the time that this side measured."""
     begin_ns = min(table.span.begin_ns for table in side) - SAME_TIME_NS
     end_ns = max(table.span.end_ns for table in side) + SAME_TIME_NS
-    return any(
-        max(fault.span.begin_ns, table.span.begin_ns) < begin_ns or min(fault.span.end_ns, table.span.end_ns) > end_ns
-        for table in other
-        for fault in table.faults
-        if fault.span.end_ns >= table.span.begin_ns
-    )
+    for table in other:
+        for fault in table.faults:
+            if fault.span.end_ns < table.span.begin_ns:
+                continue  # it ended in the warm-up
+            measured_from_ns = max(fault.span.begin_ns, table.span.begin_ns)
+            measured_until_ns = min(fault.span.end_ns, table.span.end_ns)
+            if measured_from_ns < begin_ns or measured_until_ns > end_ns:
+                return True
+    return False
 
 
 def _both_ways(
@@ -159,6 +176,8 @@ def _both_ways(
 ) -> Iterator[tuple[str, list[Table], list[Table]]]:
     """Each side of each pair that has tables: its letter, its tables, and those of its counterpart."""
     for letter, pair in matched.items():
-        a, b = ([tables[run.origin.run] for run in runs if run.origin.run in tables] for runs in (pair.a, pair.b))
-        if a and b:
-            yield from (("a", a, b), (letter, b, a))
+        baseline_tables = [tables[run.origin.run] for run in pair.a if run.origin.run in tables]
+        side_tables = [tables[run.origin.run] for run in pair.b if run.origin.run in tables]
+        if baseline_tables and side_tables:
+            yield "a", baseline_tables, side_tables
+            yield letter, side_tables, baseline_tables

@@ -30,19 +30,17 @@ class GroupChange(NamedTuple):
         """A few words, such as "fsync 1ms → 7ms"."""
         if self.kind == "seeds":
             return seeds_text(self.after)
-        if self.kind in ("results", "unreadable"):
-            return "other results from the same settings" if self.kind == "results" else "a plan can't be read"
+        if self.kind == "results":
+            return "other results from the same settings"
+        if self.kind == "unreadable":
+            return "a plan can't be read"
         if self.kind == "code":
             return f"code of {self.name}"
         if self.kind == "file":
             return f"file {self.name}"
         name = self.name if self.name.startswith("chaos.") else last_word(self.name)
         if self.kind == "axis":
-            added, removed = _lacking(self.after, self.before), _lacking(self.before, self.after)
-            lists = (("with", added), ("without", removed))
-            return ", ".join(
-                f"{word} {name} {_short(values) or f'({len(values)})'}" for word, values in lists if values
-            )
+            return _axis_text(name, self.before, self.after)
         before, after = _short(self.before), _short(self.after)
         return f"{name} {before} → {after}" if before and after else name
 
@@ -57,18 +55,18 @@ class History:
 
     def changes(self, before: Sequence[Entry], after: Sequence[Entry]) -> list[GroupChange]:
         """What differs between the readable runs of two groups."""
-        old, new = ({_point(entry): entry for entry in group} for group in (before, after))
-        pairs = [(old[point], new[point]) for point in new if point in old]
-        if not pairs and len(old) == len(new) == 1:
-            pairs = [(before[0], after[0])]
-        changes = [*_code(before, after), *_axes(before, after), *self._settings(pairs)]
-        files = [file for file in self._files(before, after) if file.name not in {change.name for change in changes}]
+        changes = [*_code(before, after), *_axes(before, after), *self._settings(_partners(before, after))]
+        named = {change.name for change in changes}
+        files = [file for file in self._files(before, after) if file.name not in named]
         # A new file is often a report, and a YAML file an experiment: they are named only for lack of another cause.
         changes += [file for file in files if file.before and file.after and not file.name.endswith((".yaml", ".yml"))]
         if not changes and _has_other_results(before, after):
             changes += files or [GroupChange("results")]
-        seeds = [sorted({entry.seed for entry in group}) for group in (before, after)]
-        return changes if seeds[0] == seeds[1] else [*changes, GroupChange("seeds", "seed", *seeds)]
+        old_seeds = sorted({entry.seed for entry in before})
+        new_seeds = sorted({entry.seed for entry in after})
+        if old_seeds != new_seeds:
+            changes.append(GroupChange("seeds", "seed", old_seeds, new_seeds))
+        return changes
 
     def _files(self, before: Sequence[Entry], after: Sequence[Entry]) -> Iterator[GroupChange]:
         """The input files that differ, if both groups have recorded theirs."""
@@ -81,19 +79,34 @@ class History:
         by_path: dict[str, GroupChange] = {}
         try:
             for old, new in pairs:
-                for found in self._differences(old.settings, new.settings):
-                    by_path.setdefault(found.path, GroupChange("setting", found.path, *found.values.values()))
+                for difference in self._differences(old.settings, new.settings):
+                    change = GroupChange("setting", difference.path, difference.values["a"], difference.values["b"])
+                    by_path.setdefault(difference.path, change)
         except StoreError:
             return [GroupChange("unreadable")]
         return sorted(by_path.values(), key=lambda change: (change.name.startswith("chaos."), "." not in change.name))
 
 
 def _differences(folders: dict[str, Path], before: str, after: str) -> list[Difference]:
-    """The differences between two hashes of settings."""
+    """The settings that differ between two plans, which are given by the hashes of their settings."""
     if before == after:
         return []
-    found = differences({"a": [open_run(folders[before])], "b": [open_run(folders[after])]})
-    return [one for one in found if one.kind == "parameter" and one.path not in NO_SETTINGS]
+    sides = {"a": [open_run(folders[before])], "b": [open_run(folders[after])]}
+    return [
+        difference
+        for difference in differences(sides)
+        if difference.kind == "parameter" and difference.path not in NO_SETTINGS
+    ]
+
+
+def _partners(before: Sequence[Entry], after: Sequence[Entry]) -> list[tuple[Entry, Entry]]:
+    """An old and a new run for each variant and matrix point that both groups have, or for the only point of each."""
+    old = {_point(entry): entry for entry in before}
+    new = {_point(entry): entry for entry in after}
+    pairs = [(old[point], new[point]) for point in new if point in old]
+    if not pairs and len(old) == len(new) == 1:
+        return [(before[0], after[0])]
+    return pairs
 
 
 def _coordinates(entry: Entry) -> dict[str, Any]:
@@ -107,8 +120,9 @@ def _point(entry: Entry) -> str:
 def _axes(before: Sequence[Entry], after: Sequence[Entry]) -> Iterator[GroupChange]:
     old, new = _values_by_axis(before), _values_by_axis(after)
     for axis in old | new:
-        if old.get(axis) != new.get(axis):
-            yield GroupChange("axis", axis, *(list(values.get(axis, {}).values()) for values in (old, new)))
+        old_values, new_values = old.get(axis, {}), new.get(axis, {})
+        if old_values != new_values:
+            yield GroupChange("axis", axis, list(old_values.values()), list(new_values.values()))
 
 
 def _values_by_axis(group: Sequence[Entry]) -> dict[str, dict[str, Any]]:
@@ -120,20 +134,37 @@ def _values_by_axis(group: Sequence[Entry]) -> dict[str, dict[str, Any]]:
 
 
 def _code(before: Sequence[Entry], after: Sequence[Entry]) -> Iterator[GroupChange]:
-    old, new = ({name: text for entry in group for name, text in entry.code.items()} for group in (before, after))
-    yield from (
-        GroupChange("code", name, old[name], new[name]) for name in new if old.get(name, new[name]) != new[name]
-    )
+    """The user's files that both groups have and that differ, and splitbrain's own release."""
+    old, new = _code_by_file(before), _code_by_file(after)
+    for name in new:
+        if name in old and old[name] != new[name]:
+            yield GroupChange("code", name, old[name], new[name])
     if before[0].release != after[0].release:
         yield GroupChange("code", "splitbrain", before[0].release[0], after[0].release[0])
 
 
+def _code_by_file(group: Sequence[Entry]) -> dict[str, str]:
+    return {name: text for entry in group for name, text in entry.code.items()}
+
+
 def _has_other_results(before: Sequence[Entry], after: Sequence[Entry]) -> bool:
-    old, new = (
-        {(_point(entry), entry.seed): entry.digest for entry in group if entry.state == "complete"}
-        for group in (before, after)
-    )
-    return any(old.get(run, digest) != digest for run, digest in new.items())
+    """Whether some point and seed that both groups completed has another digest now."""
+    old, new = _digests(before), _digests(after)
+    return any(old[run] != new[run] for run in old.keys() & new.keys())
+
+
+def _digests(group: Sequence[Entry]) -> dict[tuple[str, int], str | None]:
+    return {(_point(entry), entry.seed): entry.digest for entry in group if entry.state == "complete"}
+
+
+def _axis_text(name: str, before: Sequence[Any], after: Sequence[Any]) -> str:
+    """Such as `with nodes 7, without nodes 3`. Values that are too long are counted: `with chaos (2)`."""
+    phrases = []
+    for word, values in (("with", _lacking(after, before)), ("without", _lacking(before, after))):
+        if values:
+            text = _short(values) or f"({len(values)})"
+            phrases.append(f"{word} {name} {text}")
+    return ", ".join(phrases)
 
 
 def _lacking(values: Sequence[Any], others: Sequence[Any]) -> list[Any]:
@@ -142,6 +173,7 @@ def _lacking(values: Sequence[Any], others: Sequence[Any]) -> list[Any]:
 
 def _short(value: Any) -> str:
     """A value as text; empty if it is nested or long."""
-    is_nested = any(isinstance(one, dict | list) for one in (value if isinstance(value, list | tuple) else [value]))
+    items = value if isinstance(value, list | tuple) else [value]
+    is_nested = any(isinstance(item, dict | list) for item in items)
     text = value_text("", value)
     return "" if is_nested or len(text) > LONGEST_VALUE else text

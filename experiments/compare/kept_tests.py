@@ -53,6 +53,7 @@ class Tests(msgspec.Struct, frozen=True):
 
 
 def tests_in(part: Comparison) -> PartTests:
+    """The results of a part's tests, to be stored. A measure holds a function, so its name stands in for it."""
     fields = {name: getattr(part, name) for name in PartTests.__struct_fields__}
     for name in ("users", "failovers"):
         fields[name] = tuple((section.measure.name, *section[1:]) for section in fields[name])
@@ -60,6 +61,7 @@ def tests_in(part: Comparison) -> PartTests:
 
 
 def with_tests(part: Comparison, tests: PartTests) -> Comparison:
+    """A part with stored results put back in; the reverse of `tests_in`."""
     fields = asdict(tests)
     fields["anomalies"] = tuple(map(AnomalyRow._make, tests.anomalies))
     for name in ("users", "failovers"):
@@ -81,14 +83,14 @@ def remembered_tests(
     runs = [run for side in sides for run in side.runs]
     positions = {run.path: position for position, run in enumerate(runs)}
 
-    def placed(of_runs: Sequence[StoredRun]) -> list[int]:
-        return [positions[run.path] for run in of_runs]
+    def positions_of(some_runs: Sequence[StoredRun]) -> list[int]:
+        return [positions[run.path] for run in some_runs]
 
     pairs = []
     for index, points in enumerate(pairings):
         for point, matched in points.items():
             for letter, pair in matched.items():
-                pairs.append((index, point, letter, placed(pair.a), placed(pair.b), *pair[2:]))
-    titled = [(side.letter, side.title, placed(of_side)) for side, of_side in sides]
+                pairs.append((index, point, letter, positions_of(pair.a), positions_of(pair.b), *pair[2:]))
+    titled = [(side.letter, side.title, positions_of(side_runs)) for side, side_runs in sides]
     inputs = ("tests", titled, pairs, options)
     return remembered_of_runs(runs, inputs, Tests, compute, is_lasting=lambda tests: not tests.unread)

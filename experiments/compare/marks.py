@@ -4,6 +4,8 @@ Each group is tested in each window, and also joined with other groups and over 
 those of its cells that moved with it, so that a sparse cell is judged too. The tests of joined windows are few, and are
 corrected apart from the others, so that many faults cost them no power.
 
+A *place* is a cell (`CellKey`); its period has no title if it is the whole run. `measures.py` defines *levels*.
+
 The chance of a change is that of two modes in the cell itself (`two_modes_p`), plus the smaller of two estimates for
 its family: that of `noise.py`, which finds large changes, and that of a t test with Bonferroni's correction, which
 finds precise ones. With few seeds the first term alone is too large. The change is then probable, if equal sides would
@@ -50,14 +52,15 @@ from splitbrain.experiments.compare.seeds import BySeed
 from splitbrain.experiments.compare.sides import Matched
 from splitbrain.experiments.compare.user_changes import CellChange, Certainty, Undecided
 from splitbrain.experiments.plan.programs import is_real_time
+from splitbrain.experiments.store import StoredRun
 
 ALPHA = 0.003  # of each of the families: a measure, in single or in joined windows. Five seeds reach 0.002
 PROBABLE_P = 0.01  # of a whole run's value, uncorrected
 LEAST_IN_WINDOW = 0.5  # levels that matter in a single window
-LEAST_WAIT_MS = 2  # that matter in a single window, unless the wait nearly doubles
-LEAST_DOWNTIME_MS = 100  # that matters
-LEAST_FAILOVER_MS = 300  # that matters
-LEAST_REQUESTS = 5  # that a change must concern, in all runs of a side
+LEAST_WAIT_MS = 2  # the least change of a wait that matters in a single window, unless the wait nearly doubles
+LEAST_DOWNTIME_MS = 100  # the least change that matters
+LEAST_FAILOVER_MS = 300  # the least change that matters
+LEAST_REQUESTS = 5  # a change must concern this many, in all runs of a side together
 ENOUGH_REQUESTS = 30  # for a median that moved by one level; a p99 needs ten times as many
 SPLIT_VOTES = 3  # the factor by which chance may lengthen one election of many
 BOUNDED = (ANSWERED, MEDIAN)  # a p99 or a failover varies too much for that, and is undecided only if it moved
@@ -80,35 +83,45 @@ class SideTests:
     """
 
     def __init__(self, cells: Cells, matched: Matched, *, pairs: int, is_table: bool = False) -> None:
-        self._probable_p = PROBABLE_P / (pairs if is_table else 1)
-        self._cells, self._matched, self._by_seed, self._alpha = cells, matched, BySeed(matched), ALPHA / pairs
+        self._cells = cells
+        self._matched = matched
+        self._by_seed = BySeed(matched)
+        self._is_table = is_table
+        self._is_real_time = any(is_real_time(run.plan) for run in (*matched.a, *matched.b))
+        self._alpha = ALPHA / pairs
+        self._probable_p = PROBABLE_P / pairs if is_table else PROBABLE_P
         self._seeds = min(len({run.plan.seed for run in runs}) for runs in (matched.a, matched.b))
         # Faults at other times meet other requests and timers, so even equal designs differ in some short window.
         self._needs_whole_run = (is_table and self._seeds < FEWEST) or has_unequal_times(matched)
-        self._is_table, self._is_real_time = is_table, any(is_real_time(run.plan) for run in (*matched.a, *matched.b))
-        self._samples = {place: sample for place in _places(cells) if (sample := self._sample(place))}
+        self._samples: dict[CellKey, _Sample] = {}
+        for place in _places(cells):
+            if sample := self._sample(place):
+                self._samples[place] = sample
 
     def changes(self) -> dict[CellKey, CellChange]:
         """The places that changed, each with one of the smallest groups."""
-        found: dict[CellKey, CellChange] = {}
+        changes: dict[CellKey, CellChange] = {}
         families: dict[tuple[Measure, bool], list[_Sample]] = {kind: [] for kind in product(MEASURES, (True, False))}
         for place, sample in self._samples.items():
             families[place.measure, place.period.is_joined].append(sample)
         for family in families.values():
-            for sample, certainty, chance in sorted(self._tested(family), key=lambda test: (-test[1], test[2])):
+            for sample, certainty, chance in sorted(self._tested(family), key=_surest_first):
                 for part, is_even in self._parts(sample):
-                    if part.place not in found or found[part.place].certainty < certainty:
-                        found[part.place] = CellChange(part.change, certainty, chance, is_even)
-        return {place: change for place, change in found.items() if not _is_outvoted(place, found)}
+                    if part.place not in changes or changes[part.place].certainty < certainty:
+                        changes[part.place] = CellChange(part.change, certainty, chance, is_even)
+        return {place: change for place, change in changes.items() if not _is_outvoted(place, changes)}
 
     def undecided(self, changes: Mapping[CellKey, CellChange]) -> Undecided:
         """The measures that moved without such a change, and those whose interval leaves room for one."""
         moved = list(self._moved_without(changes))
-        open_losses, open_gains, seeds_needed = [], [], 0
+        open_losses = []
+        open_gains = []
+        seeds_needed = 0
         for sample in self._totals():
             if min(sample.levels.counts) < FEWEST:
                 continue
-            interval, least = estimate(sample.levels, method="differences"), sample.place.measure.least
+            interval = estimate(sample.levels, method="differences")
+            least = sample.place.measure.least
             if interval.high > least:
                 open_losses.append(sample)
                 seeds_needed = max(seeds_needed, _seeds_needed(sample, interval))
@@ -143,28 +156,33 @@ class SideTests:
                 yield self._samples[place]
 
     def _sample(self, place: CellKey) -> _Sample | None:
-        """A wait for ever has no level. The share served accounts for it."""
-        a, b = (
-            [None if value == inf else value for value in self._cells.values(place, runs)]
-            for runs in (self._matched.a, self._matched.b)
-        )
-        values, level = self._by_seed.reduce(a, b, method="differences").values, place.measure.level
+        """A cell's value for each seed; None if a side has none."""
+
+        def finite_values(runs: Sequence[StoredRun]) -> list[float | None]:
+            # A wait for ever has no level. The share served accounts for it.
+            return [None if value == inf else value for value in self._cells.values(place, runs)]
+
+        a, b = finite_values(self._matched.a), finite_values(self._matched.b)
+        values = self._by_seed.reduce(a, b, method="differences").values
         if not (values.a and values.b):
             return None
+        level = place.measure.level
         levels = values._replace(a=list(map(level, values.a)), b=list(map(level, values.b)))
         return _Sample(place, values, levels, fmean(levels.b) - fmean(levels.a))
 
     def _tested(self, family: Sequence[_Sample]) -> Iterator[tuple[_Sample, Certainty, float]]:
-        """Cells with equal values, such as the downtimes of one pool, are one test."""
+        """The cells of a family that changed, each with its certainty and the chance that noise made the change."""
         is_controlled = self._by_seed.is_controlled
         noise = Noise((sample.levels for sample in family), is_controlled=is_controlled, least=LARGE / 2)
+        # Cells with equal values, such as the downtimes of one pool, are one test.
         tests = len({(*sample.levels.a, *sample.levels.b) for sample in family})
         for sample in family:
             if self._is_counterexample(sample):
                 yield sample, Certainty.SURE, 1.0
             elif self._matters(sample):
                 p = estimate(sample.levels, method="differences").p
-                gap, apart = (gap_of(sample.levels, by_pairs=by_pairs) for by_pairs in (is_controlled, False))
+                gap = gap_of(sample.levels, by_pairs=is_controlled)
+                apart = gap_of(sample.levels, by_pairs=False)
                 by_noise = noise.chance(gap) if apart >= LARGE / 2 or gap >= LARGE else 1.0
                 by_test = 1.0 if p is None else p * tests
                 chance = min(1.0, two_modes_p(*sample.levels.counts) + min(by_noise, by_test))
@@ -176,19 +194,24 @@ class SideTests:
                     yield sample, Certainty.SURE if is_sure else certainty, chance
 
     def _unconfirmed(self, sample: _Sample, p: float | None, noise: Noise, *, is_clear: bool) -> Certainty | None:
-        """`is_clear`: only the number of seeds keeps the test from confirming the change."""
+        """The certainty of a change that its test does not confirm; None if it counts as none.
+
+        `is_clear` says that only the number of seeds keeps the test from confirming it.
+        """
         if min(sample.levels.counts) < min(self._seeds, FEWEST + 1):
             return None
-        is_whole, size = not sample.place.period.title, abs(sample.change)
+        is_whole = not sample.place.period.title
+        size = abs(sample.change)
         if self._stands_apart(sample, p, noise):
             return Certainty.PROBABLE
         if not self._by_seed.is_controlled:
-            return (Certainty.PROBABLE if is_whole and size >= HUGE else Certainty.POSSIBLE) if is_clear else None
+            if not is_clear:
+                return None
+            return Certainty.PROBABLE if is_whole and size >= HUGE else Certainty.POSSIBLE
         if self._needs_whole_run and (not is_whole or sample.place.measure is TAIL):
             return Certainty.POSSIBLE if is_clear else None
-        if is_clear or (
-            is_whole and p is not None and p <= self._probable_p and size >= 2 * sample.place.measure.least
-        ):
+        is_precise = p is not None and p <= self._probable_p and size >= 2 * sample.place.measure.least
+        if is_clear or (is_whole and is_precise):
             return Certainty.PROBABLE
         moves = [b - a for a, b in zip(sample.levels.a, sample.levels.b, strict=True) if abs(b - a) >= LARGE / 2]
         is_one_way = all(move * sample.change > 0 for move in moves)
@@ -199,7 +222,8 @@ class SideTests:
         if self._seeds < FEWEST or sample.place.period.title or self._needs_whole_run:
             return False
         gap = gap_of(sample.levels, by_pairs=False)
-        if gap <= sum(max(side) - min(side) for side in sample.levels[:2]) or noise.chance(gap) > self._alpha:
+        ranges = sum(max(side) - min(side) for side in (sample.levels.a, sample.levels.b))
+        if gap <= ranges or noise.chance(gap) > self._alpha:
             return False
         if self._is_table or self._is_real_time:  # many places, or the machine's load, make small gaps by themselves
             return gap >= LARGE
@@ -212,10 +236,11 @@ class SideTests:
         place = sample.place._replace(measure=SERVED) if sample.place.measure is DOWNTIME else sample.place
         if place.measure not in (SERVED, *OUTCOMES) or place not in self._samples:
             return False
-        best = float(place.measure in (SERVED, ANSWERED))
-        spared, harmed = sorted(
-            ([abs(share - best) for share in side] for side in self._samples[place].values[:2]), key=max
-        )
+        best_share = 1.0 if place.measure in (SERVED, ANSWERED) else 0.0
+        shares = self._samples[place].values
+        harmed_a = [abs(share - best_share) for share in shares.a]
+        harmed_b = [abs(share - best_share) for share in shares.b]
+        spared, harmed = sorted((harmed_a, harmed_b), key=max)
         requests = min(self._cells.requests(place, runs) / len(runs) for runs in (self._matched.a, self._matched.b))
         return not any(spared) and min(harmed) * requests >= ENOUGH_REQUESTS
 
@@ -224,24 +249,25 @@ class SideTests:
         measure, users, period = sample.place
         if measure is not STALE or period.title or any(sample.values.a) == any(sample.values.b):
             return False
-        is_everywhere = len(users) == sum(other[1:] == users[0][1:] for other in self._cells.finest(STALE))
+        is_everywhere = len(users) == sum(other.activity == users[0].activity for other in self._cells.finest(STALE))
         a, b = (self._cells.stale_reads(sample.place, runs) for runs in (self._matched.a, self._matched.b))
         return is_everywhere and is_new_staleness(self._matched, a, b)
 
     def _matters(self, sample: _Sample) -> bool:
         """Whether the change is large enough, and a few requests could not have made it."""
-        (measure, users, period), size = sample.place, abs(sample.change)
+        measure, users, period = sample.place
+        size = abs(sample.change)
         if size < (measure.least if period.is_joined else LEAST_IN_WINDOW):
             return False
         fewer, more = sorted(self._cells.requests(sample.place, runs) for runs in (self._matched.a, self._matched.b))
-        low, high = sorted(map(fmean, sample.values[:2]))
+        low, high = sorted((fmean(sample.values.a), fmean(sample.values.b)))
         if measure is FAILOVER:
             return high - low >= LEAST_FAILOVER_MS and (not self._needs_whole_run or high >= SPLIT_VOTES * low)
-        is_timed = self._cells.is_closed(users[0])
+        is_closed_loop = self._cells.is_closed(users[0])
         if measure is DOWNTIME:
             concerned = more * (high - low) / 1_000 / self._cells.seconds(period)
-            return high - low >= LEAST_DOWNTIME_MS and (is_timed or concerned >= LEAST_REQUESTS)
-        if measure is SERVED and is_timed:
+            return high - low >= LEAST_DOWNTIME_MS and (is_closed_loop or concerned >= LEAST_REQUESTS)
+        if measure is SERVED and is_closed_loop:
             return True
         if measure in (SERVED, *OUTCOMES, STALE):
             error = sqrt(abs(low * (1 - low) + high * (1 - high)) / max(1, fewer))  # binomial
@@ -263,17 +289,26 @@ class SideTests:
             return part.change * whole.change > 0 and abs(part.change) >= least
 
         measure, crowd, period = whole.place
-        inside = list(filter(period.contains, self._cells.periods)) if period.is_joined else []
+        inside = [window for window in self._cells.periods if period.contains(window)] if period.is_joined else []
         for users in crowd:
-            own = self._samples.get(CellKey(measure, (users,), period))
-            if own and follows(own):
-                windows = [one for window in inside if (one := self._samples.get(own.place._replace(period=window)))]
-                moved = list(filter(follows, windows))
-                is_even = len(moved) >= MOST_WINDOWS * len(windows)
-                has_later_start = measure is MEDIAN and not period.title and windows[:1] != moved[:1]
-                if moved or len(windows) < 2 or measure is not MEDIAN:
-                    yield own, is_even
-                    yield from ((window, True) for window in moved if is_even or has_later_start)
+            of_users = self._samples.get(CellKey(measure, (users,), period))
+            if not of_users or not follows(of_users):
+                continue
+            places = [CellKey(measure, (users,), window) for window in inside]
+            windows = [self._samples[place] for place in places if place in self._samples]
+            moved = [window for window in windows if follows(window)]
+            if measure is MEDIAN and len(windows) >= 2 and not moved:
+                continue
+            is_even = len(moved) >= MOST_WINDOWS * len(windows)
+            yield of_users, is_even
+            has_later_start = measure is MEDIAN and not period.title and windows[:1] != moved[:1]
+            if is_even or has_later_start:
+                yield from ((window, True) for window in moved)
+
+
+def _surest_first(test: tuple[_Sample, Certainty, float]) -> tuple[int, float]:
+    _, certainty, chance = test
+    return -certainty, chance
 
 
 def _titles(samples: Iterable[_Sample]) -> tuple[str, ...]:
@@ -290,30 +325,35 @@ def _seeds_needed(sample: _Sample, interval: Estimate) -> int:
     return max(needed or MOST_RUNS, min(sample.levels.counts) + 1)
 
 
-def _is_outvoted(part: CellKey, found: Mapping[CellKey, CellChange]) -> bool:
+def _is_outvoted(part: CellKey, changes: Mapping[CellKey, CellChange]) -> bool:
     """Whether a measure moved against one that includes it.
 
     The throughput of a closed loop counts every request's wait, and the share answered counts every failure.
     """
     total = {MEDIAN: THROUGHPUT, TAIL: THROUGHPUT, FAILED: ANSWERED}.get(part.measure)
+    if total is None:
+        return False
     users = part.users[0]
     including = (users,) if users.is_delivery else (users, users._replace(function=None))
-    return total is not None and any(
-        place.measure is total
-        and place.users[0] in including
-        and (place.period is part.period or not place.period.title)
-        and change.word != found[part].word
-        and change.certainty >= min(found[part].certainty, Certainty.PROBABLE)
-        for place, change in found.items()
-    )
+    least_certainty = min(changes[part].certainty, Certainty.PROBABLE)
+    for place, change in changes.items():
+        if place.measure is not total or place.users[0] not in including:
+            continue
+        covers_period = place.period is part.period or not place.period.title
+        if covers_period and change.word != changes[part].word and change.certainty >= least_certainty:
+            return True
+    return False
 
 
 def _places(cells: Cells) -> Iterator[CellKey]:
+    """All cells that are tested."""
     for measure in MEASURES:
         for crowd, period in product(_crowds(cells.finest(measure), measure), cells.periods):
-            is_repeated = measure is DOWNTIME and period.is_joined and period.title  # the share served has that
-            is_repeated = is_repeated or (measure is FAILOVER and period.title)
-            if not is_repeated and (measure not in OUTCOMES or period.is_joined):
+            if measure is DOWNTIME and period.is_joined and period.title:
+                continue  # the share served says the same
+            if measure is FAILOVER and period.title:
+                continue  # it has one value in a run
+            if measure not in OUTCOMES or period.is_joined:
                 yield CellKey(measure, crowd, period)
 
 

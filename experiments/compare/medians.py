@@ -42,7 +42,18 @@ def leader_note(row: MetricRow, title: str, runs: Sequence[StoredRun], values: S
 
 def outage_of(runs: Sequence[StoredRun]) -> WorstOutage | None:
     """The longest outage of each run's worst region, over the seeds."""
-    worst = [worst_outage(run.summary.metrics) if run.summary and not run.summary.too_small else None for run in runs]
-    spread = over_seeds(outage[1] if outage else None for outage in worst)
-    regions = Counter(outage[0] for outage in worst if outage and outage[0] and outage[1])
-    return WorstOutage(regions=tuple(name for name, _ in regions.most_common()), spread=spread) if spread else None
+    lengths_ms: list[float | None] = []
+    regions: Counter[str] = Counter()
+    for run in runs:
+        outage = worst_outage(run.summary.metrics) if run.summary and not run.summary.too_small else None
+        if not outage:
+            lengths_ms.append(None)
+            continue
+        region, length_ms = outage
+        lengths_ms.append(length_ms)
+        if region and length_ms:
+            regions[region] += 1
+    spread = over_seeds(lengths_ms)
+    if not spread:
+        return None
+    return WorstOutage(regions=tuple(region for region, _ in regions.most_common()), spread=spread)

@@ -52,21 +52,34 @@ def gap_of(levels: Values, *, by_pairs: bool) -> float:
 
 def _in_runs(levels: Values, least: float) -> Iterator[_Source]:
     """The gaps in the sorted values of both sides, except one between the sides."""
-    a, b = len(levels.a), len(levels.b)
+    runs_a, runs_b = len(levels.a), len(levels.b)
     ordered = sorted((level, run) for run, level in enumerate((*levels.a, *levels.b)))
-    everyone, lower = (1 << a + b) - 1, 0  # sets of runs, as bits
+    # A set of runs is an integer with a bit for each run; those of side a have the lowest bits.
+    everyone = (1 << (runs_a + runs_b)) - 1
+    side_a = (1 << runs_a) - 1
+    lower = 0
     for count, ((below, run), (above, _)) in enumerate(pairwise(ordered), 1):
         lower |= 1 << run
-        pattern, share = min(lower, everyone ^ lower), count / (a + b)
-        if above - below >= least and pattern != (1 << a) - 1:
-            yield _Source((a, b, pattern), above - below, share**a * (1 - share) ** b + share**b * (1 - share) ** a)
+        pattern = min(lower, everyone ^ lower)  # the same, whichever of the two sets is the lower one
+        if above - below >= least and pattern != side_a:
+            share = count / (runs_a + runs_b)
+            chance = share**runs_a * (1 - share) ** runs_b + share**runs_b * (1 - share) ** runs_a
+            yield _Source((runs_a, runs_b, pattern), above - below, chance)
 
 
 def _in_pairs(levels: Values, least: float) -> Iterator[_Source]:
     """The sizes of change at which some seeds rose and others fell. The share of seeds that moved is 2 s (1 - s)."""
     changes = [b - a for a, b in zip(levels.a, levels.b, strict=True)]
     for gap in {abs(change) for change in changes if abs(change) >= least}:
-        signs = tuple((change >= gap) - (change <= -gap) for change in changes)
+        signs = tuple(_sign_beyond(change, gap) for change in changes)
         if 1 in signs and -1 in signs:
-            moved = 1 - signs.count(0) / len(signs)
-            yield _Source(max(signs, tuple(-sign for sign in signs)), gap, 2 * (moved / 2) ** len(signs))
+            moved_share = 1 - signs.count(0) / len(signs)
+            pattern = max(signs, tuple(-sign for sign in signs))  # the same for its mirror image
+            yield _Source(pattern, gap, 2 * (moved_share / 2) ** len(signs))
+
+
+def _sign_beyond(change: float, gap: float) -> int:
+    """1 for a rise by at least the positive `gap`, -1 for such a fall, and otherwise 0."""
+    if change >= gap:
+        return 1
+    return -1 if change <= -gap else 0

@@ -1,6 +1,6 @@
 """The settings of runs as dotted paths of an experiment file, and the differences between sides."""
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from typing import Any
 
@@ -23,28 +23,49 @@ NO_SETTINGS = ("seed", "variant", "experiment")  # paths that identify runs, but
 
 def differences(sides: Mapping[str, Sequence[StoredRun]]) -> tuple[Difference, ...]:
     """The settings that differ between sides. Where the runs of one side differ too, its value is a list."""
-    differing = []
-    for kind, settings_of in SETTINGS_BY_KIND.items():
-        by_side = {letter: [settings_of(run) for run in runs] for letter, runs in sides.items()}
-        everywhere = set.intersection(*(set(map(_part_of, run)) for runs in by_side.values() for run in runs))
-        for path in dict.fromkeys(path for runs in by_side.values() for run in runs for path in run):
-            values = {letter: _value([run.get(path) for run in runs]) for letter, runs in by_side.items()}
-            differs = any(value != values["a"] for value in values.values())
-            if differs and (_part_of(path) is None or _part_of(path) in everywhere):
-                differing.append(Difference(path=path, kind=kind, values=values))
+    differing: list[Difference] = []
+    for kind in SETTINGS_BY_KIND:
+        differing += _differences_of_kind(kind, sides)
     return _without_inherited(differing, [run.plan for runs in sides.values() for run in runs])
+
+
+def _differences_of_kind(kind: Kind, sides: Mapping[str, Sequence[StoredRun]]) -> Iterator[Difference]:
+    settings_by_side: dict[str, list[dict[str, Any]]] = {}
+    of_every_run: list[dict[str, Any]] = []
+    for letter, runs in sides.items():
+        settings_by_side[letter] = [SETTINGS_BY_KIND[kind](run) for run in runs]
+        of_every_run += settings_by_side[letter]
+    parts_by_run = [set(map(_part_of, settings)) for settings in of_every_run]
+    common_parts = set.intersection(*parts_by_run)
+    for path in dict.fromkeys(path for settings in of_every_run for path in settings):
+        values = {}
+        for letter, of_each_run in settings_by_side.items():
+            values[letter] = _value([settings.get(path) for settings in of_each_run])
+        if any(value != values["a"] for value in values.values()):
+            part = _part_of(path)
+            if part is None or part in common_parts:
+                yield Difference(path=path, kind=kind, values=values)
 
 
 def _without_inherited(differing: Sequence[Difference], plans: Sequence[Plan]) -> tuple[Difference, ...]:
     """Leave out the settings that a difference in `like` explains: each run has a product's value, or the default."""
-    paths = {difference.path for difference in differing}
-    by_plan = [{path for like in plan.likes or () if like.path in paths for path in like.inherited} for plan in plans]
-    explained: set[str] = set().union(*by_plan)
-    for plan, inherited in zip(plans, by_plan, strict=True):
-        if own := explained - inherited:
+    differing_paths = {difference.path for difference in differing}
+    inherited_by_plan = [_inherited_through(differing_paths, plan) for plan in plans]
+    explained: set[str] = set().union(*inherited_by_plan)
+    for plan, inherited in zip(plans, inherited_by_plan, strict=True):
+        if not_inherited := explained - inherited:
             values, defaults = parameters_of(plan), default_parameters_of(plan)
-            explained -= {path for path in own if values.get(path) != defaults.get(path)}
+            explained -= {path for path in not_inherited if values.get(path) != defaults.get(path)}
     return tuple(difference for difference in differing if difference.path not in explained)
+
+
+def _inherited_through(like_paths: set[str], plan: Plan) -> set[str]:
+    """The settings that a plan takes from a product, through a `like` at one of these paths."""
+    inherited: set[str] = set()
+    for like in plan.likes or ():
+        if like.path in like_paths:
+            inherited.update(like.inherited)
+    return inherited
 
 
 def _part_of(path: str) -> str | None:
@@ -103,4 +124,6 @@ def _value(values: Sequence[Any]) -> Any:
             distinct.append(value)
     if len(distinct) == 1:
         return distinct[0]
-    return sorted(distinct, key=lambda value: (0, value, "") if isinstance(value, int | float) else (1, 0, str(value)))
+    numbers = [value for value in distinct if isinstance(value, int | float)]
+    others = [value for value in distinct if not isinstance(value, int | float)]
+    return sorted(numbers) + sorted(others, key=str)

@@ -1,4 +1,8 @@
-"""Matches the windows of all runs: by time, or by step where the times of the faults vary."""
+"""Matches the windows of all runs: by time, or by step where the times of the faults vary.
+
+The faults cut a run into *windows*, each in a *stage*: `before`, `during`, `recovery` or `after`. A *period* is the
+same window in every run, or several windows joined, such as all those during faults.
+"""
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
@@ -10,7 +14,7 @@ from splitbrain.experiments.users.table import Table
 from splitbrain.experiments.users.windows import FaultSpan, Window, windows_of
 
 SAME_TIME_NS = 250_000_000  # in real time, a step is never quite on time
-SHORTEST_NS = 50_000_000  # between two edges of faults, or else they are one
+SHORTEST_NS = 50_000_000  # two begins or ends of faults that are closer count as one
 STEADY = "phase=steady"  # the phase of a period that includes the time before the faults
 _JOINED = {"without a fault": ("before", "after"), "during faults": ("during",), "just after faults": ("recovery",)}
 
@@ -27,13 +31,19 @@ class Period:
 
     @property
     def phase(self) -> str:
-        """The label of the most similar phase of the metrics."""
+        """The label of the most similar phase of the metrics, such as `during=crash`; empty for the whole run."""
         if "before" in self.stages:
             return STEADY
-        return self.title and f"{'during' if 'during' in self.stages else 'after'}={self.fault or 'faults'}"
+        if not self.title:
+            return ""
+        when = "during" if "during" in self.stages else "after"
+        return f"{when}={self.fault or 'faults'}"
 
     def contains(self, window: "Period") -> bool:
-        return self.is_joined and not window.is_joined and (not self.title or window.stages[0] in self.stages)
+        """Whether this is a joined period, and `window` a single one within it."""
+        if not self.is_joined or window.is_joined:
+            return False
+        return not self.title or window.stages[0] in self.stages
 
 
 def periods_of(sides: Sequence[Sequence[Table]]) -> list[Period]:
@@ -41,47 +51,74 @@ def periods_of(sides: Sequence[Sequence[Table]]) -> list[Period]:
     tables = [table for side in sides for table in side]
     shared = Span(max(table.span.begin_ns for table in tables), min(table.span.end_ns for table in tables))
     spans = [shared if shared.begin_ns < shared.end_ns else table.span for table in tables]
-    faults = _shared_faults(sides)
-    runs = [windows_of(span, faults or own) for span, own in zip(spans, _own_faults(sides), strict=True)]
+    shared_faults = _shared_faults(sides)
+    windows_by_run = []
+    for span, run_faults in zip(spans, _faults_of_each_run(sides), strict=True):
+        windows_by_run.append(windows_of(span, shared_faults or run_faults))
+
     whole = Period("", (), [(span,) for span in spans], is_joined=True)
-    if all(len(windows) == 1 for windows in runs):
+    if all(len(windows) == 1 for windows in windows_by_run):
         return [whole]
-    single = list(_single(runs, by_time=bool(faults)))
-    joined = (
-        Period(title, stages, [tuple(one.span for one in run if one.stage in stages) for run in runs], is_joined=True)
-        for title, stages in _JOINED.items()
-    )
-    known = [period.spans for period in single]
-    return [whole, *(period for period in joined if any(period.spans) and period.spans not in known), *single]
+    single = list(_single(windows_by_run, by_time=bool(shared_faults)))
+    single_spans = [period.spans for period in single]
+    joined = []
+    for title, stages in _JOINED.items():
+        spans_by_run = [_spans_in(stages, windows) for windows in windows_by_run]
+        if any(spans_by_run) and spans_by_run not in single_spans:
+            joined.append(Period(title, stages, spans_by_run, is_joined=True))
+    return [whole, *joined, *single]
+
+
+def _spans_in(stages: Sequence[str], windows: Sequence[Window]) -> tuple[Span, ...]:
+    return tuple(window.span for window in windows if window.stage in stages)
 
 
 def _shared_faults(sides: Sequence[Sequence[Table]]) -> list[FaultSpan]:
     """The faults of all sides; none if their times depend on the seed, or the sides begin the same steps apart."""
     schedules = []
     for tables in sides:
-        runs = [sorted(table.faults) for table in tables]
-        if len({tuple(fault.label for fault in run) for run in runs}) > 1:
+        schedule = _schedule_of_side(tables)
+        if schedule is None:
             return []
-        schedule = {}
-        for faults in zip(*runs, strict=True):
-            edges = list(zip(*(fault.span for fault in faults), strict=True))
-            if any(map(_vary, edges)):
-                return []
-            schedule[faults[0].label] = faults[0]._replace(span=Span(*map(median_low, edges)))
         schedules.append(schedule)
-    first = schedules[0]
-    has_same_steps = all(schedule.keys() == first.keys() for schedule in schedules)
-    if has_same_steps and any(_vary([each[label].span.begin_ns for each in schedules]) for label in first):
-        return []
+    labels = schedules[0].keys()
+    if all(schedule.keys() == labels for schedule in schedules):
+        for label in labels:
+            if _vary([schedule[label].span.begin_ns for schedule in schedules]):
+                return []
     return _aligned([fault for schedule in schedules for fault in schedule.values()])
 
 
-def _own_faults(sides: Sequence[Sequence[Table]]) -> Iterator[Sequence[FaultSpan]]:
-    """Those of each run. A side without any is cut like the first that has some."""
-    faulty = next((side for side in sides if any(table.faults for table in side)), sides[0])
+def _schedule_of_side(tables: Sequence[Table]) -> dict[str, FaultSpan] | None:
+    """Each fault by its label, with its median times; None if the faults or their times depend on the seed."""
+    faults_by_run = [sorted(table.faults) for table in tables]
+    label_orders = set()
+    for faults in faults_by_run:
+        label_orders.add(tuple(fault.label for fault in faults))
+    if len(label_orders) > 1:
+        return None
+    schedule = {}
+    for in_each_run in zip(*faults_by_run, strict=True):
+        begins_ns = [fault.span.begin_ns for fault in in_each_run]
+        ends_ns = [fault.span.end_ns for fault in in_each_run]
+        if _vary(begins_ns) or _vary(ends_ns):
+            return None
+        fault = in_each_run[0]
+        schedule[fault.label] = fault._replace(span=Span(median_low(begins_ns), median_low(ends_ns)))
+    return schedule
+
+
+def _faults_of_each_run(sides: Sequence[Sequence[Table]]) -> Iterator[Sequence[FaultSpan]]:
+    """A side without any faults borrows those of the first side that has some, so that it gets the same windows."""
+    lender = next((side for side in sides if _has_faults(side)), sides[0])
     for side in sides:
-        has_faults = any(table.faults for table in side)
-        yield from (table.faults if has_faults else other.faults for table, other in zip(side, cycle(faulty)))
+        has_faults = _has_faults(side)
+        for table, lent in zip(side, cycle(lender)):
+            yield table.faults if has_faults else lent.faults
+
+
+def _has_faults(side: Sequence[Table]) -> bool:
+    return any(table.faults for table in side)
 
 
 def _vary(times_ns: Sequence[int]) -> bool:
@@ -89,26 +126,42 @@ def _vary(times_ns: Sequence[int]) -> bool:
 
 
 def _aligned(faults: Sequence[FaultSpan]) -> list[FaultSpan]:
-    """The distinct faults, once nearly equal times are equal."""
-    edges: dict[int, int] = {}
+    """The distinct faults, once nearly equal times are made equal."""
+    aligned_ns: dict[int, int] = {}
     last_ns = -SHORTEST_NS
     for at_ns in sorted(at_ns for fault in faults for at_ns in fault.span):
-        edges[at_ns] = last_ns = at_ns if at_ns - last_ns >= SHORTEST_NS else last_ns
-    return sorted({fault._replace(span=Span(*(edges[at_ns] for at_ns in fault.span))) for fault in faults})
+        if at_ns - last_ns >= SHORTEST_NS:
+            last_ns = at_ns
+        aligned_ns[at_ns] = last_ns
+    distinct = set()
+    for fault in faults:
+        distinct.add(fault._replace(span=Span(aligned_ns[fault.span.begin_ns], aligned_ns[fault.span.end_ns])))
+    return sorted(distinct)
 
 
-def _single(runs: Sequence[Sequence[Window]], *, by_time: bool) -> Iterator[Period]:
+def _single(windows_by_run: Sequence[Sequence[Window]], *, by_time: bool) -> Iterator[Period]:
+    """A period for each window that more than half of the runs have."""
+    run_count = len(windows_by_run)
     periods: dict[tuple[str, str, str], list[tuple[Span, ...]]] = {}
-    for index, windows in enumerate(runs):
+    for index, windows in enumerate(windows_by_run):
         for window in windows:
-            labels = sorted({fault.label for fault in window.faults})
-            begin, end = (f"{round(at_ns / 1e9, 1):,g}" for at_ns in window.span)
-            when = "just after" if window.stage == "recovery" else window.stage
-            named = tuple(labels) if len(labels) <= 2 else ()
-            names = f"{len(labels)} faults" if labels and not named else "/".join(named)
-            title = f"{when} {names or 'any fault'}" + f" ({begin} to {end} s)" * by_time
-            spans = periods.setdefault((title, window.stage, min(labels, default="")), [()] * len(runs))
-            spans[index] += (window.span,)
-    for (title, stage, fault), spans in periods.items():
-        if 2 * sum(map(bool, spans)) > len(runs):
-            yield Period(title, (stage,), spans, fault)
+            first_fault = min((fault.label for fault in window.faults), default="")
+            key = (_title(window, with_times=by_time), window.stage, first_fault)
+            spans_by_run = periods.setdefault(key, [()] * run_count)
+            spans_by_run[index] += (window.span,)
+    for (title, stage, fault), spans_by_run in periods.items():
+        runs_with_it = sum(1 for spans in spans_by_run if spans)
+        if 2 * runs_with_it > run_count:
+            yield Period(title, (stage,), spans_by_run, fault)
+
+
+def _title(window: Window, *, with_times: bool) -> str:
+    """Such as `during crash (2 to 6 s)`, `just after 3 faults` or `before any fault`."""
+    labels = sorted({fault.label for fault in window.faults})
+    faults = f"{len(labels)} faults" if len(labels) > 2 else "/".join(labels)
+    when = "just after" if window.stage == "recovery" else window.stage
+    title = f"{when} {faults or 'any fault'}"
+    if not with_times:
+        return title
+    begin_s, end_s = (round(at_ns / 1e9, 1) for at_ns in window.span)
+    return f"{title} ({begin_s:,g} to {end_s:,g} s)"

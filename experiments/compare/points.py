@@ -22,24 +22,51 @@ def split_by_point(baseline: Sequence[StoredRun], matched: Matched) -> dict[str,
     Args:
         baseline: all runs of side a, so that a point has the same name for every other side.
     """
-    axes = [axis for axis in matched.shared if len({coordinates_of(run).get(axis) for run in baseline}) > 1]
-    runs = {run.path: coordinates_of(run) for run in (*matched.a, *matched.b)}
-    if all(len({run.origin.group for run in side}) > 1 for side in (matched.a, matched.b)):
-        runs = {run.path: _settings(run) | runs[run.path] for run in (*matched.a, *matched.b)}
-        axes = _refined(axes, [runs[run.path] for run in matched.a], [runs[run.path] for run in matched.b])
-    titles = {one.name: one.title for run in baseline if not run.plan.scenario if (one := scenario_of(run.plan))}
-    if len(set(titles.values())) == len(titles):  # the name of a schedule in a matrix is only a checksum
-        runs = {path: own | {SCENARIO: titles.get(name := own.get(SCENARIO, ""), name)} for path, own in runs.items()}
-    points: dict[str, tuple[list[StoredRun], list[StoredRun]]] = {}
-    for index, side in enumerate((matched.a, matched.b)):
+    axes = [axis for axis in matched.shared if _varies(axis, baseline)]
+    runs = (*matched.a, *matched.b)
+    coordinates = {run.path: coordinates_of(run) for run in runs}
+    if _has_several_groups(matched.a) and _has_several_groups(matched.b):
+        coordinates = {run.path: _settings(run) | coordinates[run.path] for run in runs}
+        of_a = [coordinates[run.path] for run in matched.a]
+        of_b = [coordinates[run.path] for run in matched.b]
+        axes = _refined(axes, of_a, of_b)
+    titles = _schedule_titles(baseline)
+    for values in coordinates.values():
+        scenario = values.get(SCENARIO, "")
+        values[SCENARIO] = titles.get(scenario, scenario)
+
+    def by_name(side: Sequence[StoredRun]) -> dict[str, list[StoredRun]]:
+        points: dict[str, list[StoredRun]] = {}
         for run in as_in_file(side):
-            points.setdefault(" ".join(_words(runs[run.path], axes)) or MIXED, ([], []))[index].append(run)
-    return {name: match(a, b) for name, (a, b) in points.items()}
+            name = " ".join(_words(coordinates[run.path], axes)) or MIXED
+            points.setdefault(name, []).append(run)
+        return points
+
+    points_a, points_b = by_name(matched.a), by_name(matched.b)
+    return {name: match(points_a.get(name, []), points_b.get(name, [])) for name in points_a | points_b}
+
+
+def _varies(axis: str, runs: Sequence[StoredRun]) -> bool:
+    return len({coordinates_of(run).get(axis) for run in runs}) > 1
+
+
+def _has_several_groups(runs: Sequence[StoredRun]) -> bool:
+    return len({run.origin.group for run in runs}) > 1
+
+
+def _schedule_titles(runs: Sequence[StoredRun]) -> dict[str, str]:
+    """A title for each schedule in a matrix, whose name is only a checksum; none if two would have the same title."""
+    titles = {}
+    for run in runs:
+        if not run.plan.scenario and (scenario := scenario_of(run.plan)):
+            titles[scenario.name] = scenario.title
+    return titles if len(set(titles.values())) == len(titles) else {}
 
 
 def scenario_titles(points: Mapping[str, Mapping[str, Matched]]) -> dict[str, str]:
     """Point -> the title of its scenario's row, with its design and place; only where that tells it from the others."""
-    designs = {design_of(run.plan) for sides in points.values() for pair in sides.values() for run in pair.a}
+    pairs = [pair for sides in points.values() for pair in sides.values()]
+    designs = {design_of(run.plan) for pair in pairs for run in pair.a}
     titles = {}
     for point, sides in points.items():
         plans = [run.plan for pair in sides.values() for run in (*pair.a, *pair.b)]
@@ -47,7 +74,8 @@ def scenario_titles(points: Mapping[str, Mapping[str, Matched]]) -> dict[str, st
         if point and len({scenario.name for scenario in scenarios}) == 1:
             design = design_of(plans[0]) if len(designs) > 1 else ""
             place = scenarios[0].place if len({scenario.place for scenario in scenarios}) == 1 else ""
-            titles[point] = f"{design}: " * bool(design) + title_at(row_title(plans), place)
+            title = title_at(row_title(plans), place)
+            titles[point] = f"{design}: {title}" if design else title
     counts = Counter(titles.values())
     return {point: title for point, title in titles.items() if counts[title] == 1}
 

@@ -9,6 +9,7 @@ from splitbrain.experiments.compare.parameters import NO_SETTINGS
 from splitbrain.experiments.compare.sides import ComparableSide
 from splitbrain.experiments.compare.titles import is_id
 from splitbrain.experiments.compare.words import seeds_text, value_text
+from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.plan import last_word
 from splitbrain.experiments.plan.short_names import short_names
 from splitbrain.experiments.survival.names import design_names
@@ -18,26 +19,33 @@ LONGEST = 32  # the most characters of a generated title, which heads a column
 
 def released_titles(sides: Sequence[ComparableSide], differs: Sequence[Difference]) -> dict[str, str]:
     """Distinct titles by letter. A variant, a tag, an experiment or a value of --group-by keeps its name."""
-    fitting = (
-        candidate
-        for candidate in _candidates([entry.side for entry in sides], differs)
-        if len(set(candidate)) == len(candidate) and max(map(len, candidate)) <= LONGEST
-    )
-    generated = next(fitting, [_short_name(entry) for entry in sides])
-    plans = [entry.runs[0].plan for entry in sides]
+    short = _shortened_names([runs[0].plan for _, runs in sides])
+    names = []
+    for (side, runs), generated in zip(sides, _generated_titles(sides, differs), strict=True):
+        names.append(generated if is_id(side.name, runs[0]) else short.get(side.name, side.name))
+    titles = {}
+    for number, ((side, _), name) in enumerate(zip(sides, names, strict=True), 1):
+        titles[side.letter] = name if names.count(name) == 1 else f"{name} ({number})"
+    return titles
+
+
+def _generated_titles(sides: Sequence[ComparableSide], differs: Sequence[Difference]) -> list[str]:
+    """The first candidates that are distinct and short enough; or else the names as requested."""
+    for titles in _candidates([side for side, _ in sides], differs):
+        if len(set(titles)) == len(titles) and max(map(len, titles)) <= LONGEST:
+            return titles
+    return [_short_name(side) for side in sides]
+
+
+def _shortened_names(plans: Sequence[Plan]) -> dict[str, str]:
+    """A short form for each name that a side may have: that of a design, of a matrix point, or of one axis's value."""
     short = short_names(plans)
     for path in plans[0].matrix:  # the sides of `--group-by`
         having = (plan for plan in plans if path in plan.matrix)
         short |= short_names(
             msgspec.structs.replace(plan, variant=None, matrix={path: plan.matrix[path]}) for plan in having
         )
-    short = design_names([entry.runs[0].plan for entry in sides]) | short
-    names = [
-        title if is_id(entry.side.name, entry.runs[0]) else short.get(entry.side.name, entry.side.name)
-        for entry, title in zip(sides, generated, strict=True)
-    ]
-    titles = [name if names.count(name) == 1 else f"{name} ({number})" for number, name in enumerate(names, 1)]
-    return {entry.side.letter: title for entry, title in zip(sides, titles, strict=True)}
+    return design_names(plans) | short
 
 
 def _short_name(ready: ComparableSide) -> str:

@@ -1,13 +1,17 @@
-"""Arranges the cells of all sides for display: a section for a measure in a period, a row for users who fare alike."""
+"""Arranges the cells of all sides for display: a section for a measure in a period, a row for users who fare alike.
+
+`cells.py` defines a crowd of users, and `measures.py` the levels by which values are near or far.
+"""
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import cache
 from itertools import product
 from math import inf
+from operator import itemgetter
 from typing import Literal
 
 from splitbrain.experiments.compare.cells import CellKey, Cells, Crowd, UserGroup
-from splitbrain.experiments.compare.comparison import UNDECIDED, MetricRow
+from splitbrain.experiments.compare.comparison import MetricRow, Word
 from splitbrain.experiments.compare.measures import (
     BY_FUNCTION,
     DOWNTIME,
@@ -50,24 +54,33 @@ def sections_of(cells: Cells, changes: Changes) -> Iterator[Section]:
 
 def _rows(cells: Cells, measure: Measure, period: Period, changes: Changes) -> tuple[UserRow, ...]:
     @cache
-    def row(crowd: Crowd) -> UserRow:
+    def untitled_row(crowd: Crowd) -> UserRow:
         spreads = tuple(cells.spread(CellKey(measure, crowd, period), runs) for runs in cells.sides.values())
-        parts = [CellKey(measure, (users,), period) for users in crowd]
-        found = (filter(None, map(changes.get(letter, {}).get, parts)) for letter in cells.sides)
-        surest = tuple(max(side, key=lambda one: (one.certainty, abs(one.levels)), default=None) for side in found)
+        places = [CellKey(measure, (users,), period) for users in crowd]
+        surest = tuple(_surest_change(changes.get(letter, {}), places) for letter in cells.sides)
         return UserRow("", 0.0, spreads, surest)
 
-    known = tuple(users for users in cells.finest(measure) if any(row((users,)).spreads))
-    if measure is STALE:
-        reads = {users[1:] for users in known if any(one and one.high for one in row((users,)).spreads)}
-        known = tuple(users for users in known if users[1:] in reads)
+    def has_value_above_zero(users: UserGroup) -> bool:
+        return any(spread and spread.high for spread in untitled_row((users,)).spreads)
 
-    def named(crowd: Crowd) -> UserRow:
+    known = tuple(users for users in cells.finest(measure) if any(untitled_row((users,)).spreads))
+    if measure is STALE:  # only functions that are stale somewhere get a row, so that writes have none
+        stale_activities = {users.activity for users in known if has_value_above_zero(users)}
+        known = tuple(users for users in known if users.activity in stale_activities)
+
+    rows = []
+    for crowd in _merged(known, measure, untitled_row):
+        row = untitled_row(crowd)
         peers = tuple(users for users in known if users.workload == crowd[0].workload)
-        quoted = _quoted(cells, CellKey(measure, crowd, period)) if any(row(crowd).changes) else ()
-        return row(crowd)._replace(title=_title(crowd, peers), share=_share(crowd, cells), quoted=quoted)
+        quoted = _quoted(cells, CellKey(measure, crowd, period)) if any(row.changes) else ()
+        rows.append(row._replace(title=_title(crowd, peers), share=_share(crowd, cells), quoted=quoted))
+    return tuple(rows)
 
-    return tuple(map(named, _merged(known, measure, row)))
+
+def _surest_change(changes: Mapping[CellKey, CellChange], places: Sequence[CellKey]) -> CellChange | None:
+    """The surest change at some places, and among equally sure ones the largest."""
+    at_places = [changes[place] for place in places if place in changes]
+    return max(at_places, key=lambda change: (change.certainty, abs(change.levels)), default=None)
 
 
 def _quoted(cells: Cells, place: CellKey) -> tuple[OverSeeds | None, ...]:
@@ -83,24 +96,36 @@ def _merged(finest: Crowd, measure: Measure, row: Callable[[Crowd], UserRow]) ->
     """Merge the functions of each region, then the regions that have the same functions."""
 
     def joined(crowds: Sequence[Crowd], key: Callable[[Crowd], object], tolerance: float) -> list[Crowd]:
-        rows: list[list[Crowd]] = []
+        """Each crowd joins the first cluster that has its key, and all of whose members are near it."""
+        clusters: list[list[Crowd]] = []
         for crowd in crowds:
-            for others in (others for others in rows if key(others[0]) == key(crowd)):
-                if all(_distance(measure, row(other), row(crowd)) < tolerance for other in others):
-                    others.append(crowd)
+            for cluster in clusters:
+                if key(cluster[0]) != key(crowd):
+                    continue
+                if all(_distance(measure, row(member), row(crowd)) < tolerance for member in cluster):
+                    cluster.append(crowd)
                     break
             else:
-                rows.append([crowd])
-        return [sum(parts, ()) for parts in rows]
+                clusters.append([crowd])
+        return [sum(cluster, ()) for cluster in clusters]
 
     for tolerance in TOLERANCES:
         # The functions of a region fail together, and differ in their waits.
         in_region = 0.5 if measure in BY_FUNCTION else 2 * tolerance
-        regions = joined([(users,) for users in finest], lambda crowd: (crowd[0][:2], crowd[0].is_delivery), in_region)
-        crowds = joined(regions, lambda crowd: {users[1:] for users in crowd}, tolerance)
+        regions = joined([(users,) for users in finest], _origin, in_region)
+        crowds = joined(regions, _activities, tolerance)
         if len(crowds) <= MOST_ROWS:
             break
     return crowds
+
+
+def _origin(crowd: Crowd) -> tuple[str | None, str | None, bool]:
+    first = crowd[0]
+    return first.region, first.workload, first.is_delivery
+
+
+def _activities(crowd: Crowd) -> set[tuple[str | None, str | None]]:
+    return {users.activity for users in crowd}
 
 
 def _kinds(row: UserRow) -> list[tuple[str, bool] | None]:
@@ -108,64 +133,93 @@ def _kinds(row: UserRow) -> list[tuple[str, bool] | None]:
 
 
 def _distance(measure: Measure, first: UserRow, second: UserRow) -> float:
-    """The most levels between two rows on any side; infinite if their marks differ."""
+    """The most levels between two rows on any side; infinite if their marks differ, or only one has a value."""
     if _kinds(first) != _kinds(second):
         return inf
-    pairs = zip(first.spreads, second.spreads, strict=True)
-    unequal = (pair for pair in pairs if len({one and one.median for one in pair}) > 1)
-    return max(
-        (abs(measure.level(a.median) - measure.level(b.median)) if a and b else inf for a, b in unequal), default=0
-    )
+    distances = []
+    for spread, other in zip(first.spreads, second.spreads, strict=True):
+        if spread and other:
+            if spread.median != other.median:  # both may be infinite
+                distances.append(abs(measure.level(spread.median) - measure.level(other.median)))
+        elif spread or other:
+            distances.append(inf)
+    return max(distances, default=0)
 
 
 def _apart(crowd: Crowd, peers: Crowd) -> tuple[str, list[str]]:
     """The requests and the regions that set some users apart from their workload's others; empty for all."""
-    regions, functions = (sorted({users[field] or "" for users in crowd}) for field in (0, 2))
-    near = [users for users in peers if (users.region or "") in regions]
-    what = listed([requests_text(name, "operations") for name in functions])
-    if len(crowd) < sum((users.function or "") in functions for users in near):
-        what = "some requests"
-    return what if len(crowd) < len(near) or crowd[0].is_delivery else "", regions if len(near) < len(peers) else []
+    regions = sorted({users.region or "" for users in crowd})
+    functions = sorted({users.function or "" for users in crowd})
+    neighbours = [users for users in peers if (users.region or "") in regions]
+    doing_the_same = [users for users in neighbours if (users.function or "") in functions]
+    if len(crowd) >= len(neighbours) and not crowd[0].is_delivery:
+        requests = ""
+    elif len(crowd) < len(doing_the_same):
+        requests = "some requests"
+    else:
+        requests = listed([requests_text(name, "operations") for name in functions])
+    has_all_regions = len(neighbours) == len(peers)
+    return requests, [] if has_all_regions else regions
 
 
 def _title(crowd: Crowd, peers: Crowd) -> str:
     """Such as `all users` or `reads from eu-west-1`."""
-    what, regions = _apart(crowd, peers)
-    of = f" of {crowd[0].workload}" if crowd[0].workload else ""
+    requests, regions = _apart(crowd, peers)
+    of_workload = f" of {crowd[0].workload}" if crowd[0].workload else ""
     if not regions:
-        return (what or "all users") + of
-    return f"{what or 'users'}{of} {'from' if what else 'in'} {listed(regions, most=2)}"
+        return (requests or "all users") + of_workload
+    if requests:
+        return f"{requests}{of_workload} from {listed(regions, most=2)}"
+    return f"users{of_workload} in {listed(regions, most=2)}"
 
 
 def _share(crowd: Crowd, cells: Cells) -> float:
-    """Of their workload's requests, on all sides."""
+    """A crowd's share of its workload's requests, in the whole runs of all sides."""
     runs = [run for side in cells.sides.values() for run in side]
+    whole_run = cells.periods[0]
     everyone = (UserGroup(None, crowd[0].workload, None),)
-    own, total = (cells.requests(CellKey(DOWNTIME, users, cells.periods[0]), runs) for users in (crowd, everyone))
-    return own / max(1, total)
+    of_crowd = cells.requests(CellKey(DOWNTIME, crowd, whole_run), runs)
+    total = cells.requests(CellKey(DOWNTIME, everyone, whole_run), runs)
+    return of_crowd / max(1, total)
 
 
 def cell_rows(cells: Cells, changes: Changes, *, paired: Mapping[str, bool]) -> Iterator[MetricRow]:
     """The changed cells in the form of metrics, for programs; the largest change first."""
-    every = [(letter, *each) for letter, side in changes.items() for each in side.items()]
-    every = [each for each in every if each[1].measure is not FAILOVER]
-    for letter, place, change in sorted(every, key=lambda each: -abs(each[2].levels)):
-        a, b = (
-            over_seeds(one if one != inf else None for one in cells.values(place, cells.sides[side]))
-            for side in ("a", letter)
-        )
-        assert a
-        assert b
-        measure, ((region, workload, function),), period = place
-        metric = metric_definition(measure.metric)
-        better: Literal["lower", "higher"] = "lower" if measure.level(1) > measure.level(0) else "higher"
-        name = MetricName(measure.name).with_labels(region=region, workload=workload, op=function)
-        row = MetricRow(
-            name=str(name), of=letter, unit=metric.unit, better=better, shown=False, a=None, b=None, ratio=None,
-            low=None, high=None, pairs=min(a.known, b.known) * paired[letter], runs_a=a.known, runs_b=b.known,
-            seeds_a=a.known, seeds_b=b.known, method="differences", p_holm=change.chance,
-            word=change.word if change.certainty is Certainty.SURE else UNDECIDED[min(a.runs, b.runs) == 1],
-            looks=change.word if change.certainty is Certainty.PROBABLE else None,
-            least=metric.least, least_is=metric.least_is, window=period.title,
-        )  # fmt: skip
-        yield with_medians(row, a, b)
+    sized_rows = []
+    for letter, side_changes in changes.items():
+        for place, change in side_changes.items():
+            if place.measure is not FAILOVER:
+                row = _cell_row(cells, letter, place, change, is_paired=paired[letter])
+                sized_rows.append((abs(change.levels), row))
+    for _, row in sorted(sized_rows, key=itemgetter(0), reverse=True):
+        yield row
+
+
+def _cell_row(cells: Cells, letter: str, place: CellKey, change: CellChange, *, is_paired: bool) -> MetricRow:
+    a, b = _finite_spread(cells, place, "a"), _finite_spread(cells, place, letter)
+    measure, (users,), period = place
+    metric = metric_definition(measure.metric)
+    better: Literal["lower", "higher"] = "lower" if measure.level(1) > measure.level(0) else "higher"
+    name = MetricName(measure.name).with_labels(region=users.region, workload=users.workload, op=users.function)
+    word: Word
+    if change.certainty is Certainty.SURE:
+        word = change.word
+    elif min(a.runs, b.runs) == 1:
+        word = "no noise estimate"
+    else:
+        word = "too few runs to say"
+    row = MetricRow(
+        name=str(name), of=letter, unit=metric.unit, better=better, shown=False, a=None, b=None, ratio=None,
+        low=None, high=None, pairs=min(a.known, b.known) if is_paired else 0, runs_a=a.known, runs_b=b.known,
+        seeds_a=a.known, seeds_b=b.known, method="differences", p_holm=change.chance, word=word,
+        looks=change.word if change.certainty is Certainty.PROBABLE else None,
+        least=metric.least, least_is=metric.least_is, window=period.title,
+    )  # fmt: skip
+    return with_medians(row, a, b)
+
+
+def _finite_spread(cells: Cells, place: CellKey, letter: str) -> OverSeeds:
+    """A changed cell's values on one side, without the waits for ever."""
+    spread = over_seeds(None if value == inf else value for value in cells.values(place, cells.sides[letter]))
+    assert spread  # a cell without a finite value is not tested
+    return spread

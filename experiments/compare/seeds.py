@@ -53,12 +53,17 @@ class BySeed:
     def __init__(self, matched: Matched) -> None:
         self.paired = matched.paired
         self.is_controlled = matched.is_controlled
-        self.cells = [
-            [(matrix_point_of(run, matched.shared), run.plan.seed) for run in runs] for runs in (matched.a, matched.b)
-        ]
-        self.is_plain = all(
-            len({point for point, _ in side}) == 1 and len(set(side)) == len(side) for side in self.cells
-        )
+        self.cells: list[list[tuple[MatrixPoint, int]]] = []  # for each side, the matrix point and seed of each run
+        for runs in (matched.a, matched.b):
+            self.cells.append([(matrix_point_of(run, matched.shared), run.plan.seed) for run in runs])
+        self.is_plain = all(map(_has_one_run_per_seed, self.cells))
+
+    def _table(self, side: int, values: Sequence[float | None]) -> Table:
+        table: Table = {}
+        for (point, seed), value in zip(self.cells[side], values, strict=True):
+            if value is not None:
+                table.setdefault(point, {}).setdefault(seed, []).append(value)
+        return table
 
     def reduce(self, a: Sequence[float | None], b: Sequence[float | None], *, method: Method) -> Reduced:
         """The sides' values in the order of their seeds; both are empty if no matrix point has a value on both sides.
@@ -67,19 +72,15 @@ class BySeed:
             a, b: a value, or None, for each run of that side.
             method: with "logs", means are geometric and all values must be positive.
         """
-        left_values, right_values = ([value for value in side if value is not None] for side in (a, b))
+        left_values = [value for value in a if value is not None]
+        right_values = [value for value in b if value is not None]
         if self.is_plain and (len(left_values), len(right_values)) == (len(a), len(b)):  # one value for each seed
             return Reduced(Values(left_values, right_values, self.paired), len(a), len(b))
         if not (left_values and right_values):
             return Reduced(Values([], [], self.paired, (0, 0)), 0, 0)
-        tables: list[Table] = [{}, {}]
-        for table, cells, values in zip(tables, self.cells, (a, b), strict=True):
-            for (point, seed), value in zip(cells, values, strict=True):
-                if value is not None:
-                    table.setdefault(point, {}).setdefault(seed, []).append(value)
-        left, right = self._comparable(tables)
-        fewest = [min(map(len, table.values()), default=0) for table in (left, right)]
-        by_seed = Values(_of_seeds(left, method), _of_seeds(right, method), self.paired, (fewest[0], fewest[1]))
+        left, right = self._comparable([self._table(0, a), self._table(1, b)])
+        fewest = (_fewest_seeds(left), _fewest_seeds(right))
+        by_seed = Values(_of_seeds(left, method), _of_seeds(right, method), self.paired, fewest)
         return Reduced(by_seed, _runs(left), _runs(right))
 
     def spread(
@@ -88,13 +89,10 @@ class BySeed:
         """The median of all values of side 0 or 1: over its runs, or with several matrix points over its seeds."""
         if self.is_plain:
             return over_seeds(values, bounds)
-        table: Table = {}
-        for (point, seed), value in zip(self.cells[side], values, strict=True):
-            if value is not None:
-                table.setdefault(point, {}).setdefault(seed, []).append(value)
+        table = self._table(side, values)
         if len(table) < 2:
             return over_seeds(values, bounds)
-        seeds = sorted({seed for of_point in table.values() for seed in of_point})
+        seeds = sorted({seed for by_seed_at_point in table.values() for seed in by_seed_at_point})
         bounded = {seed for (_, seed), is_bound in zip(self.cells[side], bounds, strict=False) if is_bound}
         return over_seeds(_of_seeds(table, method), (seed in bounded for seed in seeds))
 
@@ -117,6 +115,15 @@ class BySeed:
         }
 
 
+def _has_one_run_per_seed(cells: Sequence[tuple[MatrixPoint, int]]) -> bool:
+    """Whether a side has a single matrix point, and repeats no seed."""
+    return len({point for point, _ in cells}) == 1 and len(set(cells)) == len(cells)
+
+
+def _fewest_seeds(table: Table) -> int:
+    return min(map(len, table.values()), default=0)
+
+
 def _with_enough_seeds(table: Table) -> Table:
     """Drop the matrix points with too few seeds to estimate their noise, unless no point has more."""
     least = max(1, min(FEWEST, max(map(len, table.values()), default=0)))
@@ -129,12 +136,13 @@ def _runs(table: Table) -> int:
 
 def _of_seeds(table: Table, method: Method) -> list[float]:
     """Each seed's pseudo-value: n times the mean over all points, less n - 1 times that mean without the seed."""
-    seeds = sorted({seed for of_point in table.values() for seed in of_point})
+    seeds = sorted({seed for by_seed_at_point in table.values() for seed in by_seed_at_point})
     if len(table) == 1 and _runs(table) == len(seeds):  # the usual case, without rounding errors
-        return [of_point[seed][0] for of_point in table.values() for seed in seeds]
+        return [by_seed_at_point[seed][0] for by_seed_at_point in table.values() for seed in seeds]
     scale: Callable[[float], float] = log if method == "logs" else float
     partners = Counter(point.shared for point in table)
-    overall, deviations = 0.0, dict.fromkeys(seeds, 0.0)
+    overall = 0.0
+    deviations = dict.fromkeys(seeds, 0.0)
     for point in sorted(table):
         weight = 1 / (len(partners) * partners[point.shared])
         values = {seed: fsum(map(scale, repeated)) / len(repeated) for seed, repeated in table[point].items()}

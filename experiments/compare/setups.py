@@ -43,7 +43,8 @@ def setups_of(runs: Sequence[StoredRun]) -> dict[str, Setup]:
 def setup_of_design(runs: Sequence[StoredRun]) -> Setup:
     """The setup of runs that differ only in their seed and scenario."""
     first = min(runs, key=lambda run: bool(setup_of(run.plan)))  # some scenarios change a setting
-    plan, origin = first.plan, first.origin
+    plan = first.plan
+    origin = first.origin
     has_one_point = all(run.plan.matrix == plan.matrix for run in runs)
     point = plan.matrix if has_one_point else design_point(plan)
     settings = settings_of(plan) | code_of(first.path)

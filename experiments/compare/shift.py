@@ -52,7 +52,8 @@ def shift_rows(sides: Mapping[str, Matched], by_run: dict[str, dict[int, float]]
             a, b = (_values(runs, per_mille, by_run) for runs in (matched.a, matched.b))
             values = by_seed.reduce(a, b, method="logs").values
             left, right = by_seed.spread(0, a, method="logs"), by_seed.spread(1, b, method="logs")
-            rows += [_row(letter, per_mille, values, left, right)] if left and right and values.a and values.b else []
+            if left and right and values.a and values.b:
+                rows.append(_row(letter, per_mille, values, left, right))
     return tuple(rows)
 
 

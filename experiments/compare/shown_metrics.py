@@ -37,16 +37,22 @@ def _stale_shares(runs: Sequence[StoredRun]) -> list[str]:
 def shown_metrics(runs: Sequence[StoredRun], metrics: Sequence[str], *, every: bool, labelled: bool) -> list[str]:
     """The names of the metrics to be shown. The arguments are those of `compare_sides`. Raises BadRequest."""
     available = metric_names(runs)
-    metrics = [_stored_name(name, available) for name in metrics]
-    if metrics and labelled and not every:
-        variants = (name for metric in metrics for name in available if MetricName.parse(name).metric == metric)
-        return list(dict.fromkeys((*metrics, *variants)))
-    if every or labelled:
-        return list(
-            dict.fromkeys((*metrics, *(name for name in available if labelled or not MetricName.parse(name).labels)))
-        )
-    if metrics:
-        return list(dict.fromkeys(metrics))
+    requested = [_stored_name(name, available) for name in metrics]
+    if not (requested or every or labelled):
+        return _usual_metrics(runs, available)
+    shown = list(requested)
+    if requested and labelled and not every:
+        for metric in requested:
+            shown += [name for name in available if MetricName.parse(name).metric == metric]
+    elif labelled:
+        shown += available
+    elif every:
+        shown += [name for name in available if not MetricName.parse(name).labels]
+    return list(dict.fromkeys(shown))
+
+
+def _usual_metrics(runs: Sequence[StoredRun], available: Sequence[str]) -> list[str]:
+    """The metrics shown if the user asks for none. One that says nothing here is left out, unless a file names it."""
     in_expectations = named_metrics(run.plan for run in runs)
     wanted = (*own_among(available), *COMPARED, *in_expectations, *_stale_shares(runs))
     shown = [name for name in dict.fromkeys(wanted) if name in available]
@@ -55,6 +61,7 @@ def shown_metrics(runs: Sequence[StoredRun], metrics: Sequence[str], *, every: b
     measured = (run.summary.metrics for run in runs if run.summary)
     if "writes_lost" not in in_expectations and not any(map(shows_lost_writes, measured)):
         shown = [name for name in shown if name != "writes_lost"]
+    # In a closed loop the availability hides outages, since a waiting client sends nothing. The uptime takes its place.
     if "uptime" in available and "availability" not in in_expectations and any(map(is_closed_loop, runs)):
         shown = ["uptime" if name == "availability" else name for name in shown if name != "uptime"]
     return shown

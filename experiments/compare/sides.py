@@ -1,6 +1,6 @@
 """Assigns runs to the sides of a comparison, and pairs the runs of two sides."""
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from itertools import product
 from string import ascii_lowercase
 from typing import Any, NamedTuple
@@ -172,14 +172,16 @@ def is_closed_loop(run: StoredRun) -> bool:
 
 
 def label(plans: Sequence[Plan]) -> str:
-    """The experiments, variants and fabrics of a side's runs."""
-    parts: list[Callable[[Plan], str]] = [
-        lambda plan: plan.experiment,
-        lambda plan: plan.variant or "",
-        lambda plan: plan.fabric,
-    ]
-    texts = (" or ".join(dict.fromkeys(filter(None, map(part, plans)))) for part in parts)
-    return " ".join(filter(None, texts))
+    """The experiments, variants and fabrics of a side's runs, such as `bank raft or paxos sim`."""
+    experiments = [plan.experiment for plan in plans]
+    variants = [plan.variant for plan in plans]
+    fabrics = [plan.fabric for plan in plans]
+    texts = []
+    for names in (experiments, variants, fabrics):
+        distinct = [name for name in dict.fromkeys(names) if name]
+        if distinct:
+            texts.append(" or ".join(distinct))
+    return " ".join(texts)
 
 
 class Matched(NamedTuple):
@@ -226,16 +228,44 @@ def match(a: Sequence[StoredRun], b: Sequence[StoredRun]) -> Matched:
     common: that is what is being compared. They have the same seed too, unless the sides share few seeds or none.
     """
     shared = _shared(a, b)
-    left, right = ([(run.plan.seed, matrix_point_of(run, shared).shared, run) for run in runs] for runs in (a, b))
-    cells = {entry[:2] for entry in left} & {entry[:2] for entry in right}
-    seeds = {seed for seed, _ in cells}
-    unshared = [[entry for entry in side if entry[0] not in seeds] for side in (left, right)]
-    points = {entry[1] for entry in unshared[0]} & {entry[1] for entry in unshared[1]}
-    unpaired = [[entry for entry in side if entry[1] in points] for side in unshared]
-    paired = bool(seeds) and min(len({entry[0] for entry in side}) for side in unpaired) <= PAIR_WORTH * len(seeds)
-    kept = [[entry for entry in side if entry[:2] in cells] for side in (left, right)] if paired else unpaired
-    first, second = ([entry[2] for entry in sorted(side, key=lambda entry: entry[:2])] for side in kept)
-    return Matched(first, second, paired, alone=len(a) + len(b) - len(first) - len(second), shared=shared)
+    placed_a, placed_b = _placed(a, shared), _placed(b, shared)
+    common_cells = {placed.cell for placed in placed_a} & {placed.cell for placed in placed_b}
+    common_seeds = {seed for seed, _ in common_cells}
+
+    # Without pairing, the runs of the other seeds would be compared, at the points that both sides have.
+    rest_a = [placed for placed in placed_a if placed.seed not in common_seeds]
+    rest_b = [placed for placed in placed_b if placed.seed not in common_seeds]
+    common_points = {placed.point for placed in rest_a} & {placed.point for placed in rest_b}
+    kept_a = [placed for placed in rest_a if placed.point in common_points]
+    kept_b = [placed for placed in rest_b if placed.point in common_points]
+    unpaired_seeds = min(len({placed.seed for placed in kept_a}), len({placed.seed for placed in kept_b}))
+
+    paired = bool(common_seeds) and unpaired_seeds <= PAIR_WORTH * len(common_seeds)
+    if paired:
+        kept_a = [placed for placed in placed_a if placed.cell in common_cells]
+        kept_b = [placed for placed in placed_b if placed.cell in common_cells]
+    alone = len(a) + len(b) - len(kept_a) - len(kept_b)
+    return Matched(_sorted_runs(kept_a), _sorted_runs(kept_b), paired, alone=alone, shared=shared)
+
+
+class _PlacedRun(NamedTuple):
+    """A run with what its partner must have too."""
+
+    seed: int
+    point: tuple[str, ...]  # its values of the shared coordinates
+    run: StoredRun
+
+    @property
+    def cell(self) -> tuple[int, tuple[str, ...]]:
+        return self.seed, self.point
+
+
+def _placed(runs: Sequence[StoredRun], shared: Sequence[str]) -> list[_PlacedRun]:
+    return [_PlacedRun(run.plan.seed, matrix_point_of(run, shared).shared, run) for run in runs]
+
+
+def _sorted_runs(placed_runs: Sequence[_PlacedRun]) -> list[StoredRun]:
+    return [placed.run for placed in sorted(placed_runs, key=lambda placed: placed.cell)]
 
 
 def unmatched(runs: Sequence[StoredRun], paired: Sequence[StoredRun]) -> list[str]:
@@ -247,19 +277,27 @@ def unmatched(runs: Sequence[StoredRun], paired: Sequence[StoredRun]) -> list[st
 def coordinates_of(run: StoredRun) -> dict[str, str]:
     """A run's experiment, variant and fabric, and its value on each axis of the matrix."""
     plan = run.plan
-    point = design_point(plan) | (scenario.point if (scenario := scenario_of(plan)) else {})
+    scenario = scenario_of(plan)
+    point = design_point(plan) | (scenario.point if scenario else {})
     axes = {path: plain_text(value) for path, value in point.items() if path not in OF_SEEDS}
     return {"experiment": plan.experiment, "variant": plan.variant or "", "fabric": plan.fabric, **axes}
 
 
 def _shared(a: Sequence[StoredRun], b: Sequence[StoredRun]) -> tuple[str, ...]:
     """The most coordinates, taken in order, in which some run of a agrees with some run of b."""
-    left, right = ([coordinates_of(run) for run in runs] for runs in (a, b))
+    of_a = [coordinates_of(run) for run in a]
+    of_b = [coordinates_of(run) for run in b]
     shared: tuple[str, ...] = ()
-    for name in dict.fromkeys(name for coordinates in (*left, *right) for name in coordinates):
+    for name in dict.fromkeys(name for coordinates in (*of_a, *of_b) for name in coordinates):
         names = (*shared, name)
-        here, there = (
-            {tuple(coordinates.get(axis, "") for axis in names) for coordinates in side} for side in (left, right)
-        )
-        shared = shared if here.isdisjoint(there) else names
+        if _points_on(names, of_a) & _points_on(names, of_b):
+            shared = names
     return shared
+
+
+def _points_on(names: Sequence[str], of_runs: Sequence[Mapping[str, str]]) -> set[tuple[str, ...]]:
+    """The combinations of values that some runs have in these coordinates."""
+    points = set()
+    for coordinates in of_runs:
+        points.add(tuple(coordinates.get(name, "") for name in names))
+    return points

@@ -54,11 +54,15 @@ def tables_without_lag(runs: Iterable[StoredRun]) -> dict[str, Table]:
 
 
 def _classified(evidence: Evidence) -> Table:
-    facts, classes = evidence.facts, classify(evidence)
+    facts = evidence.facts
+    classes = classify(evidence)
     requests, refused = {}, {}
     for index in np.unique(evidence.rows.users).tolist():
-        group, rows, recorded = Group(*facts.users[index]), evidence.rows.users == index, _requests(evidence, index)
-        answered, stale = classes.answered[rows] > 0, classes.stale[rows].astype(np.int32)
+        group = Group(*facts.users[index])
+        rows = evidence.rows.users == index
+        recorded = _requests(evidence, index)
+        answered = classes.answered[rows] > 0
+        stale = classes.stale[rows].astype(np.int32)
         requests[group] = recorded._replace(answered=answered, served=recorded.served & answered, stale=stale)
         if classes.refused[rows].any():
             refused[group] = classes.refused[rows] > 0
@@ -77,8 +81,9 @@ def tables_of(
                 tables[run.origin.run] = read(run)
             except StoreError as error:
                 errors.append(error)
-    notes = [f"the users of {counted(len(errors), 'run')} are not judged: {error}" for error in errors[:1]]
-    return tables, notes
+    if not errors:
+        return tables, []
+    return tables, [f"the users of {counted(len(errors), 'run')} are not judged: {errors[0]}"]
 
 
 def _requests(evidence: Evidence, index: int) -> Requests:

@@ -45,7 +45,10 @@ def quantile(probability: float, df: float) -> float:
     t = (low + high) / 2
     for _ in range(MOST_STEPS):
         p = two_sided_p(t, df)
-        low, high = (t, high) if p > tail else (low, t)
+        if p > tail:
+            low = t
+        else:
+            high = t
         step = t + (log(p) - log(tail)) * p / (2 * density(t, df)) if p > 0 else low
         step = step if low < step < high else (low + high) / 2
         if abs(step - t) <= 1e-14 * t:

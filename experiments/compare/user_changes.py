@@ -36,7 +36,7 @@ class CellChange(NamedTuple):
 
     @property
     def kind(self) -> tuple[str, bool]:
-        """Changes of one kind are shown together."""
+        """Its direction, and whether it is at least probable. Changes of one kind are shown together."""
         return self.word, bool(self.mark)
 
 

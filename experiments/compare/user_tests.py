@@ -16,6 +16,7 @@ from splitbrain.experiments.compare.sections import cell_rows, sections_of
 from splitbrain.experiments.compare.sides import Matched, by_letter
 from splitbrain.experiments.compare.stored_tables import tables_without_lag
 from splitbrain.experiments.compare.user_changes import Section, Undecided
+from splitbrain.experiments.store import StoredRun
 from splitbrain.experiments.users.table import Table
 
 _Value = TypeVar("_Value")
@@ -31,11 +32,14 @@ def with_users_tested(
         pairs, is_table: see `SideTests`.
     """
     sides = by_letter(matched)
-    ids = (run.origin.run for runs in sides.values() for run in runs)
-    tables = {run: tables[run] for run in ids if run in tables and tables[run].groups()}
-    if not all(any(run.origin.run in tables for run in runs) for runs in sides.values()):
-        return None
-    lagging = tables_without_lag(run for runs in sides.values() for run in runs if run.origin.run in tables)
+    runs: list[StoredRun] = []
+    for side_runs in sides.values():
+        with_requests = [run for run in side_runs if run.origin.run in tables and tables[run.origin.run].groups()]
+        if not with_requests:
+            return None
+        runs += with_requests
+    tables = {run.origin.run: tables[run.origin.run] for run in runs}
+    lagging = tables_without_lag(runs)
     best_tables = with_shared_limits(sides.values(), tables | lagging) if lagging else None
     tables = with_shared_limits(sides.values(), tables)
     sections: list[Section] = []
@@ -44,16 +48,18 @@ def with_users_tested(
     due_to_lag: set[str] = set()
     for batch in _batches(matched):
         cells = _cells_of(batch, tables)
-        marks = {letter: SideTests(cells, pair, pairs=pairs, is_table=is_table) for letter, pair in batch.items()}
-        found = {letter: marks[letter].changes() for letter in batch}
-        changes = found
+        tests = {letter: SideTests(cells, pair, pairs=pairs, is_table=is_table) for letter, pair in batch.items()}
+        all_changes = {letter: tests[letter].changes() for letter in batch}
+        changes = all_changes
         if best_tables is not None:
             lag = CellLag(cells, _cells_of(batch, best_tables))
-            changes = {letter: lag.unexplained(found[letter], batch[letter]) for letter in batch}
-            due_to_lag.update(letter for letter in batch if changes[letter] != found[letter])
-        sections += (_for_all(section, list(cells.sides), list(sides)) for section in sections_of(cells, changes))
+            changes = {letter: lag.unexplained(all_changes[letter], batch[letter]) for letter in batch}
+            due_to_lag.update(letter for letter in batch if changes[letter] != all_changes[letter])
+        sections += (
+            _widened_to_all_sides(section, list(cells.sides), list(sides)) for section in sections_of(cells, changes)
+        )
         rows += cell_rows(cells, changes, paired={letter: pair.paired for letter, pair in batch.items()})
-        undecided |= {letter: marks[letter].undecided(found[letter]) for letter in batch}
+        undecided |= {letter: tests[letter].undecided(all_changes[letter]) for letter in batch}
     return replace(
         part,
         cells=tuple(rows),
@@ -78,7 +84,7 @@ def _batches(matched: Mapping[str, Matched]) -> list[dict[str, Matched]]:
     return list(batches.values())
 
 
-def _for_all(section: Section, tested: Sequence[str], letters: Sequence[str]) -> Section:
+def _widened_to_all_sides(section: Section, tested: Sequence[str], letters: Sequence[str]) -> Section:
     """A section of the `tested` sides, with an empty column for each other side."""
 
     def widened(values: Sequence[_Value]) -> tuple[_Value | None, ...]:

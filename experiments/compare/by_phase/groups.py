@@ -18,10 +18,11 @@ from typing import NamedTuple
 import msgspec
 
 from splitbrain.experiments.compare.by_phase.users import LATENCIES, OUTAGE, PhaseUsers, judged_metrics
+from splitbrain.experiments.compare.classification import direction
 from splitbrain.experiments.compare.comparison import MetricRow
 from splitbrain.experiments.compare.estimate import Values, two_modes_p
 from splitbrain.experiments.compare.noise import Noise, gap_of
-from splitbrain.experiments.compare.rows import direction, is_identical, measured, metric_names, with_unanswered
+from splitbrain.experiments.compare.rows import is_identical, measured, metric_names, with_unanswered
 from splitbrain.experiments.compare.seeds import BySeed, values_of
 from splitbrain.experiments.compare.sides import Matched, is_closed_loop
 from splitbrain.experiments.compare.unconfirmed import EACH_SHARE
@@ -82,7 +83,8 @@ def _groups(matched: Matched, by_seed: BySeed) -> Iterator[_Group]:
     """The judged metrics that rest on enough operations."""
     of_b = set(metric_names(matched.b))
     names = [name for name in metric_names(matched.a) if name in of_b]
-    for name, users in judged_metrics(names, is_closed=any(map(is_closed_loop, (*matched.a, *matched.b)))).items():
+    is_closed = any(map(is_closed_loop, (*matched.a, *matched.b)))
+    for name, users in judged_metrics(names, is_closed=is_closed).items():
         a, b = (values_of(name, runs) for runs in (matched.a, matched.b))
         values = by_seed.reduce(a, b, method="differences").values
         metric = MetricName.parse(name).metric
@@ -106,15 +108,14 @@ class _Family:
     """Groups that are tested together, of one side against the baseline."""
 
     def __init__(self, groups: Sequence[_Group], matched: Matched, by_seed: BySeed, *, tables: int) -> None:
-        self.groups, self.matched, self.by_seed, self.tables = groups, matched, by_seed, tables
-        self.noise = {
-            metric: Noise(
-                (group.levels for group in groups if group.metric == metric),
-                is_controlled=by_seed.is_controlled,
-                least=LARGE,
-            )
-            for metric in {group.metric for group in groups}
-        }
+        self.groups = groups
+        self.matched = matched
+        self.by_seed = by_seed
+        self.tables = tables  # the number of sides that are tested against the baseline
+        self.noise: dict[str, Noise] = {}
+        for metric in {group.metric for group in groups}:
+            levels = [group.levels for group in groups if group.metric == metric]
+            self.noise[metric] = Noise(levels, is_controlled=by_seed.is_controlled, least=LARGE)
         self.phases = len({group.users.phase for group in groups})
         self.seeds = tuple(len({run.plan.seed for run in runs}) for runs in (matched.a, matched.b))
 
@@ -126,21 +127,23 @@ class _Family:
     def _row(self, group: _Group, letter: str) -> MetricRow | None:
         """The row of a group whose seeds all moved in one direction; None if that shows nothing."""
         metric = measured(group.users.metric(group.metric), letter, self.matched, self.by_seed)
-        row, found = metric.row, metric.found
-        if found is None or abs(found.change) < metric.least:
+        row = metric.row
+        estimated = metric.found
+        if estimated is None or abs(estimated.change) < metric.least:
             return None
         gap = gap_of(group.levels, by_pairs=self.by_seed.is_controlled)
         apart = gap_of(group.levels, by_pairs=False)
-        own = two_modes_p(*group.levels.counts)
+        by_modes = two_modes_p(*group.levels.counts)
         by_gap = self.noise[group.metric].chance(gap) if apart >= LARGE or gap >= OBVIOUS else 1.0
-        by_test = 1.0 if found.p is None else found.p * len(self.groups) + own * (self.phases - 1)
-        chance = (own + min(by_gap, by_test)) * self.tables
+        by_test = 1.0 if estimated.p is None else estimated.p * len(self.groups) + by_modes * (self.phases - 1)
+        chance = (by_modes + min(by_gap, by_test)) * self.tables
         row = msgspec.structs.replace(row, p_holm=min(1.0, chance), votes=False)
         if chance <= ALPHA:
-            return msgspec.structs.replace(row, word=direction(row, found))
+            return msgspec.structs.replace(row, word=direction(row, estimated))
         if min(group.levels.counts) < min(*self.seeds, ENOUGH_SEEDS):
             return None
         row = msgspec.structs.replace(row, word="too few runs to say" if min(self.seeds) > 1 else "no noise estimate")
-        if self.by_seed.is_controlled and min(by_gap if apart >= OBVIOUS else 1.0, by_test) * self.tables <= ALPHA:
-            return msgspec.structs.replace(row, looks=direction(row, found))
+        chance_without_modes = min(by_gap if apart >= OBVIOUS else 1.0, by_test) * self.tables
+        if self.by_seed.is_controlled and chance_without_modes <= ALPHA:
+            return msgspec.structs.replace(row, looks=direction(row, estimated))
         return row if gap >= OBVIOUS else None

@@ -56,7 +56,10 @@ def user_rows(metric: str, values: Values, letters: Sequence[str], changes: Chan
 def _title(groups: Sequence[PhaseUsers], among: Sequence[PhaseUsers], where: str = "") -> str:
     """A row's users. What does not set them apart from the others is not named. `where` replaces their regions."""
     regions = _narrowing_regions(groups, among)
-    return users_text(where or listed(regions, most=2) if regions else "", _narrowing_functions(groups, among))
+    functions = _narrowing_functions(groups, among)
+    if not regions:
+        return users_text("", functions)
+    return users_text(where or listed(regions, most=2), functions)
 
 
 def _narrowing_functions(groups: Sequence[PhaseUsers], among: Sequence[PhaseUsers]) -> list[str]:
@@ -99,7 +102,10 @@ class _Merger:
     """Merges the finest groups of a metric into rows."""
 
     def __init__(self, metric: str, values: Values, letters: Sequence[str], changes: Changes) -> None:
-        self.metric, self.values, self.letters, self.changes = metric, values, letters, changes
+        self.metric = metric
+        self.values = values
+        self.letters = letters
+        self.changes = changes
         self.is_share = metric_definition(metric).unit == "share"
         depths = {group: (group.region is not None, group.function is not None) for group in values}
         deepest = max(depths.values())
@@ -126,16 +132,16 @@ class _Merger:
 
     def _are_alike(self, first: tuple[PhaseUsers, ...], second: tuple[PhaseUsers, ...]) -> bool:
         """Whether each side's values are close, and a mark that only one row has would suit both."""
-        rows = self.cells(first), self.cells(second)
-        for left, right in zip(*rows, strict=True):
+        first_cells, second_cells = self.cells(first), self.cells(second)
+        for left, right in zip(first_cells, second_cells, strict=True):
             if not (left.spread and right.spread):
                 if left.spread or right.spread:
                     return False
                 continue
             if self._distance(left.spread, right.spread) > TOLERANCE:
                 return False
-            for cells, cell, other in ((rows[0], left, right), (rows[1], right, left)):
-                if other.change and cell.mark != other.mark and not self._follows(cells[0], cell, other.change):
+            for baseline, cell, other in ((first_cells[0], left, right), (second_cells[0], right, left)):
+                if other.change and cell.mark != other.mark and not self._follows(baseline, cell, other.change):
                     return False
         return True
 
@@ -154,34 +160,49 @@ class _Merger:
         """Whether a cell moved from the baseline in the direction of a change, and at least half as far."""
         if not (baseline.spread and cell.spread) or change.a is None or change.b is None:
             return False
-        own = self._level(cell.spread.median) - self._level(baseline.spread.median)
-        other = self._level(change.b) - self._level(change.a)
-        return 2 * own * other >= other * other > 0
+        moved = self._level(cell.spread.median) - self._level(baseline.spread.median)
+        changed = self._level(change.b) - self._level(change.a)
+        return 2 * moved * changed >= changed * changed > 0
 
     def cells(self, groups: tuple[PhaseUsers, ...]) -> tuple[PhaseCell, ...]:
-        """The cells of a row. The runs' own value is used if they have one for exactly these users."""
+        """The cells of a row, one for each side."""
         if groups not in self.known:
-            wholes = [whole for group in groups for whole in sorted(group.wholes, key=str)]
-            exact = [whole for whole in dict.fromkeys(wholes) if self._parts(whole) == set(groups)]
-            sources = [whole for whole in exact if whole in self.values][:1] or groups
-            plain = [PhaseCell(_together([self.values[group].get(side) for group in sources])) for side in self.letters]
-            tested = (*exact, *groups), wholes
-            marked = (self._marked(plain[0], *each, *tested) for each in zip(plain, self.letters, strict=True))
-            self.known[groups] = tuple(marked)
+            self.known[groups] = self._new_cells(groups)
         return self.known[groups]
+
+    def _new_cells(self, groups: tuple[PhaseUsers, ...]) -> tuple[PhaseCell, ...]:
+        """The runs' own value is used if they have one for exactly these users, and otherwise those of the groups."""
+        wholes = [whole for group in groups for whole in sorted(group.wholes, key=str)]
+        exact = [whole for whole in dict.fromkeys(wholes) if self._parts(whole) == set(groups)]
+        measured = [whole for whole in exact if whole in self.values]
+        sources = measured[:1] or groups
+        unmarked = []
+        for letter in self.letters:
+            unmarked.append(PhaseCell(_together([self.values[group].get(letter) for group in sources])))
+        baseline = unmarked[0]
+        return tuple(
+            self._marked(baseline, cell, letter, (*exact, *groups), wholes)
+            for cell, letter in zip(unmarked, self.letters, strict=True)
+        )
 
     def _parts(self, whole: PhaseUsers) -> set[PhaseUsers]:
         return {group for group in self.finest if whole in group.wholes}
 
     def _marked(
-        self, baseline: PhaseCell, cell: PhaseCell, letter: str, own: Sequence[PhaseUsers], wholes: Sequence[PhaseUsers]
+        self,
+        baseline: PhaseCell,
+        cell: PhaseCell,
+        letter: str,
+        its_users: Sequence[PhaseUsers],
+        wholes: Sequence[PhaseUsers],
     ) -> PhaseCell:
         """Mark a cell by a test of its own users, or else by one of more users whose change it follows."""
-        for groups in (own, wholes):
-            tests = [row for group in groups if (row := self.changes.get((group.metric(self.metric), letter)))]
-            cells = [PhaseCell(cell.spread, row) for row in tests if self._follows(baseline, cell, row)]
-            if marked := [each for each in cells if each.mark]:
-                return min(marked, key=lambda each: each.is_probable)
+        for groups in (its_users, wholes):
+            keys = [(group.metric(self.metric), letter) for group in groups]
+            tests = [self.changes[key] for key in keys if key in self.changes]
+            candidates = [PhaseCell(cell.spread, row) for row in tests if self._follows(baseline, cell, row)]
+            if marked := [candidate for candidate in candidates if candidate.mark]:
+                return min(marked, key=lambda candidate: candidate.is_probable)  # a confirmed mark wins
             if any("changed" in (row.looks, row.word) for row in tests):
                 break  # it only looks faster, because it answered less
         return cell

@@ -46,8 +46,9 @@ def user_table(part: Comparison) -> Iterator[PhaseSection]:
     is_closed = any(map(is_closed_loop, runs))
     values: dict[tuple[str, Phase | None], Values] = {}
     for name, spreads in _values(part.matched, runs).items():
-        if parts := users_of(name):
-            values.setdefault((parts[0], parts[1].phase), {})[parts[1]] = spreads
+        if parsed := users_of(name):
+            metric, users = parsed
+            values.setdefault((metric, users.phase), {})[users] = spreads
     changes = {(row.name, row.of): row for row in (*part.shown, *part.groups)}
     letters = [side.letter for side in part.sides]
     phases = judged_phases(phase for _, phase in values)
@@ -67,8 +68,12 @@ def user_table(part: Comparison) -> Iterator[PhaseSection]:
 def _metrics(phase: Phase | None, *, is_closed: bool) -> tuple[str, ...]:
     """The metrics of a phase, the main one first."""
     if phase in (None, STEADY):
-        return "latency_p50_ms", *(("throughput_ops_s", "uptime") if is_closed else ("availability",)), "latency_p99_ms"
-    return ("uptime", "throughput_ops_s", OUTAGE) if is_closed else ("availability", "latency_p50_ms", "latency_p99_ms")
+        if is_closed:
+            return "latency_p50_ms", "throughput_ops_s", "uptime", "latency_p99_ms"
+        return "latency_p50_ms", "availability", "latency_p99_ms"
+    if is_closed:
+        return "uptime", "throughput_ops_s", OUTAGE
+    return "availability", "latency_p50_ms", "latency_p99_ms"
 
 
 def _is_unanswered(section: PhaseSection) -> bool:
@@ -78,9 +83,12 @@ def _is_unanswered(section: PhaseSection) -> bool:
 
 def _exceeds_steady(section: PhaseSection, changes: Changes) -> bool:
     """Whether a fault adds to a change, and does not merely keep it from the steady state."""
-    for cell in (cell for row in section.rows for cell in row.cells):
-        if cell.change and (parts := users_of(cell.change.name)):
-            before = changes.get((parts[1]._replace(phase=STEADY).metric(section.metric), cell.change.of))
+    cells = [cell for row in section.rows for cell in row.cells]
+    for cell in cells:
+        if cell.change and (parsed := users_of(cell.change.name)):
+            _, users = parsed
+            steady_metric = users._replace(phase=STEADY).metric(section.metric)
+            before = changes.get((steady_metric, cell.change.of))
             if not before or (before.looks or before.word) != cell.mark or size(cell.change) >= size(before) + OBVIOUS:
                 return True
     return False
@@ -101,9 +109,9 @@ def _values(sides: Mapping[str, Matched], runs: Sequence[StoredRun]) -> dict[str
     for other, matched in sides.items():
         by_seed = BySeed(matched)
         for name, spreads in values.items():
-            for index, (letter, of_side) in enumerate((("a", matched.a), (other, matched.b))):
-                if letter not in spreads and (
-                    spread := by_seed.spread(index, values_of(name, of_side), method="differences")
-                ):
+            for index, (letter, side_runs) in enumerate((("a", matched.a), (other, matched.b))):
+                if letter in spreads:
+                    continue
+                if spread := by_seed.spread(index, values_of(name, side_runs), method="differences"):
                     spreads[letter] = spread
     return values

@@ -28,8 +28,11 @@ class PhaseUsers(NamedTuple):
 
     def metric(self, name: str) -> str:
         """The full name of a metric of this group."""
-        labels = (("region", self.region), ("op", self.function), *filter(None, [self.phase]))
-        return str(MetricName(name).with_labels(**dict(labels)))
+        labels = {"region": self.region, "op": self.function}
+        if self.phase:
+            label, value = self.phase
+            labels[label] = value
+        return str(MetricName(name).with_labels(**labels))
 
     @property
     def wholes(self) -> set["PhaseUsers"]:
@@ -65,11 +68,13 @@ def users_of(name: str) -> tuple[str, PhaseUsers] | None:
 
 def judged_phases(phases: Iterable[Phase | None]) -> list[Phase | None]:
     """The steady state, which without faults is the whole run, then `during` each fault, or `after` a momentary one."""
-    every = dict.fromkeys(filter(None, phases))
-    faults = [
-        (label, fault) for label, fault in every if label == ("during" if ("during", fault) in every else "after")
-    ]
-    return [STEADY if STEADY in every else None, *faults]
+    distinct = dict.fromkeys(phase for phase in phases if phase)
+    judged: list[Phase | None] = [STEADY if STEADY in distinct else None]
+    for label, fault in distinct:
+        judged_label = "during" if ("during", fault) in distinct else "after"
+        if label == judged_label:
+            judged.append((label, fault))
+    return judged
 
 
 def judged_metrics(names: Iterable[str], *, is_closed: bool) -> dict[str, PhaseUsers]:
@@ -78,7 +83,10 @@ def judged_metrics(names: Iterable[str], *, is_closed: bool) -> dict[str, PhaseU
     Args:
         is_closed: whether some clients form a closed loop.
     """
-    parsed = {name: parts for name in names if MetricName.parse(name).labels and (parts := users_of(name))}
+    parsed = {}
+    for name in names:
+        if MetricName.parse(name).labels and (metric_and_users := users_of(name)):
+            parsed[name] = metric_and_users
     groups = {users for _, users in parsed.values()}
     phases = set(judged_phases(users.phase for users in groups))
     has_regions = len({users.region for users in groups} - {None}) > 1
