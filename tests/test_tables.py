@@ -71,9 +71,7 @@ LISTED = {
     "chaos/faults": files_of(FAULTS.values()),
     "chaos/zoo": files_of(kind for kinds in MUTANTS.values() for kind in kinds.values())
     | {"chaos/zoo/__init__.py", "chaos/zoo/needs.py"},
-    "experiments/checkers": files_of(row.function for row in CHECKERS.values())
-    | files_named(COMMANDS.values())
-    | {"experiments/checkers/internal/released.py"},  # only `moved_names.py` leads to it
+    "experiments/checkers": files_of(row.function for row in CHECKERS.values()) | files_named(COMMANDS.values()),
     "experiments/workloads": files_of(WORKLOADS.values()) | files_named(COMMANDS.values()),
     "experiments/cli": files_named(COMMANDS.values())
     | {"experiments/cli/manual_pages.py", "experiments/cli/formats_page.py"},  # `make docs` uses them

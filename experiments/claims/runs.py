@@ -12,13 +12,10 @@ from splitbrain.experiments.claims.table import Claim
 from splitbrain.experiments.judge import named_checkers
 from splitbrain.experiments.judge.claims import variants_claimed
 from splitbrain.experiments.plan import Plan
-from splitbrain.experiments.plan.user_classes import has_user_code
 from splitbrain.experiments.run.batch import Batch, run_batch
-from splitbrain.experiments.run.equal_runs import key_of
 from splitbrain.experiments.run.execute import Finished, new_group
 from splitbrain.experiments.run.request import Changes, plans_of
-from splitbrain.experiments.store import StoredRun, StoreError, open_run
-from splitbrain.experiments.store.index import entries
+from splitbrain.experiments.store import StoredRun, open_run
 from splitbrain.experiments.store.summary import Summary
 
 FULL_SEEDS = 8
@@ -73,26 +70,7 @@ def _variants_named(plans: Sequence[Plan]) -> set[str | None]:
     return set().union(*named) if all(named) else set()
 
 
-def finished(plans: Sequence[Plan], store: Path) -> Runs:
-    """The plans of built-in systems that have an equal stored run which needs no retry, with its summary.
-
-    Kept for the programs of earlier releases; `run` copies equal runs by itself.
-
-    Raises: StoreError if a stored run of their experiment is damaged.
-    """
-    wanted = {key_of(plan): plan for plan in plans if not has_user_code(plan)}
-    reusable: Runs = []
-    for entry in entries(store):
-        if entry.state == "unreadable" and entry.experiment in {plan.experiment for plan in plans}:
-            raise StoreError(entry.problem)
-        if entry.state == "complete" and entry.key in wanted:
-            run = open_run(store / entry.folder)
-            if run.summary is not None and not _needs_another_try(run.plan, run.summary):
-                reusable.append((wanted.pop(entry.key), run.summary))
-    return reusable
-
-
-def _needs_another_try(plan: Plan, summary: Summary) -> bool:
+def needs_another_try(plan: Plan, summary: Summary) -> bool:
     """Whether a run's machine was too small to measure times. A run that shows a violation is kept regardless."""
     if not summary.too_small:
         return False
@@ -128,7 +106,7 @@ def run(
     late: list[Plan] = []
     batch = Batch(plans=plans, store=store, group=new_group(), keep_going=True, may_reuse=on_reused is not None)
     for plan, done in _each(batch, on_lost):
-        if _needs_another_try(plan, done.summary):
+        if needs_another_try(plan, done.summary):
             late.append(plan)
             continue
         if on_reused and done.is_reused:

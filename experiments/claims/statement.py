@@ -3,8 +3,6 @@
 from splitbrain.experiments.judge.claims import JudgedClaim
 from splitbrain.experiments.overview import claim_words
 
-BOUNDS = claim_words.BOUNDS  # kept for programs that import it from here
-
 
 def custom_statement(
     claim: str, says: str, *, figure: str, found: str, holds: bool | None, runs: int, measured: float | None = None
@@ -29,13 +27,3 @@ def custom_statement(
         declared="holds",
         because="",
     )
-
-
-def figure_text(one: JudgedClaim) -> str:
-    """`claim_words.condition_text`, under the name and with the parameter of earlier releases."""
-    return claim_words.condition_text(one)
-
-
-def measured_text(one: JudgedClaim) -> str:
-    """`claim_words.measured_text`, under the name and with the parameter of earlier releases."""
-    return claim_words.measured_text(one)

@@ -8,7 +8,7 @@ from rich.console import Console
 
 from splitbrain.actors.message import NodeId
 from splitbrain.cluster.engine.flight import FOLDER, DamagedFlight, flights_of, merged
-from splitbrain.cluster.fabric_table import RAY, SIMULATOR
+from splitbrain.cluster.fabric_table import SIMULATOR
 from splitbrain.cluster.journal import NodeStopped
 from splitbrain.cluster.sim.flight_replay import FlightLoop, ReplayDiverged
 from splitbrain.experiments.bad_request import BadRequest
@@ -39,11 +39,6 @@ def recorded_run(target: str, store: Path) -> StoredRun | None:
         raise
     except StoreError:
         return None
-
-
-def was_on_ray(target: str, store: Path) -> bool:
-    """Whether a target names a run of the store that was made on Ray."""
-    return fabric_of(target, store) == RAY
 
 
 def fabric_of(target: str, store: Path) -> str:

@@ -32,7 +32,6 @@ from splitbrain.experiments.store.source import opened
 REPORT = "report.html"
 NAME_LENGTH = 60  # the maximum length of a comparison's file name
 SHORT_RUN = 10_000  # messages; recording the steps of such a run takes about two seconds
-LINKED = bundle.MOST_RUNS  # the released name
 
 
 class _Subject(NamedTuple):

@@ -8,6 +8,4 @@ file          shrinks a schedule, and saves it           why          reruns wit
 causal_story  the steps that led to the failure          steer        repeats the simulator's order of steps on Ray
 server_story  the same for real servers                  log_lines    chooses lines of their logs
 finding_paths keeps findings of one name apart
-
-`story`, `event_words` and `message_capture` are frozen: only programs that were written against a release use them.
 """

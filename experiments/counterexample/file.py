@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from splitbrain.experiments.counterexample.document_services import has_virtual_servers
 from splitbrain.experiments.counterexample.explanation import TO_REPLAY, command_row, explained, rule_of
-from splitbrain.experiments.counterexample.finding import LISTS, finding_text, own_version, write_finding, yaml_of
+from splitbrain.experiments.counterexample.finding import LISTS, own_version, write_finding, yaml_of
 from splitbrain.experiments.counterexample.nearest import Nearest, nearest, needed
 from splitbrain.experiments.counterexample.shrink import Progress, Shrunk, shrink
 from splitbrain.experiments.counterexample.shrink.paths import Document
@@ -18,10 +18,10 @@ from splitbrain.experiments.counterexample.shrink.servers import CachedTrials
 from splitbrain.experiments.counterexample.shrink.still_fails import TryDocument
 from splitbrain.experiments.plurals import counted
 from splitbrain.experiments.run.trial import try_document
-from splitbrain.experiments.spec.finding_header import WIDTH, Header, header_of
+from splitbrain.experiments.spec.finding_header import WIDTH, Header
 from splitbrain.experiments.spec.old_findings import MARK
 
-__all__ = ["LISTS", "MARK", "Marks", "head_of", "keep", "marks_of", "own_version", "rule_of", "text_of", "yaml_of"]
+__all__ = ["LISTS", "MARK", "keep", "own_version", "rule_of", "yaml_of"]
 
 MOST_SERVER_FAULTS = 4  # finding out whether one is needed may cost a run
 
@@ -51,15 +51,16 @@ def keep(
         on_progress=on_progress,
     )
     try:
-        header = _header(shrunk, path, found, attempt)
+        header = header_for(shrunk, path, found, attempt)
     except KeyboardInterrupt:
         shrunk = replace(shrunk, is_interrupted=True)
-        header = _header(shrunk, path, found, attempt)
+        header = header_for(shrunk, path, found, attempt)
     write_finding(path, header, shrunk.document)
     return shrunk
 
 
-def _header(shrunk: Shrunk, path: Path, found: str, attempt: TryDocument = try_document) -> Header:
+def header_for(shrunk: Shrunk, path: Path, found: str, attempt: TryDocument = try_document) -> Header:
+    """The header of the finding that will be saved at `path`, with the explanation of its failure."""
     return explained(
         shrunk.document,
         shrunk.violation,
@@ -132,19 +133,3 @@ def _shrink_summary(shrunk: Shrunk) -> str:
     end = "then it was interrupted" if shrunk.is_interrupted else end
     before, runs = counted(shrunk.faults_before, "fault"), counted(shrunk.runs, "run")
     return f"Shrunk from {before} to {shrunk.faults_after} in {runs}; {end}."
-
-
-# only for programs that were written against a release
-
-Marks = Header
-marks_of = header_of
-
-
-def text_of(shrunk: Shrunk, path: Path, found: str = "") -> str:
-    """The text of a finding, with its paths as they are in the document."""
-    return finding_text(_header(shrunk, path, found), shrunk.document)
-
-
-def head_of(shrunk: Shrunk, path: Path, found: str) -> Iterator[str]:
-    """The comments of that text."""
-    return (line[2:] for line in text_of(shrunk, path, found).splitlines() if line.startswith("#"))

@@ -2,24 +2,31 @@
 
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
 from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.distributed import Decided, EventTaken, Promised, TakenBack
 from splitbrain.actors.events.groups import RoleInGroup
 from splitbrain.actors.history import CallBegan, CallEnded, Operation
-from splitbrain.actors.message import NodeId
+from splitbrain.actors.message import Message, NodeId
 from splitbrain.actors.request import Reply
 from splitbrain.actors.request_formats import FIRST_BALANCE
 from splitbrain.experiments.checkers.final_state.transfers import changes_of
 from splitbrain.experiments.counterexample.focus import Focus
 from splitbrain.experiments.recording import Recording, of_kinds
 
-if TYPE_CHECKING:  # only the frozen `story` passes messages
-    from splitbrain.experiments.counterexample.message_capture import CapturedMessage
-
 TRANSFERS = 2  # maximum number to trace
 APPLYING = ("do", "commit")  # the calls that move money
+
+
+class CapturedMessage(NamedTuple):
+    """A message that a node handled. Times are ns since the start of the run."""
+
+    left_ns: int
+    sender: NodeId
+    handled_ns: int
+    receiver: NodeId
+    message: Message
 
 
 class Step(NamedTuple):
@@ -59,7 +66,7 @@ class Call(NamedTuple):
         return self.end.value if self.end is not None and self.end.outcome == "ok" else None
 
 
-def trace_of(recording: Recording, named: Focus, heard: Sequence["CapturedMessage"]) -> Trace:
+def trace_of(recording: Recording, named: Focus, heard: Sequence[CapturedMessage]) -> Trace:
     """The trace of the message, or of the transfers behind the balances, that a reason names; else an empty one."""
     if named.message is not None:
         return _of_message(recording, named.message, _calls(recording, heard))
@@ -70,7 +77,7 @@ def trace_of(recording: Recording, named: Focus, heard: Sequence["CapturedMessag
     return Trace()
 
 
-def _calls(recording: Recording, heard: Sequence["CapturedMessage"]) -> list[Call]:
+def _calls(recording: Recording, heard: Sequence[CapturedMessage]) -> list[Call]:
     """All calls between services, in the order of their starts."""
     replies: dict[tuple[NodeId, int], list[CapturedMessage]] = defaultdict(list)  # by caller and process
     for reply in heard:

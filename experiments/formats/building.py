@@ -232,11 +232,3 @@ def _refuse(invalid: NDArray[np.bool_], line: Ints, message_of: Any) -> None:
     rows = np.flatnonzero(invalid)
     if len(rows):
         raise Contradiction(message_of(rows[0]), line=int(line[rows[0]]), row=int(rows[0]))
-
-
-def columns_from(rows: Iterable[Rows], *, failed: str = "dropped") -> Columns:
-    """All chunks as one history."""
-    builder = HistoryBuilder()
-    for chunk in rows:
-        builder.add(chunk)
-    return builder.finish(failed=failed)

@@ -73,7 +73,7 @@ def _value_and_error(text: bytes | None) -> tuple[Any, Any]:
     text = (text or b"nil").strip()
     if WORD.fullmatch(text):
         return (None if text == b"nil" else text[1:].decode() if text[:1] == b":" else int(text)), None
-    forms = _forms(text)
+    forms = forms_in(text)
     value = next(forms, None)
     try:
         return value, next(forms, None)
@@ -81,12 +81,8 @@ def _value_and_error(text: bytes | None) -> tuple[Any, Any]:
         return value, text.decode(errors="replace")  # the message of an exception, which is not EDN
 
 
-def first_form(text: bytes) -> Any:
-    """The first EDN form of a line. Raises HistoryError."""
-    return next(_forms(text), None)
-
-
-def _forms(text: bytes) -> Iterator[Any]:
+def forms_in(text: bytes) -> Iterator[Any]:
+    """The EDN forms of a text."""
     stream = Reader(_Once(text))  # type: ignore[arg-type]
     stream.inside = ""  # a vector at the top is a value here
     return (thaw(form.value) if isinstance(form.value, Map) else form.value for form in stream.forms())

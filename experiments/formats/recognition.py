@@ -1,13 +1,12 @@
 """Detects the format of a file from its content, and where its records begin."""
 
 import re
-from typing import BinaryIO, NamedTuple
+from typing import NamedTuple
 
 from splitbrain.experiments.formats.csv_history import header_of
 from splitbrain.experiments.formats.errors import HistoryError
 from splitbrain.experiments.formats.fields import meaning_of
 from splitbrain.experiments.formats.jepsen_log import ENTRY, EVENT
-from splitbrain.experiments.formats.source import SEEN_BYTES
 
 JSON_START = re.compile(rb'[\[\s]*\{\s*(?:"(?:[^"\\]|\\.)*"\s*:|\}|$)')
 NAME = re.compile(rb'"([^"\\]*)"\s*:')
@@ -23,16 +22,6 @@ class Recognised(NamedTuple):
     format: str  # a name in FORMATS
     title: list[bytes]  # the lines above the first record, except for comments
     lines: int  # number of lines above the first record
-
-
-def recognise(file: BinaryIO) -> str:
-    """The name in FORMATS that the content fits. The file is rewound to its start.
-
-    Raises: HistoryError if none does.
-    """
-    head = file.read(SEEN_BYTES)
-    file.seek(0)
-    return recognise_head(head).format
 
 
 def recognise_head(head: bytes) -> Recognised:

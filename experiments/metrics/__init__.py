@@ -91,7 +91,6 @@ RESERVED = METRICS.keys() - {metric.name for metric in DOWNTIMES}
 SERVICE = "service"
 """The label that names the service, in a run with several."""
 
-CONFIGURATIONS = "configurations_committed"
 COMMITS = "commits"
 
 CONSISTENCY_METRICS = ("stale_reads_share", "stale_age_max_ms", "writes_lost")

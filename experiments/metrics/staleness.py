@@ -70,11 +70,6 @@ def _of_key(operations: list[Operation]) -> list[AgedRead]:
     return reads
 
 
-def staleness_by_age(recording: Recording) -> dict[str, float | None]:
-    """Both curves, as labelled metrics; empty if the run has neither. Several quorums get no prediction."""
-    return {name: None if isinstance(outcome, NoValue) else outcome for name, outcome in curves(recording).items()}
-
-
 def curves(run: Recording) -> dict[str, Outcome]:
     """Like `staleness_by_age`, with the reasons for missing values."""
     of_siblings = _of_siblings(run)

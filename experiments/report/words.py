@@ -4,15 +4,11 @@ import time
 from collections.abc import Sequence
 from typing import Literal
 
-from splitbrain.experiments.metric_titles import title_of
-from splitbrain.experiments.metrics import METRICS
-from splitbrain.experiments.overview.readings import WORST_OUTAGE
 from splitbrain.experiments.report.markup import Child, Markup, h
 from splitbrain.experiments.store import StoredRun
 
 State = Literal["ok", "bad", "unsure"]
 SIGNS: dict[State, str] = {"ok": "✓", "bad": "✕", "unsure": "?"}
-SHORT = {name: title_of(name) for name in (*METRICS, WORST_OUTAGE)}  # a released name; views call `title_of`
 
 
 def state_of(value: bool | str | None) -> State:
@@ -25,9 +21,6 @@ def word(value: bool | str | None, *, yes: str = "passed", no: str = "failed", u
     state = state_of(value)
     text = {"ok": yes, "bad": no, "unsure": unknown}[state]
     return h("span", h("span", SIGNS[state], aria_hidden="true"), " ", text, cls=f"word {state}")
-
-
-NOTICED_OUTAGE_MS = 2_000  # a released name; no view uses it
 
 
 def when(stored: StoredRun) -> str:

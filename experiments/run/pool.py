@@ -32,7 +32,6 @@ from splitbrain.experiments.run.lingering_threads import limit_wait_at_exit
 T = TypeVar("T")
 INTERRUPT_EVERY_S = 0.1
 SHORT = "is memory short, or are there many processes? See ulimit -v and ulimit -u"
-AHEAD = 1  # items that a worker has at a time; a released name
 
 
 class ProcessDied(RuntimeError):

@@ -265,19 +265,6 @@ def _idle_in_all(specs: Sequence[Spec]) -> tuple[Problem, ...]:
     return tuple(at_some[text] for text in map(path_text, at_all) if text in at_some)
 
 
-def run_sweep(
-    sweep: Sweep, store: Path, *, address: str | None, told: Callable[[int, int, Row], None], jobs: int | None = None
-) -> list[Row]:
-    """Run the plans that have no run that stands. A failed run is a row without a summary; the others go on.
-
-    Args:
-        told: called with (rows so far, total rows, the newest row).
-        jobs: runs at a time; None: one per core.
-    """
-    with begin_sweep(sweep, store) as begun:
-        return finish_sweep(begun, store, address=address, on_row=told, jobs=jobs)
-
-
 def finish_sweep(
     begun: BegunSweep, store: Path, *, address: str | None, on_row: Callable[[int, int, Row], None], jobs: int | None
 ) -> list[Row]:

@@ -14,11 +14,6 @@ from splitbrain.experiments.store.index import entries
 from splitbrain.experiments.store.naming import find_group
 
 
-def last_runs(store: Path, experiment: str, own: Collection[Mapping[str, Any]]) -> Sequence[StoredRun]:
-    """The runs of the latest group that `groups_of` yields; empty if there is none."""
-    return next(groups_of(store, experiment, own), [])
-
-
 def groups_of(store: Path, experiment: str, own: Collection[Mapping[str, Any]]) -> Iterator[Sequence[StoredRun]]:
     """Yield the groups of this experiment, the latest first.
 

@@ -56,11 +56,6 @@ ENOUGH_RUNS = 5  # runs needed for a percentile that a claim or an expectation u
 UNEVEN = 1.25  # the factor by which a region's share of the clients may differ from the file's
 
 
-def warnings_for(file: ExperimentFile) -> Iterator[Oddity]:
-    """The warnings for a valid file, without their names."""
-    return ((path, message) for path, message, _ in named_warnings(file, None))
-
-
 def named_warnings(file: ExperimentFile, variant: str | None, fabric: str = SIMULATOR) -> Iterator[Named]:
     """The warnings for one variant of a valid file that runs on this fabric."""
     if schedule_of(file).steps:

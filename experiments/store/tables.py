@@ -31,7 +31,7 @@ from splitbrain.experiments.recording.stored_values import (
     operation_of,
     to_json,
 )
-from splitbrain.experiments.store.event_rows import EVENT_COLUMNS, EventRows, Rows
+from splitbrain.experiments.store.event_rows import EVENT_COLUMNS, Rows
 from splitbrain.experiments.store.parquet_file import BYTES, ParquetFile
 from splitbrain.experiments.store.seconds import EACH_SECOND, SECOND_COLUMNS, SECOND_NS, each_second
 
@@ -310,13 +310,6 @@ def history_columns(topology: Topology, history: Sequence[Operation]) -> dict[st
     for name in JSON_COLUMNS:
         columns[name] = all_to_json(columns[name])
     return {name: columns[name] for name in HISTORY_COLUMNS}
-
-
-def event_columns(topology: Topology, rows: Sequence[Written]) -> dict[str, Any]:
-    """The columns of `events.parquet` for some entries. Unused here; kept because it was released."""
-    buffer = EventRows(names_of(topology))
-    buffer.take(rows)
-    return dict(buffer.values())
 
 
 def _event(kinds: dict[str, type[Event]], kind: str, fields: str) -> Event:

@@ -30,7 +30,6 @@ from splitbrain.experiments.teaching.sheet import EXPERIMENT, Sheet, fingerprint
 from splitbrain.experiments.teaching.suspects import Suspects
 
 FACTS, README = "mystery.json", "README.md"
-LINES = 30  # unused; releases offered it
 LEFT_OUT = ("description", "name")  # keys of the experiment that could reveal the answer
 
 

@@ -33,7 +33,6 @@ HUNTED = _hunts()
 
 RUNS = 120  # budget for hunting one mutant, before the next one is tried
 SHRINK_RUNS = 150
-LINES = 30  # unused; releases offered it
 
 LEVELS = {"easy": 3, "medium": 5, "hard": 8}
 """Level -> how many suspects there are."""

@@ -14,7 +14,6 @@ from splitbrain.actors.protocols.multi_raft.group_timers import GroupTimers
 from splitbrain.actors.request import Redirect, Reply
 
 TO_CLIENTS = (Reply, Redirect)
-SNAPSHOT = "snapshot"
 
 
 class Host(Protocol):

@@ -15,7 +15,6 @@ from splitbrain.experiments.checkers.functions import refuse_unknown
 from splitbrain.experiments.checkers.verdict import Verdict
 
 APPENDS, READS = ("append",), (("read",), ("load",), ("follow",))
-Case: TypeAlias = tuple[str, dict[str, Any]]
 """(kind of anomaly, case)"""
 Indexed: TypeAlias = Sequence[tuple[int, Operation]]
 """Operations with their index in the history."""

@@ -16,18 +16,6 @@ OTHERS = 1 << 50  # larger than any process number
 NAMES = {"r": "read", "w": "write", "append": "append"}
 
 
-def taken_apart(history: Iterable[Operation]) -> list[Operation]:
-    """Every read and write of every transaction, as an operation with the transaction's interval.
-
-    So atomicity is not checked. A transaction that failed or has an unknown outcome has no reads. A process keeps its
-    order, but only for the first step on each key in a transaction; further steps on that key get other process
-    numbers. An operation that is no transaction stays as it is.
-
-    Raises: BadOperation for a read of a range.
-    """
-    return numbered_steps(history)[1]
-
-
 def numbered_steps(history: Iterable[Operation]) -> tuple[list[int], list[Operation]]:
     """The index of each step's transaction, and the steps of `taken_apart`."""
     numbers, steps = [], []

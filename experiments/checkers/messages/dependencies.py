@@ -12,16 +12,11 @@ from splitbrain.actors.history import Operation
 from splitbrain.experiments import numpy_later as np
 from splitbrain.experiments.checkers.anomalies import named
 from splitbrain.experiments.checkers.columns import columns_of
-from splitbrain.experiments.checkers.messages.polls import polls_in, steps_of, traffic_of
+from splitbrain.experiments.checkers.messages.polls import polls_in, steps_of
 from splitbrain.experiments.checkers.messages.traffic import Traffic, Written
 from splitbrain.experiments.checkers.transactions.cycles import Hop
 from splitbrain.experiments.checkers.transactions.graph import PROCESS, REALTIME, WR, edges
 from splitbrain.experiments.checkers.transactions.judging import cycles_of
-
-
-def circles(history: Sequence[Operation]) -> Iterator[tuple[str, dict[str, Any]]]:
-    """Like `cycles`, but computes the traffic from the history."""
-    return cycles(history, traffic_of(history))
 
 
 def cycles(history: Sequence[Operation], traffic: Traffic) -> Iterator[tuple[str, dict[str, Any]]]:

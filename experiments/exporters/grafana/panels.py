@@ -13,15 +13,14 @@ from splitbrain.actors.events.logs import Committed
 from splitbrain.actors.message import Event
 from splitbrain.experiments.exporters.families import DUE_FAMILY
 from splitbrain.experiments.exporters.grafana.class_queries import due_or_ended_share, due_share
-from splitbrain.experiments.exporters.grafana.promql import ELAPSED, RUN, WINDOW, last, latest, per_second, quoted
+from splitbrain.experiments.exporters.grafana.promql import ELAPSED, RUN, last, latest, per_second, quoted
 from splitbrain.experiments.exporters.group_meters import MAX_GROUPS
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plan.actors import event_types
 from splitbrain.experiments.printable import one_line
 
 NODE = f'{RUN}, node=~"$node"'
-_BUCKETS = f"splitbrain_operation_latency_seconds_bucket{{{RUN}}}"
-BUCKETS = f"{_BUCKETS}{WINDOW}"
+BUCKET_SERIES = f"splitbrain_operation_latency_seconds_bucket{{{RUN}}}"
 _FIRST_GROUPS = f"at most {MAX_GROUPS} groups of a service"
 MAX_METER_PANELS = 8  # of each kind
 MIN_INTERVAL = "1s"  # otherwise the data source's scrape interval applies, which is 15s by default
@@ -98,7 +97,7 @@ def answered_share(count: Callable[[str], str]) -> str:
 
 
 def _quantile(share: str) -> Query:
-    buckets = f"sum by (run, le) {per_second(_BUCKETS)}"
+    buckets = f"sum by (run, le) {per_second(BUCKET_SERIES)}"
     return Query(f"histogram_quantile({share}, {buckets})", f"{{{{run}}}} p{share[2:]}")
 
 

@@ -29,7 +29,6 @@ JUST_ELECTED_NS = (MS // 2, 8 * MS)
 AT_WORK_NS = (8 * MS, 80 * MS)
 TIMEOUT_NS = (160 * MS, 500 * MS)  # about as long as it takes to suspect a leader
 TERM_NS = (200 * MS, 800 * MS)  # about as long as it takes to suspect a leader and elect another
-RETURNS_NS = (30 * MS, 500 * MS)  # between two restarts of a server
 RESTS_NS = (MS, 700 * MS)  # pause before an adversary waits for the next event
 
 

@@ -8,11 +8,11 @@ import pytest
 from msgspec.structs import replace
 from support.command import splitbrain, write
 
+from splitbrain.compat.story import story_of
 from splitbrain.experiments.anomalies.contradictions import Interval, contradictions
 from splitbrain.experiments.checkers.verdict import Verdict
 from splitbrain.experiments.checkers.violation import Violation
 from splitbrain.experiments.counterexample.shrink import shrink
-from splitbrain.experiments.counterexample.story import story_of
 from splitbrain.experiments.run.trial import Trial, plan_of, try_document
 from splitbrain.experiments.spec.document import parse
 from splitbrain.experiments.store import find_run

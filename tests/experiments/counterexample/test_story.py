@@ -12,10 +12,10 @@ from splitbrain.actors.election import RoleChanged
 from splitbrain.actors.events.members import Place
 from splitbrain.actors.history import Retried
 from splitbrain.actors.service_caller import FIRST_PROCESS
+from splitbrain.compat.event_words import MEMBERSHIP_STATES, NAMED
+from splitbrain.compat.message_capture import CapturedMessage, answer_to, capture_messages, voters
+from splitbrain.compat.story import MOST, Line, everything, legend, shortened
 from splitbrain.experiments.checkers.anomalies import named
-from splitbrain.experiments.counterexample.event_words import MEMBERSHIP_STATES, NAMED
-from splitbrain.experiments.counterexample.message_capture import CapturedMessage, answer_to, capture_messages, voters
-from splitbrain.experiments.counterexample.story import MOST, Line, everything, legend, shortened
 from splitbrain.experiments.recording import Observed, Recording
 from splitbrain.experiments.run import runner
 from splitbrain.experiments.run.trial import plan_of, run_in_memory

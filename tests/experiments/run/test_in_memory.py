@@ -21,8 +21,8 @@ from splitbrain.cluster.sim.crash_points import Write
 from splitbrain.cluster.sim.digest import BULK
 from splitbrain.cluster.sim.fast_loop import FastLoop
 from splitbrain.cluster.sim.observer import MessageObserver, Observer
+from splitbrain.compat.message_capture import capture_messages
 from splitbrain.experiments.counterexample.explanation import explained
-from splitbrain.experiments.counterexample.message_capture import capture_messages
 from splitbrain.experiments.counterexample.step_capture import execution_of
 from splitbrain.experiments.debugger.run import CapturedRun
 from splitbrain.experiments.maelstrom.line_capture import capture_lines

@@ -1,4 +1,4 @@
-"""Summarises a run by its events and operations. Frozen for the programs of releases: use `causal_story`."""
+"""Summarises a run by its events and operations. `counterexample/causal_story.py` has replaced it."""
 
 import re
 import textwrap
@@ -11,10 +11,7 @@ from typing import Literal, NamedTuple
 from splitbrain.actors.errors import meaning_of
 from splitbrain.actors.history import Operation, Retried
 from splitbrain.cluster.journal import NodePaused, NodeResumed, NodeStopped
-from splitbrain.experiments.checkers.final_state.transfers import changes_of
-from splitbrain.experiments.checkers.old_verdicts import violation_in
-from splitbrain.experiments.checkers.violation import Violation
-from splitbrain.experiments.counterexample.event_words import (
+from splitbrain.compat.event_words import (
     FIRST,
     LAST,
     NAMED,
@@ -22,9 +19,12 @@ from splitbrain.experiments.counterexample.event_words import (
     EventDescriber,
     election_weight,
 )
+from splitbrain.compat.message_capture import CapturedMessage, answer_to, capture_messages, votes
+from splitbrain.experiments.checkers.final_state.transfers import changes_of
+from splitbrain.experiments.checkers.old_verdicts import violation_in
+from splitbrain.experiments.checkers.violation import Violation
 from splitbrain.experiments.counterexample.fault_words import fault_sentences
 from splitbrain.experiments.counterexample.focus import Focus, focus_on
-from splitbrain.experiments.counterexample.message_capture import CapturedMessage, answer_to, capture_messages, votes
 from splitbrain.experiments.counterexample.subjects import Trace, trace_of
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.plurals import counted

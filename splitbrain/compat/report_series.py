@@ -1,4 +1,4 @@
-"""Series of answered operations, which earlier releases offered and no page uses; see `splitbrain/moved_names.py`."""
+"""Series of answered operations, which earlier releases offered and no page uses."""
 
 from typing import Any
 

@@ -1,4 +1,4 @@
-"""Names of the map that earlier releases drew; see `splitbrain/moved_names.py`."""
+"""Names of the map that earlier releases drew."""
 
 from typing import NamedTuple, TypeAlias
 

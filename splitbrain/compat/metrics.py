@@ -15,9 +15,12 @@ from splitbrain.experiments.metrics import METRICS
 from splitbrain.experiments.metrics import outages as current
 from splitbrain.experiments.metrics.columns import Columns
 from splitbrain.experiments.metrics.outages import OperationTimes, ServedBatches, ServedColumns, Span
+from splitbrain.experiments.metrics.sample import NoValue
 from splitbrain.experiments.metrics.shared_counts import SharedCounts
-from splitbrain.experiments.recording import Unsent
+from splitbrain.experiments.metrics.staleness import curves
+from splitbrain.experiments.recording import Recording, Unsent
 
+CONFIGURATIONS = "configurations_committed"
 AT_ONCE = 4_096
 MANY = 10  # the fewest operations within a second for `failing`
 LEFT_OUT = METRICS["unanswered"].formula
@@ -150,3 +153,8 @@ def without(gaps: Iterable[tuple[int, int]], lulls: Iterable[tuple[int, int]]) -
             end_ns = lull_ns
         if begin_ns < end_ns:
             yield begin_ns, end_ns
+
+
+def staleness_by_age(recording: Recording) -> dict[str, float | None]:
+    """Both curves, as labelled metrics; empty if the run has neither. Several quorums get no prediction."""
+    return {name: None if isinstance(outcome, NoValue) else outcome for name, outcome in curves(recording).items()}

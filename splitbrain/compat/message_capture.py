@@ -1,27 +1,15 @@
-"""Reruns a plan to record its messages: no event says which server answered a client, or which servers voted.
-
-Frozen: only the released `story.py` uses it.
-"""
+"""Reruns a plan to record its messages: no event says which server answered a client, or which servers voted."""
 
 from collections.abc import Sequence
-from typing import Any, NamedTuple
+from typing import Any
 
 from splitbrain.actors.history import Operation
 from splitbrain.actors.message import Message, NodeId
 from splitbrain.actors.protocols.raft.messages import Vote
 from splitbrain.cluster.sim.observer import MessageObserver
+from splitbrain.experiments.counterexample.subjects import CapturedMessage as CapturedMessage
 from splitbrain.experiments.plan import Plan
 from splitbrain.experiments.run.in_memory import InMemoryRun
-
-
-class CapturedMessage(NamedTuple):
-    """A message that a node handled. Times are ns since the start of the run."""
-
-    left_ns: int
-    sender: NodeId
-    handled_ns: int
-    receiver: NodeId
-    message: Message
 
 
 class MessageCapture(MessageObserver):

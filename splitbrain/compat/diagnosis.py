@@ -1,4 +1,4 @@
-"""Names that earlier releases offered and the diagnosis no longer uses; see `splitbrain/moved_names.py`."""
+"""Names that earlier releases offered and the diagnosis no longer uses."""
 
 from collections.abc import Iterable, Sequence
 

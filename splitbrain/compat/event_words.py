@@ -1,4 +1,4 @@
-"""Describes the events of servers for `story`, and is frozen like it."""
+"""Describes the events of servers for `story`."""
 
 from collections import defaultdict
 from collections.abc import Callable, Sequence
@@ -21,10 +21,10 @@ from splitbrain.cluster.journal import (
     NodeStopped,
 )
 from splitbrain.cluster.named import who_is
+from splitbrain.compat.message_capture import CapturedMessage, voters
 from splitbrain.experiments.checkers.internal.invariants import after_what
 from splitbrain.experiments.checkers.internal.raft_replay import entry_named
 from splitbrain.experiments.counterexample.focus import Focus
-from splitbrain.experiments.counterexample.message_capture import CapturedMessage, voters
 from splitbrain.experiments.plurals import plural
 from splitbrain.experiments.recording import Observed
 

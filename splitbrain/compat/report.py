@@ -1,4 +1,4 @@
-"""Names that earlier releases offered and the pages no longer use; see `splitbrain/moved_names.py`."""
+"""Names that earlier releases offered and the pages no longer use."""
 
 from collections.abc import Mapping, Sequence
 from statistics import median
@@ -7,8 +7,13 @@ from typing import Any
 from splitbrain.experiments.compare.comparison import Comparison
 from splitbrain.experiments.compare.shift import PER_MILLE, percentiles_ms
 from splitbrain.experiments.compare.sides import by_point
+from splitbrain.experiments.exporters.grafana.panels import BUCKET_SERIES
+from splitbrain.experiments.exporters.grafana.promql import WINDOW
+from splitbrain.experiments.metric_titles import title_of
+from splitbrain.experiments.metrics import METRICS
 from splitbrain.experiments.overview.claim_words import measured_text
-from splitbrain.experiments.report import changes, side_sections, verdicts
+from splitbrain.experiments.overview.readings import WORST_OUTAGE
+from splitbrain.experiments.report import bundle, changes, side_sections, verdicts
 from splitbrain.experiments.report.charts import Key
 from splitbrain.experiments.report.comparison_page import Drawn, sides_of_group, sides_page
 from splitbrain.experiments.report.markup import Markup, h
@@ -17,6 +22,10 @@ from splitbrain.experiments.report.users_view import users_compared
 from splitbrain.experiments.store import StoredRun
 from splitbrain.experiments.store.lost import lost_runs
 
+BUCKETS = f"{BUCKET_SERIES}{WINDOW}"
+SHORT = {name: title_of(name) for name in (*METRICS, WORST_OUTAGE)}
+NOTICED_OUTAGE_MS = 2_000
+LINKED = bundle.MOST_RUNS
 AVAILABILITY_KEY = (Key("box", "--share-ok", "served"), Key("box", "--share-info", "unanswered or late"))
 OPERATION_KEYS = {
     0: Key("point", "--series-1", "an operation"),

@@ -1,0 +1,43 @@
+"""Names of earlier releases for claims and exercises."""
+
+from collections.abc import Sequence
+from pathlib import Path
+
+from splitbrain.experiments.claims.runs import Runs, needs_another_try
+from splitbrain.experiments.judge.claims import JudgedClaim
+from splitbrain.experiments.overview import claim_words
+from splitbrain.experiments.plan import Plan
+from splitbrain.experiments.plan.user_classes import has_user_code
+from splitbrain.experiments.run.equal_runs import key_of
+from splitbrain.experiments.store import StoreError, open_run
+from splitbrain.experiments.store.index import entries
+
+LINES = 30
+BOUNDS = claim_words.BOUNDS
+
+
+def figure_text(one: JudgedClaim) -> str:
+    """`claim_words.condition_text`, under the name and with the parameter of earlier releases."""
+    return claim_words.condition_text(one)
+
+
+def measured_text(one: JudgedClaim) -> str:
+    """`claim_words.measured_text`, under the name and with the parameter of earlier releases."""
+    return claim_words.measured_text(one)
+
+
+def finished(plans: Sequence[Plan], store: Path) -> Runs:
+    """The plans of built-in systems that have an equal stored run which needs no retry, with its summary.
+
+    Raises: StoreError if a stored run of their experiment is damaged.
+    """
+    wanted = {key_of(plan): plan for plan in plans if not has_user_code(plan)}
+    reusable: Runs = []
+    for entry in entries(store):
+        if entry.state == "unreadable" and entry.experiment in {plan.experiment for plan in plans}:
+            raise StoreError(entry.problem)
+        if entry.state == "complete" and entry.key in wanted:
+            run = open_run(store / entry.folder)
+            if run.summary is not None and not needs_another_try(run.plan, run.summary):
+                reusable.append((wanted.pop(entry.key), run.summary))
+    return reusable
